@@ -21,7 +21,9 @@ export { expected, expectedNumber, fail, failTruncated, toCodecError, withSegmen
 export { getOwn, setOwn } from "./engine/own-properties.ts";
 export { viewOf } from "./bytes/reader.ts";
 export { maxDepth } from "./engine/state.ts";
+export { declaredFields } from "./engine/declared-fields.ts";
 export { keyChecker, unknownKey } from "./engine/unknown-keys.ts";
+export { versionsOf } from "./engine/versions.ts";
 export { checkTimestamp, toTimestamp } from "./kinds/message.ts";
 export { plainCopy } from "./cbor/cbor-copy.ts";
 export { Slabs } from "./bytes/slabs.ts";

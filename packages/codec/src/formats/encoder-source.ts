@@ -56,14 +56,27 @@ export class EncoderSource extends Source {
   }
 
   /** Emits code that checks the type of the message being encoded and reads its fields. Returns their variables. */
-  bindMembers(form: MessageForm, members: readonly MemberBase[], isStrict = false): readonly string[] {
+  bindMembers(
+    form: MessageForm,
+    members: readonly MemberBase[],
+    isStrict = false,
+    typeName?: string,
+  ): readonly string[] {
     if (form === "value") return ["v"];
     if (form === "tuple") {
       this.line(`if(!Array.isArray(v)||v.length!==${members.length})bad();`);
       return members.map((_, i) => this.bind(`v[${i}]`));
     }
     this.line('if(typeof v!=="object"||v===null)bad();');
-    if (isStrict) this.line(`${this.external(keyChecker(members.map(({ name }) => name)))}(v);`);
+    if (isStrict)
+      this.line(
+        `${this.external(
+          keyChecker(
+            members.map(({ name }) => name),
+            typeName,
+          ),
+        )}(v);`,
+      );
     const values = members.map(({ name, skipsNull }) => {
       const member = isPlainName(name) ? `v.${name}` : `${this.external(getOwn)}(v,${this.external(name)})`;
       return this.bind(skipsNull === true ? `${member}??undefined` : member);

@@ -77,6 +77,8 @@ interface MessageShape {
   readonly members: readonly MemberBase[];
   /** Whether encoding rejects properties other than the members and `$unknown`. */
   readonly isStrict?: boolean | undefined;
+  /** Set if encoding skips the fields of the other versions of this type. */
+  readonly typeName?: string | undefined;
 }
 
 /** Converts between a message's JavaScript value and the list of its field values, for Protobuf and Thrift. */
@@ -88,8 +90,14 @@ export class MemberLayout {
   readonly #createObject = objectMaker();
   readonly #checkKeys: ((object: object) => void) | undefined;
 
-  constructor({ form, members, isStrict }: MessageShape) {
-    this.#checkKeys = isStrict === true ? keyChecker(members.map(({ name }) => name)) : undefined;
+  constructor({ form, members, isStrict, typeName }: MessageShape) {
+    this.#checkKeys =
+      isStrict === true
+        ? keyChecker(
+            members.map(({ name }) => name),
+            typeName,
+          )
+        : undefined;
     this.#form = form;
     this.#members = members;
     this.#inherited = members.map(({ name }) => name in Object.prototype);

@@ -31,6 +31,15 @@ export class MessageOutput {
     this.#ancestors.pop();
   }
 
+  /** Returns a function that undoes whatever is written and entered from now on. */
+  checkpoint(): () => void {
+    const [{ pos }, { length }] = [this.writer, this.#ancestors];
+    return () => {
+      this.writer.pos = pos;
+      this.#ancestors.length = length;
+    };
+  }
+
   /** Writes an integer from 0 to 2^32-1 as a varint. */
   varint(value: number): void {
     const { writer } = this;

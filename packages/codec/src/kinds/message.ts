@@ -8,6 +8,7 @@ import { converted } from "../engine/converted.ts";
 import type { ChildCodec, Codec, OptionalField } from "../engine/types.ts";
 import { keyChecker, unknownKey } from "../engine/unknown-keys.ts";
 import { toMs } from "../engine/values.ts";
+import { addVersion } from "../engine/versions.ts";
 import { int64 } from "./int64.ts";
 import { i32 } from "./numbers.ts";
 import { optional } from "./optional.ts";
@@ -26,7 +27,8 @@ export interface MessageCodec<F>
 
 /**
  * A `struct` for a Protobuf message or a Thrift struct. Received fields that it does not declare are kept, encoded, in
- * the optional property `$unknown`, and sent again. Encoding rejects a property that it does not declare.
+ * the optional property `$unknown`, and sent again. Encoding rejects a property that it does not declare,
+ * unless another message of the same name does.
  *
  * @example
  * const Order = message({ id: implicit(int64), note: optional(string) });
@@ -42,8 +44,11 @@ export function message<F extends Readonly<Record<string, any>>>(
   if (names.includes(unknownKey)) throw new TypeError(`message reserves the field name "${unknownKey}"`);
   const unknown = optional(bytes)["~def"] as OptionalDef;
   members.push([unknownKey, () => unknown]);
-  const def = structDef(members, options, new Map(Object.entries(options.aliases ?? {})), keyChecker(names));
-  return makeCodec<MessageCodec<F>>(Object.assign(def, { idl: options.idl }));
+  const { idl, aliases } = options;
+  const typeName = idl?.[1] ?? options.name;
+  const def = structDef(members, options, new Map(Object.entries(aliases ?? {})), keyChecker(names, typeName));
+  if (typeName !== undefined) addVersion(typeName, { fields: names, def });
+  return makeCodec<MessageCodec<F>>(Object.assign(def, { idl, typeName }));
 }
 
 /** The zero value of each kind of type, or a function that creates it. */

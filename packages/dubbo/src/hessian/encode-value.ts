@@ -329,7 +329,14 @@ const keyCheckers = new WeakMap<object, (object: object) => void>();
 /** Rejects keys that a `message` does not declare. */
 function checkKeys(schema: SchemaOf<"struct">, value: object): void {
   let check = keyCheckers.get(schema);
-  if (check === undefined) keyCheckers.set(schema, (check = keyChecker(schema.fields.map(({ name }) => name))));
+  if (check === undefined)
+    keyCheckers.set(
+      schema,
+      (check = keyChecker(
+        schema.fields.map(({ name }) => name),
+        schema.name,
+      )),
+    );
   check(value);
 }
 

@@ -24,9 +24,7 @@ export function nameKey(name: string): string {
 /** Not a literal, whose Unicode tables V8 would build while it parses this file, in every process. */
 let unicodeSeparators: RegExp | undefined;
 
-/** Lists of more declarations than this are indexed by name, so that matching all of them takes linear time. */
-const maxScanned = 16;
-
+/** The declarations of each list by {@link nameKey}, so that matching all of them takes linear time. */
 const indexes = /* @__PURE__ */ new WeakMap<readonly Named[], ReadonlyMap<string, readonly Named[]>>();
 
 /** Groups values by a key. */
@@ -43,7 +41,6 @@ export function groupBy<T>(values: Iterable<T>, keyOf: (value: T) => string): Re
 
 /** Returns the declarations with this {@link nameKey}. The list must not change after the first lookup. */
 function withKey<T extends Named>(all: readonly T[], key: string): readonly T[] {
-  if (all.length <= maxScanned) return all.filter(({ name }) => nameKey(name) === key);
   let index = indexes.get(all);
   if (index === undefined) indexes.set(all, (index = groupBy(all, ({ name }) => nameKey(name))));
   return (index.get(key) ?? []) as readonly T[];
@@ -62,6 +59,7 @@ export function findByName<T extends Named>(
     const found = withKey(all, nameKey(wanted));
     const same = found.find((one) => one.name === wanted);
     if (same !== undefined) return [same];
+    if (found.length === 1) return found;
     const exact = found.filter((one) => propertyName(one.name) === wanted);
     if (found.length > 0) return exact.length === 1 ? exact : found;
   }
@@ -122,12 +120,12 @@ function prefixOf({ name }: Named): string {
 export function findValues<V extends Named>(type: AnyEnum<V>, choice: string): readonly V[] {
   const key = nameKey(choice);
   const prefix = nameKey(lastPart(type.name));
-  const found = type.values.filter(({ name }) => nameKey(name) === key || nameKey(name) === prefix + key);
+  const found = [...new Set([...withKey(type.values, key), ...withKey(type.values, prefix + key)])];
   if (found.length < 2) return found;
   // Among values such as CHECKBOX and CHECK_BOX, an exact match wins.
   const spellings = [choicesOf(type), readableChoices(type), type.values.map(({ name }) => name)];
   const exact = spellings.map((names) => type.values[names.indexOf(choice)]).find((value) => value !== undefined);
-  return exact === undefined ? found : [exact];
+  return exact === undefined ? type.values.filter((value) => found.includes(value)) : [exact];
 }
 
 /** Converts an IDL enum's value names to the strings that a contract uses: `paid` for `ORDER_STATUS_PAID`. */

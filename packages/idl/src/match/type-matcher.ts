@@ -28,6 +28,8 @@ export abstract class TypeMatcher<Type, Plan> {
   readonly #defaults: ReadonlyMap<FieldSchema, () => unknown>;
   /** Whether the contract's 64-bit integers also accept numbers. */
   readonly #acceptsNumbers: boolean;
+  readonly #declarations: ReadonlyMap<Schema, { readonly kind: string; readonly typeName?: string }> | undefined;
+  readonly #enumPlans = new Map<AnyEnum, Map<Schema, EnumPlan>>();
   readonly #plans = new Map<Schema, Map<Type, Plan>>();
 
   /** Creates a matcher for the contract type `source`. If it is not a codec, `infer` derives a schema from the IDL. */
@@ -38,6 +40,12 @@ export abstract class TypeMatcher<Type, Plan> {
     this.isInferred = graph === undefined;
     this.#defaults = graph?.defaults ?? new Map();
     this.#acceptsNumbers = graph?.acceptsNumbers === true;
+    this.#declarations = graph?.declarations;
+  }
+
+  /** The name that the versions of a `message` share. Undefined for other types, and for a message without a name. */
+  protected typeNameOf(schema: Schema): string | undefined {
+    return this.#declarations?.get(schema)?.typeName;
   }
 
   /** Reports that `schema` is incompatible with the IDL type named `type`. Returns a stand-in so matching goes on. */
@@ -77,6 +85,13 @@ export abstract class TypeMatcher<Type, Plan> {
   /** Maps the strings of a contract's enum to the numbers of the IDL enum `type`. Undefined for other types. */
   protected enumPlan(schema: Schema, type: AnyEnum, path: string): EnumPlan | undefined {
     if (!isKind(schema, "enumeration")) return undefined;
+    const plans = this.#enumPlans.get(type) ?? new Map<Schema, EnumPlan>();
+    this.#enumPlans.set(type, plans);
+    if (!plans.has(schema)) plans.set(schema, this.#matchEnum(schema, type, path));
+    return plans.get(schema);
+  }
+
+  #matchEnum(schema: Extract<Schema, { type: "enumeration" }>, type: AnyEnum, path: string): EnumPlan {
     const report = (text: string): void => this.mismatches.add(path, text, type.name);
     if (schema.numbers !== undefined) {
       const choices = schema.numbers.map((number, i) => ({ name: schema.of[i] as string, number }));

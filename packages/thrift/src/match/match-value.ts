@@ -112,7 +112,9 @@ export class ThriftMatcher extends TypeMatcher<ThriftStruct, ValuePlan> {
     const shape = shapeOf(schema, type);
     if (shape === undefined) return this.mismatch(path, schema, type.name, type.kind === "union" ? "Use a union" : "");
     const members: MemberPlan[] = [];
-    const plan: StructPlan = { kind: "struct", name: type.name, form: shape.form, members, ...unknownFieldsOf(shape) };
+    const typeName = this.typeNameOf(schema);
+    const strict = { ...unknownFieldsOf(shape), ...(typeName && { typeName }) };
+    const plan: StructPlan = { kind: "struct", name: type.name, form: shape.form, members, ...strict };
     this.plansOf(schema).set(type, plan);
     members.push(...this.members(shape.fields, type.name, type.fields, path));
     return plan;

@@ -59,6 +59,8 @@ export interface StructPlan {
    * undeclared properties, or in the case `$unknown` of a union.
    */
   readonly keepsUnknown?: true | undefined;
+  /** The name that the versions of this type share. Encoding skips the fields that only other versions have. */
+  readonly typeName?: string | undefined;
 }
 
 /** A struct field that the contract declares. Other fields are skipped, unless the struct `keepsUnknown`. */

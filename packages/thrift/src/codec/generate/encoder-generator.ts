@@ -40,7 +40,7 @@ export class EncoderGenerator {
 
   #members(plan: StructPlan): void {
     const { source } = this;
-    const values = source.bindMembers(plan.form, plan.members, plan.keepsUnknown);
+    const values = source.bindMembers(plan.form, plan.members, plan.keepsUnknown, plan.typeName);
     // Only the interpreter writes unknown fields, unknown union cases and strings with escaped bytes.
     if (plan.keepsUnknown) source.line("if(v.$unknown!==undefined)bad();");
     // The previous field id, if that field is always written.

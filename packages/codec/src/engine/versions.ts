@@ -1,0 +1,29 @@
+/**
+ * The messages that this process has declared, by type name. Modules that were generated at different times have their
+ * own copies of a shared type, and each must accept what the others decode. Decoded values carry no mark, which would
+ * cost time and be lost in a copy, so encoding looks here when it meets a property that it does not declare.
+ */
+import type { Declaration } from "./types.ts";
+
+interface Version {
+  readonly fields: readonly string[];
+  readonly def: Declaration;
+}
+
+/** How many versions with equal fields are kept, so that loading a file again and again takes no more memory. */
+const maxCopies = 4;
+
+const versions = /* @__PURE__ */ new Map<string, Version[]>();
+
+/** Records the declaration of a message. */
+export function addVersion(typeName: string, version: Version): void {
+  const known = versions.get(typeName) ?? [];
+  const copies = known.filter(({ fields }) => fields.join() === version.fields.join());
+  versions.set(typeName, [version, ...known.filter((one) => one !== copies[maxCopies - 1])]);
+}
+
+/** The versions of a type that has `fields`, newest first. A namesake without a common field is another type. */
+export function versionsOf(typeName: string | undefined, fields: readonly string[]): readonly Version[] {
+  const known = (typeName === undefined ? undefined : versions.get(typeName)) ?? [];
+  return known.filter((one) => fields.length === 0 || one.fields.some((name) => fields.includes(name)));
+}
