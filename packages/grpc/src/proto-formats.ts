@@ -1,8 +1,8 @@
-import { type Method, RpcError, type Service } from "@pipit/core";
+import { type EmbeddedIdl, type Method, RpcError, type Service } from "@pipit/core";
 import { ownsBuffer } from "@pipit/core/internal";
 import { propertyName, readableName } from "@pipit/idl/internal";
 import { matchService, type Proto } from "@pipit/protobuf";
-import { embeddedProto, messageCodec } from "@pipit/protobuf/internal";
+import { embeddedPart, embeddedProto, embedsService, messageCodec } from "@pipit/protobuf/internal";
 import type { MessageFormat } from "@pipit/connection/unstable";
 import type { Reflection } from "./services/reflection.ts";
 import type { Formats, FoundMethod, Lookup, MethodFormat } from "./formats/formats.ts";
@@ -19,10 +19,21 @@ function toContract(lookup: Lookup): Lookup {
     lookup(service, `${propertyName(name)}_`);
 }
 
-/** The `.proto` files that are embedded in a generated method, if they declare its service. */
-function embeddedIn({ idl, service }: Method): Proto | undefined {
-  const proto = idl?.format === "protobuf" ? embeddedProto(idl) : undefined;
-  return proto?.services.has(service) === true ? proto : undefined;
+/** The IDL that is embedded in a generated method, if it is Protobuf and declares the method's service. */
+function idlOf({ idl, service }: Method): EmbeddedIdl | undefined {
+  return idl?.format === "protobuf" && embedsService(idl, service) ? idl : undefined;
+}
+
+/** The parsed `.proto` files that are embedded in a generated method. */
+function embeddedIn(method: Method): Proto | undefined {
+  const idl = idlOf(method);
+  return idl && embeddedProto(idl);
+}
+
+/** Like {@link embeddedIn}, with only the types that the method uses. Declared errors are looked up in all files. */
+function partFor(method: Method): Proto | undefined {
+  const idl = Object.keys(method.errors).length > 0 ? undefined : idlOf(method);
+  return idl === undefined ? embeddedIn(method) : embeddedPart(idl, method.service, method.name);
 }
 
 const noProto = "Pass the .proto file, as in grpc({ proto }), or use contracts from `pipit generate`";
@@ -62,7 +73,7 @@ export class ProtoFormats implements Formats {
 
   /** Whether a loaded `.proto` file defines the service, or else the files that are embedded in `method`. */
   has(service: string, method?: Method): boolean {
-    return this.#protoOf(service, method) !== undefined;
+    return this.#protoOf(service) !== undefined || (method !== undefined && idlOf(method) !== undefined);
   }
 
   of(method: Method): MethodFormat {
@@ -96,15 +107,15 @@ export class ProtoFormats implements Formats {
   }
 
   /** Finds the `.proto` of a service. A file that the transport was given is preferred to an embedded one. */
-  #protoOf(service: string, method?: Method): Proto | undefined {
+  #protoOf(service: string, method?: Method, parse = embeddedIn): Proto | undefined {
     const given = this.#protos.find(({ services }) => services.has(service));
-    return given ?? (method && embeddedIn(method)) ?? this.#embedded.get(service);
+    return given ?? (method && parse(method)) ?? this.#embedded.get(service);
   }
 
   #match(method: Method): MethodFormat {
     const { service, name, request, response, errors } = method;
     if (service === "pipit.Health") return checkFormat();
-    const proto = this.#protoOf(service, method) ?? this.#protos[0];
+    const proto = this.#protoOf(service, method, partFor) ?? this.#protos[0];
     if (proto === undefined) throw incompatible(`there is none for ${service}. ${noProto}`);
     const { plan, mismatches } = matchService({ name: service, methods: { [name]: method } }, proto, this.#protos);
     const matched = plan?.methods.get(name);

@@ -2,6 +2,7 @@
 export { protobuf, type ProtobufCodec } from "./protobuf.ts";
 export { protoJson, type ProtoJsonCodec, type ProtoJsonOptions } from "./proto-json.ts";
 export { packAny, unpackAny } from "./any.ts";
+export { customOptions } from "./options/custom-options.ts";
 
 // Parsing .proto files.
 export { parseFiles, parseProto, type ReadImport } from "./proto/parse-proto.ts";

@@ -6,11 +6,13 @@ export {
   inferredSchema,
   inferredTypes,
 } from "./match/inferred-schema.ts";
+export { embeddedPart, embedsService } from "./proto/embedded-part.ts";
 export { embeddedProto } from "./proto/embedded-proto.ts";
-export { builtInFile, parseAll } from "./proto/parse-proto.ts";
+export { builtInFile, isBundled, parseAll } from "./proto/parse-proto.ts";
 export { readProtoFile, readProtos } from "./proto/read-proto.ts";
 export { declaredNames } from "./proto/link/declared-names.ts";
 export { maxFieldNumber } from "./proto/parse/parse-message.ts";
 export { type Int64Form, losslessCodecs, losslessLeaf } from "./match/lossless-codec.ts";
+export { encodedOptions, optionReader, type OptionTable } from "./options/option-table.ts";
 export { messageCodec } from "./protobuf.ts";
 export { jsonTranscoder } from "./json/transcoder.ts";

@@ -1,8 +1,9 @@
 import { type AnyCodec, CodecError, type Infer, type InferInput, type StandardSchemaV1 } from "@pipit/codec";
 import { assertOptions, describeValue } from "@pipit/codec/internal";
 import { jsonTranscoder } from "./json/transcoder.ts";
+import { embeddedProto } from "./proto/embedded-proto.ts";
 import type { Proto } from "./proto/model/proto.ts";
-import { boundMessage } from "./protobuf.ts";
+import { boundMessage, generatedName } from "./protobuf.ts";
 
 /** Encodes and decodes one Protobuf message type as ProtoJSON. Values have the contract's TypeScript type. */
 export interface ProtoJsonCodec<T, I = T> {
@@ -50,12 +51,15 @@ export function protoJson(
   name?: string,
   fourth?: ProtoJsonOptions,
 ): ProtoJsonCodec<unknown> {
-  const isGenerated = name === undefined && !(second !== undefined && "services" in second);
-  const { proto, message, binary } = boundMessage(codec, isGenerated ? undefined : (second as Proto), name);
+  const isGenerated = second === undefined || (name === undefined && !("services" in second));
+  // Extensions and the contents of an `Any` may be in any embedded file.
+  const protoOf = (type: unknown): Proto => embeddedProto(generatedName(type)[0]);
+  const proto = isGenerated ? protoOf(codec) : (second as Proto);
+  const { message, binary } = boundMessage(codec, isGenerated ? undefined : proto, name);
   const options = (isGenerated ? second : fourth) ?? {};
   assertOptions("protoJson", options, "ignoreUnknownFields", "types", "maxLength");
   const { ignoreUnknownFields, types = [], maxLength = 2 ** 24 } = options;
-  const protos = types.map((type) => ("services" in type ? type : boundMessage(type).proto));
+  const protos = types.map((type) => ("services" in type ? type : protoOf(type)));
   const transcoder = jsonTranscoder(message, [proto, ...protos], ignoreUnknownFields === true ? "unknown" : undefined);
   return {
     encode: (value) => transcoder.toJson(binary.encode(value)),

@@ -14,7 +14,8 @@ import { lastPart } from "@pipit/idl/internal";
 import { MessageCodec } from "./codec/message-codec.ts";
 import { matchMessage } from "./match/match-message.ts";
 import type { ValuePlan } from "./match/plan.ts";
-import { type EmbeddedProto, embeddedProto } from "./proto/embedded-proto.ts";
+import { embeddedPart } from "./proto/embedded-part.ts";
+import { declarationOf, type EmbeddedProto } from "./proto/embedded-proto.ts";
 import type { Proto, ProtoMessage } from "./proto/model/proto.ts";
 
 /** Encodes and decodes one Protobuf message type. Values have the contract's TypeScript type. */
@@ -67,14 +68,8 @@ export function protobuf(codec: AnyCodec | StandardSchemaV1, proto?: Proto, name
 
 /** A contract type that is matched with its message in a `.proto` file. */
 interface BoundMessage {
-  readonly proto: Proto;
   readonly message: ProtoMessage;
   readonly binary: ProtobufCodec<unknown>;
-}
-
-/** The part of a generated message that refers to its embedded schema. */
-interface Generated {
-  readonly "~def"?: { readonly idl?: readonly [EmbeddedProto & { readonly format: string }, string] };
 }
 
 const generated = /* @__PURE__ */ new WeakMap<object, BoundMessage>();
@@ -85,19 +80,23 @@ export function boundMessage(codec: AnyCodec | StandardSchemaV1, proto?: Proto, 
     const message = messageOf(proto, name);
     const { plan, mismatches } = matchMessage(codec, message, lastPart(message.name));
     if (mismatches.length > 0) throw new CodecError("incompatible", mismatches.join("; "));
-    return { proto, message, binary: messageCodec(codec, plan) };
+    return { message, binary: messageCodec(codec, plan) };
   }
   let bound = generated.get(codec);
   if (bound === undefined) {
-    const [idl, fullName] = (codec as Generated | undefined)?.["~def"]?.idl ?? [];
-    if (idl?.format !== "protobuf") {
-      throw new TypeError(
-        "Expected a message that `pipit generate` wrote from a .proto. For other types, also pass the .proto",
-      );
-    }
-    generated.set(codec, (bound = boundMessage(codec, embeddedProto(idl), fullName)));
+    const [idl, fullName] = generatedName(codec);
+    generated.set(codec, (bound = boundMessage(codec, embeddedPart(idl, fullName), fullName)));
   }
   return bound;
+}
+
+/** The embedded IDL and the full name of a generated message. @throws TypeError for any other type */
+export function generatedName(codec: unknown): readonly [idl: EmbeddedProto, name: string] {
+  const declared = declarationOf(codec);
+  if (declared?.[0].format === "protobuf") return declared;
+  throw new TypeError(
+    "Expected a message that `pipit generate` wrote from a .proto. For other types, also pass the .proto",
+  );
 }
 
 /** Creates a Protobuf codec from a matched type. `source` is that type: a codec, a Standard Schema, or `undefined`. */

@@ -81,6 +81,8 @@ export interface EmbeddedIdl {
   readonly format: string;
   /** The text of each file, by the name that other files import it by. */
   readonly files: Readonly<Record<string, string>>;
+  /** Protobuf's custom options, by file name, by full name (`shop.Status`), or by member (`shop.Status/paid`). */
+  readonly options?: Readonly<Record<string, Readonly<Record<string, unknown>>>> | undefined;
 }
 
 /** A method definition of any kind and message types, for code that handles all methods alike. */

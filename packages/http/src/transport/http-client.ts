@@ -102,7 +102,7 @@ export function createConnectClient(
 
   function dialectOf(method: Method): Dialect {
     if (encoding !== undefined) return encoding === "json" ? "contract" : encoding;
-    return formats.protos.protosOf(method).length > 0 ? "proto" : "contract";
+    return formats.protos.has(method.service, method) ? "proto" : "contract";
   }
 
   function describe(method: Method): ConnectMethod {

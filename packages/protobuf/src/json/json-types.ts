@@ -129,8 +129,8 @@ function prepareField(field: ProtoField, index: number): JsonField {
   const entry =
     mapKey &&
     prepareMessage("", [
-      { ...part, number: 1, type: mapKey },
-      { ...part, number: 2 },
+      { ...part, name: "key", number: 1, type: mapKey },
+      { ...part, name: "value", number: 2 },
     ]);
   const wire = typeof type === "string" ? type : type.kind === "enum" ? "int32" : undefined;
   const node =

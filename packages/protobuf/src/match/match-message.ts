@@ -19,6 +19,7 @@ import {
 import type { ProtoEnum, ProtoField, ProtoMessage, ProtoOneof, ProtoScalar, ProtoType } from "../proto/model/proto.ts";
 import { inferredSchema } from "./inferred-schema.ts";
 import type { ListPlan, MapPlan, MemberPlan, MessagePlan, OneofPlan, ScalarPlan, ValuePlan } from "./plan.ts";
+import { compatibleVersions } from "./versions.ts";
 
 /** The result of {@link matchMessage}: the mapping of a contract type to a Protobuf message, and any mismatches. */
 export type Match = MatchResult<ValuePlan>;
@@ -42,6 +43,11 @@ export function planMessage(source: unknown, message: ProtoMessage, path: string
   return matcher.message(matcher.schema, message, path);
 }
 
+function planOf(source: unknown, message: ProtoMessage): ValuePlan | undefined {
+  const { plan, mismatches } = matchMessage(source, message, "");
+  return mismatches.length === 0 ? plan : undefined;
+}
+
 /** The contract types that are compatible with each scalar other than the integers. */
 const compatibleTypes: Readonly<Partial<Record<ProtoScalar, readonly ScalarType[]>>> = {
   bool: ["bool"],
@@ -60,7 +66,16 @@ class ProtoMatcher extends TypeMatcher<ProtoMessage, ValuePlan> {
     const struct = fieldsOf(schema);
     const members: MemberPlan[] = [];
     const strict = struct?.isStrict && { isStrict: true, acceptsDate: type.name === "google.protobuf.Timestamp" };
-    const plan: MessagePlan = { kind: "message", name: type.name, form: struct?.form ?? "value", members, ...strict };
+    const isGenerated = struct !== undefined && this.typeNameOf(schema) === type.name;
+    const versions = isGenerated && {
+      versions: compatibleVersions(
+        type,
+        struct.fields.map(({ name }) => name),
+        planOf,
+      ),
+    };
+    const form = struct?.form ?? "value";
+    const plan: MessagePlan = { kind: "message", name: type.name, form, members, ...strict, ...versions };
     this.plansOf(schema).set(type, plan);
     const matched = struct ? this.#members(struct.fields, type, path) : this.#onlyMember(schema, type, path);
     if (matched === undefined) return this.mismatch(path, schema, type.name);

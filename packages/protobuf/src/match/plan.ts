@@ -45,6 +45,8 @@ export interface MessagePlan {
   readonly members: readonly MemberPlan[];
   /** Set for a contract's `message`: unknown fields are kept in `$unknown`, and undeclared properties are rejected. */
   readonly isStrict?: boolean | undefined;
+  /** For a generated message: the versions that other modules have of it. They encode the values that it rejects. */
+  readonly versions?: (() => readonly ValuePlan[]) | undefined;
   /** Whether encoding also accepts a `Date`, for a `google.protobuf.Timestamp`. */
   readonly acceptsDate?: boolean | undefined;
 }

@@ -64,15 +64,23 @@ export function parseAll(
   names: readonly string[],
   read: ReadImport,
   nameOf: (path: string, importer: string) => string = (imported) => imported,
+  skipsDocs = false,
 ): Proto {
   // The files are imported by index, because a name may be a path that an `import` cannot have.
   const text = names.map((_, i) => `import "${i}";`).join("\n");
-  return parseFiles("", text, read, (path, importer) => (importer ? nameOf(path, importer) : `${names[Number(path)]}`));
+  const nameOrIndexed = (path: string, importer: string) =>
+    importer ? nameOf(path, importer) : `${names[Number(path)]}`;
+  return parseFiles("", text, read, nameOrIndexed, skipsDocs);
 }
 
 /** The text of a built-in file of `google/protobuf`, which is never read from elsewhere. */
 export function builtInFile(path: string): string | undefined {
   return path === "google/protobuf/descriptor.proto" ? descriptorFile : textIn(wellKnownFiles, path);
+}
+
+/** Whether an import path names a file of `google/protobuf` or of googleapis that the parser has a copy of. */
+export function isBundled(path: string): boolean {
+  return (builtInFile(path) ?? textIn(googleFiles, path)) !== undefined;
 }
 
 function textIn(texts: Readonly<Record<string, string>>, path: string): string | undefined {

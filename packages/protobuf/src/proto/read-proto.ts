@@ -1,5 +1,5 @@
 import { decodeText, folderOf, foldersAbove, isAbsolute, joinPath, type ReadFile, readText } from "@pipit/idl/internal";
-import { parseAll, parseFiles } from "./parse-proto.ts";
+import { isBundled, parseAll, parseFiles } from "./parse-proto.ts";
 import type { Proto } from "./model/proto.ts";
 
 /**
@@ -34,10 +34,11 @@ export function readProtoFile(
   );
 }
 
-/** Like {@link readProto} for several absolute paths, with the result of {@link parseAll}. */
+/** Like {@link readProto} for several absolute paths or names of built-in files, with the result of {@link parseAll}. */
 export function readProtos(paths: readonly string[], read: ReadFile, includePaths: readonly string[]): Proto {
-  const texts = new Map(paths.map((path) => [path, readText(path, read, "parseProto")]));
-  const imports = new Imports(paths, read, "", includePaths);
+  const files = paths.filter((path) => !isBundled(path));
+  const texts = new Map(files.map((path) => [path, readText(path, read, "parseProto")]));
+  const imports = new Imports(files, read, "", includePaths);
   return parseAll(
     paths,
     (name) => texts.get(name) ?? imports.textOf(name),

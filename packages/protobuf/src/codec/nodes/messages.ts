@@ -1,13 +1,16 @@
 import { fail, MemberLayout, toTimestamp, unknownKey, withSegment } from "@pipit/codec/internal";
-import type { MemberPlan, MessagePlan } from "../../match/plan.ts";
+import type { MemberPlan, MessagePlan, ValuePlan } from "../../match/plan.ts";
 import { costOf } from "../wire/costs.ts";
 import { fieldNode, oneofNode } from "./fields.ts";
 import type { Input } from "../wire/input.ts";
+import type { Output } from "../wire/output.ts";
 import { listNode } from "./lists.ts";
 import { mapNode } from "./maps.ts";
 import type { MemberNode, NodeOf, ValueNode } from "./node.ts";
 import { addRange, checkUnknown, keepUnknown } from "../wire/unknown-fields.ts";
 import { Wire } from "../wire/wire-type.ts";
+
+type WriteFields = (out: Output, value: unknown) => void;
 
 /** The encoder and decoder of a field or oneof, with its index among the members of its message. */
 interface IndexedMember {
@@ -71,6 +74,7 @@ export function messageNode(plan: MessagePlan, nodeOf: NodeOf): ValueNode {
       return value;
     },
   };
+  if (plan.versions !== undefined) message.writeFields = withVersions(message.writeFields, plan.versions, nodeOf);
   return {
     message,
     wire: Wire.delimited,
@@ -86,6 +90,35 @@ export function messageNode(plan: MessagePlan, nodeOf: NodeOf): ValueNode {
     },
     isZero: () => false,
     zero: () => fail("missing", "is missing"),
+  };
+}
+
+/**
+ * If `write` rejects a value, lets the other versions of the message type write it, so that their fields, enum values
+ * and oneof cases are sent. Nested messages do not retry during a retry, which would take exponential time.
+ */
+function withVersions(write: WriteFields, versions: () => readonly ValuePlan[], nodeOf: NodeOf): WriteFields {
+  return (out, value) => {
+    if (out.isRetrying) return write(out, value);
+    const undo = out.checkpoint();
+    try {
+      write(out, value);
+    } catch (error) {
+      const { code } = error as { readonly code?: string };
+      const canWrite = (other: ValuePlan): boolean => {
+        undo();
+        out.isRetrying = true;
+        try {
+          nodeOf(other).message?.writeFields(out, value);
+          return true;
+        } catch {
+          return false;
+        } finally {
+          out.isRetrying = false;
+        }
+      };
+      if ((code !== "type" && code !== "variant") || !versions().some(canWrite)) throw error;
+    }
   };
 }
 

@@ -2,6 +2,9 @@ import { maxVarintBytes, MessageOutput, writeVarint32 } from "@pipit/codec/inter
 
 /** Writes one message in the Protobuf wire format. */
 export class Output extends MessageOutput {
+  /** Whether another version of a message type is writing a value that this version rejected. */
+  isRetrying = false;
+
   /** Starts a length-delimited value, and returns the position to pass to {@link end}. */
   begin(): number {
     this.writer.reserve(1);

@@ -21,10 +21,10 @@ export class ProtoReader extends TokenReader {
     if (!this.take(";")) failAt(this.source, this.end, `expected ";" before ${this.describeToken()}`);
   }
 
-  /** Skips empty statements (`;`), then reads `}` if it comes next. Returns whether the block ended. */
-  override close(): boolean {
+  /** Skips empty statements (`;`), then reads `mark` if it comes next. Returns whether the block ended. */
+  override close(mark = "}"): boolean {
     while (this.take(";"));
-    return super.close();
+    return super.close(mark);
   }
 
   /** Reads a dotted name, such as `.shop.v1.Order`. */

@@ -1,0 +1,46 @@
+import type { AnyCodec, Infer } from "@pipit/codec";
+import type { Contract, ContractMethod } from "@pipit/idl/internal";
+import { declarationOf, type EmbeddedProto } from "../proto/embedded-proto.ts";
+
+/** Options in their ProtoJSON form, by the full name of their extension, such as `google.api.http`. */
+type Options = Readonly<Record<string, unknown>>;
+
+/** The parts of a method that name it in its embedded IDL. */
+interface GeneratedMethod {
+  readonly service?: string;
+  readonly name?: string;
+  readonly idl?: EmbeddedProto;
+}
+
+/**
+ * Returns the custom options of a generated service or method, in their ProtoJSON form, by the full name of their
+ * extension. A contract that was not generated from a `.proto` has none.
+ *
+ * @example
+ * const role = customOptions(request.method)["acme.role"];
+ * @throws TypeError for a contract of `loadProto`, or of a module that was generated without options
+ */
+export function customOptions(declaration: Contract | ContractMethod): Options;
+/** Returns the custom options of a generated message, or of its `field`. A case of a oneof is named `oneof.case`. */
+export function customOptions<C extends AnyCodec>(
+  message: C,
+  field?: (keyof Infer<C> & string) | `${keyof Infer<C> & string}.${string}`,
+): Options;
+export function customOptions(declaration: Contract | ContractMethod | AnyCodec, field?: string): Options {
+  if ("~def" in declaration) {
+    const [idl, name] = declarationOf(declaration) ?? [];
+    return optionsAt(idl, field === undefined ? `${name}` : `${name}/${field}`);
+  }
+  if ("methods" in declaration) {
+    return optionsAt((Object.values(declaration.methods)[0] as GeneratedMethod | undefined)?.idl, declaration.name);
+  }
+  const { idl, service, name } = declaration as GeneratedMethod;
+  return optionsAt(idl, `${service}/${name}`);
+}
+
+function optionsAt(idl: EmbeddedProto | undefined, key: string): Options {
+  if (idl?.format !== "protobuf") return {};
+  // An empty result would tell an authorization check that the method is unrestricted.
+  if (idl.options === undefined) throw new TypeError(`The options of ${key} are not embedded. Run \`pipit generate\``);
+  return (Object.hasOwn(idl.options, key) ? idl.options[key] : undefined) ?? {};
+}
