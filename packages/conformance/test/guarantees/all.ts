@@ -1,6 +1,7 @@
 import type { Guarantee } from "../support/suite.ts";
 import { authentication } from "./authentication.ts";
 import { bufferOwnership } from "./buffer-ownership.ts";
+import { extraFields } from "./extra-fields.ts";
 import { messageSize } from "./message-size.ts";
 import { metadataGuarantee } from "./metadata.ts";
 import { tagGuarantee } from "./tags.ts";
@@ -33,6 +34,7 @@ export const guarantees: readonly Guarantee[] = [
   unexpectedErrorGuarantee,
   authentication,
   bufferOwnership,
+  extraFields,
   messageSize,
   metadataGuarantee,
   tagGuarantee,

@@ -7,11 +7,16 @@ export interface HandleOptions<Name extends string = string> {
   readonly compress?: boolean | undefined;
   /** `compress` for individual methods, keyed by method name. It overrides that of the service. */
   readonly methods?: { readonly [N in Name]?: { readonly compress?: boolean | undefined } | undefined } | undefined;
+  /**
+   * Lets handlers reply with objects that have further properties, such as database rows. These are not sent. Default
+   * false: a generated message rejects them, to catch misspelt fields.
+   */
+  readonly ignoreExtraFields?: boolean | undefined;
 }
 
 /** Validates the options of `server.handle`. @throws TypeError for an unknown option or method */
 export function checkHandleOptions(contract: Service, options: HandleOptions): void {
-  checkOptions("server.handle", options, { compress: 1, methods: 1 });
+  checkOptions("server.handle", options, { compress: 1, methods: 1, ignoreExtraFields: 1 });
   const { methods = {} } = options;
   assertMethodNames(contract, methods);
   for (const ofMethod of Object.values(methods)) checkOptions("server.handle", ofMethod ?? {}, { compress: 1 });

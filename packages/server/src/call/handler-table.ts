@@ -1,3 +1,4 @@
+import { declaredFields } from "@pipit/codec/internal";
 import type { Context, IncomingCall, Method, Service } from "@pipit/core";
 import { assertContract, describeValue, emitWarning, methodPath, withPolicy } from "@pipit/core/internal";
 import { type MethodValidators, validatorsOf } from "../validation/method-validators.ts";
@@ -12,6 +13,8 @@ export interface HandlerEntry {
   readonly method: Method;
   readonly handler: AnyHandler;
   readonly validators: MethodValidators | undefined;
+  /** Copies a reply without the properties that its codec does not declare. Set by `ignoreExtraFields`. */
+  readonly trimReply?: ((reply: unknown) => unknown) | undefined;
   /** Whether the method is unary and stores no replies (`idempotency: "once"`), so its calls take the fast path. */
   readonly isPlain: boolean;
   /** Set if the protocol itself provides the method, such as gRPC's health check. */
@@ -59,7 +62,8 @@ export class HandlerTable {
       warnIfCallbackStyle(method, handler as AnyHandler);
       const isPlain = method.kind === "unary" && method.idempotency !== "once";
       const validators = validatorsOf(method);
-      const entry = { method, handler: handler.bind(implementation) as AnyHandler, validators, isPlain };
+      const trimReply = options.ignoreExtraFields === true ? declaredFields(method.response) : undefined;
+      const entry = { method, handler: handler.bind(implementation) as AnyHandler, validators, trimReply, isPlain };
       const compress = options.methods?.[name]?.compress ?? options.compress;
       const forTransports = withPolicy(validators?.unvalidated ?? method, { compress });
       served.set(name, forTransports);

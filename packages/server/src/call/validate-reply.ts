@@ -17,8 +17,10 @@ export class InvalidReplyError extends Error {
 }
 
 /** Validates a reply or stream item, and removes the fields that its schema strips. @throws InvalidReplyError */
-export function replyToSend(call: Sender, reply: unknown): unknown {
-  const validator = call.entry.validators?.response;
+export function replyToSend(call: Sender, given: unknown): unknown {
+  const { validators, trimReply } = call.entry;
+  const reply = trimReply === undefined ? given : trimReply(given);
+  const validator = validators?.response;
   return validator === undefined ? reply : messageToSend(call, validator, "response", reply);
 }
 
