@@ -19,7 +19,7 @@ export const usage = `Usage: pipit COMMAND [options]
   online ADDRESS [SERVICE]       put it back; like status, these use the admin service and PIPIT_ADMIN_TOKEN
   members SEED                   list the members of a gossip cluster; SEED is a member's gossip address
   instances REGISTRY [SERVICE]   list the instances of a service, or of all services
-  generate FILE …                generate a TypeScript module from .proto or .thrift files, or a descriptor set
+  generate FILE …                generate a TypeScript module from .proto or .thrift files, a folder, or a descriptor set
   generate JAR … INTERFACE …     generate the module from Java interfaces in jars or class folders, for Dubbo
   generate ADDRESS [SERVICE …]   generate the module from a gRPC server, using server reflection
   import FILE                    print the services of a .proto or .thrift file as TypeScript contracts

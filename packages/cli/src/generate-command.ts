@@ -1,6 +1,6 @@
 /** The `pipit generate` command: it writes a TypeScript module from IDL files, or checks that one is up to date. */
-import { existsSync, mkdirSync, writeFileSync } from "node:fs";
-import { dirname } from "node:path";
+import { existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { decodeText } from "@pipit/idl/internal";
 import { type CommandOptions, UsageError } from "./command-line.ts";
 import type { ImportOptions } from "./idl/contract-writer.ts";
@@ -12,11 +12,30 @@ import { readIfThere } from "./node-files.ts";
 import type { Terminal } from "./terminal.ts";
 
 /** Returns the source of the module for the given files. */
-export function generateModule(inputs: readonly string[], options: ImportOptions): string {
+export function generateModule(given: readonly string[], options: ImportOptions): string {
+  const inputs = given.flatMap((input) => idlFilesIn(input) ?? input);
   if (inputs.some(isClassPath)) return generateJava(inputs, options);
   // Protobuf takes any other file, because descriptor sets have no fixed extension.
   const generate = /\.thrift$/i.test(inputs[0] as string) ? generateThrift : generateProto;
   return generate(inputs, readIfThere, options);
+}
+
+/** The `.proto` files, or else the `.thrift` files, below a folder. Undefined unless it has them and no Java classes. */
+function idlFilesIn(folder: string): readonly string[] | undefined {
+  if (!existsSync(`${folder}/`)) return undefined;
+  const names = filesBelow(folder);
+  if (names.some((name) => /\.(?:class|[jw]ar)$/i.test(name))) return undefined;
+  return [/\.proto$/i, /\.thrift$/i]
+    .map((type) => names.filter((name) => type.test(name)))
+    .find(({ length }) => length);
+}
+
+/** The paths of the files in a folder and its subfolders, except hidden ones and `node_modules`. */
+function filesBelow(folder: string): readonly string[] {
+  return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
+    if (entry.name.startsWith(".") || entry.name === "node_modules") return [];
+    return entry.isDirectory() ? filesBelow(join(folder, entry.name)) : join(folder, entry.name);
+  });
 }
 
 /** Writes a module to `--out`, or prints it. With `--check`, only returns whether the file is up to date. */

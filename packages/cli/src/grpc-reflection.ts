@@ -51,7 +51,7 @@ function contractOf(version: (typeof versions)[number]) {
   });
 }
 
-/** Matches gRPC's own services, which are not imported. */
+/** Matches gRPC's own services, which are imported only by name, and only if no other service has that name. */
 const builtIn = /^grpc\.(?:reflection|health|channelz)\./;
 
 /** The maximum number of files to request, so that a server cannot keep the command running forever. */
@@ -71,7 +71,9 @@ export async function protoOfServer(
   const server = await ServerFiles.of(client, metadata);
   const mains = new Set<string>();
   for (const name of names.length === 0 ? [undefined] : names) {
-    const services = server.services.filter((service) => matchesName(service, name));
+    const matches = server.services.filter((service) => matchesName(service, name));
+    const own = matches.filter((service) => !builtIn.test(service));
+    const services = own.length > 0 || name === undefined ? own : matches;
     const available = `Available services: ${server.services.join(", ") || "none"}`;
     if (services.length === 0) throw new UsageError(`Unknown service "${name ?? "*"}". ${available}`);
     for (const service of services) mains.add(await server.fileWith(service));
@@ -103,10 +105,7 @@ class ServerFiles {
       try {
         const response = await query({ type: "listServices", value: "" });
         const listed = response.type === "listServicesResponse" ? response.value.service.map(({ name }) => name) : [];
-        return new ServerFiles(
-          listed.filter((name) => !builtIn.test(name)),
-          query,
-        );
+        return new ServerFiles(listed, query);
       } catch (error) {
         if (!isRpcError(error) || error.code !== "unimplemented") throw error;
       }

@@ -1,7 +1,8 @@
 import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
-import { text } from "node:stream/consumers";
+import { buffer, text } from "node:stream/consumers";
 import { setTimeout } from "node:timers/promises";
+import { runPlugin } from "./idl/proto/plugin.ts";
 import { runCommand } from "./run-command.ts";
 import { escapeControls } from "./terminal.ts";
 import { textInput } from "./text-input.ts";
@@ -25,4 +26,15 @@ export async function main(): Promise<void> {
   });
   // Standard input may still be open after a streaming call has ended, and would keep the process alive.
   process.stdin.destroy();
+}
+
+/** Runs `protoc-gen-pipit` with the standard streams of this process. */
+export async function pluginMain(): Promise<void> {
+  const warn = (line: string): void => console.error(escapeControls(`protoc-gen-pipit: ${line}`));
+  if (!process.stdin.isTTY && process.argv.length === 2) {
+    process.stdout.write(runPlugin(await buffer(process.stdin), warn));
+    return;
+  }
+  warn("This is a plugin. Run it with `buf generate`, or with `protoc --pipit_out=DIR`");
+  process.exitCode = 2;
 }

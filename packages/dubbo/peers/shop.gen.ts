@@ -146,7 +146,7 @@ export const Payment = union({ $unknown: OtherPayment, Card: Card });
 export type Payment = Infer<typeof Payment>;
 
 /** `org.acme.shop.Shop$Order` */
-export const Order = message({
+const Order$ = message({
   id: implicit(nullable(int64)),
   owner: implicit(nullable(string)),
   state: implicit(nullable(State)),
@@ -176,8 +176,9 @@ export const Order = message({
   get parent() { return implicit(nullable(Order)); },
   anything: implicit(nullable(any)),
 }, { name: "org.acme.shop.Shop$Order" });
-export interface Order extends Infer<typeof Order> {}
-export interface OrderInput extends InferInput<typeof Order> {}
+export interface Order extends Infer<typeof Order$> {}
+export interface OrderInput extends InferInput<typeof Order$> {}
+export const Order: Codec<Order, OrderInput> = Order$;
 
 /** `org.acme.shop.Shop$Page<org.acme.shop.Shop$Order>` */
 const OrderPageStruct = message({

@@ -32,6 +32,10 @@ export interface TypeModel<Type> {
   readonly partsOf: (type: Type) => readonly Type[];
   /** Whether a field of the type has a default value. */
   readonly hasDefaults: (type: Type) => boolean;
+  /** The type's name in warnings. */
+  readonly fullName: (type: Type) => string;
+  /** Set if modules share their types. Returns the expression for a type that another module declares. */
+  readonly importedName?: (type: Type) => string | undefined;
 }
 
 interface Enum<Value> {
@@ -51,7 +55,12 @@ export class ContractWriter<Type> {
   /** The IDL types that are used, directly or indirectly, by a field of some message or struct. */
   readonly #nested: ReadonlySet<Type>;
   readonly #imports = new Set<string>();
+  /** The namespace of each other module that is imported, by its specifier. */
+  readonly #modules = new Map<string, string>();
   readonly #constants = new Set(takenNames);
+  /** The IDL declaration that each constant stands for. */
+  readonly #owners = new Map<string, string>();
+  readonly #collisions: string[] = [];
   readonly #declarations: string[] = [];
   /** The name of the constant generated for each IDL type. `isOpen` is true until its definition is complete. */
   readonly #types = new Map<Type, { readonly name: string; isOpen: boolean }>();
@@ -78,6 +87,14 @@ export class ContractWriter<Type> {
   import(name: string): string {
     this.#imports.add(name);
     return name;
+  }
+
+  /** Imports another generated module, and returns its namespace. The `$` sets it apart from all exported names. */
+  importModule(specifier: string): string {
+    const stem = specifier.replaceAll(/^.*\/|\.gen(?:\.\w+)?$/g, "").replaceAll(/\W/g, "_");
+    const namespace = this.#modules.get(specifier) ?? this.constant([`$${stem}_proto`]);
+    this.#modules.set(specifier, namespace);
+    return namespace;
   }
 
   /** Returns the one-line source of a call to a `pipit` function, such as `array(string)`, and imports the function. */
@@ -133,19 +150,34 @@ export class ContractWriter<Type> {
     return commented(comment, surround(before, text, after));
   }
 
-  /** Reserves a name for a constant: the first available candidate, or else the last candidate with a number. */
-  constant(candidates: readonly string[]): string {
+  /**
+   * Reserves a name for a constant: the first available candidate, or else the last candidate with a number.
+   *
+   * @param owner the IDL declaration that the constant stands for, for the warning about collisions
+   */
+  constant(candidates: readonly string[], owner?: string): string {
     const names = candidates.map((candidate) => candidate.replace(/^(?=\d)|^$/, "_"));
     const last = names.at(-1) as string;
     let name = names.find((candidate) => !this.#constants.has(candidate)) ?? last;
     for (let count = 2; this.#constants.has(name); count++) name = `${last}${count}`;
     this.#constants.add(name);
+    if (owner === undefined) return name;
+    const first = this.#owners.get(names[0] as string);
+    if (first !== undefined) this.#collisions.push(`  ${names[0]} is ${first}, so ${owner} is ${name}`);
+    this.#owners.set(name, owner);
     return name;
   }
 
   /** Reserves the names of types in this order, before other types can take them. */
   reserve(types: readonly Type[]): void {
-    for (const type of types) this.#reserved.set(type, this.constant(this.#model.constantNames(type)));
+    for (const type of types) this.nameOf(type);
+  }
+
+  /** Returns the name of a type's constant. The first call reserves it. */
+  nameOf(type: Type): string {
+    const name = this.#reserved.get(type) ?? this.constant(this.#model.constantNames(type), this.#model.fullName(type));
+    this.#reserved.set(type, name);
+    return name;
   }
 
   /**
@@ -155,25 +187,37 @@ export class ContractWriter<Type> {
    * @param isStruct whether to declare the value type as an interface, whose name editors show, instead of an alias
    */
   reference(type: Type, isStruct: boolean): string {
+    const imported = this.#model.importedName?.(type);
+    if (imported !== undefined) return imported;
     const known = this.#types.get(type);
     if (known?.isOpen === true) this.#needsGetter = true;
     if (known !== undefined) return known.name;
-    const name = this.#reserved.get(type) ?? this.constant(this.#model.constantNames(type));
+    const name = this.nameOf(type);
     const state = { name, isOpen: true };
     this.#types.set(type, state);
     const text = this.#model.define(this, type);
     state.isOpen = false;
-    const isAnnotated = isStruct && this.#needsAnnotation(type);
-    const constant = isAnnotated ? this.constant([`${name}Struct`]) : name;
+    const { partsOf, fullName } = this.#model;
+    const parts = reachable(partsOf(type), partsOf);
+    // Without a named type, TypeScript writes `any` into the `.d.ts` where a type refers to itself.
+    const isRecursive = parts.has(type);
+    const isAnnotated = isRecursive ? this.options.lossless === true : isStruct && this.#needsAnnotation(type, parts);
+    const constant = isAnnotated ? this.constant([isRecursive ? `${name}$` : `${name}Struct`]) : name;
     const open = `${isAnnotated ? "" : "export "}const ${constant} = `;
     const infer = `${this.#importType("Infer")}<typeof ${constant}>`;
-    const input = isStruct && this.#hasInputTypes ? this.constant([`${name}Input`, `${name}Init`]) : undefined;
+    const input =
+      isStruct && this.#hasInputTypes
+        ? this.constant([`${name}Input`, `${name}Init`], `the input of ${fullName(type)}`)
+        : undefined;
     const lines = [
       format(commented(this.#model.commentOf(type), surround(open, text, ";"))),
       isStruct ? `export interface ${name} extends ${infer} {}` : `export type ${name} = ${infer};`,
     ];
     if (input) lines.push(`export interface ${input} extends ${this.#importType("InferInput")}<typeof ${constant}> {}`);
-    if (isAnnotated) {
+    if (isAnnotated && !isStruct) {
+      lines.push(`type ${constant} = typeof ${constant};`, `export interface ${constant}Codec extends ${constant} {}`);
+      lines.push(`export const ${name}: ${constant}Codec = ${constant};`);
+    } else if (isAnnotated) {
       const codec = input
         ? `${this.#importType("Codec")}<${name}, ${input}>`
         : `${this.#importType("CodecFor")}<${name}>`;
@@ -188,14 +232,30 @@ export class ContractWriter<Type> {
     this.#declarations.push(format(text));
   }
 
-  /** Embeds IDL files, by name, as the constant `idl`. The services that are written afterwards refer to it. */
-  embed(language: string, files: Iterable<readonly [name: string, text: string]>): void {
-    const members = Array.from(files, ([name, text]) => `    ${keyOf(name)}: ${templateOf(text)},`);
+  /**
+   * Embeds IDL files, by name, as the constant `idl`. The services that are written afterwards refer to it.
+   *
+   * @param options the custom options of Protobuf, by declaration
+   * @param namespaces the modules whose files are included
+   */
+  embed(
+    language: string,
+    files: Iterable<readonly [name: string, text: string]>,
+    options?: readonly (readonly [key: string, values: object])[],
+    namespaces: readonly string[] = [],
+  ): void {
+    const block = (key: string, members: readonly string[]): string =>
+      `  ${key}: {${members.map((member) => `\n    ${member},`).join("")}${members.length > 0 ? "\n  " : ""}},`;
+    const texts = Array.from(files, ([name, text]) => `${keyOf(name)}: ${templateOf(text)}`);
+    const values = options?.map(([key, value]) => `${keyOf(key)}: ${JSON.stringify(value)}`);
     this.#constants.add("idl").add("EmbeddedIdl");
     this.#idl = [
       "/** The schema that transports use, so that they need no file at run time. */",
       `export const idl: ${this.#importType("EmbeddedIdl")} = {`,
-      `  format: "${language}",\n  files: {\n${members.join("\n")}\n  },\n};`,
+      `  format: "${language}",`,
+      block("files", [...namespaces.map((namespace) => `...${namespace}.idl.files`), ...texts]),
+      ...(values === undefined ? [] : [block("options", values)]),
+      "};",
     ].join("\n");
   }
 
@@ -206,14 +266,21 @@ export class ContractWriter<Type> {
   }
 
   /** Returns the source of the complete generated module: imports, types, and then `contracts`. */
-  module(fileName: string, contracts: readonly string[]): string {
+  module(fileName: string, contracts: readonly string[], generator = "pipit generate"): string {
+    if (this.#collisions.length > 0) {
+      const warning = "These names collide, so a new declaration can give them to other types:";
+      this.options.onWarning?.([warning, ...this.#collisions].join("\n"));
+    }
     // A line break in the name would end the comment.
     const name = fileName.replaceAll(/[\n\r\u2028\u2029]/g, " ");
     const comment = this.options.lossless
-      ? `// Code generated by \`pipit generate\` from ${name}. DO NOT EDIT.`
+      ? `// Code generated by \`${generator}\` from ${name}. DO NOT EDIT.`
       : `// Written by \`pipit import ${name}\`, and yours to edit. Leave out what you do not use.`;
     const names = [...this.#imports].sort((a, b) => (a.replace("type ", "") < b.replace("type ", "") ? -1 : 1));
-    const imports = format(bracket("import {", names, '} from "pipit";'));
+    const imports = [
+      format(bracket("import {", names, '} from "pipit";')),
+      ...Array.from(this.#modules, ([path, namespace]) => `import * as ${namespace} from ${JSON.stringify(path)};`),
+    ].join("\n");
     const idl = this.#idl === undefined ? [] : [this.#idl];
     return [`${comment}\n${imports}`, ...idl, ...this.#declarations, ...contracts].join("\n\n");
   }
@@ -225,13 +292,12 @@ export class ContractWriter<Type> {
 
   /**
    * Whether a struct's generated constant gets an explicit type, so that enclosing structs do not repeat its fields in
-   * the `.d.ts`. False if it is recursive, or if it has defaults but no type for its input.
+   * the `.d.ts`. False if it has defaults but no type for its input.
    */
-  #needsAnnotation(type: Type): boolean {
-    if (!this.#nested.has(type) || this.options.optional) return false;
-    const { partsOf, hasDefaults } = this.#model;
-    const parts = reachable(partsOf(type), partsOf);
-    return !parts.has(type) && (this.#hasInputTypes || ![type, ...parts].some(hasDefaults));
+  #needsAnnotation(type: Type, parts: ReadonlySet<Type>): boolean {
+    const { hasDefaults, importedName } = this.#model;
+    if (!(this.#nested.has(type) || importedName) || this.options.optional) return false;
+    return this.#hasInputTypes || ![type, ...parts].some(hasDefaults);
   }
 }
 

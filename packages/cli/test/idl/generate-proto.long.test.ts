@@ -4,10 +4,21 @@ import { dirname, join, relative } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { buildSync } from "esbuild";
-import { createClient, createServer, service, struct, tcp, type Transport, unary, type UntypedService } from "pipit";
+import {
+  createClient,
+  createServer,
+  type EmbeddedIdl,
+  Health,
+  service,
+  struct,
+  tcp,
+  type Transport,
+  unary,
+  type UntypedService,
+} from "pipit";
 import { dubbo } from "pipit/dubbo";
 import { grpc, grpcClient, loadProto } from "pipit/grpc";
-import { readProto } from "pipit/protobuf";
+import { customOptions, packAny, readProto } from "pipit/protobuf";
 import { modulesFolder } from "../../peers/modules-folder.ts";
 import { importModule } from "../../src/import-module.ts";
 import { readIfThere } from "../../src/node-files.ts";
@@ -188,6 +199,83 @@ test("the inputs include the files of an import public", async () => {
   assert.match((await pipit("generate", all)).out, /export const Ones = /);
 });
 
+test("a folder stands for the IDL files below it", async () => {
+  const files = ["a.proto", "v1/b.proto"].map((name, i) => write(`all/${name}`, `message M${i} {}`));
+  write("all/node_modules/c.proto", "message Skipped {}");
+  assert.deepEqual(await pipit("generate", at("all")), await pipit("generate", ...files));
+  write("thrift/a.thrift", "struct A {}");
+  assert.match((await pipit("generate", at("thrift"))).out, /export const A = /);
+});
+
+test("built-in files are inputs", async () => {
+  const inputs = ["google/rpc/error_details.proto", "google/protobuf/empty.proto"];
+  const { RetryInfo, Empty } = await generated<"RetryInfo" | "Empty">(at("details.ts"), ...inputs);
+  assert.equal(packAny(RetryInfo as never, {} as never).typeUrl, "type.googleapis.com/google.rpc.RetryInfo");
+  assert.equal(packAny(Empty as never, {} as never).typeUrl, "type.googleapis.com/google.protobuf.Empty");
+});
+
+test("reflection provides channelz only by name, so that it takes no name of another type", async () => {
+  const text = (name: string) => `message Server {} service ${name} { rpc Get (Server) returns (Server); }`;
+  const channelz = write("z/channelz.proto", `package grpc.channelz.v1; ${text("Channelz")}`);
+  const own = write("z/own.proto", `package own; ${text("Own")}`);
+  const { Channelz, Own } = await generated<"Channelz" | "Own">(at("z.ts"), channelz, own);
+  await using server = createServer().handle(Channelz, { get: echo }).handle(Own, { get: echo });
+  const target = `127.0.0.1:${(await server.listen({ host: "127.0.0.1", transport: grpc({ reflection: true }) })).port}`;
+  assert.doesNotMatch((await pipit("generate", target)).out, /channelz/);
+  assert.match((await pipit("generate", target, "Channelz")).out, /export const Channelz = /);
+  assert.equal((await pipit("call", `grpc://${target}`, "grpc.channelz.v1.Channelz/Get", "{}")).out, "{}");
+});
+
+test("colliding names are reported", async () => {
+  const [orders = "", audit = ""] = ["orders", "audit"].map((name) =>
+    write(`events/${name}.proto`, `package shop.${name}; message Event {}`),
+  );
+  assert.equal((await pipit("generate", orders)).errors, "");
+  const { errors } = await pipit("generate", orders, audit);
+  assert.match(errors, /Event is shop\.audit\.Event, so shop\.orders\.Event is OrdersEvent$/);
+});
+
+test("custom options are read from every kind of declaration, and those that are dropped are reported", async () => {
+  const kinds = ["File", "Service", "Message", "Oneof", "Enum", "EnumValue"];
+  const extensions = kinds.map((kind) => `extend google.protobuf.${kind}Options { bool on_${kind} = 50000; }`);
+  const path = write(
+    "options.proto",
+    `syntax = "proto3"; package a.b; import "google/protobuf/descriptor.proto"; ${extensions.join(" ")}
+    option (on_File) = true;
+    service S { option (b.on_Service) = false; rpc Get (M) returns (M) { option (gone.http).get = "/"; } }
+    message M { option (on_Message) = true; oneof one_of { option (on_Oneof) = true; int32 n = 1; } }
+    enum E { option (on_Enum) = 7; E_FIRST = 0 [(on_EnumValue) = true]; }`,
+  );
+  assert.match((await pipit("generate", path)).errors, /^Dropped custom options .*: \(gone\.http\), \(on_Enum\)$/);
+  const { idl, S } = await generated<"S">(at("options.ts"), path);
+  assert.deepEqual(idl.options, {
+    "a/b/options.proto": { "a.b.on_File": true },
+    "a.b.S": { "a.b.on_Service": false },
+    "a.b.M": { "a.b.on_Message": true },
+    "a.b.M/oneOf": { "a.b.on_Oneof": true },
+    "a.b.E/first": { "a.b.on_EnumValue": true },
+  });
+  assert.deepEqual(customOptions(S), { "a.b.on_Service": false });
+  assert.deepEqual(customOptions(S.methods["get"]?.request as never), { "a.b.on_Message": true });
+  assert.deepEqual(customOptions(Health), {});
+  assert.throws(() => customOptions(loadProto(path)["a.b.S"] as UntypedService), /not embedded/);
+});
+
+test("a client parses only the declarations that the called method uses", async () => {
+  const idl = Leases.methods["ttlOf"]?.idl as EmbeddedIdl;
+  const files = Object.entries(idl.files).map(([name, text]) => [name, `${text}\nmessage Unused { invalid }`]);
+  const broken = service(Leases.name, Leases.methods, { idl: { ...idl, files: Object.fromEntries(files) } });
+  await withServer(Leases, grpc(), (target) => assertEchoes(broken, target, grpc()));
+});
+
+test("an embedded schema may have any layout", async () => {
+  for (const text of [leasesText, leasesText.replaceAll(/\/\/.*|\n/g, " ")]) {
+    const idl = { format: "protobuf", files: { "leases.proto": text, "lib/money.proto": money } };
+    const written = service(Leases.name, Leases.methods, { idl });
+    await withServer(Leases, grpc(), (target) => assertEchoes(written, target, grpc()));
+  }
+});
+
 test("grpc() names the fix for a contract without a schema", async () => {
   const Plain = service("shop.Plain", { get: unary(struct({}), struct({})) });
   const server = createServer().handle(Plain, { get: () => ({}) });
@@ -222,7 +310,6 @@ test("--check fails for a missing or stale module, and accepts CRLF", async () =
 test("errors name the fix", async () => {
   assert.match((await pipit("generate", leases[0])).errors, /"lib\/money.proto" .*not found: add an include path \(-I/);
   assert.match((await pipit("generate", ...leases, "--int64", "long")).errors, /takes bigint, number, string/);
-  assert.match((await pipit("generate", at("api"))).errors, /For IDL files, list each file/);
   for (const out of [folder, leases[0]]) {
     assert.match((await pipit("generate", ...leases, "--out", out)).errors, /--out takes the TypeScript file/);
   }

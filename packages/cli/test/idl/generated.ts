@@ -29,7 +29,8 @@ export async function generated<Name extends string>(
   out: string,
   ...args: readonly string[]
 ): Promise<Generated<Name>> {
-  assert.equal((await pipit("generate", ...args, "--out", out)).errors, "");
+  const { code, errors } = await pipit("generate", ...args, "--out", out);
+  assert.equal(code, 0, errors);
   return (await importModule(out)) as Generated<Name>;
 }
 

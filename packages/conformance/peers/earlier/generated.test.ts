@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { after, test } from "node:test";
 import { pathToFileURL } from "node:url";
 import { root } from "../../../../tooling/repository.ts";
@@ -9,7 +9,7 @@ import { run } from "../../../../tooling/run.ts";
 import type { GeneratedCommand } from "./programs/generated.ts";
 import { Releases } from "./releases.ts";
 import { type Release, releasesSince, sources } from "./sources.ts";
-import { assertCompiles, writeDeclarations } from "./surface.ts";
+import { assertCompiles, assertPublishable, writeDeclarations } from "./surface.ts";
 
 /* Modules that an earlier release generated compile and run with today's packages, beside regenerated modules. */
 
@@ -32,6 +32,25 @@ const calls = [
   ["tree.thrift", ["native", "thrift"], { service: "Trees", method: "copy", request: tree }],
   ["shop.jar", ["native", "dubbo", "triple"], { service: "Shop", method: "tags", request: { data: ["a", null] } }],
 ] as const;
+
+test("the declarations of recursive Protobuf, Thrift and Java types contain no any", async () => {
+  const modules = join(folder, "today", "published");
+  const values = "union Value { 1: list<Value> items, 2: Box box } struct Box { 1: Value value }";
+  writeFileSync(join(folder, "values.thrift"), values);
+  const tests = join(root, "packages/cli/test");
+  for (const input of [join(folder, "values.thrift"), join(tests, "tree.proto"), join(tests, "tree.thrift")]) {
+    const args = ["generate", input, "--out", join(modules, `${basename(input)}.gen.ts`)];
+    const { ok, output } = await run("node", [releases.command("today"), ...args]);
+    assert.ok(ok, output);
+  }
+  cpSync(join(root, "packages/dubbo/peers/shop.gen.ts"), join(modules, "shop.gen.ts"));
+  const use = `import { array } from "pipit"; import { Value } from "./dist/values.thrift.gen.js";
+    export const Values = array(Value);
+    Value.encode({ type: "items", value: [{ type: "box", value: { value: { type: "items", value: [] } } }] });
+    // @ts-expect-error
+    Value.encode({ type: "items", value: [{ type: "items", value: [{ type: "itmes", value: [] }] }] });`;
+  await assertPublishable(modules, use);
+});
 
 for (const release of earlier) {
   const modules = join(folder, "today", `generated-${release}`);
@@ -66,6 +85,14 @@ for (const release of earlier) {
       );
       assert.ok(before !== null && before.length > 0, input);
       assert.deepEqual({ input, lost: before.filter((name) => now?.includes(name) !== true) }, { input, lost: [] });
+    }
+  });
+
+  test(`--check reports the Protobuf modules and the recursive types of ${release} as stale`, async () => {
+    for (const input of ["kinds.proto", "tree.thrift"]) {
+      const args = [releases.command("today"), "generate", input, "--out", sourceOf(release, input), "--check"];
+      const { output } = await run("node", args, { cwd: join(sources[release], "packages/cli/test") });
+      assert.match(output, /is out of date/u);
     }
   });
 

@@ -164,3 +164,25 @@ function genericTypes(folder: string): ReadonlySet<string> {
     ),
   );
 }
+
+/**
+ * Compiles the modules in `modules`, a folder beside declarations that {@link writeDeclarations} wrote, to `dist`.
+ * Asserts that their declarations contain no `any`, and that the program `use` compiles with them.
+ */
+export async function assertPublishable(modules: string, use: string, tsc = "tsc"): Promise<void> {
+  const compile = async (project: object, more: object): Promise<void> => {
+    const compilerOptions = { target: "es2022", module: "nodenext", strict: true, skipLibCheck: true, types: [] };
+    const config = { ...project, compilerOptions: { ...compilerOptions, declaration: true, rootDir: ".", ...more } };
+    writeFileSync(join(modules, "tsconfig.json"), JSON.stringify(config));
+    const { ok, output } = await run(tsc, ["-p", modules]);
+    assert.ok(ok, output);
+  };
+  await compile({ include: ["**/*.gen.ts"] }, { outDir: "dist" });
+  const names = readdirSync(join(modules, "dist"), { recursive: true, encoding: "utf8" });
+  for (const name of names.filter((one) => one.endsWith(".d.ts"))) {
+    const code = readFileSync(join(modules, "dist", name), "utf8").replaceAll(/\/\*[^]*?\*\/|".*?"/gu, "");
+    assert.doesNotMatch(code, /\bany\b/u, name);
+  }
+  writeFileSync(join(modules, "use.ts"), use);
+  await compile({ files: ["use.ts"] }, { outDir: "used" });
+}

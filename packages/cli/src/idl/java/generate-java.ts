@@ -34,6 +34,7 @@ const model: TypeModel<Declared> = {
   commentOf: ({ type, kind }) => `${kind === "unknownSubclass" ? "Any other subclass of " : ""}\`${typeText(type)}\``,
   partsOf: ({ members }) => [...members.values()].flatMap(declaredIn),
   hasDefaults: () => true,
+  fullName: ({ type }) => typeText(type),
 };
 
 /** Returns the source of a module with the contracts of the interfaces among `inputs`. */

@@ -75,7 +75,7 @@ function findInterface(classes: ClassPath, given: string): string {
   const all = classes.all().filter(({ flags, methods }) => flags & Access.interface && methods.length > 0);
   const similar = all.filter(({ name }) => name.toLowerCase().includes(simpleName(given).toLowerCase()));
   const lines = (similar.length > 0 ? similar : all).slice(0, 30).map(({ name }) => `\n  ${name}`);
-  if (given === "" && all.length === 0) throw new UsageError("Found no Java interface. For IDL files, list each file");
+  if (given === "" && all.length === 0) throw new UsageError("Found no Java interface, .proto file or .thrift file");
   const problem =
     given === "" ? "No interface is given" : `${given} is ${file ? "not an interface" : "not in the jars"}`;
   throw new UsageError(

@@ -3,6 +3,7 @@
  * from a descriptor set or from gRPC reflection (`"optional"`), or made by `descriptorOf` (`"LABEL_OPTIONAL"`).
  */
 import { groupBy, lastPart } from "@pipit/idl/internal";
+import { encodedOptions } from "@pipit/protobuf/internal";
 import { snakeCase } from "../names.ts";
 
 /** The members that all descriptors have. */
@@ -63,10 +64,14 @@ interface MethodDescriptor extends Declaration {
   readonly serverStreaming?: boolean;
 }
 
-/** The `.proto` source of a file. Omits reserved numbers, and the options that affect neither contracts nor data. */
-export function textOfDescriptor(file: FileDescriptor): string {
+/**
+ * The `.proto` source of a file. Omits reserved numbers, and standard options that affect neither contracts nor data.
+ *
+ * @param definesOptions whether to keep the extensions that define custom options
+ */
+export function textOfDescriptor(file: FileDescriptor, definesOptions = false): string {
   const { syntax, edition, dependency = [], publicDependency = [], service = [] } = file;
-  const printer = new Printer(file);
+  const printer = new Printer(file, definesOptions);
   return [
     syntax === "editions" ? `edition = "${wordOf(edition)}";` : `syntax = "${syntax || "proto2"}";`,
     ...(file.package ? [`package ${file.package};`] : []),
@@ -90,8 +95,10 @@ const pathMembers: Readonly<Record<string, Readonly<Record<number, string>>>> = 
 class Printer {
   readonly #isProto2: boolean;
   readonly #comments = new Map<unknown, string>();
+  readonly #definesOptions: boolean;
 
-  constructor(file: FileDescriptor) {
+  constructor(file: FileDescriptor, definesOptions: boolean) {
+    this.#definesOptions = definesOptions;
     this.#isProto2 = file.syntax !== "proto3" && file.syntax !== "editions";
     for (const { path, leadingComments, trailingComments } of file.sourceCodeInfo?.location ?? []) {
       let [member, found]: [string, unknown] = ["file", file];
@@ -146,9 +153,8 @@ class Printer {
       ...types.flatMap((type) => (implied.includes(type) ? [] : this.block("message", type, this.#body(type)))),
       ...members,
       ...extensionRange.map(({ start, end }) => `extensions ${start} to ${end - 1};`),
-      // Custom options are omitted, and so are their definitions.
       ...extension
-        .filter(({ extendee = "" }) => !isOptions(extendee))
+        .filter(({ extendee = "" }) => this.#definesOptions || !isOptions(extendee))
         .flatMap((field) => this.block("extend", { name: field.extendee ?? "" }, this.#field(field, implied, false))),
     ];
   }
@@ -214,10 +220,15 @@ const keptOptions = ["allowAlias", "deprecated", "idempotencyLevel", "jstype", "
 
 function optionsOf({ options = {} }: Declaration): string[] {
   const features = Object.entries(options["features"] ?? {}).map(([name, value]) => ["features.", name, value]);
-  return [...keptOptions.map((name) => ["", name, options[name]]), ...features].flatMap(([prefix, name, value]) => {
-    const word = typeof value === "string" ? value.toUpperCase() : typeof value === "boolean" ? `${value}` : undefined;
-    return word === undefined ? [] : [`${prefix}${snakeCase(name as string)} = ${word}`];
-  });
+  const standard = [...keptOptions.map((name) => ["", name, options[name]]), ...features].flatMap(
+    ([prefix, name, value]) => {
+      const word =
+        typeof value === "string" ? value.toUpperCase() : typeof value === "boolean" ? `${value}` : undefined;
+      return word === undefined ? [] : [`${prefix}${snakeCase(name as string)} = ${word}`];
+    },
+  );
+  const custom = options["$unknown"] as Uint8Array | undefined;
+  return custom ? [...standard, `${encodedOptions} = "${Buffer.from(custom).toString("hex")}"`] : standard;
 }
 
 /** The options `default` and `json_name`. Descriptors store `bytes` defaults escaped, but `string` ones unescaped. */

@@ -1,20 +1,28 @@
 /** Reads file descriptors, from a descriptor set or from gRPC reflection. */
-import { parseProto, type Proto, protobuf, type ProtobufCodec } from "@pipit/protobuf";
-import { parseAll } from "@pipit/protobuf/internal";
-import { unchecked } from "../../support/unchecked.ts";
+import { parseProto, type Proto, type ProtoMessage, protobuf } from "@pipit/protobuf";
+import { losslessCodecs, parseAll } from "@pipit/protobuf/internal";
 import { type FileDescriptor, textOfDescriptor } from "./descriptor-text.ts";
 
 /** Returns a function that decodes a message of `descriptor.proto`, such as `FileDescriptorSet`. */
 export function descriptorDecoder<T>(name: string): (bytes: Uint8Array) => T {
   const proto = parseProto('syntax = "proto3"; import "google/protobuf/descriptor.proto";');
-  const codec: ProtobufCodec<unknown> = protobuf(unchecked, proto, `google.protobuf.${name}`);
+  const fullName = `google.protobuf.${name}`;
+  // A lossless codec keeps custom options, in `$unknown`.
+  const codec = protobuf(losslessCodecs()(proto.types.get(fullName) as ProtoMessage), proto, fullName);
   return (bytes) => codec.decode(bytes) as T;
 }
 
 /** Parses the files with the given names and their imports, as `parseAll` does. */
 export function protoOfDescriptors(names: readonly string[], files: ReadonlyMap<string, FileDescriptor>): Proto {
+  const parse = (definesOptions: boolean): Proto =>
+    parseAll(names, (name) => files.get(name) && textOfDescriptor(files.get(name) as FileDescriptor, definesOptions));
   try {
-    return parseAll(names, (name) => files.get(name) && textOfDescriptor(files.get(name) as FileDescriptor));
+    return parse(true);
+  } catch {
+    // Servers often lack the files that the definitions of options need.
+  }
+  try {
+    return parse(false);
   } catch (error) {
     const fix = "pass the .proto files, or a descriptor set that protoc wrote with --include_imports";
     throw new Error((error as Error).message.replace(/add an include path.*/, fix), { cause: error });

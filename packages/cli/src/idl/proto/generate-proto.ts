@@ -1,25 +1,26 @@
 /** The Protobuf side of `pipit generate`: it reads the inputs, and chooses the `.proto` text to embed. */
 import { basename, posix, relative, resolve, sep } from "node:path";
 import type { ReadFile } from "@pipit/idl/internal";
-import { descriptorOf, type Proto, type ProtoExtension, type ProtoFile } from "@pipit/protobuf";
-import { builtInFile, readProtos } from "@pipit/protobuf/internal";
+import type { Proto, ProtoFile } from "@pipit/protobuf";
+import { builtInFile, isBundled, optionReader, readProtos } from "@pipit/protobuf/internal";
 import { UsageError } from "../../support/usage-error.ts";
 import type { ImportOptions } from "../contract-writer.ts";
 import { reachable } from "../reachable.ts";
-import { type FileDescriptor, isOptions, textOfDescriptor } from "./descriptor-text.ts";
+import type { FileDescriptor } from "./descriptor-text.ts";
 import { descriptorDecoder, protoOfDescriptors } from "./descriptors.ts";
+import { embeddedImports, embeddedOptions, embeddedText } from "./embedding.ts";
 import { importProto } from "./import-proto.ts";
-import { declaredIn, partsOf } from "./proto-model.ts";
 
 /** Returns the source of the module that `pipit generate` writes for `.proto` files, or for descriptor sets. */
 export function generateProto(paths: readonly string[], read: ReadFile, options: ImportOptions): string {
   const isSource = paths.every((path) => /\.proto$/i.test(path));
   // With absolute paths, the search for imports does not depend on the working directory.
   const folders = options.includePaths?.map((folder) => resolve(folder)) ?? [];
-  const sorted = paths.map((path) => resolve(path)).sort();
+  const locate = (path: string): string => (isBundled(path) && read(path) === undefined ? path : resolve(path));
+  const sorted = [...new Set(paths.map(locate))].sort();
   const proto = isSource ? readProtos(sorted, read, folders) : readDescriptorSets(paths, read);
   return moduleOfProto(proto, options, ({ path, package: name }) => {
-    if (!sorted.includes(path)) return path;
+    if (!sorted.includes(path) || isBundled(path)) return path;
     const inside = folders.map((folder) => relative(folder, path)).find((one) => !one.startsWith(".."));
     return inside?.replaceAll(sep, "/") ?? posix.join(...name.split("."), basename(path));
   });
@@ -63,13 +64,7 @@ export function moduleOfProto(
   const exportsOf = ({ imports }: ProtoFile): ProtoFile[] =>
     filesOf(imports.flatMap(({ path, kind }) => (options.lossless && kind === "public" ? [path] : [])));
   const inputs = [...reachable(filesOf(proto.files[0]?.imports.map(({ path }) => path) ?? []), exportsOf)];
-  // Imports that only define options are dropped: they may be missing, which would break reflection clients.
-  const importsOf = (file: ProtoFile): ProtoFile[] => {
-    // An input may import a type only to name it as the content of an `Any`.
-    const direct = filesOf(inputs.includes(file) ? file.imports.map(({ path }) => path) : []);
-    const kept = direct.filter(({ extensions }) => !extensions.some(({ extendee }) => isOptions(extendee)));
-    return [...new Set([...filesOf(usedFiles(file, proto)), ...kept])].filter((one) => one !== file);
-  };
+  const importsOf = (file: ProtoFile): readonly ProtoFile[] => embeddedImports(file, proto, inputs.includes(file));
   const names = new Map<ProtoFile, string>();
   for (const file of reachable(inputs, importsOf)) {
     let name = preferredName(file);
@@ -77,25 +72,12 @@ export function moduleOfProto(
     names.set(file, name);
   }
   const files = Array.from(names).flatMap(([file, name]) => {
-    if (builtInFile(name) !== undefined) return [];
-    const dependency = importsOf(file).map((one) => names.get(one) as string);
-    const descriptor = { ...descriptorOf(file), name, dependency: dependency.sort(), publicDependency: [] };
-    return [[name, textOfDescriptor(descriptor)] as const];
+    if (builtInFile(name) !== undefined && !(inputs.includes(file) && file.path === name)) return [];
+    const imports = importsOf(file).map((one) => names.get(one) as string);
+    return [[name, embeddedText(file, name, imports)] as const];
   });
   const more = inputs.length > 3 ? ` and ${inputs.length - 3} more` : "";
   const firsts = inputs.slice(0, 3).map((file) => names.get(file));
-  return importProto(proto, firsts.join(", ") + more, options, { inputs, files });
-}
-
-/** The paths of the files that declare the types to which a file refers. */
-function usedFiles(file: ProtoFile, { types }: Proto): readonly string[] {
-  const declared = declaredIn(file);
-  const extensions: readonly ProtoExtension[] = [file, ...declared]
-    .flatMap((scope) => ("extensions" in scope ? scope.extensions : []))
-    .filter(({ extendee }) => !isOptions(extendee));
-  return [
-    ...declared.flatMap(partsOf),
-    ...file.services.flatMap(({ methods }) => methods.flatMap(({ request, response }) => [request, response])),
-    ...extensions.flatMap(({ type, extendee }) => [type, types.get(extendee)]),
-  ].flatMap((type) => (typeof type === "object" ? [type.file] : []));
+  const custom = options.lossless ? embeddedOptions(names, optionReader(proto), options.onWarning) : undefined;
+  return importProto(proto, firsts.join(", ") + more, options, { inputs, files, options: custom });
 }

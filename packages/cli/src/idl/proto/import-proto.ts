@@ -16,6 +16,7 @@ import {
   inferredMembers,
   inferredTypes,
   losslessLeaf,
+  type OptionTable,
 } from "@pipit/protobuf/internal";
 import { commented, type SourceText, surround } from "../../text/source-text.ts";
 import {
@@ -35,6 +36,13 @@ type Writer = ContractWriter<DeclaredType>;
 interface Embedding {
   readonly inputs: readonly ProtoFile[];
   readonly files: readonly (readonly [name: string, text: string])[];
+  readonly options: OptionTable["entries"] | undefined;
+  /** Set if every other file has a module of its own, from which its types and its schema are imported. */
+  readonly modules?: {
+    readonly specifierOf: (path: string) => string;
+    /** The paths of the files whose schemas the module's own schema imports. */
+    readonly imports: readonly string[];
+  };
 }
 
 /**
@@ -46,31 +54,73 @@ interface Embedding {
  */
 export function importProto(proto: Proto, fileName: string, options: ImportOptions, embedding?: Embedding): string {
   const inputs = embedding?.inputs ?? proto.files.slice(0, 1);
+  const { modules } = embedding ?? {};
   const services = inputs.flatMap((file) => file.services);
-  const types = inputs.flatMap((file) => file.types);
-  if (services.length + types.length === 0) throw new Error(`${fileName} declares no services or messages`);
-  const allTypes = proto.files.flatMap((file) => file.types);
-  const namesOf = (type: DeclaredType) => constantNames(type.name, options.lossless ? depthOf(type.name, proto) : 0);
-  const writer = new ContractWriter({ ...model, constantNames: namesOf }, allTypes, options);
-  if (embedding !== undefined) writer.embed("protobuf", embedding.files);
-  // Services are written last, but reserve their names first.
-  const constants = services.map(({ name }) => {
-    const names = embedding === undefined ? [lastPart(name)] : constantNames(name, 0);
-    const isTaken = types.some((type) => lastPart(type.name) === lastPart(name));
-    return writer.constant(names.map((local) => (isTaken ? `${local}Service` : local)));
-  });
-  const nested = options.lossless ? types.flatMap((type) => (type.kind === "enum" ? [] : declaredIn(type))) : [];
-  if (options.lossless) writer.reserve([...types, ...nested]);
-  for (const type of [...types, ...nested]) codecOf(writer, type);
+  const types = declaredTypes(inputs, options);
+  if (services.length + types.length === 0 && !modules) throw new Error(`${fileName} declares no services or messages`);
+  const namespaceOf = (path: string): string => writer.importModule(modules?.specifierOf(path) as string);
+  const importedName = (type: DeclaredType): string | undefined =>
+    type.file === fileName ? undefined : `${namespaceOf(type.file)}.${exportedName(type, proto, options)}`;
+  const allTypes = modules ? [] : proto.files.flatMap((file) => file.types);
+  const writer: Writer = new ContractWriter(
+    { ...modelOf(proto, options), ...(modules && { importedName }) },
+    allTypes,
+    options,
+  );
+  if (embedding) writer.embed("protobuf", embedding.files, embedding.options, modules?.imports.map(namespaceOf));
+  const constants = reserveNames(writer, inputs, embedding !== undefined);
+  for (const type of types) codecOf(writer, type);
   const contracts = services.map((service, i) => {
     const names = methodNames(service.methods, namerOf(writer));
     const members = service.methods.map((method, k) => methodOf(writer, method, names[k] as string));
     return writer.service(constants[i] as string, service.name, commentOf(service), members);
   });
-  return writer.module(fileName, contracts);
+  return writer.module(fileName, contracts, modules && "protoc-gen-pipit");
+}
+
+/** The types that get a constant even if nothing uses them: top-level ones, and if `lossless` then nested ones. */
+function declaredTypes(files: readonly ProtoFile[], { lossless }: ImportOptions): readonly DeclaredType[] {
+  const types = files.flatMap((file) => file.types);
+  return lossless ? [...types, ...types.flatMap((type) => (type.kind === "enum" ? [] : declaredIn(type)))] : types;
+}
+
+/** Reserves the names of the services, which it returns, and then those of the types. */
+function reserveNames(writer: Writer, files: readonly ProtoFile[], isEmbedded: boolean): readonly string[] {
+  const typeNames = new Set(files.flatMap((file) => file.types.map(({ name }) => lastPart(name))));
+  const constants = files
+    .flatMap((file) => file.services)
+    .map(({ name }) => {
+      const names = isEmbedded ? constantNames(name, 0) : [lastPart(name)];
+      return writer.constant(
+        names.map((local) => (typeNames.has(lastPart(name)) ? `${local}Service` : local)),
+        name,
+      );
+    });
+  if (writer.options.lossless) writer.reserve(declaredTypes(files, writer.options));
+  return constants;
+}
+
+/** For each file with a module of its own, a writer that has reserved the module's names. */
+const namers = new WeakMap<ProtoFile, Writer>();
+
+/** The name under which the module of a type's own file exports it. No other file affects the name. */
+function exportedName(type: DeclaredType, proto: Proto, options: ImportOptions): string {
+  const file = proto.files.find(({ path }) => path === type.file) as ProtoFile;
+  let namer = namers.get(file);
+  if (namer === undefined) {
+    namers.set(file, (namer = new ContractWriter(modelOf(proto, options), [], options)));
+    namer.embed("protobuf", []);
+    reserveNames(namer, [file], true);
+  }
+  return namer.nameOf(type);
+}
+
+function modelOf(proto: Proto, { lossless }: ImportOptions): TypeModel<DeclaredType> {
+  return { ...model, constantNames: ({ name }) => constantNames(name, lossless ? depthOf(name, proto) : 0) };
 }
 
 const model: Omit<TypeModel<DeclaredType>, "constantNames"> = {
+  fullName: ({ name }) => name,
   commentOf,
   partsOf,
   hasDefaults: (type) => type.kind === "message" && type.fields.some((field) => defaultOf(field) !== undefined),

@@ -42,6 +42,7 @@ export function createWriter(
 ): Writer {
   const model: TypeModel<DeclaredType> = {
     constantNames: ({ name, file }) => constantNames(name, file),
+    fullName: (type) => idlNameOf?.(type) ?? type.name,
     commentOf,
     partsOf,
     hasDefaults: (type) => type.kind !== "enum" && type.fields.some((field) => defaultOf(field, options) !== undefined),

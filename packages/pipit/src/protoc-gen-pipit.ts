@@ -1,0 +1,4 @@
+#!/usr/bin/env node
+import { pluginMain } from "@pipit/cli/internal";
+
+await pluginMain();
