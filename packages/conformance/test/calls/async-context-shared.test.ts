@@ -117,6 +117,7 @@ test("functions of a transport run where it was made", async () => {
   const key = note("key", "server.key");
   const server = createServer();
   let client: PipitClient | undefined;
+  let target = "";
   await new Promise<void>((resolve) => {
     const onTlsError = (): void => (seen.note("TlsOptions.onTlsError"), resolve());
     const names = { "other.example.com": { cert: () => (seen.note("TlsOptions.names"), cert()), key } };
@@ -126,12 +127,16 @@ test("functions of a transport run where it was made", async () => {
       .run("alice", () => server.listen({ transport }))
       .then(({ port }) => {
         // Speaks no TLS.
-        client = createClient({ target: `127.0.0.1:${port}` });
+        client = createClient({ target: (target = `127.0.0.1:${port}`) });
         return place.run("bob", () => client?.call(Health.methods.check, {}));
       })
       .catch(() => undefined);
   });
   await client?.close();
+  const verifyServer = (): boolean => (seen.note("TlsOptions.verifyServer"), true);
+  const transport = place.run("transport", () => tcp({ tls: { ca: pem("authority.pem"), verifyServer } }));
+  await using verifying = createClient({ target, transport });
+  await place.run("bob", () => verifying.call(Health.methods.check, {}));
   await server.close();
   check(seen, "transport", "TlsOptions");
 });

@@ -50,6 +50,7 @@ export const functions: Readonly<Record<string, Whose>> = {
   "TlsOptions.key": "transport",
   "TlsOptions.names": "transport",
   "TlsOptions.onTlsError": "transport",
+  "TlsOptions.verifyServer": "transport",
   "ZooKeeperServerOptions.password": "registry",
   // Not options.
   "client.use": "call",

@@ -264,6 +264,21 @@ const tlsRows: readonly OtherRow[] = [
     },
   },
   {
+    name: "TlsOptions.verifyServer",
+    async check(hook, clock) {
+      const listener = await tcpStreams({ tls: serverTls }).listen({ host: "127.0.0.1" }, (stream) => stream.destroy());
+      try {
+        const streams = tcpStreams({ tls: { ...trusting, verifyServer: hook.fn(() => true) } });
+        const options = { signal: new AbortController().signal, clock };
+        await assertFails(() => streams.connect(listener.address, options));
+        hook.recover();
+        (await streams.connect(listener.address, options)).destroy();
+      } finally {
+        await listener.close();
+      }
+    },
+  },
+  {
     name: "TlsOptions.onTlsError",
     async check(hook, clock) {
       const streams = tcpStreams({ tls: { ...serverTls, onTlsError: hook.fn() } });

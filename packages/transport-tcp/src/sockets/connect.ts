@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
-import type { ByteConnectOptions, ByteStream } from "@pipit/core";
+import type { ByteConnectOptions, ByteStream, PeerCertificate } from "@pipit/core";
 import { formatAddress, isLoopback, messageOf } from "@pipit/core/internal";
 import { parseAddress, type TcpAddress } from "../support/address.ts";
 import { builtin } from "../support/builtin.ts";
@@ -44,8 +44,8 @@ export async function connect(
     const ip = proxy === undefined ? socket.remoteAddress : undefined;
     const local = isUnix || (ip !== undefined && isLoopback(ip));
     if (tls === undefined) return new TcpStream(socket, { address, secure: isUnix, local }, opened.reads);
-    const secured = await startTls(socket, parsed, serverName, tls, signal);
-    return new TcpStream(secured, { address, secure: true, local, certificate: peerCertificate(secured) });
+    const { secured, certificate } = await startTls(socket, parsed, serverName, tls, signal);
+    return new TcpStream(secured, { address, secure: true, local, certificate });
   } catch (error) {
     socket?.destroy();
     signal.throwIfAborted();
@@ -93,9 +93,9 @@ async function startTls(
   socket: Socket,
   address: TcpAddress,
   serverName: string | undefined,
-  { options, contexts }: ClientTls,
+  { options, contexts, assertServer }: ClientTls,
   signal: AbortSignal,
-): Promise<TLSSocket> {
+): Promise<{ secured: TLSSocket; certificate: PeerCertificate | undefined }> {
   // Treat an empty name as absent: Node would otherwise accept a certificate for `localhost`.
   const host = serverName || options.serverName || (address.type === "tcp" ? address.host : "localhost");
   const name = certificateHost(host);
@@ -107,6 +107,8 @@ async function startTls(
     rejectUnauthorized: true, // overrides NODE_TLS_REJECT_UNAUTHORIZED
     host: name,
     ...(builtin("node:net").isIP(name) ? {} : { servername: name }), // RFC 6066 allows no IP address in SNI
+    // Node skips this hook for resumed sessions, so `verifyServer` runs below instead.
+    ...(assertServer === undefined ? {} : { checkServerIdentity: () => undefined }),
     ...(options.alpn === undefined ? {} : { ALPNProtocols: [...options.alpn] }),
   });
   const done = new Promise<TLSSocket>((resolve, reject) => {
@@ -114,7 +116,9 @@ async function startTls(
     secured.on("error", reject);
   });
   try {
-    return await abortable(done, signal);
+    const certificate = peerCertificate(await abortable(done, signal));
+    assertServer?.(certificate, name);
+    return { secured, certificate };
   } catch (error) {
     secured.destroy();
     throw error;

@@ -1,3 +1,4 @@
+import type { PeerCertificate } from "@pipit/core";
 import { checkOptions, describeValue, type OptionNames } from "@pipit/core/internal";
 
 /** PEM-encoded certificates or a key: a string, bytes, or an array of parts that are concatenated. */
@@ -27,6 +28,11 @@ export interface TlsOptions {
   readonly passphrase?: string | undefined;
   /** Client: the name to send in SNI and to verify the certificate against. Default: the host of the address. */
   readonly serverName?: string | undefined;
+  /**
+   * Client: replaces the check of the host name, as for a SPIFFE id. Runs after the chain is verified, and before
+   * anything is sent. Any result but `true`, also a promise, rejects the server.
+   */
+  readonly verifyServer?: ((certificate: PeerCertificate, serverName: string) => boolean) | undefined;
   /** Server: additional certificates by SNI host name. `cert` is used for all other names. */
   readonly names?: Readonly<Record<string, TlsIdentity>> | undefined;
   /**
@@ -56,6 +62,7 @@ const tlsOptionNames: OptionNames<TlsOptions> = {
   key: 1,
   passphrase: 1,
   serverName: 1,
+  verifyServer: 1,
   names: 1,
   requestClientCert: 1,
   minVersion: 1,
@@ -71,7 +78,10 @@ const tlsOptionNames: OptionNames<TlsOptions> = {
  */
 export function checkTlsOptions(options: TlsOptions): void {
   checkOptions("tcp({ tls })", options, tlsOptionNames);
-  const { requestClientCert = false, minVersion = "TLSv1.2", handshakeTimeoutMs = 1 } = options;
+  const { requestClientCert = false, minVersion = "TLSv1.2", handshakeTimeoutMs = 1, verifyServer } = options;
+  if (verifyServer !== undefined && typeof verifyServer !== "function") {
+    throw new TypeError(`Option tls.verifyServer: expected a function, got ${describeValue(verifyServer)}`);
+  }
   assertOneOf("requestClientCert", requestClientCert, [true, false, "optional"]);
   assertOneOf("minVersion", minVersion, ["TLSv1.2", "TLSv1.3"]);
   if (!(handshakeTimeoutMs > 0)) {

@@ -6,11 +6,13 @@ import { tlsErrorReporter } from "./report-tls-error.ts";
 import { TlsContextCache } from "./tls-contexts.ts";
 import { checkTlsOptions, type TlsOptions } from "./tls-options.ts";
 import { type ServerTls, TlsAcceptor } from "./tls-server.ts";
+import { type AssertServer, serverAssertion } from "./verify-server.ts";
 
 /** The client's TLS options, with its loaded certificates. */
 export interface ClientTls {
   readonly options: TlsOptions;
   readonly contexts: TlsContextCache;
+  readonly assertServer: AssertServer | undefined;
 }
 
 /** Creates the TLS state of a transport. @throws TypeError or RangeError for an invalid option */
@@ -18,7 +20,7 @@ export function tlsOf(options: TlsOptions, clock: Clock): ClientTls & ServerTls 
   checkTlsOptions(options);
   const report = tlsErrorReporter(options);
   const contexts = new TlsContextCache(options, clock, (error) => report({ type: "reload", error }));
-  return { options, clock, report, contexts };
+  return { options, clock, report, contexts, assertServer: serverAssertion(options) };
 }
 
 /** Loads the certificate of a listener, and creates its acceptor. @throws RpcError `invalid_argument` */
