@@ -120,6 +120,6 @@ async function contractsAt({
 function describeError(error: unknown): string {
   if (error instanceof UsageError) return `${error.message}\nSee "pipit help"`;
   if (!isRpcError(error)) return (error as Error).message;
-  const data = error.error === undefined ? "" : `\n${toJson(error.data)}`;
+  const data = (error.error ?? error.data) === undefined ? "" : `\n${toJson(error.data)}`;
   return `${error.code}: ${error.message}${data}`;
 }

@@ -27,6 +27,7 @@ test("shop.gen.ts is up to date", async (t) => {
     "generate",
     join(folder, "shop.jar"),
     "org.acme.shop.Shop",
+    "org.acme.shop.Shop.NoCreditException",
     ...out,
   ]);
   assert.ok(ok, output);

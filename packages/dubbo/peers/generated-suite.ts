@@ -51,6 +51,13 @@ export function generatedSuite(
       await assert.rejects(shop.search({}), { error: "closed", data: { code: 7, until: "Monday" } });
     });
 
+    const noCredit = { code: 400_123, balance: { value: "9.90" } };
+    await t.test("an unchecked exception arrives with its fields, whether or not it is declared", async () => {
+      await assert.rejects(shop.describe(-1), { error: "noCredit", data: noCredit });
+      const data = { code: 429_001, limit: 5n, state: { name: "PAID" }, query: { text: null, limit: 0 } };
+      await assert.rejects(shop.describe(-2), { code: "unknown", message: /QuotaException: Over quota/, data });
+    });
+
     await t.test("omitted fields have the values of their initializers, and null stays null", async () => {
       const initial = await shop.inspectFilter(null);
       assert.match(initial ?? "", /pageSize=Integer\[50\]/);
@@ -98,7 +105,10 @@ export function generatedSuite(
         search(_query, { error }) {
           throw error("closed", { code: 7, until: "Monday" });
         },
-        describe: (number) => shop.describe(number),
+        describe(number, { error }) {
+          if (number === -1n) throw error("noCredit", noCredit);
+          return shop.describe(number);
+        },
         describeWithString: (text) => shop.describeWithString(text),
         describeWithIntArrayAndList: (request) => shop.describeWithIntArrayAndList(request),
         tags: (given) => ({ data: given?.data?.toReversed() ?? null }),

@@ -70,7 +70,7 @@ export class RpcError<Name extends string | undefined = string | undefined, Data
   readonly code: Code;
   /** Name of the declared error that was thrown, or undefined. */
   declare readonly error: Name;
-  /** Data of the declared error; decoded with the contract's codec. */
+  /** Data of the declared error, decoded with the contract's codec; or the fields of an undeclared Java exception. */
   declare readonly data: Data;
   /** Trailers that came with the error. */
   declare readonly metadata: Metadata | undefined;

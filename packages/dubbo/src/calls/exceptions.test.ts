@@ -4,6 +4,7 @@ import { any, i32, optional, string, struct, Writer } from "@pipit/codec";
 import { RpcError } from "@pipit/core";
 import { hessian } from "../hessian/hessian.ts";
 import { HessianReader } from "../hessian/hessian-reader.ts";
+import { JavaClass, JavaList, JavaObject } from "../hessian/java-values.ts";
 import { readReplyAttachments } from "./attachments.ts";
 import { toRpcError, writeException } from "./exceptions.ts";
 import { MethodTypes } from "./method-types.ts";
@@ -46,4 +47,20 @@ test("RpcException 4 means that there is no provider, in both directions", () =>
   const out = new Writer();
   writeException(out, types, new RpcError("permission_denied", "Not yours"));
   assert.deepEqual(hessian(struct({ code: i32 })).decode(out.take()), { code: 13 });
+});
+
+test("the fields of an undeclared exception are its error's data, except those that cannot be converted", () => {
+  const dataOf = (fields: Record<string, unknown>): unknown => {
+    const all = { detailMessage: "No credit", stackTrace: null, ...fields };
+    const thrown = new JavaObject(new JavaClass("a.BizException", Object.keys(all)), Object.values(all));
+    const error = toRpcError(thrown, readReplyAttachments(new Map()), types, 100);
+    assert.deepEqual([error.code, error.error, error.message], ["unknown", undefined, "a.BizException: No credit"]);
+    return error.data;
+  };
+  const list = new JavaList(undefined);
+  assert.equal(dataOf({}), undefined);
+  assert.deepEqual(dataOf({ code: 7, args: list }), { code: 7, args: [] });
+  list.items.push(list);
+  list.converted = new Map(); // as the reader marks a value with a back-reference
+  assert.deepEqual(dataOf({ code: 7, args: list }), { code: 7 });
 });

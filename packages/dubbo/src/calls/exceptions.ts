@@ -1,7 +1,8 @@
 import { CodecError, type Writer } from "@pipit/codec";
 import { type Code, type Handled, isCode, RpcError } from "@pipit/core";
 import { ClassDefinition, HessianWriter } from "../hessian/hessian-writer.ts";
-import { JavaClass, JavaObject } from "../hessian/java-values.ts";
+import { JavaClass, JavaContainer, JavaObject } from "../hessian/java-values.ts";
+import { MessageType } from "../hessian/message-type.ts";
 import { throwableFields, writeThrowable } from "../hessian/throwable.ts";
 import type { ReplyAttachments } from "./attachments.ts";
 import type { ErrorType, MethodTypes } from "./method-types.ts";
@@ -109,8 +110,10 @@ export function toRpcError(sent: unknown, facts: ReplyAttachments, types: Method
       // A declared error whose data does not decode is reported as an undeclared error.
     }
   }
-  if (isCode(code)) return new RpcError(code, exception.message, options);
-  if (exception.className === rpcException || exception.className === oldRpcException) {
+  const isDubbos = exception.className === rpcException || exception.className === oldRpcException;
+  const data = isDubbos || exception.isDescribed ? undefined : fieldsOf(sent, messageBytes);
+  if (isCode(code)) return new RpcError(code, exception.message, { ...options, data });
+  if (isDubbos) {
     if (exception.causeClass === noSuchMethod) {
       // A handler that rethrows the exception of a nested generic call looks the same.
       return new RpcError("unimplemented", exception.message, { ...options, handled: "maybe" });
@@ -118,7 +121,37 @@ export function toRpcError(sent: unknown, facts: ReplyAttachments, types: Method
     return new RpcError(codes[exception.number] ?? "unknown", exception.message, options);
   }
   const advice = found === undefined || !exception.isDescribed ? "" : withoutFields;
-  return new RpcError("unknown", `${exception.className}: ${exception.message}${advice}`, options);
+  return new RpcError("unknown", `${exception.className}: ${exception.message}${advice}`, { ...options, data });
+}
+
+const anyValue = /* @__PURE__ */ new MessageType(undefined);
+
+/** Converts the fields that an undeclared exception adds to `Throwable`. Undefined if it has none. */
+function fieldsOf(sent: unknown, messageBytes: number): unknown {
+  if (!(sent instanceof JavaObject)) return undefined;
+  const own = sent.type.fields.flatMap((name, i) =>
+    throwableFields.includes(name) ? [] : { name, value: sent.values[i] },
+  );
+  // An object that cannot be converted, such as a cyclic one, must not hide an error code.
+  for (const fields of [own, own.filter(({ value }) => !(value instanceof JavaContainer))]) {
+    if (fields.length === 0) break;
+    const type = new JavaClass(
+      "Exception",
+      fields.map(({ name }) => name),
+    );
+    try {
+      return anyValue.convert(
+        new JavaObject(
+          type,
+          fields.map(({ value }) => value),
+        ),
+        messageBytes,
+      );
+    } catch {
+      // The error itself is reported in any case.
+    }
+  }
+  return undefined;
 }
 
 /** Error message suffix for a declared Java exception that lost its fields in a generic (`$invoke`) call. */

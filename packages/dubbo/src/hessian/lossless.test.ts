@@ -97,3 +97,17 @@ test("data that is parsed from JSON cannot choose a Java class", () => {
   const forged = { $unknown: [...hessian(struct({}, { name: "a.Gadget" })).encode({})] };
   assert.deepEqual(hessian(Box).decode(hessian(Box).encode({ content: forged })).content, forged);
 });
+
+test("JSON.stringify omits $unknown, and copies keep it", () => {
+  const sent = hessian(struct({ age: i32, id: i64, name: string }, { name: "a.User" })).encode({
+    id: 1n,
+    name: "Ann",
+    age: 7,
+  });
+  const Named = hessian(message({ id: implicit(int64String), name: implicit(string) }, { name: "a.User" }));
+  const user = Named.decode(sent);
+  assert.equal(JSON.stringify(user), '{"id":"1","name":"Ann"}');
+  for (const copy of [{ ...user }, structuredClone(user), any.decode(any.encode(user)) as typeof user]) {
+    assert.equal(hex(Named.encode(copy)), hex(sent));
+  }
+});

@@ -39,8 +39,11 @@ export function encodeUnknown(name: string, sent: JavaObject, indexes: readonly 
   const values = indexes.map((i) => sent.values[i]);
   new ParsedWriter(to).write(new JavaObject(new JavaClass(name, names), values));
   chargeMemory(heavyWords + (to.out.pos >> 3));
-  return new Uint8Array(to.out.bytes.subarray(0, to.out.pos));
+  return Object.defineProperty(new Uint8Array(to.out.bytes.subarray(0, to.out.pos)), "toJSON", omitFromJson);
 }
+
+/** Makes `JSON.stringify` omit `$unknown`. The property itself stays enumerable, so that copies keep it. */
+const omitFromJson: PropertyDescriptor = { value: () => undefined };
 
 /** Parses the `$unknown` property of an object. Returns undefined if it has none. @throws Fault if it is malformed */
 export function decodeUnknown(object: object): JavaObject | undefined {

@@ -1,6 +1,6 @@
 /** Finds Java classes in jars and class folders, as the JVM's class path does. */
 import { readdirSync, readFileSync, statSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { type ClassCode, type ClassFile, parseClassFile } from "./class-file.ts";
 import { type JavaType, resolver } from "./signature.ts";
 import { readZip, type ZipEntries } from "./zip.ts";
@@ -9,25 +9,29 @@ import { readZip, type ZipEntries } from "./zip.ts";
 const maxClassBytes = 16 * 2 ** 20;
 const maxNestedBytes = 1024 * 2 ** 20;
 
+/** Matches Java's wildcard for all jars of a folder, `lib/*`, where no shell has expanded it. */
+export const wildcard: RegExp = /(?:^|[\\/])\*$/;
+
 /** The classes of some jars and folders. If several have the same class, the first wins. */
 export class ClassPath {
+  /** The classes that were requested but cannot be parsed. They count as missing. */
+  readonly malformed: Map<string, Error> = new Map();
   readonly #readers = new Map<string, (withCode: boolean) => ClassFile>();
 
   /** Lists the classes of jars and folders, without parsing them yet. @throws Error if one cannot be read */
   constructor(paths: readonly string[]) {
-    for (const path of paths)
-      this.#add(
-        path,
-        reading(path, () => entriesOf(path)),
-        true,
-      );
+    const listed = paths.flatMap((path) => (wildcard.test(path) ? jarsIn(dirname(path)) : path));
+    for (const path of new Set([...listed, ...listed.flatMap(jarsIn)])) {
+      const entries = reading(path, () => entriesOf(path));
+      this.#add(path, entries, true);
+    }
   }
 
   #add(archive: string, entries: ZipEntries, isOuter: boolean): void {
     for (const [path, extract] of entries) {
       // Spring Boot jars and wars keep their own classes in a folder.
       const name = /^(?!META-INF)(?:(?:BOOT|WEB)-INF\/classes\/)?(.+)\.class$/s.exec(path)?.[1]?.replaceAll("/", ".");
-      if (name === undefined || this.#readers.has(name)) continue;
+      if (name === undefined || this.#readers.has(name) || isResourceFork(path)) continue;
       let file: ClassFile | undefined;
       let code: ClassFile | undefined;
       const parse = (withCode: boolean): ClassFile =>
@@ -48,14 +52,19 @@ export class ClassPath {
     }
   }
 
-  /** Returns a class by its binary name, or undefined if it is missing. @throws Error if its file is malformed */
+  /** Returns a class by its binary name, or undefined if it is missing or {@link malformed}. */
   get(name: string): ClassFile | undefined {
-    return this.#readers.get(name)?.(false);
+    try {
+      return this.malformed.has(name) ? undefined : this.#readers.get(name)?.(false);
+    } catch (error) {
+      this.malformed.set(name, error as Error);
+      return undefined;
+    }
   }
 
   /** Like {@link get}, with the bytecode. Separate, so that {@link all} does not keep every class file in memory. */
   codeOf(name: string): ClassCode | undefined {
-    return this.#readers.get(name)?.(true) as ClassCode | undefined;
+    return this.get(name) && (this.#readers.get(name)?.(true) as ClassCode);
   }
 
   /** Parses all classes, and returns them sorted by name. */
@@ -72,6 +81,20 @@ export class ClassPath {
     for (const parent of signature.types.map(resolver(signature, type.args))) this.supertypes(parent, found);
     return found;
   }
+}
+
+/** Whether a file is the metadata that macOS stores beside another file: `._User.class`. */
+function isResourceFork(path: string): boolean {
+  return /(?:^|\/)\._[^/]*$/.test(path);
+}
+
+/** Lists the jars directly in a folder; none if `path` is a file. */
+function jarsIn(path: string): string[] {
+  const names = reading(path, () => (statSync(path).isDirectory() ? readdirSync(path) : []));
+  return names
+    .filter((name) => /\.jar$/i.test(name) && !isResourceFork(name))
+    .sort()
+    .map((name) => join(path, name));
 }
 
 function entriesOf(path: string): ZipEntries {

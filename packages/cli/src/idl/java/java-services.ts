@@ -5,8 +5,8 @@ import { maxDeclaredErrors } from "@pipit/core/internal";
 import { UsageError } from "../../support/usage-error.ts";
 import { type ImportOptions, int64Codecs } from "../contract-writer.ts";
 import { Access, type Member } from "./class-file.ts";
-import { ClassPath } from "./class-path.ts";
-import { type Declared, JavaTypes, type Shape } from "./java-types.ts";
+import { ClassPath, wildcard } from "./class-path.ts";
+import { type Declared, isException, JavaTypes, type Shape } from "./java-types.ts";
 import { erase, type JavaType, objectType, resolver, simpleName, typeText } from "./signature.ts";
 
 /** A contract method for a Java method. An undefined request or response has no value. */
@@ -37,54 +37,78 @@ interface Resolved {
 const future = /^java\.util\.concurrent\.(?:CompletableFuture|CompletionStage|Future)$/;
 const streamObserver = "org.apache.dubbo.common.stream.StreamObserver";
 
-/** Whether a command's argument is a jar, a war or a class folder. */
+/** Whether a command's argument is a jar, a war, a folder or `lib/*`. */
 export function isClassPath(input: string): boolean {
-  return /^\.[jw]ar$/i.test(extname(input)) || existsSync(`${input}/`);
+  return /^\.[jw]ar$/i.test(extname(input)) || wildcard.test(input) || existsSync(`${input}/`);
 }
 
 /**
- * Reads the interfaces among `inputs` from the jars and class folders among them.
+ * Reads the interfaces among `inputs` from the jars and folders among them. The exception classes among them become
+ * declared errors of every method.
  *
  * @throws Error that names the interfaces or classes that are missing
  */
 export function readServices(
   inputs: readonly string[],
-  { int64 = "bigint" }: Pick<ImportOptions, "int64">,
+  { int64 = "bigint", onWarning }: Pick<ImportOptions, "int64" | "onWarning">,
 ): JavaServices {
   const isPath = (input: string): boolean => isClassPath(input) || /[\\/]/.test(input);
   const classes = new ClassPath(inputs.filter(isPath));
-  const types = new JavaTypes(classes, int64Codecs[int64]);
-  const names = inputs.filter((input) => !isPath(input));
-  const services = new Map(
-    (names.length === 0 ? [""] : names).map((given) => {
-      const name = findInterface(classes, given);
-      return [name, contractMethods(types, name, methodsOf(classes, types, name))];
-    }),
-  );
-  types.complete();
-  if (types.missing.size === 0) return { services, declared: [...types.declared.values()] };
-  const lines = Array.from(types.missing, ([name, usedBy]) => `  ${name} (${usedBy})\n`);
-  const fix = "Add the jars that contain them to the command. `mvn dependency:copy-dependencies` collects them";
-  throw new Error(`These classes are missing:\n${lines.join("")}${fix}`);
+  const names = inputs.filter((input) => !isPath(input)).map((given) => binaryName(classes, given));
+  const unchecked = names.filter((name) => isException(classes, name)).map((name) => ({ name, args: [] }));
+  const others = names.filter((name) => !isException(classes, name));
+  const interfaces = (others.length === 0 ? [""] : others).map((name) => findInterface(classes, name));
+  const read = (withSubclasses: boolean): JavaServices & Pick<JavaTypes, "missing"> => {
+    const types = new JavaTypes(classes, int64Codecs[int64], withSubclasses);
+    const services = new Map(
+      interfaces.map((name) => [name, contractMethods(types, name, methodsOf(classes, types, name, unchecked))]),
+    );
+    types.complete();
+    return { services, declared: [...types.declared.values()], missing: types.missing };
+  };
+  const { missing, ...java } = read(true);
+  // A library's subclass may refer to an optional dependency. Java needs that only if the subclass is used.
+  if (missing.size > 0) assertNoneMissing(classes, read(false).missing);
+  if (missing.size > 0) onWarning?.(`Only subclasses use these missing classes, which stay untyped:${listOf(missing)}`);
+  for (const { message } of classes.malformed.values()) onWarning?.(`${message}. The class is skipped`);
+  return java;
 }
 
-/** Returns the binary name of an interface. A nested interface may be given with a dot instead of `$`. */
+function assertNoneMissing({ malformed }: ClassPath, missing: ReadonlyMap<string, string>): void {
+  for (const [name, error] of malformed) if (missing.has(name)) throw error;
+  const fix = "Add the jars that contain them to the command. `mvn dependency:copy-dependencies` collects them";
+  if (missing.size > 0) throw new Error(`These classes are missing:${listOf(missing)}\n${fix}`);
+}
+
+function listOf(missing: ReadonlyMap<string, string>): string {
+  return Array.from(missing, ([name, usedBy]) => `\n  ${name} (${usedBy})`).join("");
+}
+
+/** Returns the binary name of a class. A nested class may be given with a dot instead of `$`. */
+function binaryName(classes: ClassPath, given: string): string {
+  return (classes.get(given) ?? classes.get(given.replace(/\.(?=[^.]*$)/, "$$")))?.name ?? given;
+}
+
+/** @throws UsageError that lists the interfaces, unless `given` is one */
 function findInterface(classes: ClassPath, given: string): string {
-  const file = classes.get(given) ?? classes.get(given.replace(/\.(?=[^.]*$)/, "$$"));
+  const file = classes.get(given);
+  if (classes.malformed.has(given)) throw classes.malformed.get(given) as Error;
   if (file !== undefined && file.flags & Access.interface) return file.name;
   const all = classes.all().filter(({ flags, methods }) => flags & Access.interface && methods.length > 0);
   const similar = all.filter(({ name }) => name.toLowerCase().includes(simpleName(given).toLowerCase()));
   const lines = (similar.length > 0 ? similar : all).slice(0, 30).map(({ name }) => `\n  ${name}`);
   if (given === "" && all.length === 0) throw new UsageError("Found no Java interface, .proto file or .thrift file");
   const problem =
-    given === "" ? "No interface is given" : `${given} is ${file ? "not an interface" : "not in the jars"}`;
+    given === ""
+      ? "No interface is given"
+      : `${given} is ${file ? "not an interface or exception" : "not in the jars"}`;
   throw new UsageError(
     `${problem}. Give the full name of an interface and its jar. Found:${lines.join("") || " none"}`,
   );
 }
 
-/** Lists the methods of an interface, including inherited ones that it does not override. */
-function methodsOf(classes: ClassPath, types: JavaTypes, service: string): Resolved[] {
+/** Lists the methods of an interface, including inherited ones that it does not override. All throw `unchecked`. */
+function methodsOf(classes: ClassPath, types: JavaTypes, service: string, unchecked: readonly JavaType[]): Resolved[] {
   const methods = new Map<string, Resolved>();
   for (const { name, args } of classes.supertypes({ name: service, args: [] }).values()) {
     const file = types.find(name, `a superinterface of ${service}`);
@@ -95,7 +119,7 @@ function methodsOf(classes: ClassPath, types: JavaTypes, service: string): Resol
       const [result, ...thrown] = member.signature.types.map(resolve) as [JavaType, ...JavaType[]];
       const parameters = member.signature.parameters.map(resolve);
       const key = signatureOf(member.name, parameters);
-      const exceptions = thrown.length > 0 ? thrown : member.exceptions;
+      const exceptions = [...(thrown.length > 0 ? thrown : member.exceptions), ...unchecked];
       if (!methods.has(key)) methods.set(key, { member, parameters, result, exceptions });
     }
   }

@@ -77,8 +77,12 @@ export class JavaTypes {
   readonly #unfilled: (() => void)[] = [];
   #concrete: (readonly [file: ClassFile, supertypes: ReadonlyMap<string, JavaType>])[] | undefined;
 
-  /** Creates a mapper. @param int64 the codec of `long` */
-  constructor(classes: ClassPath, int64: string) {
+  /**
+   * @param int64 the codec of `long`
+   * @param withSubclasses false maps only the classes that the interfaces require
+   */
+  constructor(classes: ClassPath, int64: string, withSubclasses: boolean) {
+    if (!withSubclasses) this.#concrete = [];
     this.#classes = classes;
     this.#int64 = int64;
   }
@@ -218,6 +222,11 @@ export class JavaTypes {
       return { name: file.name, args: own.every((arg) => arg.name === objectType.name) ? [] : own };
     });
   }
+}
+
+/** Whether a class is `Throwable` or a subclass of it. */
+export function isException(classes: ClassPath, name: string): boolean {
+  return [...classes.supertypes({ name, args: [] }).keys()].some((one) => jdkException.test(one));
 }
 
 /** Returns a distinct type for each type parameter of a class, to trace where it passes them to its supertypes. */

@@ -138,6 +138,50 @@ test("names missing classes, and finds them in further jars, Spring Boot jars an
   assert.match(text, /id: implicit\(int64\),\s+role: implicit\(nullable\(Role\)\)/);
 });
 
+test("reads the jars of a folder, and of lib/*", () => {
+  mkdirSync(join(folder, "lib"));
+  jar("lib/api.jar", zip({ "a/Api.class": api(["find", "()La/User;"]) }));
+  jar("lib/model.jar", zip({ "a/User.class": classFile(0, object, [["id", "J"]]) }));
+  for (const name of ["README", "._api.jar"]) jar(`lib/${name}`, Buffer.from("text"));
+  for (const path of ["lib", "lib/*"]) assert.match(generate(join(folder, path), "a.Api"), /id: implicit\(int64\)/);
+});
+
+test("warns of corrupt and missing classes that the interface does not require", () => {
+  const files = {
+    "a/Api.class": api(["count", "(La/Paging;)I"]),
+    "a/Paging.class": classFile(Access.abstract, object, []),
+    "a/Exotic.class": classFile(0, "La/Paging;", [["order", "Loptional/Order;"]]),
+    "a/Cut.class": api().subarray(0, 30),
+    "a/._Api.class": Buffer.from("resource fork"),
+  };
+  const warnings: string[] = [];
+  const options = { optional: false, lossless: true, onWarning: (text: string) => void warnings.push(text) };
+  assert.match(generateModule([jar("optional.jar", zip(files)), "a.Api"], options), /order: implicit\(nullable\(any/);
+  assert.equal(warnings.length, 2);
+  assert.match(warnings.join(), /optional\.Order \(a\.Exotic\.order\).*a\/Cut\.class/s);
+  const requiring = (type: string): string =>
+    generate(jar("required.jar", zip({ ...files, "a/Api.class": api(["count", `(La/Paging;L${type};)I`]) })), "a.Api");
+  assert.throws(() => requiring("a/Exotic"), /These classes are missing:\n {2}optional\.Order/);
+  assert.throws(() => requiring("a/Cut"), /a\/Cut\.class in .*: it is truncated or corrupt/);
+});
+
+test("declares the given exception classes and their subclasses for every method", () => {
+  const files = {
+    "a/Api.class": api(["pay", "()V"], ["find", "()V^La/BizException;"]),
+    "a/BizException.class": classFile(0, "Ljava/lang/RuntimeException;", [["code", "I"]]),
+    "a/NoCreditException.class": classFile(0, "La/BizException;", []),
+    "a/User.class": classFile(0, object, []),
+  };
+  const path = jar("unchecked.jar", zip(files));
+  const [contract] = loadJava([path, "a.BizException", "a.Api", "java.lang.IllegalStateException"]);
+  for (const name of ["pay", "find"]) {
+    assert.deepEqual(Object.keys(contract?.methods[name]?.errors ?? {}), ["biz", "noCredit", "illegalState"]);
+  }
+  assert.throws(() => generate(path, "a.BizException"), /No interface is given/);
+  assert.throws(() => generate(path, "a.Api", "a.User"), /a\.User is not an interface or exception/);
+  assert.throws(() => generate(path, "a.Api", "a.BisException"), /a\.BisException is not in the jars/);
+});
+
 test("ends types that grow or inherit without end", () => {
   const nested = classFile(0, `<T:TT;>La/Nested<TT;>;`, [["next", "La/Nested<Ljava/util/List<TT;>;>;"]]);
   const files = { "a/Api.class": api(["get", "()La/Nested<Ljava/lang/String;>;"]), "a/Nested.class": nested };

@@ -193,6 +193,29 @@ public interface Shop extends Repository<Shop.Order, Long> {
     }
   }
 
+  /** In no {@code throws} clause, but given to {@code pipit generate}. */
+  class NoCreditException extends RuntimeException {
+    int code = 400123;
+    BigDecimal balance;
+
+    NoCreditException(BigDecimal balance) {
+      super("No credit");
+      this.balance = balance;
+    }
+  }
+
+  /** Unknown to the contract. */
+  class QuotaException extends RuntimeException {
+    int code = 429001;
+    long limit = 5;
+    State state = State.PAID;
+    Query query = new Query();
+
+    QuotaException() {
+      super("Over quota");
+    }
+  }
+
   class ClosedException extends ShopException {
     String until;
 

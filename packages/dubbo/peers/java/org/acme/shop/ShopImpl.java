@@ -46,6 +46,8 @@ public class ShopImpl implements Shop {
   }
 
   public String describe(long number) {
+    if (number == -1) throw new NoCreditException(new BigDecimal("9.90"));
+    if (number == -2) throw new QuotaException();
     return "long " + number;
   }
 
@@ -152,6 +154,13 @@ public class ShopImpl implements Shop {
         return shop.search(new Query());
       } catch (ClosedException error) {
         return error.code + " " + error.until;
+      }
+    });
+    Peer.print("unchecked", () -> {
+      try {
+        return shop.describe(-1);
+      } catch (NoCreditException error) {
+        return error.code + " " + error.balance;
       }
     });
     Peer.print("array", () -> {
