@@ -1,9 +1,7 @@
 /// <reference types="node" preserve="true" />
 /** For Pipit packages that build on a registry server. Not public API: any release may change it. */
-export { createInstance } from "./instances/instance.ts";
-export type { EntrySession, WatchListener, RegistryDriver, RemoteEntry } from "./remote/driver.ts";
-export { checkRemoteOptions, type RemoteRegistryOptions } from "./remote/options.ts";
-export { listServices, remoteRegistry } from "./remote/remote-registry.ts";
+export { checkRemoteOptions } from "./remote/options.ts";
+export { listServices } from "./remote/remote-registry.ts";
 export type { ZooKeeperClient } from "./zookeeper/client.ts";
 export { hasCode, zooKeeperCodes } from "./zookeeper/connection.ts";
 export {

@@ -1,4 +1,4 @@
-import type { WatchListener, RemoteEntry } from "@pipit/registry/internal";
+import type { WatchListener, RemoteEntry } from "@pipit/registry/driver";
 import type { Override } from "./override.ts";
 import { decodeProvider, type ConsumerSettings, filterReason } from "./provider-url.ts";
 

@@ -1,4 +1,4 @@
-import type { WatchListener } from "@pipit/registry/internal";
+import type { WatchListener } from "@pipit/registry/driver";
 import type { ApplicationInstance } from "./application-instance.ts";
 import type { Override } from "./override.ts";
 

@@ -1,4 +1,4 @@
-import { createInstance, type RemoteEntry } from "@pipit/registry/internal";
+import { createInstance, type RemoteEntry } from "@pipit/registry/driver";
 import { tagName, withTarget } from "../calls/provider-target.ts";
 import { decodeUrl, type DubboUrl, matchesSelector, type ServiceSelector } from "./dubbo-url.ts";
 import { applyOverrides, type Override } from "./override.ts";
@@ -111,7 +111,7 @@ export function filterReason(name: string, reading: ConsumerSettings): Error {
   const { scheme, parameters } = decodeUrl(name);
   if (!schemes.has(scheme)) return new Error(`The provider uses the unsupported protocol ${scheme}`);
   const its = { version: parameters.get("version"), group: parameters.get("group") };
-  return new Error(`Ignored provider has ${describe(its)}; dubboRegistry() expects ${describe(reading)}`);
+  return new Error(`Ignored provider has ${describe(its)}; the registry expects ${describe(reading)}`);
 }
 
 function describe({ version = "", group = "" }: ServiceSelector): string {

@@ -33,7 +33,7 @@ export function etcdDriver({ client, server, prefix, ttlMs, clock }: EtcdDriverO
     ttlMs,
     openSession: () => openSession(client, folderOf, ttlMs, clock),
     services: () => services(client, prefix),
-    follow: (service, listener, signal) => follow(client, folderOf(service), service, listener, signal),
+    watch: (service, listener, signal) => watch(client, folderOf(service), service, listener, signal),
     close: () => client.close(),
   };
 }
@@ -98,7 +98,7 @@ async function services(client: EtcdClient, prefix: string): Promise<string[]> {
   return fromPathParts(paths.flatMap((path) => (path.length === 2 ? path.slice(0, 1) : [])));
 }
 
-async function follow(
+async function watch(
   client: EtcdClient,
   folder: string,
   service: string,

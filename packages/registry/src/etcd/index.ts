@@ -52,7 +52,7 @@ const ownOptionNames: Readonly<Record<Exclude<keyof EtcdRegistryOptions, keyof R
  * @throws TypeError or RangeError that names the invalid option
  */
 export function etcdRegistry(options: EtcdRegistryOptions = {}): Registry {
-  checkRemoteOptions("etcdRegistry", options, ownOptionNames);
+  const shared = checkRemoteOptions("etcdRegistry", options, ownOptionNames);
   const { endpoints = ["http://127.0.0.1:2379"], tls, prefix = "pipit/", ttlMs = 10_000 } = options;
   const clock = options.clock ?? systemClock;
   if (!(ttlMs >= minTtlMs)) throw new RangeError(`Option ttlMs is ${ttlMs}, expected at least ${minTtlMs}`);
@@ -69,5 +69,5 @@ export function etcdRegistry(options: EtcdRegistryOptions = {}): Registry {
     clock,
   });
   const server = `etcd at ${urls.map(({ origin }) => origin).join(", ")}`;
-  return remoteRegistry(etcdDriver({ client, server, prefix, ttlMs, clock }), options);
+  return remoteRegistry(etcdDriver({ client, server, prefix, ttlMs, clock }), shared);
 }

@@ -14,10 +14,10 @@ const noMetadata: Readonly<Record<string, string>> = Object.freeze({});
 /**
  * Checks a registration and fills in its defaults.
  *
- * @param generation used if the registration has none.
+ * @param generation used if the registration has none. Default 0.
  * @throws TypeError or RangeError that names the field, its value and what was expected.
  */
-export function createInstance(registration: Registration, generation: number): Instance {
+export function createInstance(registration: Registration, generation: number = 0): Instance {
   assertName("id", registration.id, maxIdChars);
   assertName("service", registration.service, maxServiceChars);
   assertName("host", registration.host, maxIdChars);

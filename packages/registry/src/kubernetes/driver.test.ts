@@ -45,7 +45,7 @@ async function follow(watches: readonly (readonly [number, object])[], limits: u
     async request() {
       events.push("list");
       const list = { kind: "EndpointSliceList", metadata: { resourceVersion: "7" }, items: [] };
-      return { status: 200, text: JSON.stringify(list) };
+      return { status: 200, headers: {}, text: JSON.stringify(list) };
     },
     async *lines({ path }, _signal, limitMs) {
       events.push(`watch from ${new URL(path, "http://h").searchParams.get("resourceVersion")}`);
@@ -66,7 +66,7 @@ async function follow(watches: readonly (readonly [number, object])[], limits: u
     clock,
   });
   const listener = { onEntries: () => {}, onIgnored: () => {} };
-  await driver.follow("quotes", listener, new AbortController().signal).catch((error: Error) => {
+  await driver.watch("quotes", listener, new AbortController().signal).catch((error: Error) => {
     events.push(error instanceof RetryAfterError ? `wait ${error.retryAfterMs} ms` : error.message);
   });
   return events;

@@ -61,7 +61,7 @@ export function kubernetesDriver(options: KubernetesDriverOptions): RegistryDriv
     server: options.server,
     ttlMs: 0, // nothing expires: the server has the whole list again when it is back
     assertService: (service) => void options.resolve(service),
-    follow: (service, listener, signal) => new SliceWatcher(options, service, listener).run(signal),
+    watch: (service, listener, signal) => new SliceWatcher(options, service, listener).run(signal),
     close: () => options.http.close(),
   };
 }

@@ -69,7 +69,7 @@ const ownOptionNames: Readonly<Record<Exclude<keyof KubernetesRegistryOptions, k
  * @throws TypeError if an option is invalid, or if `server` is absent outside a pod
  */
 export function kubernetesRegistry(options: KubernetesRegistryOptions = {}): Registry {
-  checkRemoteOptions("kubernetesRegistry", options, ownOptionNames);
+  const shared = checkRemoteOptions("kubernetesRegistry", options, ownOptionNames);
   const { namespace, token, serviceLabel } = options;
   const names = bindContext(options.names);
   const clock = options.clock ?? systemClock;
@@ -99,7 +99,7 @@ export function kubernetesRegistry(options: KubernetesRegistryOptions = {}): Reg
     listsUnready: options.listsUnready,
     clock,
   });
-  return remoteRegistry(driver, options);
+  return remoteRegistry(driver, shared);
 }
 
 /** Returns the URL of the in-cluster Kubernetes API server. @throws TypeError if the process is not in a pod */

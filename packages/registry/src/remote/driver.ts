@@ -1,11 +1,15 @@
 import type { Instance } from "@pipit/core";
 
-/** A service instance as stored in a registry server such as etcd or ZooKeeper. */
+/** A service instance as stored in a registry server. Drivers treat entries as immutable. */
 export interface RemoteEntry {
+  /** Build it with `createInstance` or `decodeEntry`, which validate and freeze it. */
   readonly instance: Instance;
-  /** Whether the instance is shutting down and accepts no new calls. */
+  /** Whether the instance accepts no new calls, as during shutdown. A later entry may clear the flag. */
   readonly draining: boolean;
-  /** Random id of the Pipit registry object that wrote the entry; the empty string if another program wrote it. */
+  /**
+   * Random id of the registry object that wrote the entry, by which it recognizes its own; the empty string if another
+   * program wrote it.
+   */
   readonly owner: string;
 }
 
@@ -18,7 +22,10 @@ export interface RemoteEntry {
 export interface RegistryDriver {
   /** Describes the server in error messages, such as `etcd at https://10.0.0.1:2379`. */
   readonly server: string;
-  /** How long the server keeps the entries of a crashed process, in milliseconds. */
+  /**
+   * The time in which the server notices a crashed process, and a process its lost session, in milliseconds. After an
+   * outage, missing instances stay listed for this long plus 10 s. May be 0 in a read-only driver.
+   */
   readonly ttlMs: number;
   /**
    * Opens a session, whose entries the server removes if the process dies. Absent in read-only drivers.
@@ -30,16 +37,20 @@ export interface RegistryDriver {
   assertService?(service: string): void;
   /** Lists the names of all registered services, for the command line. */
   services?(): Promise<readonly string[]>;
-  /** Watches a service until `signal` aborts. Rejects if the connection is lost, and is then called again. */
-  follow(service: string, listener: WatchListener, signal: AbortSignal): Promise<void>;
-  /** Closes all connections. Called after all sessions are closed. */
-  close(): void;
+  /**
+   * Reports a service's entries to `listener` until `signal` aborts. Rejects if the connection is lost. If it settles
+   * earlier, it is called again after a backoff. An idle watch should not keep the process alive.
+   */
+  watch(service: string, listener: WatchListener, signal: AbortSignal): Promise<void>;
+  /** Closes all connections. Called once, after the session is closed and all watches are aborted. */
+  close(): void | Promise<void>;
 }
 
 /** Receives a driver's updates for a watched service. */
 export interface WatchListener {
   /**
-   * Receives all entries of the service, initially and after each change.
+   * Receives all entries of the service, initially and after each change. Passing the same object for an unchanged
+   * entry saves work.
    *
    * @param leaving ids of instances that the server reports as unready or terminating. If they are absent from these
    *   entries or the next, they are removed at once, and never taken for the result of an outage.
@@ -49,21 +60,27 @@ export interface WatchListener {
   onIgnored(name: string, error: unknown): void;
 }
 
-/** A session with a registry server (an etcd lease, a ZooKeeper session). Its entries vanish if the process dies. */
+/**
+ * A session with a registry server (an etcd lease, a ZooKeeper session). Its entries vanish if the process dies, so the
+ * driver keeps it alive. Calls of `put` and `remove` never overlap.
+ */
 export interface EntrySession {
-  /** Resolves when the registry server has expired this session, and so removed the instances registered in it. */
+  /** Resolves when the session is lost. It is then dropped without `close`, and a new one gets all entries again. */
   readonly ended: Promise<void>;
   /** Writes an instance to the registry server, replacing any with the same owner, service, id and generation. */
   put(entry: RemoteEntry): Promise<void>;
   /** Removes an instance's entry from the registry server. Does nothing if there is none. */
   remove(entry: RemoteEntry): Promise<void>;
-  /** Whether the registry server still has this instance's entry unchanged. A third party may have deleted it. */
-  has(entry: RemoteEntry): Promise<boolean>;
+  /** Whether the server still has the entry. Polled every three TTLs, to restore entries that a third party deleted. */
+  has?(entry: RemoteEntry): Promise<boolean>;
   /** Ends the session with the registry server, which removes all instances registered in it. */
   close(): Promise<void>;
 }
 
-/** A non-retryable rejection by the server: invalid credentials, permission denied, or an oversized entry. */
+/**
+ * A rejection by the server that an immediate retry cannot fix: invalid credentials, permission denied, or an oversized
+ * entry. It fails `register` at once, whereas other errors are retried for 20 s.
+ */
 export class RegistryRefusal extends Error {
   override readonly name = "RegistryRefusal";
 }

@@ -20,7 +20,7 @@ export function encodeEntry({ instance, draining, owner }: RemoteEntry): string 
 }
 
 /**
- * Parses the output of {@link encodeEntry}.
+ * Parses the output of {@link encodeEntry}, for the service under which it was stored.
  * @throws SyntaxError, TypeError or RangeError if it is malformed
  */
 export function decodeEntry(text: string, service: string): RemoteEntry {

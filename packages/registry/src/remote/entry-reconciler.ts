@@ -134,8 +134,8 @@ export class EntryReconciler {
       const { written } = slot;
       if (written === undefined || session === undefined) continue;
       // Ignore an unreachable server: session renewal detects an expired session.
-      const isThere = await session.has(written).catch(() => true);
-      if (!isThere && slot.written === written) slot.written = undefined;
+      const isThere = await (async () => session.has?.(written))().catch(() => true);
+      if (isThere === false && slot.written === written) slot.written = undefined;
     }
     void this.#run();
   }
@@ -146,7 +146,8 @@ export class EntryReconciler {
     for (const [key, slot] of this.#slots) {
       try {
         if (isDifferent(slot)) await this.#write(slot);
-      } catch (error) {
+      } catch (thrown) {
+        const error = thrown ?? new Error("The registry driver failed without an error");
         // A rejected entry does not prevent writing the other entries.
         const isOnlyThis = error instanceof RegistryRefusal && this.#session !== undefined;
         for (const { waiting } of isOnlyThis ? [slot] : this.#slots.values()) settle(waiting, error);
@@ -177,12 +178,13 @@ export class EntryReconciler {
       throw closedError();
     }
     this.#session = session;
-    void session.ended.then(() => {
+    const onEnded = (): void => {
       if (this.#session !== session) return;
       this.#session = undefined;
       for (const slot of this.#slots.values()) slot.written = undefined;
       void this.#run();
-    });
+    };
+    session.ended.then(onEnded, onEnded);
     return session;
   }
 

@@ -3,7 +3,7 @@ import { checkOptions, type OptionNames } from "@pipit/core/internal";
 import type { Clock } from "../system/clock.ts";
 import type { EmptyProtectionOptions } from "../instances/empty-protection.ts";
 
-/** Events of server-backed registries (etcd, ZooKeeper, Kubernetes). */
+/** Events of server-backed registries, such as etcd. */
 export type RemoteRegistryEvent =
   /**
    * A request to the server failed for the `count`th consecutive time. It is retried within 5 s, or after the
@@ -46,7 +46,12 @@ const remoteOptionNames: OptionNames<RemoteRegistryOptions> = {
   random: 1,
 };
 
-/** @throws TypeError if an option is neither in `own` nor one of the {@link RemoteRegistryOptions} */
-export function checkRemoteOptions(where: string, options: object, own: object): void {
+/**
+ * Returns the {@link RemoteRegistryOptions} among a registry's options.
+ * @throws TypeError if an option is neither one of them nor in `own`
+ */
+export function checkRemoteOptions(where: string, options: RemoteRegistryOptions, own: object): RemoteRegistryOptions {
   checkOptions(where, { ...options }, { ...own, ...remoteOptionNames });
+  const { onEvent, emptyProtection, maxInstances, maxWatchers, clock, random } = options;
+  return { onEvent, emptyProtection, maxInstances, maxWatchers, clock, random };
 }

@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fakeClock } from "../../test/fake-clock.ts";
-import { openWritable, registrySuite } from "../../test/registry-suite.ts";
+import { fakeClock, settled } from "../../test/fake-clock.ts";
+import { openWritable, registration, registrySuite } from "../../test/registry-suite.ts";
 import { fakeServer } from "../../test/remote/fake-server.ts";
 import { outageSuite } from "../../test/remote/outage-suite.ts";
+import type { EntrySession } from "./driver.ts";
 import { remoteRegistry } from "./remote-registry.ts";
 
 const quiet = { onEvent: () => {} };
@@ -54,4 +55,31 @@ test("no server is announced at an address that leads each machine to itself", a
     await assert.rejects(registry.register({ id: "a", service: "greeter", host, port: 1 }), /as `advertise` to listen/);
   }
   await registry.close();
+});
+
+test("a driver's ttlMs and the options are checked", () => {
+  const driver = fakeServer(fakeClock()).driver();
+  for (const ttlMs of [0, Number.NaN]) assert.throws(() => remoteRegistry({ ...driver, ttlMs }), /driver.ttlMs is/);
+  assert.throws(() => remoteRegistry(driver, { maxInstance: 1 } as object), /maxInstance/);
+});
+
+test("a driver may omit has, reject without an error, reject ended, and close asynchronously", async () => {
+  const clock = fakeClock();
+  const log: string[] = [];
+  const nothing: unknown = undefined;
+  let lose = (): void => {};
+  const openSession = async (): Promise<EntrySession> => ({
+    ended: new Promise((_, reject) => (lose = () => reject(new Error("lost")))),
+    put: () => (log.push("put") === 1 ? Promise.reject(nothing) : Promise.resolve()),
+    remove: async () => {},
+    close: async () => {},
+  });
+  const close = (): Promise<void> => settled().then(() => void log.push("closed"));
+  const registry = remoteRegistry({ ...fakeServer(clock).driver(), openSession, close }, { clock, ...quiet });
+  await Promise.all([registry.register(registration("a")), clock.advance(60_000)]);
+  assert.deepEqual(log, ["put", "put"]);
+  lose();
+  await clock.advance(1);
+  await registry.close();
+  assert.deepEqual(log, ["put", "put", "put", "closed"]);
 });

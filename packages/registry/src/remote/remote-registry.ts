@@ -8,7 +8,7 @@ import {
   systemRandom,
   type WatchOptions,
 } from "@pipit/core";
-import { messageOf } from "@pipit/core/internal";
+import { describeValue, messageOf } from "@pipit/core/internal";
 import { withDebugLog } from "../support/debug-log.ts";
 import { guardListener } from "../support/user-function.ts";
 import type { Clock } from "../system/clock.ts";
@@ -18,7 +18,7 @@ import { SnapshotHub } from "../instances/snapshot-hub.ts";
 import { systemClock } from "../system/system-clock.ts";
 import { holdProcess } from "../system/system-hold.ts";
 import type { RegistryDriver, RemoteEntry } from "./driver.ts";
-import type { RemoteRegistryEvent, RemoteRegistryOptions } from "./options.ts";
+import { checkRemoteOptions, type RemoteRegistryEvent, type RemoteRegistryOptions } from "./options.ts";
 import { EntryReconciler } from "./entry-reconciler.ts";
 import { ServiceWatcher } from "./service-watcher.ts";
 
@@ -35,8 +35,15 @@ const defaultMaxInstances = 10_000;
  *
  * Local instances are visible immediately, and their writes are retried until they succeed. Remote instances stay
  * cached during a server outage and for one TTL afterwards.
+ *
+ * @throws TypeError or RangeError for an unknown option or an invalid `driver.ttlMs`
  */
 export function remoteRegistry(driver: RegistryDriver, options: RemoteRegistryOptions = {}): Registry {
+  checkRemoteOptions("remoteRegistry", options, {});
+  const leastMs = driver.openSession === undefined ? 0 : 1;
+  if (!(driver.ttlMs >= leastMs && Number.isFinite(driver.ttlMs))) {
+    throw new RangeError(`driver.ttlMs is ${describeValue(driver.ttlMs)}, expected a finite number ≥ ${leastMs}`);
+  }
   return new RemoteRegistry(driver, options);
 }
 
@@ -163,7 +170,7 @@ class RemoteRegistry implements Registry {
     this.#watchers.clear();
     this.#own.clear();
     await this.#reconciler?.close();
-    this.#driver.close();
+    await this.#driver.close();
   }
 
   #follow(service: string): void {

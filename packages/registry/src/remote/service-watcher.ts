@@ -84,7 +84,7 @@ export class ServiceWatcher {
       const startedAtMs = clock.now();
       let failure: unknown;
       try {
-        await driver.follow(service, listener, signal);
+        await driver.watch(service, listener, signal);
       } catch (error) {
         failure = error;
         if (!signal.aborted) this.#onFailed(error);

@@ -20,7 +20,7 @@ export function zooKeeperDriver({ client, server, root, ttlMs }: ZooKeeperDriver
     ttlMs,
     openSession: () => openSession(client, folderOf),
     services: async () => fromPathParts(await client.children(root)),
-    follow: (service, listener, signal) => follow(client, folderOf(service), service, listener, signal),
+    watch: (service, listener, signal) => watch(client, folderOf(service), service, listener, signal),
     close: () => client.close(),
   };
 }
@@ -37,7 +37,7 @@ async function openSession(client: ZooKeeperClient, folderOf: (service: string) 
   };
 }
 
-async function follow(
+async function watch(
   client: ZooKeeperClient,
   folder: string,
   service: string,

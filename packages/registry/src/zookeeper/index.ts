@@ -26,7 +26,7 @@ export interface ZookeeperRegistryOptions extends RemoteRegistryOptions, ZooKeep
  * @throws TypeError or RangeError that names the invalid option
  */
 export function zookeeperRegistry(options: ZookeeperRegistryOptions = {}): Registry {
-  checkRemoteOptions("zookeeperRegistry", options, { ...zooKeeperServerOptionNames, root: 1 });
+  const shared = checkRemoteOptions("zookeeperRegistry", options, { ...zooKeeperServerOptionNames, root: 1 });
   const { root = "/pipit" } = options;
-  return remoteRegistry(zooKeeperDriver({ ...openZooKeeper(options, root), root }), options);
+  return remoteRegistry(zooKeeperDriver({ ...openZooKeeper(options, root), root }), shared);
 }

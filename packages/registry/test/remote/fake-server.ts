@@ -80,7 +80,7 @@ export function fakeServer(clock: Clock): FakeServer {
     };
   };
 
-  const follow = (service: string, listener: WatchListener, signal: AbortSignal): Promise<void> =>
+  const watch = (service: string, listener: WatchListener, signal: AbortSignal): Promise<void> =>
     new Promise((resolve, reject) => {
       assertUp();
       const watcher = {
@@ -104,7 +104,7 @@ export function fakeServer(clock: Clock): FakeServer {
 
   const server: FakeServer = {
     requests: 0,
-    driver: () => ({ server: "the fake server", ttlMs, openSession, follow, close() {} }),
+    driver: () => ({ server: "the fake server", ttlMs, openSession, watch, close() {} }),
     setUp(next) {
       isUp = next;
       if (!isUp) for (const watcher of watchers) watcher.break();

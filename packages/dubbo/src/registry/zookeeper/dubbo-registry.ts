@@ -1,10 +1,8 @@
 import type { Registry } from "@pipit/registry";
+import { type RegistryDriver, remoteRegistry, type RemoteRegistryOptions } from "@pipit/registry/driver";
 import {
   checkRemoteOptions,
   openZooKeeper,
-  type RegistryDriver,
-  remoteRegistry,
-  type RemoteRegistryOptions,
   zooKeeperServerOptionNames,
   type ZooKeeperServerOptions,
 } from "@pipit/registry/internal";
@@ -32,7 +30,7 @@ const ownOptionNames = { ...zooKeeperServerOptionNames, ...dubboServiceOptionNam
  * @throws TypeError or RangeError that names the invalid option
  */
 export function dubboRegistry(options: DubboRegistryOptions = {}): Registry {
-  checkRemoteOptions("dubboRegistry", options, ownOptionNames);
+  const shared = checkRemoteOptions("dubboRegistry", options, ownOptionNames);
   const { root = "/dubbo" } = options;
   const settings = serviceSettings(options);
   // Java stores applications in /services for the default root, and under the root itself otherwise.
@@ -45,8 +43,8 @@ export function dubboRegistry(options: DubboRegistryOptions = {}): Registry {
     server,
     ttlMs,
     openSession: () => openProviderSession(layout),
-    follow: (service, listener, signal) => watchProviders(providers, service, listener, signal),
+    watch: (service, listener, signal) => watchProviders(providers, service, listener, signal),
     close: () => client.close(),
   };
-  return remoteRegistry(driver, options);
+  return remoteRegistry(driver, shared);
 }

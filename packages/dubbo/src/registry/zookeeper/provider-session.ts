@@ -1,10 +1,5 @@
-import {
-  type EntrySession,
-  hasCode,
-  type RemoteEntry,
-  type ZooKeeperClient,
-  zooKeeperCodes,
-} from "@pipit/registry/internal";
+import type { EntrySession, RemoteEntry } from "@pipit/registry/driver";
+import { hasCode, type ZooKeeperClient, zooKeeperCodes } from "@pipit/registry/internal";
 import { describeInstance, mappingWith } from "../application-instance.ts";
 import { type DubboUrl, encodeUrl } from "../dubbo-url.ts";
 import { providerUrls } from "../provider-url.ts";
