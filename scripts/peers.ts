@@ -2,6 +2,7 @@
 // |
 // Each folder `peers` of a package or an app, or below it, has an `install.ts`, whose `install` gets these programs if they are absent, and
 // returns the environment for the `*.test.ts` files beside it. PART is a part of the folder's path, such as `protobuf`.
+// The folders `peers/extended` are too slow for CI, and run only if a PART contains `extended`.
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { filesUnder, workspaces, root } from "../tooling/repository.ts";
@@ -19,7 +20,9 @@ const folders = workspaces()
   .flatMap((project) => filesUnder(`${project}/peers`))
   .filter((path) => path.endsWith("/install.ts"))
   .map((path) => dirname(path));
-const wanted = folders.filter((folder) => parts.length === 0 || parts.some((part) => folder.includes(part)));
+const wanted = folders
+  .filter((folder) => parts.length === 0 || parts.some((part) => folder.includes(part)))
+  .filter((folder) => !folder.endsWith("/extended") || parts.some((part) => part.includes("extended")));
 if (wanted.length === 0) {
   console.error(`No folder with peers has ${parts.join(" or ")} in its path: there are ${folders.join(", ")}`);
   process.exitCode = 1;

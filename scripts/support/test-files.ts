@@ -4,6 +4,7 @@ import { filesUnder, workspaces } from "../../tooling/repository.ts";
  * All test files of the repository, or those with one of `parts` in their path.
  *
  * - Those of `peers` need programs that `npm run test:peers` installs, so they are only found by a part with this word.
+ *   Those of `peers/extended` also need a part with this word.
  * - Those named `*.long.test.ts` take more CPU time than `npm test` may, so they are only found by a part with `.long`, or if `withLong`.
  *   `npm run test:long` leaves those named `*.long.extended.test.ts` to `npm run test:extended`.
  */
@@ -16,5 +17,6 @@ export function testFiles(
   return ["scripts", ...projects.flatMap((path) => folders.map((folder) => `${path}/${folder}`))]
     .flatMap(filesUnder)
     .filter((path) => path.endsWith(".test.ts") && (withLong || !path.includes(".long.")))
+    .filter((path) => !path.includes("/extended/") || parts.some((part) => part.includes("/extended")))
     .filter((path) => parts.length === 0 || parts.some((part) => path.includes(part)));
 }

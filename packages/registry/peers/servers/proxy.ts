@@ -5,6 +5,8 @@ export interface Proxy {
   readonly port: number;
   /** While it is cut, nothing gets through in either direction, and nobody is told. */
   setCut(isCut: boolean): void;
+  /** Closes all connections, and goes on accepting new ones. */
+  reset(): void;
   close(): Promise<void>;
 }
 
@@ -37,6 +39,7 @@ export async function openProxy(port: number): Promise<Proxy> {
         else socket.resume();
       }
     },
+    reset: () => sockets.forEach((socket) => socket.destroy()),
     async close() {
       for (const socket of sockets) socket.destroy();
       await new Promise((resolve) => server.close(resolve));

@@ -9,6 +9,8 @@ export interface ServerCommand {
   readonly name: string;
   /** The command with its arguments, for this folder. */
   command(folder: string): readonly [string, ...string[]];
+  /** Further environment variables. */
+  readonly env?: Readonly<Record<string, string>>;
   /** Whether it takes requests. */
   isReady(): Promise<boolean>;
 }
@@ -33,7 +35,8 @@ export class ServerProcess {
   async start(): Promise<void> {
     if (this.#child !== undefined) return;
     const [command, ...args] = this.#server.command(this.#folder);
-    const child = spawn(command, args, { cwd: this.#folder, stdio: ["ignore", "pipe", "pipe"] });
+    const env = { ...process.env, ...this.#server.env };
+    const child = spawn(command, args, { cwd: this.#folder, env, stdio: ["ignore", "pipe", "pipe"] });
     this.#child = child;
     for (const output of [child.stdout, child.stderr]) {
       output.on("data", (text) => (this.#output = (this.#output + String(text)).slice(-5_000)));
@@ -56,6 +59,11 @@ export class ServerProcess {
     const exited = new Promise((resolve) => child.once("exit", resolve));
     child.kill("SIGKILL");
     await exited;
+  }
+
+  /** Suspends it, as a hung machine would, or resumes it. */
+  setPaused(isPaused: boolean): void {
+    this.#child?.kill(isPaused ? "SIGSTOP" : "SIGCONT");
   }
 
   /** Deletes the data of the stopped server. */

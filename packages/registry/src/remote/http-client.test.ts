@@ -15,7 +15,7 @@ test("a request goes to the next server if one cannot be reached, and stays ther
   const client = open(t, [gone.url, there.url]);
   await assert.rejects(client.request(check), /ECONNREFUSED/);
   for (let count = 0; count < 3; count += 1) {
-    assert.deepEqual(await client.request(check), { status: 200, text: "hello" });
+    assert.equal(await summary(client.request(check)), "200 hello");
   }
 });
 
@@ -23,8 +23,8 @@ test("a server that is out of order is left, too", async (t) => {
   const broken = await start(t, (_, response) => response.writeHead(503).end("no leader"));
   const there = await start(t, (_, response) => response.end("hello"));
   const client = open(t, [broken.url, there.url]);
-  assert.deepEqual(await client.request(check), { status: 503, text: "no leader" });
-  assert.deepEqual(await client.request(check), { status: 200, text: "hello" });
+  assert.equal(await summary(client.request(check)), "503 no leader");
+  assert.equal(await summary(client.request(check)), "200 hello");
 });
 
 test("Retry-After, in seconds or as a date, delays the next attempt by at most a minute", async (t) => {
@@ -160,4 +160,9 @@ function open(t: TestContext, endpoints: readonly URL[], clock: FakeClock = fake
   const client = new HttpClient({ endpoints, tls: undefined, clock, check });
   t.after(() => client.close());
   return client;
+}
+
+async function summary(response: ReturnType<HttpClient["request"]>): Promise<string> {
+  const { status, text } = await response;
+  return `${status} ${text}`;
 }

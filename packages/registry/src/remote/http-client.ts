@@ -1,5 +1,5 @@
 import { rejectNacos, startPeerTimeout } from "@pipit/core/internal";
-import type { Agent, IncomingMessage } from "node:http";
+import type { Agent, IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { builtin } from "../system/builtin.ts";
 import type { Clock } from "../system/clock.ts";
 import { RetryAfterError } from "./backoff.ts";
@@ -21,7 +21,7 @@ export interface HttpClientOptions {
   /** Timeout for a request, or for a stream's response headers, in milliseconds. Default 5,000. */
   readonly timeoutMs?: number | undefined;
   /** A cheap HTTP request that checks whether a registry server with open watch streams still responds. */
-  readonly check: HttpRequest;
+  readonly check?: HttpRequest | undefined;
   /** Whether a response says that only other servers can handle the request, which is then sent to the next one. */
   readonly isWrongServer?: ((response: HttpResponse) => boolean) | undefined;
 }
@@ -32,11 +32,14 @@ export interface HttpRequest {
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>> | undefined;
   readonly body?: string | undefined;
+  /** Marks a long poll, which the server may hold for `waitMs`. Unless that is 0, it does not keep the process alive. */
+  readonly poll?: { readonly waitMs: number; readonly signal: AbortSignal } | undefined;
 }
 
 /** A response with its complete body. */
 export interface HttpResponse {
   readonly status: number;
+  readonly headers: IncomingHttpHeaders;
   readonly text: string;
 }
 
@@ -84,7 +87,7 @@ export class HttpClient {
         text += part as string;
         if (text.length > maxTextChars) throw new Error("The registry server's response exceeds the size limit");
       }
-      return { status: response.statusCode ?? 0, text };
+      return { status: response.statusCode ?? 0, headers: response.headers, text };
     } finally {
       done();
     }
@@ -158,15 +161,17 @@ export class HttpClient {
   }
 
   async #sendTo(endpoint: URL, message: HttpRequest): Promise<Answer> {
-    const { method, path, headers, body } = message;
-    const { clock, timeoutMs = defaultTimeoutMs } = this.#options;
+    const { method, path, headers, body, poll } = message;
+    const { clock } = this.#options;
+    const waitMs = poll?.waitMs ?? 0;
+    const timeoutMs = (this.#options.timeoutMs ?? defaultTimeoutMs) + waitMs;
     const isSecure = endpoint.protocol === "https:";
     const tls = isSecure ? await this.#tls() : undefined;
     const module = builtin(isSecure ? "node:https" : "node:http");
     const agent = this.#agents.get(endpoint.protocol) ?? new module.Agent({ keepAlive: true });
     this.#agents.set(endpoint.protocol, agent);
     return new Promise((resolve, reject) => {
-      const options = { method, headers, lookup: sharedLookup, agent, ...tls };
+      const options = { method, headers, lookup: sharedLookup, agent, signal: poll?.signal, ...tls };
       const request = module.request(new URL(endpoint.pathname.replace(/\/$/, "") + path, endpoint), options);
       const cancel = startPeerTimeout(clock, timeoutMs, () =>
         request.destroy(new Error(`No answer from ${endpoint.host} within ${timeoutMs / 1000} s`)),
@@ -175,7 +180,10 @@ export class HttpClient {
         response.setEncoding("utf8");
         resolve({ response, endpoint, done: cancel });
       });
-      request.on("socket", (socket) => socket.setKeepAlive(true, checkPeriodMs));
+      request.on("socket", (socket) => {
+        socket.setKeepAlive(true, checkPeriodMs);
+        if (waitMs > 0) socket.unref();
+      });
       request.on("error", (error: NodeJS.ErrnoException) => {
         cancel();
         // The server closed the idle keep-alive connection just as it was reused.
@@ -198,9 +206,11 @@ export class HttpClient {
   }
 
   async #checkServer(endpoint: URL): Promise<void> {
+    const { check } = this.#options;
+    if (check === undefined) return;
     const streams = Array.from(this.#streams).filter(([, server]) => server === endpoint);
     try {
-      await this.#read(await this.#sendTo(endpoint, this.#options.check));
+      await this.#read(await this.#sendTo(endpoint, check));
     } catch (error) {
       for (const [stream] of streams) stream.destroy(error as Error);
     }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import type { Registry, Snapshot } from "@pipit/core";
-import { firstOf, registration, suiteService } from "../registry-suite.ts";
+import type { Registration, Registry, Snapshot } from "@pipit/core";
+import { firstOf, registration as onOnePort, suiteService } from "../registry-suite.ts";
 
 /** A registry server, and what can happen to it. */
 export interface ServerUnderTest {
@@ -29,8 +29,15 @@ export interface ServerUnderTest {
 /** Longest wait for something that must happen, in milliseconds. */
 const patienceMs = 30_000;
 
+/** Starts a disruption that only some servers have, and returns the function that ends it. */
+export type Disruption = () => Promise<() => Promise<void>>;
+
 /** What must hold for a registry that is kept by a server, whatever happens to the server. */
-export function outageSuite(name: string, open: () => Promise<ServerUnderTest>): void {
+export function outageSuite(
+  name: string,
+  open: () => Promise<ServerUnderTest>,
+  disruptions: Readonly<Record<string, Disruption>> = {},
+): void {
   describe(`${name} outlives its server:`, () => {
     const law = (title: string, run: (scene: Scene) => Promise<void>): void => {
       test(title, { timeout: 60_000 }, async () => {
@@ -89,6 +96,23 @@ export function outageSuite(name: string, open: () => Promise<ServerUnderTest>):
       await scene.until("a up, b up");
       assert.deepEqual(scene.lost, []);
     });
+
+    for (const [what, disrupt] of Object.entries(disruptions)) {
+      law(`readers keep their instances during ${what}, and writes resume afterwards`, async (scene) => {
+        const { server, leases } = scene;
+        const end = await disrupt();
+        try {
+          await server.pass(server.expiryMs);
+          await scene.meanwhile(leases[0]?.drain() ?? Promise.resolve());
+          await scene.until("a up, b up");
+        } finally {
+          await end();
+        }
+        await scene.untilNewcomerSees("a draining, b up");
+        await scene.until("a draining, b up");
+        assert.deepEqual(scene.lost, []);
+      });
+    }
 
     law("an instance that registers or leaves meanwhile does so once it is back", async (scene) => {
       const { server, writer, leases } = scene;
@@ -196,6 +220,11 @@ class Scene {
     }
     assert.equal(seen, expected);
   }
+}
+
+/** Each instance has its own port, since some servers identify instances by address. */
+function registration(id: string): Registration {
+  return { ...onOnePort(id), port: id.charCodeAt(0) };
 }
 
 function show({ instances }: Snapshot): string {

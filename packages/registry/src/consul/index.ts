@@ -1,0 +1,87 @@
+/// <reference types="node" preserve="true" />
+import type { Registry } from "@pipit/core";
+import { describeValue } from "@pipit/core/internal";
+import { type RegistryDriver, remoteRegistry, type RemoteRegistryOptions } from "../driver/index.ts";
+import { nameIn, type ServiceNames } from "../instances/service-names.ts";
+import { parseEndpoint } from "../remote/http-client.ts";
+import { checkRemoteOptions } from "../remote/options.ts";
+import { checkSecret, type Renewable, renewing } from "../remote/secrets.ts";
+import type { RegistryTlsOptions } from "../remote/tls.ts";
+import { bindContext } from "../support/bind-context.ts";
+import { systemClock } from "../system/system-clock.ts";
+import { ConsulClient } from "./consul-client.ts";
+import { consulSessions } from "./consul-session.ts";
+import { watchHealth } from "./watch-health.ts";
+
+export type { RemoteRegistryEvent, RemoteRegistryOptions } from "../remote/options.ts";
+export type { Renewable } from "../remote/secrets.ts";
+export type { RegistryTlsOptions } from "../remote/tls.ts";
+
+const minTtlMs = 1_000;
+
+/** Options of {@link consulRegistry}. */
+export interface ConsulRegistryOptions extends RemoteRegistryOptions {
+  /** URL of one Consul agent, usually on this machine; not of a load balancer. Default `http://127.0.0.1:8500`. */
+  readonly agent?: string | undefined;
+  /** ACL token: a string, or a function that is polled. Default: the agent's default token. */
+  readonly token?: Renewable<string> | undefined;
+  /** TLS settings for an `https:` agent. */
+  readonly tls?: RegistryTlsOptions | undefined;
+  /** The name in Consul of each service, as an object or a function. Default: the service's own name. */
+  readonly names?: ServiceNames | undefined;
+  /** Consul tags to register with, in addition to the routing tag. Default: none. */
+  readonly tags?: readonly string[] | undefined;
+  /** Clients use only instances that have all of these Consul tags. Default: none. */
+  readonly requiredTags?: readonly string[] | undefined;
+  /** TTL of the health check: how long a crashed process stays healthy, in ms. At least 1,000. Default 10,000. */
+  readonly ttlMs?: number | undefined;
+}
+
+const ownOptionNames: Readonly<Record<Exclude<keyof ConsulRegistryOptions, keyof RemoteRegistryOptions>, 1>> = {
+  agent: 1,
+  token: 1,
+  tls: 1,
+  names: 1,
+  tags: 1,
+  requiredTags: 1,
+  ttlMs: 1,
+};
+
+/**
+ * Creates a registry backed by Consul 1.7 or newer. It also finds the services that other frameworks registered.
+ *
+ * During an outage, calls continue with the last known instances. Local instances are re-registered afterwards.
+ *
+ * @example
+ * const registry = consulRegistry({ token: () => readFile("consul-token", "utf8") });
+ * @throws TypeError or RangeError that names the invalid option
+ */
+export function consulRegistry(options: ConsulRegistryOptions = {}): Registry {
+  const shared = checkRemoteOptions("consulRegistry", options, ownOptionNames);
+  const { tls, ttlMs = 10_000, clock = systemClock } = options;
+  if (!(ttlMs >= minTtlMs)) throw new RangeError(`Option ttlMs is ${ttlMs}, expected at least ${minTtlMs}`);
+  const agent = parseEndpoint("agent", options.agent ?? "http://127.0.0.1:8500");
+  if (tls !== undefined && agent.protocol !== "https:") throw new TypeError("Option tls needs an https: URL as agent");
+  const token = options.token === undefined ? undefined : renewing(options.token, checkSecret("token"), clock);
+  const client = new ConsulClient({ agent, token, tls, clock });
+  const names = bindContext(options.names);
+  const nameOf = (service: string): string => nameIn(names, service);
+  const requiredTags = checkedTags("requiredTags", options.requiredTags);
+  const watching = { client, nameOf, requiredTags, waitMs: ttlMs, clock };
+  const driver: RegistryDriver = {
+    server: `Consul at ${agent.origin}`,
+    ttlMs,
+    assertService: nameOf,
+    openSession: consulSessions({ client, nameOf, tags: checkedTags("tags", options.tags), ttlMs, clock }),
+    services: async () =>
+      Object.keys(await client.get<object>("/v1/catalog/services")).filter((name) => name !== "consul"),
+    watch: (service, listener, signal) => watchHealth(watching, service, listener, signal),
+    close: () => client.close(),
+  };
+  return remoteRegistry(driver, shared);
+}
+
+function checkedTags(option: string, tags: readonly string[] = []): readonly string[] {
+  if (Array.isArray(tags) && tags.every((tag) => typeof tag === "string")) return tags;
+  throw new TypeError(`Option ${option}: expected a list of strings, got ${describeValue(tags)}`);
+}

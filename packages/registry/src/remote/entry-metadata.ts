@@ -1,0 +1,51 @@
+import type { Instance } from "@pipit/core";
+import { createInstance } from "../instances/instance.ts";
+import { RegistryRefusal, type RemoteEntry } from "./driver.ts";
+
+/*
+ * Consul and Nacos have their own records of instances, with an address, a weight and a map of strings. An instance's
+ * metadata is stored in that map as it is, where other frameworks can read it. Pipit's other fields get a prefix.
+ */
+const prefix = "pipit-";
+
+/**
+ * Returns the map of strings for an entry. Fields with default values are omitted.
+ *
+ * @param weight the weight, if the server's record cannot hold it exactly
+ * @throws RegistryRefusal if a metadata key has the reserved prefix
+ */
+export function encodeMetadata({ instance, draining, owner }: RemoteEntry, weight?: number): Record<string, string> {
+  const { id, generation, protocols, tag, zone, version, metadata } = instance;
+  const reserved = Object.keys(metadata).find((key) => key.startsWith(prefix));
+  if (reserved !== undefined) throw new RegistryRefusal(`The metadata key "${reserved}" has a reserved prefix`);
+  const fields = { id, generation, owner, protocols, tag, zone, version, weight, draining: draining || undefined };
+  const own = Object.entries(fields).flatMap(([name, value]) =>
+    value === undefined || value === "" ? [] : [[prefix + name, String(value)] as const],
+  );
+  return { ...metadata, ...Object.fromEntries(own) };
+}
+
+/**
+ * Builds an entry from a server's record, whichever framework registered it.
+ *
+ * @param record its id and weight apply unless the map has Pipit's own
+ * @throws TypeError or RangeError if a field is invalid
+ */
+export function decodeMetadata(
+  record: Pick<Instance, "id" | "service" | "host" | "port" | "weight">,
+  map: Readonly<Record<string, string>> | null | undefined,
+): RemoteEntry {
+  const field = (name: string): string | undefined => map?.[prefix + name];
+  const instance = createInstance({
+    ...record,
+    id: field("id") ?? record.id,
+    generation: Number(field("generation") ?? 0),
+    weight: Number(field("weight") ?? record.weight),
+    protocols: field("protocols")?.split(","),
+    tag: field("tag"),
+    zone: field("zone"),
+    version: field("version"),
+    metadata: Object.fromEntries(Object.entries(map ?? {}).filter(([key]) => !key.startsWith(prefix))),
+  });
+  return { instance, draining: field("draining") === "true", owner: field("owner") ?? "" };
+}
