@@ -1,14 +1,16 @@
-/** Size of a frame's length prefix. */
+/** Default size of a frame's length prefix. */
 export const frameHeaderBytes = 4;
 
 /** Splits a byte stream into frames. Allocates only for received bytes, never for an announced length. */
 export class FrameReader {
   readonly #readLength: (header: Buffer) => number;
+  readonly #headerBytes: number;
   #chunks: Buffer[] = [];
   #incompleteBytes = 0;
 
   /** @param readLength returns the payload's length from the prefix, or throws if that length is invalid */
-  constructor(readLength: (header: Buffer) => number) {
+  constructor(readLength: (header: Buffer) => number, headerBytes: number = frameHeaderBytes) {
+    this.#headerBytes = headerBytes;
     this.#readLength = readLength;
   }
 
@@ -26,11 +28,11 @@ export class FrameReader {
     this.#chunks.push(chunk);
     this.#incompleteBytes += chunk.length;
     const frames: Buffer[] = [];
-    while (this.#incompleteBytes >= frameHeaderBytes) {
-      const frameBytes = frameHeaderBytes + this.#readLength(this.#joined(frameHeaderBytes));
+    while (this.#incompleteBytes >= this.#headerBytes) {
+      const frameBytes = this.#headerBytes + this.#readLength(this.#joined(this.#headerBytes));
       if (this.#incompleteBytes < frameBytes) break;
       const joined = this.#joined(frameBytes);
-      frames.push(joined.subarray(frameHeaderBytes, frameBytes));
+      frames.push(joined.subarray(this.#headerBytes, frameBytes));
       this.#chunks[0] = joined.subarray(frameBytes);
       this.#incompleteBytes -= frameBytes;
     }

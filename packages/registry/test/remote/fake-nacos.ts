@@ -1,0 +1,210 @@
+import { createHash } from "node:crypto";
+import { createServer as createHttpServer, type IncomingMessage, type ServerResponse } from "node:http";
+import {
+  createSecureServer,
+  createServer,
+  type Http2Session,
+  type SecureServerOptions,
+  type ServerHttp2Stream,
+} from "node:http2";
+import { createServer as createHttpsServer } from "node:https";
+import type { AddressInfo, Server } from "node:net";
+import { decodePayload, encodePayload, prefixBytes } from "../../src/nacos/payload.ts";
+import { FrameReader } from "../../src/support/frame-reader.ts";
+
+/** The fields of all requests together. */
+interface Fields {
+  readonly type: string;
+  readonly namespace: string;
+  readonly groupName: string;
+  readonly serviceName: string;
+  readonly instance: object;
+  readonly instances: readonly object[];
+  readonly subscribe: boolean;
+  readonly tenant: string;
+  readonly dataId: string;
+  readonly group: string;
+  readonly content: string;
+  readonly casMd5?: string;
+  readonly md5: string;
+  readonly listen: boolean;
+  readonly configListenContexts: readonly Fields[];
+}
+
+interface Client {
+  push?: (type: string, body: object) => void;
+  readonly instances: Map<string, readonly object[]>;
+  readonly subscriptions: Set<string>;
+}
+
+/**
+ * A Nacos server in this process, for CI, which cannot afford to build r-nacos. Where the two differ, it follows
+ * Alibaba's server: a request replaces all of a connection's instances of a service, and `casMd5` is compared.
+ */
+export class FakeNacos {
+  /** While false, connections are closed. */
+  isUp = true;
+  /** While true, requests get no response. */
+  isPaused = false;
+  password = "secret";
+  logins = 0;
+  readonly tokens = new Set<string>();
+  readonly #clients = new Map<Http2Session, Client>();
+  readonly #documents = new Map<string, string>();
+  readonly #servers: Server[] = [];
+  readonly #pushes = new Map<string, NodeJS.Timeout>();
+  #time = 0;
+
+  /** Listens on loopback, and returns the options that lead a registry there. */
+  async listen(
+    tls?: SecureServerOptions,
+  ): Promise<{ servers: string[]; grpcPortOffset: number; user: string; password: string }> {
+    const logIn = (request: IncomingMessage, response: ServerResponse): void => void this.#logIn(request, response);
+    const grpc = tls === undefined ? createServer() : createSecureServer(tls);
+    grpc.on("session", (session: Http2Session) => this.#accept(session));
+    this.#servers.push(tls === undefined ? createHttpServer(logIn) : createHttpsServer(tls, logIn), grpc);
+    for (const server of this.#servers) await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+    const [port = 0, grpcPort = 0] = this.#servers.map((server) => (server.address() as AddressInfo).port);
+    return { servers: [`127.0.0.1:${port}`], grpcPortOffset: grpcPort - port, user: "ada", password: this.password };
+  }
+
+  /** The services and documents that any connection has subscribed to. */
+  subscriptions(): string[] {
+    return [...this.#clients.values()].flatMap(({ subscriptions }) => [...subscriptions]);
+  }
+
+  pushToAll(type: string, body: object = {}): void {
+    for (const { push } of this.#clients.values()) push?.(type, body);
+  }
+
+  disconnectAll(): void {
+    for (const session of this.#clients.keys()) session.destroy();
+  }
+
+  /** Returns how many instances there were. */
+  deleteInstances(): number {
+    const count = [...this.#clients.values()].flatMap(({ instances }) => [...instances.values()].flat()).length;
+    for (const client of this.#clients.values())
+      for (const key of client.instances.keys()) this.#publish(client, key, []);
+    return count;
+  }
+
+  /** Forgets tokens and documents. */
+  wipe(): void {
+    this.tokens.clear();
+    this.#documents.clear();
+  }
+
+  /** Writes a document of the default namespace. */
+  write(group: string, dataId: string, content: string, tenant: string = ""): void {
+    const key = `${tenant} ${group} ${dataId}`;
+    this.#documents.set(key, content);
+    this.#notify(key, "ConfigChangeNotifyRequest", { tenant, group, dataId });
+  }
+
+  close(): void {
+    this.disconnectAll();
+    for (const server of this.#servers) server.close();
+  }
+
+  async #logIn(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const form = new URLSearchParams((await request.toArray()).join(""));
+    if (form.get("password") !== this.password) return void response.writeHead(403).end("unknown user!");
+    const accessToken = `token-${++this.logins}.`;
+    this.tokens.add(accessToken);
+    response.setHeader("connection", "close").end(JSON.stringify({ accessToken, tokenTtl: 100 }));
+  }
+
+  #accept(session: Http2Session): void {
+    if (!this.isUp) return session.destroy();
+    const client: Client = { instances: new Map(), subscriptions: new Set() };
+    this.#clients.set(session, client);
+    session.on("close", () => {
+      this.#clients.delete(session);
+      for (const key of client.instances.keys()) this.#publish(client, key, []);
+    });
+    session.on("stream", (stream: ServerHttp2Stream, headers) => {
+      const reader = new FrameReader((prefix) => prefix.readUInt32BE(1), prefixBytes);
+      const send = (type: string, body: object): void =>
+        void (stream.destroyed || stream.write(encodePayload({ type, body }, "")));
+      stream.on("error", () => {}).respond({ "content-type": "application/grpc" });
+      stream.on("data", (chunk: Buffer) => {
+        for (const message of this.isPaused ? [] : reader.push(chunk)) {
+          const { type, body } = decodePayload(message);
+          if (type === "ConnectionSetupRequest") client.push = send;
+          if (headers[":path"] !== "/Request/request") continue;
+          const hasToken = [...this.tokens].some((token) => message.includes(token));
+          const answer = this.#answer(client, type, body as Fields, hasToken);
+          send(
+            "Response",
+            typeof answer === "number" ? { resultCode: 500, errorCode: answer } : { resultCode: 200, ...answer },
+          );
+          stream.end();
+        }
+      });
+    });
+  }
+
+  /** Returns the response's fields, or an error code. */
+  #answer(client: Client, type: string, fields: Fields, hasToken: boolean): object | number {
+    if (type === "ServerCheckRequest") return {};
+    if (client.push === undefined) return 301;
+    if (type === "HealthCheckRequest") return {};
+    if (!hasToken) return 403;
+    const service = `${fields.namespace} ${fields.groupName} ${fields.serviceName}`;
+    const keyOf = ({ tenant, group, dataId }: Fields): string => `${tenant} ${group} ${dataId}`;
+    const subscribe = (key: string, isOn: boolean): unknown => client.subscriptions[isOn ? "add" : "delete"](key);
+    const content = this.#documents.get(keyOf(fields));
+    switch (type) {
+      case "InstanceRequest":
+        return this.#publish(client, service, fields.type === "registerInstance" ? [fields.instance] : []);
+      case "BatchInstanceRequest":
+        return this.#publish(client, service, fields.instances);
+      case "SubscribeServiceRequest":
+        subscribe(service, fields.subscribe);
+        return this.#describe(service);
+      case "ServiceQueryRequest":
+        return this.#describe(service);
+      case "ServiceListRequest": {
+        const keys = [...this.#clients.values()].flatMap(({ instances }) => [...instances.keys()]);
+        const serviceNames = keys.filter((key) => key.startsWith(service)).map((key) => key.slice(service.length));
+        return { count: serviceNames.length, serviceNames };
+      }
+      case "ConfigQueryRequest":
+        return content === undefined ? 300 : { content, md5: md5Of(content) };
+      case "ConfigPublishRequest":
+        if (content !== undefined && (fields.casMd5 ?? md5Of(content)) !== md5Of(content)) return 500;
+        this.write(fields.group, fields.dataId, fields.content, fields.tenant);
+        return {};
+      case "ConfigBatchListenRequest": {
+        const contexts = fields.configListenContexts;
+        for (const context of contexts) subscribe(keyOf(context), fields.listen);
+        return { changedConfigs: contexts.filter((one) => md5Of(this.#documents.get(keyOf(one))) !== one.md5) };
+      }
+      default:
+        return 302;
+    }
+  }
+
+  #publish(client: Client, service: string, instances: readonly object[]): object {
+    client.instances.set(service, instances);
+    // Nacos merges changes in quick succession into one push.
+    clearTimeout(this.#pushes.get(service));
+    const push = (): void => this.#notify(service, "NotifySubscriberRequest", this.#describe(service));
+    this.#pushes.set(service, setTimeout(push, 50));
+    return {};
+  }
+
+  #describe(service: string): object {
+    const hosts = [...this.#clients.values()].flatMap(({ instances }) => instances.get(service) ?? []);
+    return { serviceInfo: { name: service.split(" ")[2], lastRefTime: ++this.#time, hosts } };
+  }
+
+  #notify(key: string, type: string, body: object): void {
+    for (const { subscriptions, push } of this.#clients.values()) if (subscriptions.has(key)) push?.(type, body);
+  }
+}
+
+function md5Of(content: string | undefined): string {
+  return content === undefined ? "" : createHash("md5").update(content).digest("hex");
+}
