@@ -25,6 +25,16 @@ export function unappliedPart({ scheme, host, port, parameters }: Override): str
   return others.length === 0 ? undefined : `override of ${others.join(", ")}`;
 }
 
+/** Whether a YAML document of the configuration center is an enabled rule. */
+export function isActiveRule(yaml: string): boolean {
+  return yaml.trim() !== "" && !/^enabled: *false\b/m.test(yaml);
+}
+
+/** The error that reports a rule which Pipit does not apply. */
+export function unappliedRuleError(what: string): Error {
+  return new Error(`Java consumers apply this ${what}, but Pipit does not`);
+}
+
 /**
  * Parses override rules from znode names. Host-specific rules sort last and so take precedence.
  *

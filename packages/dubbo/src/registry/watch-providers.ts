@@ -1,4 +1,5 @@
-import type { WatchListener } from "@pipit/registry/internal";
+import { setMaxListeners } from "node:events";
+import type { WatchListener } from "@pipit/registry/driver";
 import { applicationsIn } from "./application-instance.ts";
 import { ApplicationProviders } from "./application-providers.ts";
 import type { MetadataReader } from "./metadata-reader.ts";
@@ -27,6 +28,8 @@ export async function watchProviders(
 ): Promise<void> {
   if (signal.aborted) return;
   const end = new AbortController();
+  // Each application adds watches.
+  setMaxListeners(0, end.signal);
   const stop = (): void => end.abort();
   signal.addEventListener("abort", stop);
   let failure: { readonly error: unknown } | undefined;

@@ -1,6 +1,6 @@
 import { hasCode, type ZooKeeperClient, zooKeeperCodes } from "@pipit/registry/internal";
 import { decodeUrl, matchesSelector } from "../dubbo-url.ts";
-import { unappliedPart } from "../override.ts";
+import { isActiveRule, unappliedPart, unappliedRuleError } from "../override.ts";
 import type { ServiceSettings } from "../provider-options.ts";
 import type { StoreWatch } from "../provider-store.ts";
 
@@ -63,7 +63,7 @@ export class UnappliedRules {
           if (!hasCode(error, zooKeeperCodes.noAuth)) throw error;
           return { data: "unreadable", version: 0 };
         });
-        if (node === undefined || node.data.trim() === "" || /^enabled: *false\b/m.test(node.data)) continue;
+        if (node === undefined || !isActiveRule(node.data)) continue;
         found(path, `${kind} rule of the configuration center`, node.version);
       }
     });
@@ -85,7 +85,7 @@ export class UnappliedRules {
     const rules = new Map<string, readonly [path: string, error: unknown]>();
     try {
       await scan((path, what, version = 0) => {
-        rules.set(`${version} ${path}`, [path, new Error(`Java consumers apply this ${what}, but Pipit does not`)]);
+        rules.set(`${version} ${path}`, [path, unappliedRuleError(what)]);
       });
     } catch (error) {
       if (!hasCode(error, zooKeeperCodes.noAuth)) throw error;

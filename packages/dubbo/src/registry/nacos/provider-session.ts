@@ -1,0 +1,78 @@
+import type { EntrySession, RemoteEntry } from "@pipit/registry/driver";
+import type { NacosInstance } from "@pipit/registry/internal";
+import { describeInstance, mappingWith } from "../application-instance.ts";
+import type { DubboUrl } from "../dubbo-url.ts";
+import { providerUrls } from "../provider-url.ts";
+import { mappingKey, metadataKey, type NacosLayout, nacosName, providersName } from "./layout.ts";
+
+/** Opens a session that registers providers as ephemeral instances: by interface, by application, or both. */
+export async function openProviderSession(layout: NacosLayout): Promise<EntrySession> {
+  const { naming, configuration, application, registerMode } = layout;
+  const publisher = await naming.openPublisher();
+  const [byInterface, byApplication] = [registerMode !== "instance", registerMode !== "interface"];
+  /** The provider URLs of each entry that was written. */
+  let written: ReadonlyMap<string, readonly DubboUrl[]> = new Map();
+
+  const write = async (entry: RemoteEntry, urls: readonly DubboUrl[]): Promise<void> => {
+    const { service } = entry.instance;
+    const next = new Map(written).set(keyOf(entry), urls);
+    if (urls.length === 0) next.delete(keyOf(entry));
+    const all = [...next.values()].flat();
+    // The documents come first: if Nacos denies them, no consumer must find the provider.
+    const instances = byApplication ? await prepareInstances(all, layout) : undefined;
+    if (byApplication && urls.length > 0) await addToMapping(service, layout);
+    const providers = all.filter((url) => url.service === service).map(providerOf);
+    if (byInterface) await publisher.publish(providersName(service, layout), providers);
+    if (instances !== undefined) await publisher.publish(nacosName(application), instances);
+    written = next;
+  };
+  return {
+    ended: publisher.ended,
+    put: async (entry) => write(entry, providerUrls(entry, layout)),
+    remove: (entry) => write(entry, []),
+    async has(entry) {
+      if (!written.has(keyOf(entry))) return true;
+      const { service } = entry.instance;
+      if (byInterface && !(await publisher.has(providersName(service, layout)))) return false;
+      if (!byApplication) return true;
+      const { content } = await configuration.read(mappingKey(service));
+      return mappingWith(content, application) === undefined && publisher.has(nacosName(application));
+    },
+    close: () => publisher.close(),
+  };
+}
+
+function keyOf({ instance: { service, id, generation } }: RemoteEntry): string {
+  return JSON.stringify([service, id, generation]);
+}
+
+function providerOf({ scheme, host, port, service, parameters }: DubboUrl): NacosInstance {
+  const metadata = { ...Object.fromEntries(parameters), category: "providers", protocol: scheme, path: service };
+  return { ip: host, port, weight: 1, metadata };
+}
+
+/** Stores the service metadata of each port, and returns their instances. Nacos identifies an instance by its address. */
+async function prepareInstances(
+  urls: readonly DubboUrl[],
+  { configuration, application }: NacosLayout,
+): Promise<NacosInstance[]> {
+  const ports = new Map<string, [DubboUrl, ...DubboUrl[]]>();
+  for (const url of urls) {
+    // The newest URL comes first, because it supplies the instance's generation.
+    ports.set(`${url.host} ${url.port}`, [url, ...(ports.get(`${url.host} ${url.port}`) ?? [])]);
+  }
+  const prepare = async (ofPort: [DubboUrl, ...DubboUrl[]]): Promise<NacosInstance> => {
+    const { record, revision, metadata } = describeInstance(application, ofPort);
+    const key = metadataKey(application, revision);
+    if ((await configuration.read(key)).content === "") await configuration.write(key, metadata);
+    return { ip: record.host, port: record.port, weight: 1, metadata: record.metadata };
+  };
+  return Promise.all(Array.from(ports.values(), prepare));
+}
+
+/** Fails if another application changes the mapping at the same time; `remoteRegistry` then tries again. */
+async function addToMapping(service: string, { configuration, application }: NacosLayout): Promise<void> {
+  const known = await configuration.read(mappingKey(service));
+  const mapping = mappingWith(known.content, application);
+  if (mapping !== undefined) await configuration.write(mappingKey(service), mapping, known);
+}

@@ -1,0 +1,81 @@
+// Against a fake server. ../peers/extended/nacos.test.ts has r-nacos and Java.
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { type DubboNacosRegistryOptions, dubboNacosRegistry } from "@pipit/dubbo/nacos";
+import type { InstanceView, Registration, Registry } from "@pipit/registry";
+import { nacosRegistry } from "@pipit/registry/nacos";
+import { FakeNacos } from "../../registry/test/remote/fake-nacos.ts";
+import { untilListed } from "../../registry/test/remote/reader-suite.ts";
+
+const timeout = 120_000;
+const [users, orders] = ["org.acme.Users", "org.acme.Shop$Orders"];
+const show = ({ id, protocols, tag }: InstanceView): string => `${id} ${protocols?.toSorted().join("+")} ${tag}`;
+
+function provider(id: string, service: string, port: number, tag?: string): Registration {
+  return { id, service, host: "127.0.0.1", port, protocols: ["tri", "dubbo"], tag };
+}
+
+async function start(t: TestContext) {
+  const nacos = new FakeNacos();
+  const address = { ...(await nacos.listen()), onEvent: () => {} };
+  t.after(() => nacos.close());
+  const keep = (registry: Registry): Registry => (t.after(() => registry.close()), registry);
+  const open = (options?: DubboNacosRegistryOptions): Registry => keep(dubboNacosRegistry({ ...address, ...options }));
+  return { nacos, open, raw: keep(nacosRegistry(address)) };
+}
+
+for (const registerMode of ["all", "interface", "instance"] as const) {
+  test(`providers in Nacos come and go, with registerMode ${registerMode}`, { timeout }, async (t) => {
+    const { open } = await start(t);
+    const reader = open({ version: "1" });
+    await untilListed(reader, "", show, users);
+    const [first, second] = ["first", "second"].map((application) => open({ application, registerMode, version: "1" }));
+    const lease = await first?.register(provider("a", users, 1));
+    await first?.register(provider("a", orders, 1));
+    await second?.register(provider("b", users, 2, "gray"));
+    await untilListed(reader, "a dubbo+tri undefined, b dubbo+tri gray", show, users);
+    await lease?.drain();
+    await untilListed(reader, "b dubbo+tri gray", show, users);
+    await untilListed(reader, "a dubbo+tri undefined", show, orders);
+    await untilListed(open({ version: "2" }), "", show, orders);
+    await untilListed(
+      open({ version: "*" }),
+      registerMode === "interface" ? "" : "a dubbo+tri undefined",
+      show,
+      orders,
+    );
+  });
+}
+
+test("Nacos has Java's names, and one application instance for all services of a port", { timeout }, async (t) => {
+  const { open, raw } = await start(t);
+  const writer = open({ application: "shop", group: "eu" });
+  for (const service of [users, orders]) await writer.register(provider("a", service, 1));
+  const path = ({ metadata }: InstanceView): string => `${metadata["category"]} ${metadata["path"]}`;
+  await untilListed(raw, `providers ${orders}`, path, "providers:org.acme.Shop___Orders::eu");
+  const endpoints = '[{"port":1,"protocol":"dubbo"},{"port":1,"protocol":"tri"}]';
+  await untilListed(raw, endpoints, ({ metadata }) => metadata["dubbo.endpoints"] ?? "", "shop");
+});
+
+test("instances, metadata and mappings return after Nacos has lost its data", { timeout }, async (t) => {
+  const { nacos, open } = await start(t);
+  await open({ registerMode: "instance" }).register(provider("a", users, 1));
+  nacos.wipe();
+  nacos.disconnectAll();
+  await untilListed(open(), "a dubbo+tri undefined", show, users);
+});
+
+test("enabled rules in Nacos are reported, also those that appear later", { timeout }, async (t) => {
+  const { nacos, open } = await start(t);
+  await open({ application: "users" }).register(provider("a", users, 1));
+  nacos.write("dubbo", "pipit.condition-router", "enabled: false");
+  nacos.write("dubbo", "users.tag-router", "enabled: true");
+  const ignored: string[] = [];
+  const reader = open({ onEvent: (event) => event.type === "entryIgnored" && ignored.push(event.name) });
+  await reader.watch(users)[Symbol.asyncIterator]().next();
+  while (ignored.length < 1) await sleep(5);
+  nacos.write("dubbo", `${users}::.configurators`, "configs: []");
+  while (ignored.length < 2) await sleep(5);
+  assert.deepEqual(ignored, ["users.tag-router", `${users}::.configurators`]);
+});
