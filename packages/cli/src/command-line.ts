@@ -34,6 +34,8 @@ REGISTRY is one of these, with commas between several addresses:
   gossip:HOST:PORT      a member's gossip address; the cluster's key is GOSSIP_KEY, in base64
   etcd:HOST:PORT        or etcd:https://HOST:PORT
   zookeeper:HOST:PORT
+  consul:HOST:PORT      one agent; or consul:https://HOST:PORT
+  nacos:HOST:PORT       the HTTP port
   kubernetes:NAME       a Kubernetes Service, as NAME[.NAMESPACE][:PORT]
 Credentials are PIPIT_REGISTRY_USER, _PASSWORD and _TOKEN; the PEM texts _CA, _CERT and _KEY turn on TLS. Each of
 these variables may instead be read from a file: GOSSIP_KEY_FILE=PATH.
@@ -64,7 +66,8 @@ Options
   --against REF         for check: also fail on breaking changes since the git revision REF
   --cluster NAME        gossip cluster name (default pipit)
   --host IP             address to bind for gossip (default 127.0.0.1, which reaches only local members)
-  --prefix PATH         key prefix in etcd (default pipit/), or root node in ZooKeeper (default /pipit)
+  --prefix PATH         key prefix in etcd (default pipit/), root node in ZooKeeper (default /pipit), or
+                        NAMESPACE[/GROUP] in Nacos (default public/DEFAULT_GROUP)
   --api-server URL      Kubernetes API server, outside a pod; for example that of "kubectl proxy"
   --service-label KEY   for Kubernetes: NAME is a value of this label of Services, as with the option serviceLabel
   --version             print the version

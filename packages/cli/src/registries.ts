@@ -50,6 +50,16 @@ const schemes: Readonly<Record<string, (settings: Settings) => Promise<OpenRegis
     const { zookeeperRegistry } = await import("@pipit/registry/zookeeper");
     return remote(parts, () => zookeeperRegistry({ servers: parts, user, password, tls, root: prefix, onEvent }));
   },
+  async consul({ parts, token, tls, onEvent }) {
+    const { consulRegistry } = await import("@pipit/registry/consul");
+    if (parts.length > 1) throw new UsageError("consul: takes the address of one agent");
+    return remote(parts, () => consulRegistry({ agent: toUrl(parts.join(), tls), token, tls, onEvent }));
+  },
+  async nacos({ parts, user, password, tls, prefix, onEvent }) {
+    const { nacosRegistry } = await import("@pipit/registry/nacos");
+    const [namespace, nacosGroup] = prefix?.split(/\/(.*)/s) ?? [];
+    return remote(parts, () => nacosRegistry({ servers: parts, namespace, nacosGroup, user, password, tls, onEvent }));
+  },
   async kubernetes({ parts, apiServer: server, serviceLabel, token, tls, onEvent }) {
     const { kubernetesRegistry } = await import("@pipit/registry/kubernetes");
     const options = { server, namespace: server && "default", serviceLabel, token, tls, onEvent, listsUnready: true };

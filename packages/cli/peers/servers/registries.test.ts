@@ -1,13 +1,15 @@
-// The commands find servers in a real etcd, ZooKeeper and Kubernetes API server.
+// The commands find servers in a real etcd, ZooKeeper, Consul and Kubernetes API server.
 import assert from "node:assert/strict";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
+import { consulRegistry } from "pipit/registry/consul";
 import { etcdRegistry } from "pipit/registry/etcd";
 import { zookeeperRegistry } from "pipit/registry/zookeeper";
 import { adminToken, createApiServer, KubernetesApi } from "../../../registry/peers/kubernetes/api-server.ts";
 import { certificateFile } from "../../../registry/peers/servers/certificates.ts";
+import { startConsul } from "../../../registry/peers/servers/consul-server.ts";
 import { startEtcd } from "../../../registry/peers/servers/etcd-server.ts";
 import { freePort } from "../../../registry/peers/servers/proxy.ts";
 import { startZooKeeper } from "../../../registry/peers/servers/zookeeper-server.ts";
@@ -76,6 +78,18 @@ test("ZooKeeper, with a server that is down, TLS, and a password from a file", {
     ...tlsVariables,
   });
   await assertRefused([address], { ...loginVariables, PIPIT_REGISTRY_PASSWORD: "battery" }, /missing rights/);
+});
+
+test("Consul, with a token and TLS", { timeout }, async (t) => {
+  const consul = await startConsul();
+  t.after(() => consul.process.close());
+  const { SecretID: token } = await consul.createToken();
+  const registry = consulRegistry({ agent: `http://127.0.0.1:${consul.port}`, token });
+  await using _registry = { [Symbol.asyncDispose]: () => registry.close() };
+  await using _a = await serveName("a", registry);
+  await using _b = await serveName("b", registry);
+  await checkCommands(`consul:localhost:${consul.securePort}`, [], { ...tlsVariables, PIPIT_REGISTRY_TOKEN: token });
+  await assertRefused([`consul:127.0.0.1:${consul.port}`], { PIPIT_REGISTRY_TOKEN: "battery" }, /ACL not found/);
 });
 
 test("Kubernetes, with a token: an unready pod is listed, but not called", { timeout }, async (t) => {

@@ -1,0 +1,1 @@
+export { installNacos as install } from "../../../registry/peers/extended/nacos-server.ts";
