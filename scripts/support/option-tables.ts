@@ -131,8 +131,15 @@ const sources: readonly OptionSource[] = [
     file: "packages/registry/src/zookeeper/open-client.ts",
     name: "ZooKeeperServerOptions",
   },
+  { heading: "consulRegistry(options)", file: "packages/registry/src/consul/index.ts", name: "ConsulRegistryOptions" },
+  { heading: "nacosRegistry(options)", file: "packages/registry/src/nacos/index.ts", name: "NacosRegistryOptions" },
   {
-    heading: "Shared by the Kubernetes, etcd and ZooKeeper registries",
+    heading: "Nacos, for nacosRegistry and dubboNacosRegistry",
+    file: "packages/registry/src/nacos/open-client.ts",
+    name: "NacosServerOptions",
+  },
+  {
+    heading: "Shared by the registries with a server",
     file: "packages/registry/src/remote/options.ts",
     name: "RemoteRegistryOptions",
   },

@@ -15,8 +15,10 @@ import {
   shutdownOnSignals,
   tcp,
 } from "pipit";
+import { consulRegistry } from "@pipit/registry/consul";
 import { etcdRegistry } from "@pipit/registry/etcd";
 import { kubernetesRegistry } from "@pipit/registry/kubernetes";
+import { nacosRegistry } from "@pipit/registry/nacos";
 import { zookeeperRegistry } from "@pipit/registry/zookeeper";
 import { functions, place, Seen, type Whose } from "../support/async-context.ts";
 
@@ -88,10 +90,20 @@ test("functions of registries that a server keeps run where they were made", asy
   };
   const etcdPassword = note("EtcdRegistryOptions.password", "secret");
   const zookeeperPassword = note("ZooKeeperServerOptions.password", "secret");
+  const consul = {
+    names: note("ConsulRegistryOptions.names", "greeter"),
+    token: note("ConsulRegistryOptions.token", "secret"),
+  };
+  const nacos = {
+    names: note("NacosRegistryOptions.names", "greeter"),
+    password: note("NacosServerOptions.password", "secret"),
+  };
   type OnEvent = () => void;
   const registries: readonly ((onEvent: OnEvent) => Registry)[] = [
     (onEvent) => etcdRegistry({ endpoints: [`http://${address}`], user, password: etcdPassword, onEvent }),
     (onEvent) => etcdRegistry({ endpoints: [`https://${address}`], tls, onEvent }),
+    (onEvent) => consulRegistry({ ...consul, agent: `http://${address}`, onEvent }),
+    (onEvent) => nacosRegistry({ ...nacos, servers: [address], grpcPortOffset: 0, user, onEvent }),
     (onEvent) => kubernetesRegistry({ ...kubernetes, onEvent }),
     (onEvent) => zookeeperRegistry({ servers: [address], user, password: zookeeperPassword, onEvent }),
   ];
@@ -107,6 +119,7 @@ test("functions of registries that a server keeps run where they were made", asy
   }
   server.close();
   const own = ["EtcdRegistryOptions", "KubernetesRegistryOptions", "ZooKeeperServerOptions"];
+  own.push("ConsulRegistryOptions", "NacosRegistryOptions", "NacosServerOptions");
   check(seen, "registry", "RemoteRegistryOptions", "RegistryTlsOptions", ...own);
 });
 

@@ -23,8 +23,10 @@ import {
 } from "pipit";
 import { createLocals, httpHandler, type MountOptions } from "pipit/http";
 import { createFetchClient } from "pipit/http/client";
+import { consulRegistry } from "pipit/registry/consul";
 import { etcdRegistry } from "pipit/registry/etcd";
 import { kubernetesRegistry } from "pipit/registry/kubernetes";
+import { nacosRegistry } from "pipit/registry/nacos";
 import { zookeeperRegistry } from "pipit/registry/zookeeper";
 import { identity, trusting } from "../../../transport-tcp/test/fixtures.ts";
 import { Probe } from "./contracts.ts";
@@ -436,6 +438,18 @@ const registryRows: readonly OtherRow[] = [
   remoteRow("ZooKeeperServerOptions.password", (hook, { address, ...remote }) =>
     zookeeperRegistry({ ...remote, servers: [address], user: "ada", password: hook.fn(() => "password") }),
   ),
+  remoteRow("ConsulRegistryOptions.token", (hook, { address, ...remote }) =>
+    consulRegistry({ ...remote, agent: `http://${address}`, token: hook.fn(() => "token") }),
+  ),
+  remoteRow("NacosServerOptions.password", (hook, { address, ...remote }) =>
+    nacosRegistry({
+      ...remote,
+      servers: [address],
+      grpcPortOffset: 0,
+      user: "ada",
+      password: hook.fn(() => "password"),
+    }),
+  ),
   remoteRow("KubernetesRegistryOptions.token", (hook, { address, ...remote }) =>
     kubernetesRegistry({ ...kubernetes, ...remote, server: `http://${address}`, token: hook.fn(() => "token") }),
   ),
@@ -448,16 +462,26 @@ const registryRows: readonly OtherRow[] = [
   remoteRow("RemoteRegistryOptions.onEvent", (hook, { address, clock, onEvent }) =>
     etcdRegistry({ clock, endpoints: [`http://${address}`], onEvent: () => (onEvent(), hook.fn()()) }),
   ),
-  {
-    name: "KubernetesRegistryOptions.names",
+  namesRow("KubernetesRegistryOptions", (options) =>
+    kubernetesRegistry({ ...kubernetes, ...options, server: "http://127.0.0.1:0" }),
+  ),
+  namesRow("ConsulRegistryOptions", (options) => consulRegistry({ ...options, agent: "http://127.0.0.1:0" })),
+  namesRow("NacosRegistryOptions", (options) =>
+    nacosRegistry({ ...options, servers: ["127.0.0.1:0"], grpcPortOffset: 1 }),
+  ),
+];
+
+function namesRow(options: string, make: (given: { clock: VirtualClock; names: () => string }) => Registry): OtherRow {
+  return {
+    name: `${options}.names`,
     async check(hook, clock) {
       // The name is checked before any request is sent.
-      const registry = kubernetesRegistry({ ...kubernetes, clock, server: "http://127.0.0.1:0", names: hook.fn() });
+      const registry = make({ clock, names: hook.fn() });
       await assertFails(() => registry.list("Greeter"));
       await registry.close();
     },
-  },
-];
+  };
+}
 
 // The fetch client.
 

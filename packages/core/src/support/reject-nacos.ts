@@ -1,5 +1,5 @@
-/** Explains that a `nacos://` address, as Dubbo's configuration has them, cannot be used. @throws TypeError */
+/** Explains that a `nacos://` address, as Dubbo's configuration has them, cannot be used here. @throws TypeError */
 export function rejectNacos(address: unknown): void {
   if (typeof address === "string" && /^\s*nacos:\/\//i.test(address))
-    throw new TypeError("Nacos is not supported: register the services in ZooKeeper too, or call them by host:port");
+    throw new TypeError("Nacos is not supported as a URL: pass its host:port to nacosRegistry or dubboNacosRegistry");
 }

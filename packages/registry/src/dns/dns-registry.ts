@@ -70,7 +70,7 @@ const dnsOptionNames: OptionNames<DnsRegistryOptions> = {
 };
 
 /**
- * Creates a read-only registry that resolves services in DNS, such as Kubernetes headless services or Consul DNS.
+ * Creates a read-only registry that resolves services in DNS, such as Kubernetes headless services.
  *
  * A watched service is re-resolved after the shortest TTL, clamped to 1 to 5 s, and when a client reports a broken
  * connection (at most once a second). A failed lookup keeps the last known addresses, calls `onEvent`, and is retried
