@@ -13,6 +13,7 @@ import {
   checkOptions,
   describeValue,
   emitWarning,
+  isWorkerd,
   type OptionalUser,
   type OptionNames,
   processWide,
@@ -147,7 +148,8 @@ class ServerImpl implements PipitServer {
   constructor(options: ServerOptions) {
     this.#options = options;
     const resolved = resolveServerOptions(options);
-    const randomId = (): string => toHex(resolved.random.bytes(8));
+    // A Cloudflare Worker has no randomness during startup, and neither a port nor a registry that would announce its id.
+    const randomId = (): string => (isWorkerd ? "worker" : toHex(resolved.random.bytes(8)));
     // An empty id would be shared by many servers. The generation tells the restarts of one id apart.
     this.#identity = { id: options.id || randomId(), generation: randomId() };
     this.id = this.#identity.id;

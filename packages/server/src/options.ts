@@ -18,6 +18,7 @@ import {
   checkedTag,
   checkOptions,
   describeValue,
+  isWorkerd,
   type OptionNames,
 } from "@pipit/core/internal";
 import { type PublicEntry, publicMethodTest } from "./access/public-methods.ts";
@@ -233,9 +234,10 @@ export function resolveServerOptions(options: ServerOptions): ResolvedServerOpti
   return {
     maxConnections: checkedInteger("maxConnections", maxConnections, 1),
     maxConcurrentCalls: checkedInteger("maxConcurrentCalls", maxConcurrentCalls, 1),
-    maxQueuedCalls: checkedInteger("maxQueuedCalls", maxQueuedCalls, 0),
+    // On Cloudflare Workers, a call that waits would be started by another request, which cannot do its I/O.
+    maxQueuedCalls: isWorkerd ? 0 : checkedInteger("maxQueuedCalls", maxQueuedCalls, 0),
     maxQueueWaitMs: checkedInteger("maxQueueWaitMs", maxQueueWaitMs, 1),
-    overloadProtection,
+    overloadProtection: overloadProtection && !isWorkerd,
     isPublic: publicMethodTest(options.publicMethods),
     limits: resolveLimits("createServer({ limits })", options.limits),
     clock,

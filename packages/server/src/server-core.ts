@@ -19,6 +19,7 @@ import {
   type CallEnvironment,
   callListener,
   DeadlineWheel,
+  isWorkerd,
   keepScope,
   methodPath,
   Observers,
@@ -51,6 +52,7 @@ import { type OutReason, Rotation } from "./rotation.ts";
 import { runCall } from "./run-call.ts";
 import { chargeRequest, releaseRequest } from "./call/request-memory.ts";
 import { type CallHost, ServerCall } from "./call/server-call.ts";
+import { WorkerCalls } from "./call/worker-calls.ts";
 
 /** Counters of a server since its creation. */
 export interface ServerCounts {
@@ -69,7 +71,7 @@ const refusalLifeMs = 100;
 /** Accepts the calls of all listeners of a server, and runs them: admission, authorization, handler, end. */
 export class ServerCore implements CallAcceptor, CallHost, OnceHost {
   readonly clock: Clock;
-  readonly wheel: DeadlineWheel;
+  readonly wheel: DeadlineWheel | WorkerCalls;
   readonly table: HandlerTable;
   interceptors: readonly Interceptor[] = [];
   readonly counts: ServerCounts = { started: 0, failed: 0, refused: 0, deadlinesExceeded: 0 };
@@ -115,7 +117,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
     this.#observers = new Observers(options.observer);
     this.#errorLog = new ErrorLog(resolved.clock);
     this.clock = resolved.clock;
-    this.wheel = new DeadlineWheel({ clock: resolved.clock });
+    this.wheel = isWorkerd ? new WorkerCalls(resolved.clock) : new DeadlineWheel({ clock: resolved.clock });
     this.#delay = new LoopDelayMeter(resolved.clock);
     const { authenticate } = options;
     if (authenticate !== undefined) {
@@ -383,6 +385,7 @@ function publishStart(call: ServerCall): void {
 
 function reportEnd(call: ServerCall): void {
   releaseRequest(call);
+  if (isWorkerd) (call.core.wheel as WorkerCalls).release(call);
   call.endObserving();
   if (callEnd.hasSubscribers) publishEnd(call);
 }

@@ -36,6 +36,7 @@ export function heapStatistics(): { readonly usedBytes: number; readonly limitBy
 }
 
 interface Host {
+  readonly navigator?: { readonly userAgent?: string };
   readonly process?: {
     readonly versions?: Readonly<Record<string, string | undefined>>;
     emitWarning?(warning: string | Error, type?: string): void;
@@ -45,6 +46,25 @@ interface Host {
 /** Versions of the runtime and its libraries, as in Node's `process.versions`. Empty in a browser. */
 export const runtimeVersions: Readonly<Record<string, string | undefined>> =
   (globalThis as Host).process?.versions ?? {};
+
+/**
+ * Whether this is workerd, the runtime of Cloudflare Workers. It claims a version of Node, but none of V8. Checking
+ * that first spares Node from loading `navigator`.
+ */
+export const isWorkerd: boolean =
+  !runtimeVersions["v8"] && (globalThis as Host).navigator?.userAgent === "Cloudflare-Workers";
+
+/**
+ * On Cloudflare Workers: keeps the current request running until the returned function is called, but at most for 30 s
+ * after its response or its client's disconnect. https://developers.cloudflare.com/workers/runtime-apis/context/
+ */
+export function extendRequest(): () => void {
+  const workers = findBuiltin("cloudflare:workers") as { waitUntil?(done: Promise<void>): void } | undefined;
+  let end!: () => void;
+  const done = new Promise<void>((resolve) => (end = resolve));
+  workers?.waitUntil?.(done);
+  return end;
+}
 
 /** Emits a process warning, or writes it to the console if the runtime has no process warnings. */
 export function printWarning(warning: string | Error, type?: string): void {
@@ -108,7 +128,8 @@ export interface DiagnosticsChannel {
 /** Returns Node's diagnostics channel with this name or, on runtimes without them, a stub with no subscribers. */
 export function diagnosticsChannel(name: string): DiagnosticsChannel {
   const node = findBuiltin("node:diagnostics_channel") as { channel(name: string): DiagnosticsChannel } | undefined;
-  return node?.channel(name) ?? { hasSubscribers: false, publish() {} };
+  // In workerd, `hasSubscribers` is a function, and messages are also copied to Tail Workers.
+  return (!isWorkerd && node?.channel(name)) || { hasSubscribers: false, publish() {} };
 }
 
 /** A timer handle: an object in Node, a number in browsers. */
@@ -149,7 +170,7 @@ function realProcess(): NodeProcess {
 
 function nodeEventLoop(): EventLoop | undefined {
   const timers = findBuiltin("node:timers") as EventLoop | undefined;
-  if (timers === undefined) return undefined;
+  if (timers === undefined || isWorkerd) return undefined;
   const { setTimeout, clearTimeout, setImmediate, clearImmediate } = timers;
   const { hrtime, nextTick } = realProcess();
   function now(): number {

@@ -1,4 +1,4 @@
-import { asyncHooks, type AsyncScope, runtimeVersions } from "../runtime/system-runtime.ts";
+import { asyncHooks, type AsyncScope, isWorkerd, runtimeVersions } from "../runtime/system-runtime.ts";
 
 export type { AsyncScope };
 
@@ -23,12 +23,12 @@ export function scopesFrom(home: AsyncScope): () => AsyncScope {
 
 /**
  * Whether a value set by `AsyncLocalStorage.enterWith` stays on the current `AsyncResource`, as before Node 24. Each
- * call then needs its own async context object, or the value would leak to other calls. Later versions, Bun and Deno
- * discard the value when `runInAsyncScope` returns.
+ * call then needs its own async context object, or the value would leak to other calls. Later versions and other
+ * runtimes discard the value when `runInAsyncScope` returns.
  */
 const storesInResource = /* @__PURE__ */ isNodeBefore(24);
 
 function isNodeBefore(major: number): boolean {
-  if ("bun" in runtimeVersions || "deno" in runtimeVersions) return false;
+  if ("bun" in runtimeVersions || "deno" in runtimeVersions || isWorkerd) return false;
   return Number.parseInt(runtimeVersions["node"] ?? "", 10) < major;
 }

@@ -46,7 +46,7 @@ const deadlineSlackMs = 10;
 /** The parts of a server that its calls use. */
 export interface CallHost {
   readonly clock: Clock;
-  readonly wheel: DeadlineWheel;
+  readonly wheel: Pick<DeadlineWheel, "add" | "remove">;
   readonly interceptors: readonly Interceptor[];
   /** `once` and one-way calls that outlive their connection. Tracked so shutdown finds those without a deadline. */
   readonly outlived: Set<ServerCall>;

@@ -1,5 +1,5 @@
 import type { Method, RpcError, StreamPeer } from "@pipit/core";
-import { type CallEnvironment, warn } from "@pipit/core/internal";
+import { type CallEnvironment, extendRequest, isWorkerd, warn } from "@pipit/core/internal";
 import { bodyFlow, BodyWindow } from "../../support/body-window.ts";
 import { type BodyHandler, bodyWasRead, type Chunk, Exchange } from "../exchange/exchange.ts";
 import type { Router } from "../router.ts";
@@ -34,6 +34,8 @@ class FetchExchange extends Exchange implements Abortable {
   readonly #owner: ConnectionOwner;
   readonly #request: Request;
   readonly #resolve: (response: Response) => void;
+  /** Cloudflare would stop a request whose client has left before its memory is released. */
+  readonly #endRequest = isWorkerd ? extendRequest() : undefined;
   #controller: ReadableStreamDefaultController<Uint8Array> | undefined = undefined;
   /** Settles when a paused body may be read again. */
   #resumed: Promise<void> | undefined = undefined;
@@ -108,7 +110,9 @@ class FetchExchange extends Exchange implements Abortable {
     const headers = Object.keys(byName).length === pairs.length ? byName : pairs;
     if (body !== undefined) this.#close();
     const content = body === undefined ? this.#createStream() : body.length === 0 ? null : body;
-    this.#resolve(new Response(content as string | null, { status, headers }));
+    // By default, workerd would compress a body with `content-encoding` again.
+    const init = isWorkerd ? { status, headers, encodeBody: "manual" } : { status, headers };
+    this.#resolve(new Response(content as string | null, init));
   }
 
   destroy(): void {
@@ -182,6 +186,7 @@ class FetchExchange extends Exchange implements Abortable {
     this.connection.messages.memory.close();
     this.connection.messages.stalled.stop();
     this.#owner.onExchangeEnd(this);
+    this.#endRequest?.();
     return true;
   }
 }
