@@ -1,3 +1,5 @@
+import { freezeIfAsked } from "./processes/freezer.ts";
+
 /** The message that a process sends to its parent when it has started, or could not. */
 export type ProcessMessage =
   /** `url` is an address that it serves, if its parent needs to know one. */
@@ -5,11 +7,12 @@ export type ProcessMessage =
 
 /**
  * Leaves the end of this process to its parent: Ctrl-C, which reaches every process of the terminal, is ignored, and the process ends at once when
- * the parent has ended.
+ * the parent has ended. The parent can also freeze it.
  */
 export function followParent(): void {
   process.on("SIGINT", () => {});
   process.on("disconnect", () => process.exit(0));
+  process.on("message", freezeIfAsked);
 }
 
 /** Sends a message to the parent. */

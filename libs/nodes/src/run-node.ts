@@ -66,10 +66,6 @@ export async function runNode<S extends NodeSettings>(
   const settings = JSON.parse(process.argv[2] ?? "") as S;
   const { id, port } = settings;
   followParent();
-  // Frozen by itself, between two turns of the event loop, it holds no lock of a database file that others use.
-  process.on("message", (message) => {
-    if (message === "freeze") process.kill(process.pid, "SIGSTOP");
-  });
   const network = new Network(settings);
   const { registry, transport } = network;
   const connect = (target: Target): PipitClient => createClient({ target, transport, limits: keepalive });

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createClient, gossipRegistry, type PipitClient } from "pipit";
+import { freezeBetweenTurns } from "./processes/freezer.ts";
 import { NodeProcess } from "./processes/node-process.ts";
 import { Nursery } from "./processes/nursery.ts";
 import { buildPrograms, programFile } from "./processes/programs.ts";
@@ -84,11 +85,7 @@ async function startNode(
   spawn: (own: Pick<NodeSettings, "id" | "port">) => ReturnType<Nursery["start"]>,
 ): Promise<RunningNode> {
   let [port, isCut] = [0, false];
-  const process = new NodeProcess(
-    id,
-    () => spawn({ id, port }),
-    (child) => child.send("freeze"),
-  );
+  const process = new NodeProcess(id, () => spawn({ id, port }), freezeBetweenTurns);
   const address = (await process.start()) ?? "";
   // After a restart it is at the same address.
   port = Number(address.slice(address.lastIndexOf(":") + 1));

@@ -1,6 +1,7 @@
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { ready } from "./child.ts";
+import { freezeAtOnce, type Freezer } from "./freezer.ts";
 
 /** How long a process may take to stop before it is killed, in milliseconds. */
 const stopMs = 6000;
@@ -22,20 +23,18 @@ export class WrongState extends Error {
 export class NodeProcess {
   readonly id: string;
   readonly #spawn: () => ChildProcess;
-  readonly #stop: (child: ChildProcess) => void;
+  readonly #freezer: Freezer;
+  #thaw: (() => void) | undefined;
   #state: NodeState = "stopped";
   #child: ChildProcess | undefined;
   #startedAt = new Date(0);
   #starts = 0;
 
-  /**
-   * @param spawn starts the program, which tells its parent when it serves
-   * @param stop stops it without ending it. Default: SIGSTOP, wherever it is
-   */
-  constructor(id: string, spawn: () => ChildProcess, stop = (child: ChildProcess): void => void child.kill("SIGSTOP")) {
+  /** @param spawn starts the program, which tells its parent when it serves */
+  constructor(id: string, spawn: () => ChildProcess, freezer: Freezer = freezeAtOnce) {
     this.id = id;
     this.#spawn = spawn;
-    this.#stop = stop;
+    this.#freezer = freezer;
   }
 
   get state(): NodeState {
@@ -80,12 +79,11 @@ export class NodeProcess {
 
   /** The kernel keeps its sockets open, but the process does not answer. */
   freeze(): void {
-    this.#become("frozen", "freeze", this.#stop, ["running"]);
+    this.#become("frozen", "freeze", (child) => (this.#thaw = this.#freezer(child)), ["running"]);
   }
 
-  /** SIGCONT. */
   thaw(): void {
-    this.#become("running", "thaw", (child) => child.kill("SIGCONT"), ["frozen"]);
+    this.#become("running", "thaw", () => this.#thaw?.(), ["frozen"]);
   }
 
   /** SIGTERM: it drains and ends. */
