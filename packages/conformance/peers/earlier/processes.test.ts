@@ -81,6 +81,19 @@ for (const [first, second] of pairs) {
   });
 }
 
+for (const release of earlierReleases) {
+  test(`a gossip client of ${release} follows a server out of rotation and back`, async () => {
+    const old = await releases.start(release, "member", "old");
+    const today = await releases.start("today", "member", "today", String(old.last));
+    assert.deepEqual(await old.ask("2"), ["old", "today"]);
+    await today.ask("false");
+    assert.deepEqual(await old.ask("1"), ["old"]);
+    await today.ask("true");
+    assert.deepEqual(await old.ask("2"), ["old", "today"]);
+    await Promise.all([old.stop(), today.stop()]);
+  });
+}
+
 for (const release of releasesBefore("3e163e48")) {
   test(`a gossip member of ${release} passes a tag on, and its client never calls the tagged server`, async () => {
     const old = await releases.start(release, "member", "old");

@@ -21,7 +21,7 @@ interface View {
 
 for (const release of earlier) {
   for (const [kind, { port }] of Object.entries({ etcd, zookeeper, dubbo: zookeeper })) {
-    test(`${kind} registry: servers of ${release} and of today find each other, and notice who leaves`, async () => {
+    test(`${kind} registry: servers of ${release} and of today find each other, and notice who pauses or leaves`, async () => {
       const where = [kind, String(port), `${kind}-${release}`];
       const old = await releases.start(release, "registered", "old", ...where);
       const today = await releases.start("today", "registered", "today", ...where);
@@ -34,6 +34,12 @@ for (const release of earlier) {
         ports,
       );
       assert.deepEqual(todayView, oldView);
+
+      assert.deepEqual(await old.ask("calls 2"), ["old", "today"]);
+      await today.ask("false");
+      assert.deepEqual(await old.ask("calls 1"), ["old"], "out of rotation");
+      await today.ask("true");
+      assert.deepEqual(await old.ask("calls 2"), ["old", "today"], "back in rotation");
 
       await old.stop();
       const { names, instances } = (await today.ask("1")) as View;

@@ -28,6 +28,7 @@ import {
   struct,
   unary,
 } from "pipit";
+import { Admin, serveAdmin } from "pipit/server/admin";
 import { memory } from "pipit/testing";
 import { deferred, failure } from "../support/outcome.ts";
 import { webSocketOver } from "../support/web-socket-client.ts";
@@ -36,7 +37,7 @@ const Text = struct({ text: string });
 const Shop = service("guards.Shop", { get: unary(Text, Text), buy: unary(Text, Text, { idempotency: "once" }) });
 const proto = parseProto(`syntax = "proto3"; package guards; message Text { string text = 1; }
   service Shop { rpc Get (Text) returns (Text); rpc Buy (Text) returns (Text); }`);
-const services = [Shop, Health];
+const services = [Shop, Health, Admin];
 const webSocket = (): Transport => webSocketOver(tcpStreams());
 
 const mounted = { authenticate: "a server with authenticate cannot be mounted: see the last test" };
@@ -45,7 +46,7 @@ const mountedHttp = { ...mounted, "the metadata limit": "the application parses 
 /** To add a way in, add a row. `except` names the guards and answers that do not apply to it, and says why. */
 const waysIn: Record<string, { readonly open: Open; readonly except?: Readonly<Record<string, string>> }> = {
   "native port": { open: onPort(tcp) },
-  "gRPC port": { open: onPort(() => grpc({ proto })) },
+  "gRPC port": { open: onPort(() => grpc({ proto })), except: { "admin service": "it has no .proto file" } },
   "Triple port": {
     open: onPort(dubbo),
     except: { "built-in service": "dubbo() has no pipit.Health; see built-in-services.test.ts" },
@@ -145,6 +146,28 @@ for (const [wayName, way] of Object.entries(waysIn)) {
       });
     }
   }
+}
+
+for (const [wayName, way] of Object.entries(waysIn)) {
+  test(`${wayName}: the admin service's own rule guards it`, {
+    skip: way.except?.["admin service"] ?? false,
+  }, async (t) => {
+    const lines: string[] = [];
+    const token = "a token of the operators";
+    const server = createServer({ identify: () => "customer" });
+    serveAdmin(server, { token, log: (line) => void lines.push(line) });
+    t.after(() => server.close({ graceMs: 0 }));
+    const caller = await way.open(server, t, (target, transport) => {
+      const client = createClient({ target, transport, retries: false });
+      t.after(() => client.close({ graceMs: 0 }));
+      return (contract, ...call) => invoke(client.service(contract), ...call);
+    });
+    assert.equal((await failure(caller(Admin, "offline", {}, { timeoutMs: 60_000 }))).code, "permission_denied");
+    assert.equal(lines.length, 0);
+    const options = { metadata: { authorization: `Bearer ${token}` }, timeoutMs: 60_000 };
+    assert.match(JSON.stringify(await caller(Admin, "offline", {}, options)), /"state":"offline"/);
+    assert.match(lines.join(), /offline by "customer" at \S/);
+  });
 }
 
 test("a server with authenticate cannot be mounted", async () => {

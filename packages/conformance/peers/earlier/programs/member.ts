@@ -1,5 +1,5 @@
 // Joins the gossip cluster, and serves its name. Arguments: name, gossip addresses of others. A line with a number makes it wait until as many
-// members serve, and answers with their names as it gets them by calls.
+// members serve, and answers with their names as it gets them by calls. The lines "false" and "true" call today's `setServing`.
 import { createInterface } from "node:readline";
 import { setTimeout } from "node:timers/promises";
 import { createClient, createServer, gossipRegistry, service, shutdownOnSignals, string, unary } from "pipit";
@@ -24,6 +24,10 @@ shutdownOnSignals(server, {
 });
 console.log(JSON.stringify(`${host}:${port}`));
 for await (const line of createInterface(process.stdin)) {
+  if (line === "true" || line === "false") {
+    console.log(JSON.stringify(await server.setServing(line === "true").then(() => line)));
+    continue;
+  }
   let names = new Set<string>();
   for (let tries = 0; tries < 600 && names.size !== Number(line); tries++) {
     names = new Set(await Promise.all(Array.from({ length: 24 }, () => client.call(Names.methods.name, ""))));

@@ -1,6 +1,7 @@
 // Serves its name, registered in etcd or ZooKeeper. Arguments: name, "etcd", "zookeeper" or "dubbo", the registry's
 // port, a namespace in it. A line with a number makes it wait until as many instances are listed, and answers with
-// their entries and with the names that it gets by calls.
+// their entries and with the names that it gets by calls. "calls N" waits until calls reach N servers, and "false" and
+// "true" call today's `setServing`.
 import { createInterface } from "node:readline";
 import { setTimeout } from "node:timers/promises";
 import { dubboRegistry } from "@pipit/dubbo/zookeeper";
@@ -35,7 +36,22 @@ shutdownOnSignals(server, {
 });
 console.log(JSON.stringify(address.port));
 
+const caller = createClient({ target: { registry }, transport: transport(), balancer: roundRobin });
+async function namesOf(count: number): Promise<string[]> {
+  for (let tries = 0; ; tries++) {
+    const names = new Set(await Promise.all(Array.from({ length: 24 }, () => caller.call(Names.methods.name, ""))));
+    if (names.size === count || tries === 600) return [...names].sort();
+    await setTimeout(100);
+  }
+}
+
 for await (const line of createInterface(process.stdin)) {
+  if (!/^\d+$/.test(line)) {
+    const [command, count] = line.split(" ");
+    const done = command === "calls" ? namesOf(Number(count)) : server.setServing(command === "true");
+    console.log(JSON.stringify((await done) ?? line));
+    continue;
+  }
   const list = async () => (await registry.list(Names.name)).instances;
   for (let tries = 0; tries < 600 && (await list()).length !== Number(line); tries++) await setTimeout(100);
   await using client = createClient({ target: { registry }, transport: transport(), balancer: roundRobin });
