@@ -1,18 +1,20 @@
 import { gateway } from "./client.js";
-import { h } from "./dom.js";
+import { h, setText } from "./dom.js";
 import { outcomes, showResult } from "./toast.js";
 
 /** @typedef {import("../src/gateway/events.ts").Instance} Instance */
 /** @typedef {import("../src/gateway/events.ts").Condition} Condition */
 /** @typedef {import("../src/gateway/contract.ts").Fault} Fault */
 
-/** @type {readonly { fault: Fault, label: string, hint: string, from: readonly Condition[] }[]} */
+/** @typedef {{ fault: Fault, label: string, hint: string, from: readonly Condition[] }} Action */
+
+/** `undo` takes the place of an action while it applies. @type {readonly (Action & { undo?: Action })[]} */
 const faults = [
   {
     fault: "kill",
     label: "Kill",
     hint: "SIGKILL",
-    from: ["running", "slow", "failing", "frozen", "draining"],
+    from: ["running", "slow", "failing", "frozen", "offline", "draining"],
   },
   {
     fault: "freeze",
@@ -26,7 +28,14 @@ const faults = [
     fault: "drain",
     label: "Drain",
     hint: "SIGTERM: graceful shutdown",
+    from: ["running", "slow", "failing", "offline"],
+  },
+  {
+    fault: "offline",
+    label: "Offline",
+    hint: "Takes it out of rotation; the process keeps running",
     from: ["running", "slow", "failing"],
+    undo: { fault: "online", label: "Online", hint: "Puts it back into rotation", from: ["offline"] },
   },
   { fault: "recover", label: "Recover", hint: "Ends the fault", from: ["slow", "failing", "frozen"] },
   { fault: "restart", label: "Restart", hint: "Starts it again under the same name", from: ["crashed", "stopped"] },
@@ -41,20 +50,29 @@ const faults = [
 export function instanceButtons() {
   /** @type {Instance | undefined} */
   let current;
-  const buttons = faults.map(({ fault, label, hint, from }) => {
-    const button = h("button", { type: "button", class: `small ${fault}`, title: hint, "data-fault": fault }, label);
+  const buttons = faults.map((first) => {
+    const { undo } = first;
+    /** @param {Instance} instance */
+    const actionFor = ({ condition }) => (undo?.from.includes(condition) ? undo : first);
+    const button = h("button", { type: "button", class: `small ${first.fault}` }, first.label);
     button.addEventListener("click", () => {
-      if (current === undefined || !from.includes(current.condition)) return;
+      if (current === undefined) return;
+      const { fault, label, from } = actionFor(current);
+      if (!from.includes(current.condition)) return;
       showResult(gateway[fault]({ instance: current.id }), `${current.id} ${outcomes[label]}`);
     });
-    return { button, from, label };
+    return { button, actionFor };
   });
   return {
     element: h("div", { class: "buttons", role: "group" }, ...buttons.map(({ button }) => button)),
     update(instance) {
       if (current?.id === instance.id && current.condition === instance.condition) return;
       current = instance;
-      for (const { button, from, label } of buttons) {
+      for (const { button, actionFor } of buttons) {
+        const { fault, label, hint, from } = actionFor(instance);
+        setText(button, label);
+        button.title = hint;
+        button.dataset.fault = fault;
         button.setAttribute("aria-disabled", String(!from.includes(instance.condition)));
         button.setAttribute("aria-label", `${label} ${instance.id}`);
       }

@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { startGateway } from "./supervisor/gateway-process.ts";
-import { startSystem } from "./supervisor/start-system.ts";
+import { startSystem, type System } from "./supervisor/start-system.ts";
 
 /** Number of processes of each kind: at least two where the loss of one is shown, three where the load is shared. */
 export const processCounts = { stations: 2, inspection: 3, charts: 3, "non-conformance": 2, operators: 1 } as const;
@@ -25,6 +25,7 @@ export async function runLive({ planPath, seed, port, signal }: LiveOptions): Pr
       console.log(
         `\nOpen ${gateway.url}\nKill, freeze and slow down processes there, or start a canary. Press Ctrl-C to stop.`,
       );
+      console.log(`\nTo see all instances in another terminal:\n${statusCommand(system)}`);
       if (!signal.aborted) await Promise.race([once(signal, "abort"), gateway.lost]);
     } finally {
       await gateway.close();
@@ -32,4 +33,8 @@ export async function runLive({ planPath, seed, port, signal }: LiveOptions): Pr
   } finally {
     await system.close();
   }
+}
+
+function statusCommand({ seeds, adminTokenPath }: System): string {
+  return `PIPIT_ADMIN_TOKEN_FILE="${adminTokenPath}" npm run -s pipit -- status gossip:${seeds.join()} --cluster demo`;
 }

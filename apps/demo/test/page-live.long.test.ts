@@ -79,12 +79,13 @@ test("the page on real processes", { skip: noBrowser }, async (t) => {
     await revive(page, owner);
   });
 
-  await t.test("freeze, slow and drain do what they say, and are undone", async () => {
+  await t.test("freeze, slow, offline and drain do what they say, and are undone", async () => {
     await open(page, "cluster");
     for (const [label, look, undo] of [
       ["Freeze", "frozen", "Recover"],
       ["Slow", "slow", "Recover"],
       ["Fail", "failing", "Recover"],
+      ["Offline", "offline", "Online"],
       ["Drain", "gone", "Restart"],
     ] as const) {
       await press(page, "inspection-2", label);

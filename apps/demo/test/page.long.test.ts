@@ -95,6 +95,9 @@ test("each button does to an instance what it says, and gossip's view follows", 
   await press("charts-1", "Recover", "well");
   await press("charts-2", "Fail", "failing");
   await press("charts-2", "Recover", "well");
+  await press("charts-3", "Offline", "offline");
+  await until(feed, page, `${row("charts-3")} [data-head="Share"] >> text="0 %"`);
+  await press("charts-3", "Online", "well");
   await press("non-conformance-1", "Drain", "gone");
 
   assert.equal(await page.getAttribute(`${row("non-conformance-1")} [data-fault="kill"]`, "aria-disabled"), "true");

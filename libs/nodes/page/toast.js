@@ -42,6 +42,8 @@ export const outcomes = {
   Slow: "is slow",
   Fail: "is failing",
   Drain: "is draining",
+  Offline: "is out of rotation",
+  Online: "is back in rotation",
   Recover: "has recovered",
   Restart: "was restarted",
 };

@@ -1,5 +1,6 @@
 import { ActionError } from "nodes/page";
 import { type Client, isRpcError, type PipitClient } from "pipit";
+import { Admin } from "pipit/server/admin";
 import { NonConformance, Process, ProcessKind, Supervisor } from "../contracts/index.ts";
 import type { Action } from "./contract.ts";
 import type { Condition } from "./events.ts";
@@ -24,6 +25,8 @@ export interface ActionContext {
   /** A client of one process; `undefined` if it is not in the registry. */
   readonly processClient: (id: string) => PipitClient | undefined;
   readonly conditionOf: (id: string) => Condition | undefined;
+  /** The secret for the instances' admin service. */
+  readonly adminToken: string;
 }
 
 /** The actions that are calls to services. The gateway itself runs the tour. */
@@ -42,6 +45,10 @@ export function describeAction(action: CallAction): string {
       return `assign ticket ${action.ticket} to ${action.assignee}`;
     case "closeTicket":
       return `close ticket ${action.ticket}: ${action.resolution}`;
+    case "offline":
+      return `take ${action.instance} out of rotation`;
+    case "online":
+      return `put ${action.instance} back into rotation`;
     case "slow":
       return `delay the replies of ${action.instance} by ${slowMs} ms`;
     case "fail":
@@ -74,14 +81,16 @@ export async function performAction(context: ActionContext, action: CallAction):
   }
 }
 
-async function call({ client, processClient, conditionOf }: ActionContext, action: CallAction): Promise<unknown> {
+async function call(context: ActionContext, action: CallAction): Promise<unknown> {
+  const { client, processClient, conditionOf, adminToken } = context;
   const supervisor = supervisorOf(client);
   const tickets = client.service(NonConformance);
-  function process(id: string): Client<typeof Process> {
+  function clientOf(id: string): PipitClient {
     const direct = processClient(id);
     if (direct === undefined) throw new ActionError(`Cannot ${action.type} ${id}: it is not in the registry`);
-    return direct.service(Process);
+    return direct;
   }
+  const process = (id: string): Client<typeof Process> => clientOf(id).service(Process);
 
   switch (action.type) {
     case "kill":
@@ -91,6 +100,11 @@ async function call({ client, processClient, conditionOf }: ActionContext, actio
     case "freeze":
     case "drain":
       return supervisor[action.type]({ id: action.instance });
+    case "offline":
+    case "online": {
+      const metadata = { authorization: `Bearer ${adminToken}` };
+      return clientOf(action.instance).call(Admin.methods[action.type], {}, { metadata });
+    }
     case "slow":
       return process(action.instance).inject({ fault: { type: "slow", value: { delayMs: slowMs } } });
     case "fail":

@@ -7,7 +7,17 @@ import type { LiveEvent } from "./events.ts";
 const fault = unary(struct({ instance: string }), Done, actionOptions);
 
 /** What a user can do to an instance. `recover` ends `freeze`, `slow` and `fail`; `restart` follows `kill` or `drain`. */
-const faults = { kill: fault, freeze: fault, slow: fault, fail: fault, recover: fault, drain: fault, restart: fault };
+const faults = {
+  kill: fault,
+  freeze: fault,
+  slow: fault,
+  fail: fault,
+  recover: fault,
+  drain: fault,
+  restart: fault,
+  offline: fault,
+  online: fault,
+};
 export type Fault = keyof typeof faults;
 
 /** The service that the page calls. */

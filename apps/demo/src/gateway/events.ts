@@ -119,6 +119,7 @@ export const conditions = [
   "slow",
   "failing",
   "frozen",
+  "offline",
   "draining",
   "stopped",
   "crashed",

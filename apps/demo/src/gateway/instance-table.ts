@@ -142,9 +142,11 @@ function isGone(state: ProcessInfo["state"] | undefined): boolean {
 }
 
 /** A simulated fault counts only while the process runs. */
-function conditionOf({ info, stats }: Row): Condition {
+function conditionOf({ info, stats, registered }: Row): Condition {
   const state = info?.state ?? "running";
   if (state !== "running" || stats === undefined || (info !== undefined && stats.pid !== info.pid)) return state;
+  // The registry lists an instance as draining both while it shuts down and while it is out of rotation.
+  if (registered?.state === "draining" && !stats.draining) return "offline";
   switch (stats.fault.type) {
     case "none":
       return stats.draining ? "draining" : "running";

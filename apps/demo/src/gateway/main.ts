@@ -1,7 +1,8 @@
 import type { PageServer } from "nodes/page";
 import { followParent, notifyParent, stopOnSigterm } from "nodes/parent";
+import { readAdminToken } from "../processes/admin-token.ts";
 import type { GatewaySettings } from "../processes/settings.ts";
-import { type PipitFeedOptions, pipitFeed } from "./pipit-feed.ts";
+import { pipitFeed } from "./pipit-feed.ts";
 import { servePage } from "./serve-page.ts";
 
 /* The gateway serves the page and its live updates. It calls the services, and receives the stations' sensor readings. */
@@ -18,8 +19,8 @@ try {
 }
 
 /** Joins the cluster as a client, and serves the page. */
-async function openPage({ seeds, port }: PipitFeedOptions & { readonly port: number }): Promise<PageServer> {
-  const feed = pipitFeed({ seeds });
+async function openPage({ seeds, port, adminTokenPath }: GatewaySettings): Promise<PageServer> {
+  const feed = pipitFeed({ seeds, adminToken: readAdminToken(adminTokenPath) });
   try {
     return await servePage({ feed, port });
   } catch (error) {

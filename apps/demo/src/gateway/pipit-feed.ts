@@ -40,6 +40,8 @@ const failuresMs = 5000;
 export interface PipitFeedOptions {
   /** Gossip addresses of running members, as `host:port`. */
   readonly seeds: NonNullable<GossipRegistryOptions["seeds"]>;
+  /** The secret for the instances' admin service. */
+  readonly adminToken: string;
 }
 
 /**
@@ -54,6 +56,7 @@ class PipitFeed implements Feed {
   readonly #registry: GossipRegistry;
   readonly #client: PipitClient;
   readonly #supervisor: Client<typeof Supervisor>;
+  readonly #adminToken: string;
   readonly #processClients = new ProcessClients();
   readonly #table = new InstanceTable();
   readonly #stopping = new AbortController();
@@ -70,7 +73,8 @@ class PipitFeed implements Feed {
   #membersBefore = "";
   #tour: TourRun | undefined;
 
-  constructor({ seeds }: PipitFeedOptions) {
+  constructor({ seeds, adminToken }: PipitFeedOptions) {
+    this.#adminToken = adminToken;
     this.#registry = gossipRegistry({
       id: "gateway",
       cluster: "demo",
@@ -110,6 +114,7 @@ class PipitFeed implements Feed {
     this.#addToJournal("you", describeAction(action));
     const context = {
       client: this.#client,
+      adminToken: this.#adminToken,
       processClient: (id: string) => {
         const found = this.#table.addresses().find((one) => one.id === id);
         return found === undefined ? undefined : this.#processClients.at(found.address);

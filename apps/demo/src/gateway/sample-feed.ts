@@ -158,6 +158,8 @@ class Sample implements SampleFeed {
       recover: "running",
       drain: "draining",
       restart: "running",
+      offline: "offline",
+      online: "running",
     } as const;
     const gone = process.condition === "crashed" || process.condition === "stopped";
     if (gone !== (fault === "restart"))
@@ -197,7 +199,7 @@ class Sample implements SampleFeed {
     let seen: RegistryState = "up";
     if (silent && process.silentTicks >= goneAfterTicks) seen = "gone";
     else if (silent && process.silentTicks >= suspectAfterTicks) seen = "suspect";
-    else if (process.condition === "draining") seen = "draining";
+    else if (process.condition === "draining" || process.condition === "offline") seen = "draining";
     else if (process.condition === "stopped") seen = "gone";
     if (process.condition === "draining" && process.silentTicks >= goneAfterTicks) process.condition = "stopped";
     if (seen === process.seen) return;

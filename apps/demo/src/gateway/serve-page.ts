@@ -42,6 +42,8 @@ export async function servePage({ feed, port }: ServePageOptions): Promise<PageS
       recover: perform("recover"),
       drain: perform("drain"),
       restart: perform("restart"),
+      offline: perform("offline"),
+      online: perform("online"),
       add: perform("add"),
       startCanary: perform("startCanary"),
       setCanaryShare(request) {

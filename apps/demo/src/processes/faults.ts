@@ -1,14 +1,15 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Interceptor, RpcError } from "pipit";
-import { type Fault, Process } from "../contracts/index.ts";
+import type { Fault } from "../contracts/index.ts";
+import { isControlCall } from "./telemetry.ts";
 
-/** Simulates faults of a server, as requested by `demo.Process`, whose own calls are not affected. */
+/** Simulates faults of a server, as requested by `demo.Process`. Its own calls and the admin service are not affected. */
 export class FaultInjector {
   fault: Fault = { type: "none", value: {} };
   #calls = 0;
 
   readonly interceptor: Interceptor = async (request, next) => {
-    if (request.method.service === Process.name) return next(request);
+    if (isControlCall(request.method)) return next(request);
     const { fault } = this;
     switch (fault.type) {
       case "none":

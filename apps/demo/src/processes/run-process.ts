@@ -1,6 +1,8 @@
 import { followParent, notifyParent, stopOnSigterm } from "nodes/parent";
 import { createServer, gossipRegistry, type PipitClient, type Registry, type ReplyStore, type Server } from "pipit";
+import { serveAdmin } from "pipit/server/admin";
 import { Process } from "../contracts/index.ts";
+import { readAdminToken } from "./admin-token.ts";
 import { CallCounter } from "./call-counter.ts";
 import { connect } from "./connect.ts";
 import { FaultInjector } from "./faults.ts";
@@ -60,6 +62,7 @@ export async function runProcess(
     const definition = await setUp({ client, registry, settings });
     // #region server
     const server = createServer({ id: settings.id, registry, tag: settings.tag, replyStore: definition.replyStore });
+    serveAdmin(server, { token: readAdminToken(settings.adminTokenPath) });
     // #endregion
     // The first is the outermost: a call that a fault refuses is counted as failed, and one that it delays as slow.
     server.use(countServed(served, now)).use(faults.interceptor);

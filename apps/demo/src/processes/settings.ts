@@ -14,6 +14,8 @@ export interface ProcessSettings {
   readonly planPath: string;
   /** Folder of the databases. */
   readonly dataDir: string;
+  /** File of the secret for the admin service. */
+  readonly adminTokenPath: string;
   /** Seed of the simulated measurements. */
   readonly seed: number;
   /** Simulated measurements per second and characteristic. */
@@ -26,6 +28,8 @@ export interface ProcessSettings {
 export interface GatewaySettings {
   /** Gossip addresses of members that run. */
   readonly seeds: readonly string[];
+  /** File of the secret for the admin service. */
+  readonly adminTokenPath: string;
   /** TCP port of the page on loopback; 0 chooses a free one. */
   readonly port: number;
 }

@@ -1,14 +1,20 @@
-import { type Interceptor, isRpcError } from "pipit";
+import { type Interceptor, isRpcError, type Method } from "pipit";
+import { Admin } from "pipit/server/admin";
 import { Process, Supervisor } from "../contracts/index.ts";
 import type { CallCounter } from "./call-counter.ts";
 
+/** Whether a method only observes or controls a process, and does none of its work. */
+export function isControlCall({ service }: Method): boolean {
+  return service === Process.name || service === Admin.name;
+}
+
 /**
- * Counts the calls that a server answers, when they end. A declared error and a call that its caller cancelled are no failures. Calls of
- * `demo.Process` are not counted, because they only observe.
+ * Counts the calls that a server answers, when they end. A declared error and a call that its caller cancelled are no failures. Control calls
+ * are not counted.
  */
 export function countServed(counter: CallCounter, now: () => number): Interceptor {
   return async (request, next) => {
-    if (request.method.service === Process.name) return next(request);
+    if (isControlCall(request.method)) return next(request);
     const startedMs = now();
     const latency = (): number | undefined => (request.method.kind === "unary" ? now() - startedMs : undefined);
     try {

@@ -23,7 +23,7 @@ export interface GatewayProcess {
  * @throws Error that says why it cannot start, for example because the port is taken
  */
 export async function startGateway(
-  { seeds, supervisor }: Pick<System, "seeds" | "supervisor">,
+  { seeds, supervisor, adminTokenPath }: Pick<System, "seeds" | "supervisor" | "adminTokenPath">,
   port = 0,
 ): Promise<GatewayProcess> {
   let closing = false;
@@ -41,14 +41,14 @@ export async function startGateway(
     const { url } = await ready("the gateway", started);
     if (url === undefined) throw new Error("Cannot start the gateway: it does not say where its page is");
     const restart = (): void => {
-      if (!closing) start({ seeds, port: Number(new URL(url).port) }).catch(rejectLost);
+      if (!closing) start({ ...settings, port: Number(new URL(url).port) }).catch(rejectLost);
     };
     if (started.exitCode !== null || started.signalCode !== null) restart();
     else started.once("exit", restart);
     return url;
   }
 
-  const url = await start({ seeds, port });
+  const url = await start({ seeds, adminTokenPath, port });
   return {
     url,
     lost,

@@ -6,6 +6,7 @@ import { buildPrograms } from "nodes";
 import { gossipRegistry, type GossipRegistry, type PipitClient } from "pipit";
 import type { ProcessInfo, ProcessKind } from "../contracts/index.ts";
 import type { MeasurementsFile } from "../measurements/measurements-file.ts";
+import { createAdminToken } from "../processes/admin-token.ts";
 import { connect } from "../processes/connect.ts";
 import { programNames, ProcessSupervisor } from "./process-supervisor.ts";
 import { serveSupervisor, supervisorId } from "./serve-supervisor.ts";
@@ -35,6 +36,8 @@ export interface System {
   readonly supervisor: ProcessSupervisor;
   /** Gossip address of this process, which new members can join. */
   readonly seeds: readonly string[];
+  /** File of the secret for the instances' admin service. */
+  readonly adminTokenPath: string;
   readonly registry: GossipRegistry;
   readonly client: PipitClient;
   /** Ends all processes in order and removes their databases. */
@@ -52,7 +55,8 @@ export async function startSystem(options: SystemOptions): Promise<System> {
   const registry = gossipRegistry({ id: supervisorId, cluster: "demo" });
   const { host, port } = await registry.open();
   const seeds = [`${host}:${port}`];
-  const settings = { seeds, planPath, dataDir, seed, measurementsPerSecond, file };
+  const adminTokenPath = createAdminToken(dataDir);
+  const settings = { seeds, planPath, dataDir, adminTokenPath, seed, measurementsPerSecond, file };
   const supervisor = new ProcessSupervisor(settings, programs);
   const client = connect(registry);
   const server = await serveSupervisor(supervisor, registry);
@@ -89,5 +93,5 @@ export async function startSystem(options: SystemOptions): Promise<System> {
     await close();
     throw error;
   }
-  return { supervisor, seeds, registry, client, close };
+  return { supervisor, seeds, adminTokenPath, registry, client, close };
 }
