@@ -13,6 +13,7 @@ import {
   createServer,
   i32,
   optional,
+  type PipitServer,
   service,
   string,
   struct,
@@ -67,6 +68,7 @@ describe("Dubbo 3.2", { timeout }, () => {
     for (const one of opened.reverse()) await one.close();
   });
   let pipitPort = 0;
+  const fronts = new Map<string, PipitServer>();
 
   test("starts as a canary beside an untagged Pipit server", async () => {
     const server = closeLater(createServer({ registry: zooKeeper.open({ version: "2.0.0", ttlMs: 10_000 }) }))
@@ -130,7 +132,9 @@ describe("Dubbo 3.2", { timeout }, () => {
       for (const { protocol } of protocols) {
         const tracer = connect(protocol).service(Tracer);
         const registry = zooKeeper.open({ application: "front", ttlMs: 10_000 });
-        await closeLater(createServer({ registry, tag }))
+        const server = closeLater(createServer({ registry, tag }));
+        fronts.set(`${protocol} ${tag ?? "stable"}`, server);
+        await server
           .handle(Front, { trace: async () => `${protocol} ${tag ?? "stable"} > ${await tracer.trace({})}` })
           .listen({ transport: dubbo({ protocol }) });
       }
@@ -142,6 +146,32 @@ describe("Dubbo 3.2", { timeout }, () => {
       assert.deepEqual(await trace("blue"), [`${protocol} stable > pipit(blue)`]);
       assert.deepEqual(await trace("blue force"), ["no provider"]);
     }
+  });
+
+  test("a Java consumer avoids servers that are out of rotation, also the last one and the only one of a tag", async () => {
+    // Both protocols change together: Java ignores a list that has only providers of other protocols.
+    const setServing = (group: string, serving: boolean): Promise<unknown> =>
+      Promise.all(protocols.map(async ({ protocol }) => fronts.get(`${protocol} ${group}`)?.setServing(serving)));
+    const reaches = async (tag: string, group: string | undefined): Promise<void> => {
+      for (const { protocol, scheme } of protocols) {
+        const expected = group === undefined ? "no provider" : `${protocol} ${group}`;
+        let reached = "";
+        for (let tries = 0; tries < 150 && reached !== expected; tries++) {
+          if (tries > 0) await sleep(200);
+          const results = await java.ask(`trace ${zooKeeper.url} ${scheme} ${tag}`);
+          reached = results.map((result) => result.replace(/ > .*/, "")).join();
+        }
+        assert.equal(reached, expected, `over ${protocol}, with the tag "${tag}"`);
+      }
+    };
+    await setServing("gray", false);
+    await reaches("gray", "stable");
+    await reaches("gray force", undefined);
+    await setServing("stable", false);
+    await reaches("", undefined);
+    await Promise.all([setServing("gray", true), setServing("stable", true)]);
+    await reaches("gray", "gray");
+    await reaches("", "stable");
   });
 
   test("routing rules that Pipit does not apply are reported once, also those that appear later", async () => {
