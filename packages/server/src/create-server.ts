@@ -215,7 +215,9 @@ class ServerImpl implements PipitServer {
     }
     const name = typeof service === "string" ? service : service?.name;
     if (service !== undefined && !this.#core.services().some((handled) => handled.name === name)) {
-      throw new TypeError(`server.setServing: the server does not handle ${describeValue(name ?? service)}`);
+      throw new TypeError(
+        `server.setServing: the server does not handle ${name ? `"${name}"` : describeValue(service)}`,
+      );
     }
     this.#core.rotation.set("not_ready", !serving, name);
     return this.#publishRotation().then(() => undefined);

@@ -85,7 +85,10 @@ function selectedService(request: unknown, core: ServerCore): string | undefined
   }
   const { service } = request as RotationRequest;
   if (service === undefined || core.services().some(({ name }) => name === service)) return service;
-  throw new RpcError("not_found", `No service ${describeValue(service)} here`);
+  throw new RpcError(
+    "not_found",
+    typeof service === "string" ? `No service "${service}" here` : "Expected a service name",
+  );
 }
 
 /** Describes a caller for the log. Names are quoted, so that they cannot forge a line. */

@@ -1,0 +1,2 @@
+export { Admin, type AdminStatus } from "./contract.ts";
+export { type AdminOptions, serveAdmin } from "./serve-admin.ts";
