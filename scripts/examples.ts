@@ -1,41 +1,17 @@
 // `npm run test:examples -- [NAME…] [--tarball FILE] [--screenshots FOLDER]` copies each project of examples/ to an
 // empty folder, installs the packed tarball there, and runs the commands of the project's README.
 import assert from "node:assert/strict";
-import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, readFileSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
 import { test, type TestContext } from "node:test";
 import { parseArgs } from "node:util";
 import { noBrowser, openPage, type Page } from "nodes/browser";
 import { freePort, Shell } from "../tooling/shell.ts";
 import { temporaryFolder } from "./support/consumer.ts";
+import { addCookieRoutes, checkApp, checkCookieRoutes } from "./support/nextjs-example.ts";
 import { packPipit } from "./support/packing.ts";
 import { projectsUnder, root } from "../tooling/repository.ts";
 import { installedPython } from "../tooling/tools.ts";
-
-/** A Next.js route that reads the user from `cookies()` and from locals. With two slots, concurrent calls are queued. */
-const routeWithCookies = `
-import { cookies } from "next/headers";
-import type { NextRequest } from "next/server";
-import { createServer, serverStream, service, string, struct } from "pipit";
-import { createLocals, type HttpHandler, httpHandler } from "pipit/http";
-
-const Account = service("app.Account", { names: serverStream(struct({}), string) });
-const currentUser = async () => (await cookies()).get("user")?.value;
-const jar = createLocals((request: NextRequest) => request.cookies);
-
-let rpc: HttpHandler | undefined;
-function create() {
-  const limits = { maxConcurrentCalls: 2, maxQueueWaitMs: 60_000, overloadProtection: false };
-  const server = createServer({ ...limits, identify: currentUser }).handle(Account, {
-    async *names(_, context) {
-      yield context.user;
-      await new Promise((resolve) => setTimeout(resolve));
-      yield (await currentUser()) ?? "";
-      yield jar.get(context)?.get("user")?.value ?? "";
-    },
-  });
-  return httpHandler(server, { locals: jar });
-}`;
 
 /** The check of each project, by its folder name. It gets the installed copy. */
 const checks: Readonly<Record<string, (shell: Shell, project: string, t: TestContext) => Promise<void>>> = {
@@ -82,39 +58,24 @@ const checks: Readonly<Record<string, (shell: Shell, project: string, t: TestCon
     }
   },
 
-  async nextjs(shell, project) {
-    const variants = {
-      "top-level": "create().fetch",
-      "first-use": "(request: Request) => (rpc ??= create()).fetch(request)",
-    };
-    for (const [name, handler] of Object.entries(variants)) {
-      const route = join(project, "app", name, "[...path]");
-      mkdirSync(route, { recursive: true });
-      writeFileSync(join(route, "route.ts"), `${routeWithCookies}\nexport const POST = ${handler};\n`);
-    }
+  async nextjs(shell, project, t) {
+    addCookieRoutes(project);
     await shell.run("NEXT_TELEMETRY_DISABLED=1 npm run build", project);
+    const backend = await listening(shell, "BACKEND_PORT=0 npm run backend", project);
     const port = await freePort();
-    await shell
-      .start(`NEXT_TELEMETRY_DISABLED=1 npm start -- --hostname 127.0.0.1 --port ${port}`, project)
-      .prints("Ready");
-    const url = `http://127.0.0.1:${port}/rpc/helloworld.Greeter`;
-    // Next.js rewrites the request's URL, so this also checks that a page's own origin is recognized.
+    const start = `NEXT_TELEMETRY_DISABLED=1 BACKEND_PORT=${backend} npm start -- --hostname 127.0.0.1 --port ${port}`;
+    const next = shell.start(start, project);
+    await next.prints("Ready");
     const origin = `http://127.0.0.1:${port}`;
-    assert.deepEqual(await post(`${url}/sayHello`, { name: "Ada" }, { origin }), { message: "Hello, Ada!" });
-    const headers = { "content-type": "application/connect+json" };
-    const stream = await fetch(`${url}/countTo`, { method: "POST", headers, body: '\0\0\0\0\n{"last":2}' });
-    assert.deepEqual((await stream.text()).match(/\{.*?\}/g), ['{"number":1}', '{"number":2}', "{}"]);
-
-    for (const name of Object.keys(variants)) {
-      const callAs = async (user: string): Promise<void> => {
-        const init = { method: "POST", headers: { ...headers, cookie: `user=${user}` }, body: "\0\0\0\0\x02{}" };
-        const body = await (await fetch(`${origin}/${name}/app.Account/names`, init)).text();
-        const seen = body.match(/ada|bob|unauthenticated/g);
-        assert.deepEqual(seen, user === "" ? ["unauthenticated"] : [user, user, user], `${name}: ${body}`);
+    await t.test("concurrent calls see their own cookies", () => checkCookieRoutes(origin));
+    await t.test("the app works in Chromium", { skip: noBrowser }, async (inner) => {
+      const restart = async (): Promise<void> => {
+        await next.kill();
+        await shell.start(start, project).prints("Ready");
       };
-      await callAs("ada");
-      await Promise.all(Array.from({ length: 10 }, () => ["ada", "bob", ""].map(callAs)).flat());
-    }
+      await checkApp(inner, origin, restart, values.screenshots);
+      for (const line of ["ok ada", "invalid_argument ada", "unauthenticated -"]) await next.prints(`add ${line}`);
+    });
   },
 
   async "python-grpc"(shell, project) {
@@ -165,10 +126,10 @@ async function listening(shell: Shell, line: string, project: string): Promise<s
   return printed.exec(server.output())?.[1] ?? "";
 }
 
-async function post(url: string, body: unknown, headers: Record<string, string> = {}): Promise<unknown> {
+async function post(url: string, body: unknown): Promise<unknown> {
   const init = {
     method: "POST",
-    headers: { ...headers, "content-type": "application/json" },
+    headers: { "content-type": "application/json" },
     body: JSON.stringify(body),
   };
   return (await fetch(url, init)).json();

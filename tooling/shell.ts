@@ -15,6 +15,8 @@ export interface Running {
   prints(text: string | RegExp): Promise<void>;
   /** Resolves with the exit code. */
   ended(): Promise<number | null>;
+  /** Kills the command's processes, and resolves when they have ended. */
+  kill(): Promise<void>;
 }
 
 /** Runs command lines as a reader of the docs would type them. Kills the remaining processes when the test ends. */
@@ -67,6 +69,10 @@ export class Shell {
       prints: (text) =>
         until(() => (typeof text === "string" ? output.includes(text) : text.test(output)), `print ${text}`),
       ended: () => until(() => isClosed, "end").then(() => child.exitCode),
+      kill() {
+        if (child.pid !== undefined && !isClosed) killGroup(child.pid);
+        return closed;
+      },
     };
   }
 

@@ -1,12 +1,3 @@
-import { createServer } from "pipit";
-import { httpHandler } from "pipit/http";
-import { Greeter } from "../../../contract";
+import { rpc } from "@/lib/server";
 
-const server = createServer().handle(Greeter, {
-  sayHello: ({ name }) => ({ message: `Hello, ${name}!` }),
-  async *countTo({ last }) {
-    for (let number = 1; number <= last; number++) yield { number };
-  },
-});
-
-export const POST = httpHandler(server).fetch;
+export const POST = rpc.fetch;

@@ -1,0 +1,61 @@
+import "server-only";
+import { cookies, headers } from "next/headers";
+import { createServer, type Observer } from "pipit";
+import { createLocalClient, httpHandler } from "pipit/http";
+import { sessions, sightings } from "./backend";
+import { Board } from "./contract";
+
+const sessionToken = async () => (await cookies()).get("session")?.value;
+
+// An observer also sees the calls that are rejected before any interceptor runs.
+const accessLog: Observer = {
+  serverCall() {
+    const start = performance.now();
+    return {
+      onEnd({ method, user }, code) {
+        console.log(method.name, code ?? "ok", user ?? "-", `${Math.round(performance.now() - start)} ms`);
+      },
+    };
+  },
+};
+
+const server = createServer({
+  observer: accessLog,
+  async identify() {
+    const token = await sessionToken();
+    return token && sessions.getUser(token);
+  },
+  // The other methods need a user, and fail with `unauthenticated` without one.
+  publicMethods: [[Board, "logIn", "logOut", "getUser", "list", "watch"]],
+}).handle(Board, {
+  async logIn(credentials, { error }) {
+    const token = await sessions.create(credentials);
+    if (!token) throw error("wrongPassword", {}, { code: "unauthenticated" });
+    const secure = process.env.NODE_ENV === "production";
+    (await cookies()).set("session", token, { httpOnly: true, sameSite: "lax", secure });
+    return {};
+  },
+
+  async logOut() {
+    const token = await sessionToken();
+    if (token) await sessions.delete(token);
+    (await cookies()).delete("session");
+    return {};
+  },
+
+  getUser: (_, { user }) => user ?? null,
+
+  // Calls to the backend inherit the deadline, and are cancelled when the browser leaves.
+  list: ({ before }) => sightings.list({ before, limit: 5 }),
+  watch: ({ after }) => sightings.watch({ after }),
+
+  async add({ photo, ...details }, { user }) {
+    const stored = photo && { type: photo.type, data: new Uint8Array(await photo.arrayBuffer()) };
+    return sightings.add({ ...details, observer: user, photo: stored });
+  },
+});
+
+export const rpc = httpHandler(server);
+
+/** The client for server components. It calls the handlers in this process, as the user who requested the page. */
+export const board = createLocalClient(Board, rpc, { headers });
