@@ -33,25 +33,6 @@ const calls = [
   ["shop.jar", ["native", "dubbo", "triple"], { service: "Shop", method: "tags", request: { data: ["a", null] } }],
 ] as const;
 
-test("the declarations of recursive Protobuf, Thrift and Java types contain no any", async () => {
-  const modules = join(folder, "today", "published");
-  const values = "union Value { 1: list<Value> items, 2: Box box } struct Box { 1: Value value }";
-  writeFileSync(join(folder, "values.thrift"), values);
-  const tests = join(root, "packages/cli/test");
-  for (const input of [join(folder, "values.thrift"), join(tests, "tree.proto"), join(tests, "tree.thrift")]) {
-    const args = ["generate", input, "--out", join(modules, `${basename(input)}.gen.ts`)];
-    const { ok, output } = await run("node", [releases.command("today"), ...args]);
-    assert.ok(ok, output);
-  }
-  cpSync(join(root, "packages/dubbo/peers/shop.gen.ts"), join(modules, "shop.gen.ts"));
-  const use = `import { array } from "pipit"; import { Value } from "./dist/values.thrift.gen.js";
-    export const Values = array(Value);
-    Value.encode({ type: "items", value: [{ type: "box", value: { value: { type: "items", value: [] } } }] });
-    // @ts-expect-error
-    Value.encode({ type: "items", value: [{ type: "items", value: [{ type: "itmes", value: [] }] }] });`;
-  await assertPublishable(modules, use);
-});
-
 for (const release of earlier) {
   const modules = join(folder, "today", `generated-${release}`);
   const sourceOf = (generator: Release, input: string): string => join(modules, generator, `${input}.gen.ts`);
@@ -120,3 +101,22 @@ for (const release of earlier) {
     }
   }
 }
+
+test("the declarations of recursive Protobuf, Thrift and Java types contain no any", async () => {
+  const modules = join(folder, "today", "published");
+  const values = "union Value { 1: list<Value> items, 2: Box box } struct Box { 1: Value value }";
+  writeFileSync(join(folder, "values.thrift"), values);
+  const tests = join(root, "packages/cli/test");
+  for (const input of [join(folder, "values.thrift"), join(tests, "tree.proto"), join(tests, "tree.thrift")]) {
+    const args = ["generate", input, "--out", join(modules, `${basename(input)}.gen.ts`)];
+    const { ok, output } = await run("node", [releases.command("today"), ...args]);
+    assert.ok(ok, output);
+  }
+  cpSync(join(root, "packages/dubbo/peers/shop.gen.ts"), join(modules, "shop.gen.ts"));
+  const use = `import { array } from "pipit"; import { Value } from "./dist/values.thrift.gen.js";
+    export const Values = array(Value);
+    Value.encode({ type: "items", value: [{ type: "box", value: { value: { type: "items", value: [] } } }] });
+    // @ts-expect-error
+    Value.encode({ type: "items", value: [{ type: "items", value: [{ type: "itmes", value: [] }] }] });`;
+  await assertPublishable(modules, use);
+});
