@@ -21,7 +21,7 @@ import { http } from "pipit/http";
 import { parseProto } from "pipit/protobuf";
 import { Probe } from "../support/contracts.ts";
 import { holdsEverywhere } from "../support/suite.ts";
-import { deferred } from "../support/outcome.ts";
+import { deferred, failure } from "../support/outcome.ts";
 
 const Text = struct({ text: string });
 const Echo = service("Echo", { say: unary(Text, Text) });
@@ -115,5 +115,20 @@ holdsEverywhere((it) => {
     await world.pass(20);
     reply.resolve({ text: "first" });
     assert.deepEqual(await world.run(call), { text: "first" });
+  });
+
+  it("a call is not hedged while it waits for the delay that the server asked for (gRFC A6)", async (world) => {
+    const busy = new RpcError("resource_exhausted", "Busy", { retryAfterMs: 30_000 });
+    const safe = (): unknown => Promise.reject(busy);
+    const client = world.client(await world.listen(world.server().handle(Probe, { safe } as never)));
+    const proxy = client.service(Probe, { hedge: { initialDelayMs: 200 }, timeoutMs: 60_000 });
+    const end = failure(proxy.safe({ text: "" }));
+    await world.until(() => client.stats().calls.retries > 0);
+    // On a slow machine, the hedge may have come before the first response.
+    const { hedges } = client.stats().calls;
+    await world.pass(300);
+    assert.equal(client.stats().calls.hedges, hedges);
+    await world.run(client.close({ graceMs: 0 }));
+    await end;
   });
 });
