@@ -50,7 +50,7 @@ export class ClientDebugLog {
 
   /** Logs a failure whose retry would be safe, but is not allowed. */
   noRetry(attempt: Attempt, error: RpcError, why: NoRetryReason): void {
-    this.#failed(attempt, error, `not retried (${why})`);
+    this.#failed(attempt, error, `not retried (${describeReason(why)})`);
   }
 
   /** Logs a failure that cannot be retried, if it is of a kind that a retry might have fixed. */
@@ -60,13 +60,18 @@ export class ClientDebugLog {
   }
 
   hedge({ service, name }: Method, atMs: number, refusal: NoRetryReason | undefined): void {
-    const next = refusal === undefined ? "hedging" : `not hedged (${refusal})`;
+    const next = refusal === undefined ? "hedging" : `not hedged (${describeReason(refusal)})`;
     debugLog?.(`retry ${service}/${name}: no response after ${Math.round(atMs)} ms, ${next}`);
   }
 
   #failed({ method, pick }: Attempt, { code }: RpcError, next: string): void {
     debugLog?.(`retry ${method.service}/${method.name}: ${code} at ${pick?.endpoint.address}, ${next}`);
   }
+}
+
+/** The record's name `tree spent` alone would not lead a reader to `retry.maxAttempts`. */
+function describeReason(why: NoRetryReason): string {
+  return why === "tree spent" ? "tree spent: no attempts left, see retry.maxAttempts" : why;
 }
 
 /** Undefined unless the process started with `NODE_DEBUG=pipit`. */

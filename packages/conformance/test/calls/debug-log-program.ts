@@ -21,6 +21,10 @@ const ejections = client.stats().services?.[0]?.endpoints.flatMap(({ ejection })
 await client.call(Echo.methods.plain, "secret", options).catch(() => undefined);
 await client.close();
 
+const single = createClient({ target: `127.0.0.1:${port}`, retry: { maxAttempts: 1 } });
+await single.call(Echo.methods.safe, "secret", options).catch(() => undefined);
+await single.close();
+
 const hostile = createClient({
   target: "127.0.0.1:1",
   transport: {

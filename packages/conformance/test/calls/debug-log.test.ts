@@ -22,6 +22,7 @@ test("NODE_DEBUG=pipit logs connections, discovery, retries and ejections, witho
     "connection from 127.0.0.1:\\d+: closed: \\w+",
     `retry example.Echo/safe: unavailable at 127.0.0.1:${port}, retrying in \\d+ ms`,
     "retry example.Echo/plain: unavailable at .*, not retried \\(handled: \\w+, idempotency: none\\)",
+    "retry example.Echo/safe: unavailable at .*, not retried .*retry.maxAttempts",
     `ejection example.Echo: 127.0.0.1:${port} ejected for 600000 ms \\(consecutive_failures\\)`,
   ]) {
     assert.match(stderr, new RegExp(expected));

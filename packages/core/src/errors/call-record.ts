@@ -21,7 +21,10 @@ export interface AttemptRecord {
   readonly handled?: Handled | undefined;
 }
 
-/** Why a call was not retried: retries are off, the call tree's or service's budget is exhausted, or time ran out. */
+/**
+ * Why a call was not retried. `tree spent`: the call has reached `retry.maxAttempts`, or used the retries that it shares
+ * with its parent and nested calls. `budget spent`: the service's `retry.budget` is exhausted.
+ */
 export type NoRetryReason = "retries off" | "tree spent" | "budget spent" | "deadline";
 
 /** Something that happened to a call besides its attempts. `atMs` counts from the start of the call. */
