@@ -4,7 +4,7 @@ import { any, i32, optional, string, struct, Writer } from "@pipit/codec";
 import { RpcError } from "@pipit/core";
 import { hessian } from "../hessian/hessian.ts";
 import { HessianReader } from "../hessian/hessian-reader.ts";
-import { JavaClass, JavaList, JavaObject } from "../hessian/java-values.ts";
+import { JavaClass, JavaList, JavaObject, WholeDouble } from "../hessian/java-values.ts";
 import { readReplyAttachments } from "./attachments.ts";
 import { toRpcError, writeException } from "./exceptions.ts";
 import { MethodTypes } from "./method-types.ts";
@@ -63,4 +63,7 @@ test("the fields of an undeclared exception are its error's data, except those t
   list.items.push(list);
   list.converted = new Map(); // as the reader marks a value with a back-reference
   assert.deepEqual(dataOf({ code: 7, args: list }), { code: 7 });
+  const code = new JavaObject(new JavaClass("a.ErrorCode", ["name"]), ["NO_CREDIT"]);
+  const data = dataOf({ code, owed: new WholeDouble(10), args: list });
+  assert.deepEqual(data, { code: { name: "NO_CREDIT" }, owed: 10 });
 });

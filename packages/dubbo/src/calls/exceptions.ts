@@ -1,7 +1,7 @@
 import { CodecError, type Writer } from "@pipit/codec";
 import { type Code, type Handled, isCode, RpcError } from "@pipit/core";
 import { ClassDefinition, HessianWriter } from "../hessian/hessian-writer.ts";
-import { JavaClass, JavaContainer, JavaObject } from "../hessian/java-values.ts";
+import { JavaClass, JavaContainer, JavaObject, WholeDouble } from "../hessian/java-values.ts";
 import { MessageType } from "../hessian/message-type.ts";
 import { throwableFields, writeThrowable } from "../hessian/throwable.ts";
 import type { ReplyAttachments } from "./attachments.ts";
@@ -129,29 +129,26 @@ const anyValue = /* @__PURE__ */ new MessageType(undefined);
 /** Converts the fields that an undeclared exception adds to `Throwable`. Undefined if it has none. */
 function fieldsOf(sent: unknown, messageBytes: number): unknown {
   if (!(sent instanceof JavaObject)) return undefined;
-  const own = sent.type.fields.flatMap((name, i) =>
-    throwableFields.includes(name) ? [] : { name, value: sent.values[i] },
-  );
+  const { type, values } = sent;
+  const own = type.fields.flatMap((name, i) => (throwableFields.includes(name) ? [] : i));
   // An object that cannot be converted, such as a cyclic one, must not hide an error code.
-  for (const fields of [own, own.filter(({ value }) => !(value instanceof JavaContainer))]) {
-    if (fields.length === 0) break;
-    const type = new JavaClass(
-      "Exception",
-      fields.map(({ name }) => name),
-    );
+  for (const indexes of [own, own.filter((i) => isFlat(values[i]))]) {
+    if (indexes.length === 0) break;
+    const names = indexes.map((i) => type.fields[i] as string);
+    const kept = indexes.map((i) => values[i]);
     try {
-      return anyValue.convert(
-        new JavaObject(
-          type,
-          fields.map(({ value }) => value),
-        ),
-        messageBytes,
-      );
+      return anyValue.convert(new JavaObject(new JavaClass("Exception", names), kept), messageBytes);
     } catch {
       // The error itself is reported in any case.
     }
   }
   return undefined;
+}
+
+/** Whether a value is a scalar, or an object of scalars such as an enum constant or a `BigDecimal`. */
+function isFlat(value: unknown): boolean {
+  const parts = value instanceof JavaObject ? value.values : [value];
+  return parts.every((part) => part instanceof WholeDouble || !(part instanceof JavaContainer));
 }
 
 /** Error message suffix for a declared Java exception that lost its fields in a generic (`$invoke`) call. */
