@@ -6,7 +6,7 @@ import { UsageError } from "../../support/usage-error.ts";
 import { type ImportOptions, int64Codecs } from "../contract-writer.ts";
 import { Access, type Member } from "./class-file.ts";
 import { ClassPath, wildcard } from "./class-path.ts";
-import { type Declared, isException, JavaTypes, type Shape } from "./java-types.ts";
+import { type Declared, isException, isJdkClass, JavaTypes, type Shape } from "./java-types.ts";
 import { erase, type JavaType, objectType, resolver, simpleName, typeText } from "./signature.ts";
 
 /** A contract method for a Java method. An undefined request or response has no value. */
@@ -94,6 +94,10 @@ function findInterface(classes: ClassPath, given: string): string {
   const file = classes.get(given);
   if (classes.malformed.has(given)) throw classes.malformed.get(given) as Error;
   if (file !== undefined && file.flags & Access.interface) return file.name;
+  // Without its superclass, an exception cannot be recognized.
+  const parents = [...classes.supertypes({ name: given, args: [] }).keys()].slice(1);
+  const missing = parents.filter((name) => !isJdkClass(name) && classes.get(name) === undefined);
+  assertNoneMissing(classes, new Map(missing.map((name) => [name, `a supertype of ${given}`])));
   const all = classes.all().filter(({ flags, methods }) => flags & Access.interface && methods.length > 0);
   const similar = all.filter(({ name }) => name.toLowerCase().includes(simpleName(given).toLowerCase()));
   const lines = (similar.length > 0 ? similar : all).slice(0, 30).map(({ name }) => `\n  ${name}`);

@@ -90,7 +90,7 @@ export class JavaTypes {
   /** Returns a class, and records it as missing unless it is on the class path or in the JDK. */
   find(name: string, usedBy: string): ClassFile | undefined {
     const file = this.#classes.get(name);
-    if (file === undefined && !/^javax?\./.test(name) && !this.missing.has(name)) this.missing.set(name, usedBy);
+    if (file === undefined && !isJdkClass(name) && !this.missing.has(name)) this.missing.set(name, usedBy);
     return file;
   }
 
@@ -222,6 +222,11 @@ export class JavaTypes {
       return { name: file.name, args: own.every((arg) => arg.name === objectType.name) ? [] : own };
     });
   }
+}
+
+/** Whether a class belongs to the JDK, and so need not be on the class path. */
+export function isJdkClass(name: string): boolean {
+  return /^javax?\./.test(name);
 }
 
 /** Whether a class is `Throwable` or a subclass of it. */

@@ -171,6 +171,7 @@ test("declares the given exception classes and their subclasses for every method
     "a/BizException.class": classFile(0, "Ljava/lang/RuntimeException;", [["code", "I"]]),
     "a/NoCreditException.class": classFile(0, "La/BizException;", []),
     "a/User.class": classFile(0, object, []),
+    "a/LateException.class": classFile(0, "Lcommon/BaseException;", []),
   };
   const path = jar("unchecked.jar", zip(files));
   const [contract] = loadJava([path, "a.BizException", "a.Api", "java.lang.IllegalStateException"]);
@@ -180,6 +181,7 @@ test("declares the given exception classes and their subclasses for every method
   assert.throws(() => generate(path, "a.BizException"), /No interface is given/);
   assert.throws(() => generate(path, "a.Api", "a.User"), /a\.User is not an interface or exception/);
   assert.throws(() => generate(path, "a.Api", "a.BisException"), /a\.BisException is not in the jars/);
+  assert.throws(() => generate(path, "a.Api", "a.LateException"), /missing:\n {2}common\.BaseException/);
 });
 
 test("ends types that grow or inherit without end", () => {
