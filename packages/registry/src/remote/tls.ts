@@ -28,6 +28,10 @@ export interface TlsSettings {
 
 /** Returns a getter for the TLS settings of a new connection, with the current certificates. */
 export function tlsSettings(options: RegistryTlsOptions, clock: Clock): () => Promise<TlsSettings> {
+  // The options of a transport also fit this type. Their rule for servers must not be dropped in silence.
+  if ((options as { readonly verifyServer?: unknown }).verifyServer !== undefined) {
+    throw new TypeError("Option tls.verifyServer: not supported by registries, which verify tls.serverName");
+  }
   const { passphrase, serverName } = options;
   const sources = (["ca", "cert", "key"] as const).flatMap((name) => {
     const source = options[name];
