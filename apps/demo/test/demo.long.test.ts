@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
-import { type ChildProcess, spawn } from "node:child_process";
+import { type ChildProcess, exec, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
+import { promisify } from "node:util";
 
 /* The demo as a user runs it: a command, its output, its exit code, and nothing left behind. */
 
@@ -154,12 +155,19 @@ test("Ctrl-C leaves no process behind", async () => {
   assert.deepEqual(pids.filter(isAlive), []);
 });
 
-test("it says what it does, one address is printed, its page is served, and Ctrl-C ends the page with the rest", async () => {
+test("it says what it does, one address is printed, its page and status are served, and Ctrl-C ends all", async (t) => {
   const run = start();
+  t.after(() => run.child.kill("SIGKILL"));
   await run.said(/Open http\S+/);
   assert.match(run.output(), /^Pipit's demo: .+\nCompiling the services …\n(Starting .+ …\n)+\nOpen http\S+\n/);
   const [url = ""] = /http\S+/.exec(run.output()) ?? [];
   assert.equal((await fetch(url)).status, 200);
+  await run.said(/ status .+\n/);
+  const [command = ""] = /^PIPIT_ADMIN_TOKEN_FILE=.+/m.exec(run.output()) ?? [];
+  const { stdout } = await promisify(exec)(`${command} --timeout-ms 60000`, {
+    cwd: new URL("../../../", import.meta.url),
+  });
+  assert.match(stdout, /^demo\.Inspection\n( +\S+ +- +serving +\d.*\n){3}/m);
   run.child.kill("SIGINT");
   assert.equal(await run.ended, 0, run.output());
   await assert.rejects(fetch(url));
