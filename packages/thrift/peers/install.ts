@@ -92,7 +92,7 @@ async function builtJavaPeer(generate: Generate): Promise<Record<"JAVA" | "JAVA_
   const source = await generate(join(folder, "java"), "java:generated_annotations=suppress");
   const classes = join(folder, "java-classes");
   const classPath = join(libraries, "*");
-  const files = ["-sourcepath", source, here("java/Echo.java")];
+  const files = ["-sourcepath", source, here("java/Echo.java"), here("java/PlainLogin.java")];
   await runOrFail(join(programs, "javac"), ["-nowarn", "-d", classes, "-cp", classPath, ...files]);
   return { JAVA: join(programs, "java"), JAVA_PEER: [classes, classPath].join(delimiter) };
 }

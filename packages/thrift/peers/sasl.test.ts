@@ -1,4 +1,4 @@
-// SASL PLAIN against Python's thrift-sasl.
+// SASL PLAIN against Python's thrift-sasl, and Java's TSaslServerTransport.
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -17,8 +17,12 @@ before(async () => {
 });
 after(() => program.stdin.end());
 
-function peer(context: TestContext, password: string) {
-  const client = createClient({ target, transport: thrift({ idl, sasl: { username: "änn", password } }) });
+function peer(context: TestContext, password: string, at = target) {
+  const client = createClient({
+    target: at,
+    connection: { connectTimeoutMs: 60_000 },
+    transport: thrift({ idl, sasl: { username: "änn", password } }),
+  });
   context.after(() => client.close({ graceMs: 0 }));
   return client.service(Peer);
 }
@@ -42,4 +46,17 @@ test("a wrong password fails the call with the server's reason", async (context)
     handled: "no",
     message: /refused the SASL login: "Error validating the login"/,
   });
+});
+
+test("Java's server takes a login and large calls, and gets a wrong password only once", async (context) => {
+  const args = ["-cp", process.env["JAVA_PEER"] as string, "PlainLogin"];
+  const java = spawn(process.env["JAVA"] as string, args, { stdio: ["pipe", "pipe", "inherit"] });
+  context.after(() => java.stdin.end());
+  const at = `127.0.0.1:${Number.parseInt(String(await once(java.stdout, "data")), 10)}`;
+  const [wrong, right] = [peer(context, "barley", at), peer(context, "sesame", at)];
+  const refusal = { code: "unauthenticated", message: /Error validating the login/ };
+  for (let i = 0; i < 3; i++) await assert.rejects(wrong.notes({}), refusal);
+  assert.deepEqual(await right.notes({}), ["änn", "änn"]);
+  const text = "b".repeat(1_000_000);
+  assert.equal((await right.echo({ value: { ...sample, text } })).text, text);
 });

@@ -14,8 +14,8 @@ const idl = parseThrift("service Echo { string echo(1: string text) }");
 const Echo = service("Echo", { echo: unary(struct({ text: string }), string) });
 const credentials = { username: "ann", password: "sesame" };
 
-/** Calls a server on another machine that reacts to the first bytes with `answer`. */
-async function call(answer: (stream: ByteStream) => void, allowPlaintext = true) {
+/** A client, and a server on another machine that reacts to the first bytes of each connection with `answer`. */
+async function connect(answer: (stream: ByteStream) => void, allowPlaintext = true) {
   const clock = virtualClock();
   const network = simulatedNetwork({ clock, random: seededRandom(1) });
   let received = "";
@@ -32,11 +32,16 @@ async function call(answer: (stream: ByteStream) => void, allowPlaintext = true)
   const sasl = { ...credentials, allowPlaintext };
   const transport = createThriftTransport(network.host("client"), new IdlFormats([idl], false), { sasl });
   const client = createClient({ target: `server:${port}`, transport, clock });
-  const calling = client.service(Echo).echo({ text: "hello" }, { timeoutMs: 60_000 });
-  const error = await clock.runUntil(calling.catch((thrown) => thrown));
+  const calling = () => client.service(Echo).echo({ text: "hello" }, { timeoutMs: 60_000 });
+  return { clock, client, received: () => received, fail: () => clock.runUntil(calling().catch((thrown) => thrown)) };
+}
+
+async function call(answer: (stream: ByteStream) => void, allowPlaintext = true) {
+  const { clock, client, received, fail } = await connect(answer, allowPlaintext);
+  const error = await fail();
   await clock.runUntil(client.close({ graceMs: 0 }));
   assert.doesNotMatch(error.message, /sesame/);
-  return { error, received };
+  return { error, received: received() };
 }
 
 const sending = (text: string) => (stream: ByteStream) => {
@@ -63,6 +68,21 @@ for (const [name, answer, code, message] of [
     assert.doesNotMatch(received, /hello/);
   });
 }
+
+test("calls and reconnects rarely repeat a refused password, and a server that recovers is used again", async () => {
+  let answer = "\x03\0\0\0\x02no";
+  const { clock, client, received, fail } = await connect((stream) => sending(answer)(stream));
+  while (clock.now() < 300_000) {
+    assert.match((await fail()).message, /refused the SASL login: "no"/);
+    await clock.advance(1000);
+  }
+  assert.equal(received().match(/sesame/g)?.length, 3);
+  answer = "\x05\0\0\0\0";
+  await clock.advance(20_000);
+  await fail();
+  assert.match(received(), /hello/);
+  await clock.runUntil(client.close({ graceMs: 0 }));
+});
 
 test("the password is not sent to another machine without TLS", async () => {
   const { error, received } = await call(sending("\x05\0\0\0\0"), false);

@@ -46,7 +46,7 @@ public final class Echo {
     return loud ? text.toUpperCase() : text;
   }
 
-  private static final class Handler implements WithUuids.Iface {
+  static final class Handler implements WithUuids.Iface {
     private final List<String> texts = new ArrayList<>();
 
     public void ping() {}

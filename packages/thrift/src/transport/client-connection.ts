@@ -44,7 +44,7 @@ export class ThriftClientConnection extends UnaryClientConnection<ThriftClientCa
   constructor(streams: ByteTransport, address: string, options: ConnectOptions, context: ThriftContext) {
     super(streams, address, options, { binaryProtocol: "Thrift" });
     this.#context = context;
-    this.#login = context.startLogin?.();
+    this.#login = context.startLogin?.(address, options.clock);
     const { isFramed, protocol } = context.style;
     this.splitter = isFramed ? new LengthPrefixedSplitter(this) : new BufferedSplitter(protocol, this);
   }

@@ -1,6 +1,6 @@
 // The client's side of a SASL PLAIN login (RFC 4616) in Thrift's SASL transport. Each negotiation message is a status
 // byte, a 32-bit length and a payload. Ordinary frames follow the login.
-import { RpcError, type StreamPeer } from "@pipit/core";
+import { type Clock, RpcError, type StreamPeer } from "@pipit/core";
 import { checkOptions, type OptionNames } from "@pipit/core/internal";
 
 /** The credentials of a SASL PLAIN login. */
@@ -20,8 +20,32 @@ const headerBytes = 5;
 /** The longest payload of an answer that is read. A server's reason for a refusal is one line. */
 const maxAnswerBytes = 16 * 1024;
 
-/** Checks the option `sasl`, and returns a function that starts a login. Errors never show the values. */
-export function saslLogins(options: SaslOptions): () => SaslLogin {
+/**
+ * How long the password is withheld from a server that has refused it, in milliseconds: first, and at most. Clients
+ * reconnect by themselves, and directories such as LDAP lock an account after a few failed logins.
+ */
+const [firstHoldMs, maxHoldMs] = [15_000, 300_000];
+
+/** A server's last refusal of the password. */
+interface Refusal {
+  readonly error: RpcError;
+  readonly holdMs: number;
+  readonly untilMs: number;
+}
+
+/** What all logins of one transport share. */
+interface Account {
+  readonly request: Uint8Array;
+  readonly allowsPlaintext: boolean;
+  /** By server address. */
+  readonly refusals: Map<string, Refusal>;
+}
+
+/** Starts the login of a connection to `address`. */
+export type StartLogin = (address: string, clock: Clock) => SaslLogin;
+
+/** Checks the option `sasl`. Errors never show the values. */
+export function saslLogins(options: SaslOptions): StartLogin {
   const where = "thrift({ sasl })";
   if (typeof options !== "object") throw new TypeError(`${where}: expected an object with username and password`);
   checkOptions(where, options, optionNames);
@@ -32,23 +56,29 @@ export function saslLogins(options: SaslOptions): () => SaslLogin {
     }
   }
   const request = Buffer.concat([message(Status.start, "PLAIN"), message(Status.ok, `\0${username}\0${password}`)]);
-  return () => new SaslLogin(request, allowPlaintext === true);
+  const account: Account = { request, allowsPlaintext: allowPlaintext === true, refusals: new Map() };
+  return (address, clock) => new SaslLogin(account, address, clock);
 }
 
 /** One connection's login. */
 export class SaslLogin {
-  readonly #request: Uint8Array;
-  readonly #allowsPlaintext: boolean;
+  readonly #account: Account;
+  readonly #address: string;
+  readonly #clock: Clock;
   #answer: Buffer = Buffer.alloc(0);
 
-  constructor(request: Uint8Array, allowsPlaintext: boolean) {
-    this.#request = request;
-    this.#allowsPlaintext = allowsPlaintext;
+  constructor(account: Account, address: string, clock: Clock) {
+    this.#account = account;
+    this.#address = address;
+    this.#clock = clock;
   }
 
   /** Returns the bytes to send to the peer, or an error if the password must not be sent there. */
   requestFor({ secure, local }: StreamPeer): Uint8Array | RpcError {
-    if (secure || local || this.#allowsPlaintext) return new Uint8Array(this.#request);
+    const { request, allowsPlaintext, refusals } = this.#account;
+    const refusal = refusals.get(this.#address);
+    if (refusal !== undefined && this.#clock.now() < refusal.untilMs) return refusal.error;
+    if (secure || local || allowsPlaintext) return new Uint8Array(request);
     return failure("unauthenticated", "The SASL password is not sent over plaintext; use TLS or sasl.allowPlaintext");
   }
 
@@ -66,9 +96,21 @@ export class SaslLogin {
     }
     const end = headerBytes + length;
     if (answer.length < end) return false;
-    if (!isRefusal) return answer.length === end || failure("unavailable", "The server sent data before any call");
-    const reason = JSON.stringify(answer.toString("utf8", headerBytes, end).slice(0, 200));
-    return failure("unauthenticated", `The server refused the SASL login: ${reason}`);
+    if (isRefusal) return this.#onRefusal(answer.toString("utf8", headerBytes, end));
+    this.#account.refusals.delete(this.#address);
+    return answer.length === end || failure("unavailable", "The server sent data before any call");
+  }
+
+  #onRefusal(reason: string): RpcError {
+    const { refusals } = this.#account;
+    const [last, nowMs] = [refusals.get(this.#address), this.#clock.now()];
+    const text = `The server refused the SASL login: ${JSON.stringify(reason.slice(0, 200))}`;
+    const error = failure("unauthenticated", text);
+    // Concurrent logins count as one.
+    if (last !== undefined && nowMs < last.untilMs) return error;
+    const holdMs = last === undefined ? firstHoldMs : Math.min(last.holdMs * 4, maxHoldMs);
+    refusals.set(this.#address, { error, holdMs, untilMs: nowMs + holdMs });
+    return error;
   }
 }
 
