@@ -70,15 +70,20 @@ export interface MethodQueries<Req, Res, Err, Options> {
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** Makes the options of one method. Its keys are `[...methodKey, request]`, followed by more for an infinite query. */
+/** Makes the options of one method. Its keys are `methodKey`, then the request if any, then more for an infinite query. */
 export function methodQueries(
   method: Method,
   methodKey: QueryKey,
   call: (request: unknown, options?: object) => Promise<unknown>,
 ): MethodQueries<Fields, unknown, unknown, object> {
-  const keyOf = (request: unknown): QueryKey => [...methodKey, requestKey(orEmptyStruct(request, method.request))];
+  // `queryKey()` must be the exact key of `queryOptions()`, for `getQueryData` and `setQueryData`.
+  const noRequest = JSON.stringify(requestKey(orEmptyStruct(undefined, method.request)));
+  function keyOf(request: unknown): QueryKey {
+    const key = requestKey(request);
+    return request === undefined || JSON.stringify(key) === noRequest ? [...methodKey] : [...methodKey, key];
+  }
   return {
-    queryKey: (request) => (request === undefined ? [...methodKey] : keyOf(request)),
+    queryKey: keyOf,
     queryOptions: (request: unknown, options?: object) =>
       typeof request === "symbol"
         ? { queryKey: [...methodKey, "$skipped"], queryFn: request as never }
@@ -93,7 +98,7 @@ export function methodQueries(
       if (typeof cursor !== "string")
         throw new TypeError(`Option cursor: expected the name of a field of the request, got ${describeValue(cursor)}`);
       return {
-        queryKey: [...keyOf(request), "infinite", cursor],
+        queryKey: [...methodKey, requestKey(request), "infinite", cursor],
         queryFn: ({ signal, pageParam }) => call({ ...request, [cursor]: pageParam }, { ...options, signal }),
         initialPageParam: request[cursor],
         getNextPageParam,

@@ -118,6 +118,14 @@ test("a filter invalidates a service, a method or the requests with some fields"
   assert.deepEqual(queries.count.queryOptions().queryKey, queries.count.queryKey({}));
 });
 
+test("queryKey() reads and writes the cached reply of a method without a request", async (t) => {
+  const [cache, { count }] = [newCache(), (await serve(t)).fetch];
+  await cache.fetchQuery(count.queryOptions());
+  assert.equal(cache.getQueryData(count.queryKey()), 0);
+  cache.setQueryData(count.queryKey(), 7);
+  assert.equal(await cache.fetchQuery(count.queryOptions({})), 7);
+});
+
 test("React renders what a server prefetched with another client", async (t) => {
   const { native, fetch } = await serve(t);
   const onServer = newCache();
