@@ -23,7 +23,10 @@ import { given } from "../support/given.ts";
 export interface ResumeOptions {
   /** Cancels the stream, also between two calls. The loop then throws `cancelled`. */
   readonly signal?: AbortSignal | undefined;
-  /** Delays between calls, which start over after an item. Default: 1 s, growing 1.6-fold to 30 s, each ± 20 %. */
+  /**
+   * Delays between calls. They start over after an item, or after a call that lasted longer than `maxMs`.
+   * Default: 1 s, growing 1.6-fold to 30 s, each ± 20 %.
+   */
   readonly backoff?: BackoffOptions | undefined;
   /**
    * Whether to call again after an error. `failures` counts those since the last item, from 1. Default: without limit, after
@@ -68,6 +71,8 @@ export function resumeStream<Req, Item, Options extends { readonly signal?: Abor
   checkOptions("resumeStream({ backoff })", givenBackoff, defaultBackoff);
   const backoff = { ...defaultBackoff, maxMs: 30_000, ...given(givenBackoff) };
   for (const name of ["baseMs", "factor", "maxMs"] as const) checkedPositive(`backoff.${name}`, backoff[name]);
+  const { jitter } = backoff;
+  if (!(jitter >= 0 && jitter <= 1)) throw new RangeError(`Option backoff.jitter: expected 0 to 1, got ${jitter}`);
   const controller = new AbortController();
   let hasLeft = false;
 
@@ -79,13 +84,15 @@ export function resumeStream<Req, Item, Options extends { readonly signal?: Abor
     const parent = callingContext((callOptions as CallOptions).context)?.signal;
     let last: Item | undefined;
     let failures = 0;
+    let delays = 0;
     try {
       for (;;) {
         const request = requestAfter(last);
+        const startMs = clock.now();
         try {
           // If the signal ended the delay, this call fails at once, with the client's own `cancelled` error.
           for await (last of method(request, { ...callOptions, signal: controller.signal } as Options)) {
-            failures = 0;
+            failures = delays = 0;
             yield last;
           }
           return;
@@ -94,9 +101,11 @@ export function resumeStream<Req, Item, Options extends { readonly signal?: Abor
           if (controller.signal.aborted || parent?.aborted || !isRpcError(error) || isClientClosed(error)) throw error;
           if (!syncResult("shouldRestart", shouldRestart(error, ++failures))) throw error;
           const { retryAfterMs = 0 } = error;
-          const delayMs = backoffMs(failures, backoff, random) + (retryAfterMs < neverMs ? retryAfterMs : 0);
+          // A quiet stream may have worked for hours without an item.
+          if (clock.now() - startMs > backoff.maxMs) delays = 0;
+          const delayMs = backoffMs(++delays, backoff, random) + (retryAfterMs < neverMs ? retryAfterMs : 0);
           callListener(() => onRestart?.(error, delayMs));
-          await sleep(clock, delayMs, controller.signal);
+          await sleep(clock, delayMs, parent ? [controller.signal, parent] : [controller.signal]);
           if (hasLeft) return;
           if (parent?.aborted) throw error;
         }
@@ -123,16 +132,16 @@ function isClientClosed({ serverMessage, message }: RpcError): boolean {
   return serverMessage === undefined && message.includes("The client is closed");
 }
 
-/** Resolves after the delay, or as soon as `signal` aborts. */
-function sleep(clock: Clock, delayMs: number, signal: AbortSignal): Promise<void> {
+/** Resolves after the delay, or as soon as a signal aborts. */
+function sleep(clock: Clock, delayMs: number, signals: readonly AbortSignal[]): Promise<void> {
   return new Promise((resolve) => {
-    if (signal.aborted) return resolve();
+    if (signals.some((signal) => signal.aborted)) return resolve();
     const wake = (): void => {
       stopTimer();
-      signal.removeEventListener("abort", wake);
+      for (const signal of signals) signal.removeEventListener("abort", wake);
       resolve();
     };
     const stopTimer = clock.after(delayMs, wake);
-    signal.addEventListener("abort", wake);
+    for (const signal of signals) signal.addEventListener("abort", wake);
   });
 }

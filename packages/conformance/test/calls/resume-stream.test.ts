@@ -92,21 +92,27 @@ test("a call that a frozen server does not accept is restarted", async () => {
   assert.deepEqual(await clock.runUntil(all(resumeStream(feed.watch, after, { clock }))), [1, 2, 3, 4, 5, 6]);
 });
 
-test("a stream in a handler ends with the handler's deadline", async () => {
-  const { clock, network, feed } = await simulated();
-  let nested: Promise<number[]> | undefined;
-  const gateway = createServer({ clock }).handle(Feed, {
-    watch() {
-      (nested = all(resumeStream(feed.watch, after, { clock }))).catch(() => undefined);
-      return channel<number>();
-    },
+for (const when of ["a call", "a delay"]) {
+  test(`a stream in a handler ends with the handler's deadline, during ${when}`, async () => {
+    const { clock, network, feed } = await simulated();
+    if (when === "a delay") clock.after(500, () => network.host("server").crash());
+    let nested: Promise<number[]> | undefined;
+    const gateway = createServer({ clock }).handle(Feed, {
+      watch() {
+        (nested = all(resumeStream(feed.watch, after, { clock, backoff: { baseMs: 20_000 } }))).catch(() => undefined);
+        return channel<number>();
+      },
+    });
+    await gateway.listen({ port: 1, transport: createTransport(network.host("gateway")) });
+    const client = createClient({ target: "gateway:1", transport: createTransport(network.host("user")), clock });
+    const outer = all(client.service(Feed).watch(0, { timeoutMs: 2500 }));
+    await assert.rejects(clock.runUntil(outer), { code: "deadline_exceeded" });
+    await assert.rejects(clock.runUntil(nested as Promise<number[]>), {
+      code: when === "a call" ? /^(?:cancelled|deadline_exceeded)$/ : "unavailable",
+    });
+    assert.ok(clock.now() < 3000, `after ${clock.now()} ms`);
   });
-  await gateway.listen({ port: 1, transport: createTransport(network.host("gateway")) });
-  const client = createClient({ target: "gateway:1", transport: createTransport(network.host("user")), clock });
-  const outer = all(client.service(Feed).watch(0, { timeoutMs: 2500 }));
-  await assert.rejects(clock.runUntil(outer), { code: "deadline_exceeded" });
-  await assert.rejects(clock.runUntil(nested as Promise<number[]>), { code: /^(?:cancelled|deadline_exceeded)$/ });
-});
+}
 
 test("delays grow to their limit, start over after an item, and respect the server's", async () => {
   const lost = new RpcError("unavailable", "Lost");
@@ -117,6 +123,19 @@ test("delays grow to their limit, start over after an item, and respect the serv
   assert.deepEqual(outcome, [1, 2]);
   assert.deepEqual(delaysMs, [1000, 4000, 16_000, 30_000, 1000, 64_000]);
   assert.deepEqual(reported, delaysMs);
+});
+
+test("a quiet stream that is cut every minute restarts as fast as the first time", async () => {
+  const clock = fakeClock();
+  const delaysMs: number[] = [];
+  async function* watch(): AsyncGenerator<number> {
+    await new Promise<void>((resolve) => clock.after(60_000, resolve));
+    if (delaysMs.length < 3) throw new RpcError("unavailable", "Cut");
+    yield 1;
+  }
+  const onRestart = (_: RpcError, delayMs: number): void => void delaysMs.push(delayMs);
+  await clock.runUntil(all(resumeStream(watch, after, { clock, backoff: { jitter: 0 }, onRestart })));
+  assert.deepEqual(delaysMs, [1000, 1000, 1000]);
 });
 
 test("an error that a restart cannot cure is thrown", async () => {
@@ -160,5 +179,6 @@ for (const when of ["a call", "a delay"]) {
 test("an invalid backoff is rejected at once", () => {
   const watch = async function* (): AsyncGenerator<number> {};
   assert.throws(() => resumeStream(watch, after, { backoff: { baseMs: 0 } }), /backoff\.baseMs/);
+  assert.throws(() => resumeStream(watch, after, { backoff: { jitter: 20 } }), /backoff\.jitter/);
   assert.throws(() => resumeStream(watch, after, { backoff: { base: 1 } as never }), /no option "base"/);
 });
