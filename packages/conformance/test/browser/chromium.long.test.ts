@@ -108,6 +108,44 @@ test("the fetch client uploads a file, also to another origin", options, async (
   }
 });
 
+test(
+  "a quiet stream gets heartbeats, its cookie and its late metadata, also from another origin",
+  options,
+  async (t) => {
+    const page = await open(t, app);
+    const types: unknown[] = [];
+    page.on(
+      "response",
+      (response) => response.url().endsWith("/quiet") && types.push(response.headers()["content-type"]),
+    );
+    const seen = await page.evaluate(
+      (urls) =>
+        Promise.all(
+          urls.map(async (url) => {
+            const seen: unknown[] = [];
+            const stream = lab.overFetch({ url, credentials: "include" }).quiet(
+              { text: "a" },
+              {
+                onMetadata(metadata) {
+                  seen.push(metadata.get("waited"));
+                },
+              },
+            );
+            for await (const { text } of stream) seen.push(text);
+            return seen;
+          }),
+        ),
+      ["/rpc", apiUrl],
+    );
+    assert.deepEqual(seen, [
+      ["yes", "a"],
+      ["yes", "a"],
+    ]);
+    assert.deepEqual(types, Array(2).fill("application/connect+json; heartbeat=1; metadata=late"));
+    assert.ok((await page.context().cookies()).some(({ name }) => name === "quiet"));
+  },
+);
+
 test("six open fetch streams block further requests over HTTP/1.1, but not the WebSocket", options, async (t) => {
   const page = await open(t, app);
   const seen = await page.evaluate(async () => {

@@ -11,6 +11,7 @@ export const Lab = service("browser.Lab", {
   mirror: unary(Chunk, Chunk),
   hang: unary(Text, Text),
   spell: serverStream(Text, Text),
+  quiet: serverStream(Text, Text),
   download: serverStream(struct({ text: string, count: u32 }), Chunk),
   upload: clientStream(Chunk, Count),
   readFile: unary<{ file: File }, string[]>(),

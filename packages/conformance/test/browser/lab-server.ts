@@ -1,4 +1,5 @@
 import { once } from "node:events";
+import { setTimeout as sleep } from "node:timers/promises";
 import { createServer, type Server, type ServerOptions } from "pipit";
 import { chunkBytes, Lab } from "./contract.ts";
 
@@ -27,6 +28,13 @@ export function labServer(options: ServerOptions = {}): { server: Server; counte
         if (letter === "…") await once(signal, "abort").then(() => count(`${text} aborted`));
         else yield { text: letter };
       }
+    },
+    async *quiet(request, { replyMetadata }) {
+      replyMetadata.set("set-cookie", `quiet=${request.text}; Path=/; HttpOnly`);
+      // Set after the first heartbeat's timer and for longer, so it fires later.
+      await sleep(5500);
+      replyMetadata.set("waited", "yes");
+      yield request;
     },
     async *download({ text, count: total }) {
       const data = new Uint8Array(chunkBytes);
