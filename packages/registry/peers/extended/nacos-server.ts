@@ -12,10 +12,10 @@ const version = "0.8.8";
 /** The administrator of the server. */
 export const nacosUser = { user: "admin", password: "correct-horse" };
 
-/** Stretches the registry's timeouts of 5 s, which a login to the debug build exceeds on a busy machine. */
+/** Stretches the registry's timers, whose timeout of 5 s a login to the debug build exceeds on a busy machine. */
 export const slowLoginClock: Clock = {
   ...systemClock,
-  after: (ms, run) => systemClock.after(ms === 5_000 ? 60_000 : ms, run),
+  after: (ms, run) => systemClock.after(ms * 5, run),
 };
 
 /** Builds r-nacos, an independent Nacos server, in about 8 CPU minutes. Returns the environment for {@link startNacos}. */

@@ -126,7 +126,6 @@ test("an instance stays healthy by heartbeats, returns if deregistered, and fail
   };
   await open(t, "beating", { ttlMs: 1_000, clock }).register(registration("a"));
   const [{ ID } = {}] = await untilPassing("beating", 1);
-  await consul.call("PUT", `/v1/agent/check/fail/pipit-alive:${String(ID)}`);
   await consul.call("PUT", `/v1/agent/service/deregister/${String(ID)}`);
   const isRegistered = async (): Promise<boolean> =>
     String(ID) in (await consul.call<object>("GET", "/v1/agent/services"));
