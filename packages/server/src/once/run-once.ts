@@ -86,13 +86,22 @@ function decode(call: ServerCall): DecodedRequest {
     if (!needsDigest) return { take: () => value, digest: undefined };
     // Digests are stored, so they are those of the request as version 1.0 decoded it.
     const lossy = lossyForm(value);
-    const lossyBytesDigest = lossOf(value) === "bigint" ? sha256Hex(any.encode(lossy)) : undefined;
+    const lossyBytesDigest = lossOf(value) === "bigint" ? bytesDigest(lossy) : undefined;
     return { take: () => value, digest: valueDigest(lossy), lossyBytesDigest };
   } catch (error) {
     const take = (): never => {
       throw error;
     };
     return { take, digest: undefined };
+  }
+}
+
+/** The digest of a request's CBOR; undefined if CBOR cannot carry it, as with a file, so that 1.0 never sent it. */
+function bytesDigest(request: unknown): string | undefined {
+  try {
+    return sha256Hex(any.encode(request));
+  } catch {
+    return undefined;
   }
 }
 
