@@ -15,6 +15,7 @@ const Album = service("files.Album", {
   add: unary(Upload, z.object({ text: z.string(), at: z.date().optional() })),
   addAll: unary<{ files: Blob[]; byName?: Map<string, File> }, string[]>(),
   addOnce: unary(z.instanceof(File), z.number(), { idempotency: "once" }),
+  attach: unary(z.object({ id: z.bigint(), file: z.file() }), z.number(), { idempotency: "once" }),
   inCodec: unary(struct({ file: any }), string),
   lines: serverStream<{ csv: File }, string>(),
   echo: unary<unknown, unknown>(),
@@ -34,6 +35,7 @@ async function start(t: TestContext, options: ServerOptions = {}) {
     add: async ({ photo, at }) => ({ text: await describe(photo), at }),
     addAll: ({ files, byName }) => Promise.all([...files, ...(byName?.values() ?? [])].map(describe)),
     addOnce: () => ++runs,
+    attach: () => ++runs,
     inCodec: ({ file }) => describe(file as File),
     async *lines({ csv }) {
       yield* (await csv.text()).split("\n");
@@ -92,6 +94,26 @@ test("a once call is a duplicate only if its file is the same", async (t) => {
   assert.deepEqual([await album.addOnce(jpeg(9), key), await album.addOnce(jpeg(9), key)], [1, 1]);
   for (const other of [jpeg(9, "dog.jpg"), new File([new Uint8Array(9)], "cat.jpg", { type: "image/jpeg" })])
     await assert.rejects(album.addOnce(other, key), /used for another request/);
+});
+
+test("a once call can have a file beside a bigint", async (t) => {
+  const { album } = await start(t);
+  const attach = (size: number) => album.attach({ id: 7n, file: jpeg(size) }, { idempotencyKey: "upload-1" });
+  assert.deepEqual([await attach(9), await attach(9)], [1, 1]);
+  await assert.rejects(attach(8), /used for another request/);
+});
+
+test("a file that a request has twice is sent twice, and no request can name one file twice", async (t) => {
+  const { album, url } = await start(t);
+  const file = jpeg(3);
+  assert.deepEqual(await album.addAll({ files: [file, file] }), Array(2).fill(await describe(file)));
+  const response = await fetch(`${url}/files.Album/addAll`, {
+    method: "POST",
+    headers: { "content-type": "application/vnd.pipit.files" },
+    body: '[{"type":"","size":3}]\n\x1e{"files":[{"$file":0},{"$file":0}]}\nabc',
+  });
+  assert.equal(response.status, 400);
+  assert.match(await response.text(), /files\[1\]: expected the index of an unused file/);
 });
 
 test("other clients and replies reject a file, and data that looks like a file's tag stays data", async (t) => {

@@ -24,7 +24,7 @@ const maxDigits = /* @__PURE__ */ Math.ceil(cborMaxBignumBytes * 2.4083);
 /** The files that travel beside the message that is being converted; undefined if its transport carries none. */
 let files: unknown[] | undefined;
 
-/** Runs the conversion of a message whose `$file` tags are indexes into `list`. Writing appends to `list`. */
+/** Runs the conversion of a message whose `$file` tags are indexes into `list`. Writing appends, reading removes. */
 export function withFiles<T>(list: unknown[], convert: () => T): T {
   const outer = files;
   files = list;
@@ -91,7 +91,7 @@ export function readTyped(json: unknown, found: Found, depth = 0): unknown {
   if (tag === "$bytes") return readBytes(content);
   if (tag === "$number") return nonFinite.includes(content) ? Number(content) : expected("NaN or an infinity", content);
   if (tag === "$bigint") return readBigint(content, found);
-  if (tag === "$file") return (typeof content === "number" && files?.[content]) || expected("a file's index", content);
+  if (tag === "$file") return takeFile(content);
   checkNesting(json, depth);
   const read = (child: unknown): unknown => readTyped(child, found, depth + 1);
   if (Array.isArray(json)) return (chargeMemory(2 * json.length), mapItems(json, read));
@@ -99,6 +99,14 @@ export function readTyped(json: unknown, found: Found, depth = 0): unknown {
   if (tag !== undefined && tag !== "$object") expected("a known type", tag);
   if (classNameOf(content) !== "Object") expected("object", content);
   return mapMembers(content as Members, (member) => (chargeMemory(propertyWords), read(member)));
+}
+
+/** Each file is read once. Otherwise a small message could make a handler read one large file thousands of times. */
+function takeFile(index: unknown): unknown {
+  const file = typeof index === "number" ? files?.[index] : undefined;
+  if (file === undefined) expected("the index of an unused file", index);
+  (files as unknown[])[index as number] = undefined;
+  return file;
 }
 
 function readBigint(json: unknown, found: Found): bigint | number {
