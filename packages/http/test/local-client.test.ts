@@ -61,6 +61,48 @@ test("the headers of a page that another site linked or posted to do not fail it
   }
 });
 
+test("a page's headers give locals its host, but set no timeout or encoding, even as a plain object", async () => {
+  const seen = createLocals(({ headers }: Request) => [headers.get("host"), headers.get("connect-timeout-ms")]);
+  await using server = createShop(createServer({ identify: (call) => JSON.stringify(seen.get(call)) }));
+  const rpc = httpHandler(server, { locals: seen });
+  const sent = { host: "shop.example", "Connect-Timeout-Ms": "1", "connect-content-encoding": "br" };
+  for (const headers of [sent, { ...sent, ":path": "/" }, new Headers(sent)]) {
+    const texts: string[] = [];
+    for await (const text of createLocalClient(Shop, rpc, { headers }).watch(1)) texts.push(text);
+    assert.deepEqual(texts, ['["shop.example",null] on undefined']);
+  }
+});
+
+test("the cookies that a handler sets reach onMetadata one by one", async () => {
+  const Login = service("shop.Login", { logIn: unary(string, string) });
+  const cookies = ["a=1; Expires=Thu, 01 Jan 2099 00:00:00 GMT", "b=2"];
+  await using server = createServer().handle(Login, {
+    logIn(name, { replyMetadata }) {
+      for (const cookie of cookies) replyMetadata.append("set-cookie", cookie);
+      return name;
+    },
+  });
+  const login = createLocalClient(Login, httpHandler(server), patient);
+  let got: unknown;
+  await login.logIn("ada", { onMetadata: (metadata) => void (got = metadata.getAll("set-cookie")) });
+  assert.deepEqual(got, cookies);
+});
+
+test("a handler can call locally, and queued calls keep their own async context", async () => {
+  const Page = service("shop.Page", { render: unary(string, string) });
+  await using server = createShop(createServer({ maxConcurrentCalls: 2 }));
+  const rpc = httpHandler(server);
+  const shop = createLocalClient(Shop, rpc, patient);
+  server.handle(Page, { render: (text) => shop.who(text) });
+  const pages = createLocalClient(Page, rpc, patient);
+  assert.equal(await page.run("a", () => pages.render("")), "undefined on a");
+  const names = ["a", "b", "c", "d", "e"];
+  assert.deepEqual(
+    await Promise.all(names.map((name) => page.run(name, () => shop.who("")))),
+    names.map((name) => `undefined on ${name}`),
+  );
+});
+
 test("locals get the call's headers and the further arguments, and fail closed", async () => {
   const session = createLocals((request: Request, site: string) => request.headers.get("cookie")?.concat(site));
   await using server = createShop(createServer({ identify: (call) => session.get(call) }));
