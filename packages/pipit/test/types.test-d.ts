@@ -17,7 +17,7 @@ import {
   type Server,
   type ServerOptions,
   serverStream,
-  type Service,
+  type Service as Contract,
   service,
   string,
   struct,
@@ -191,13 +191,19 @@ declare const protectedBlog: Implementation<typeof Blog, { user: Account }>;
 mixed.handle(Blog, protectedBlog);
 // @ts-expect-error nor can any method of a public contract
 createServer({ identify: () => accounts.get(""), publicMethods: [Blog] }).handle(Blog, blogHandlers);
-export function serveAny<S extends Service>(
+export function serveAny<S extends Contract>(
   contract: S,
   plain: Implementation<S>,
   own: Implementation<S, { user: Account }>,
 ): void {
   server.handle(contract, plain);
   guarded.handle(contract, plain).handle(contract, own);
+}
+/** Options whose type does not list public methods have none, so the user stays defined. */
+export function withAccounts(shared: ServerOptions): Server<{ user: Account }> {
+  const options = { ...shared, identify: () => accounts.get("") };
+  createServer<Account>(options satisfies ServerOptions<Account>);
+  return createServer(options).handle(Vault, accountHandlers);
 }
 export function createFrom<U>(options: ServerOptions<U>, known: ServerOptions<Account>): Server {
   createServer(known).handle(Vault, accountHandlers) satisfies Server<{ user: Account }>;

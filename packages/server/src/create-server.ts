@@ -129,7 +129,8 @@ export interface PipitServer<X = unknown, P = never> extends Server<X, P> {
 export function createServer<U = unknown, const P extends PublicEntry = never>(
   options: ServerOptions<U, P> = {},
 ): PipitServer<unknown extends U ? unknown : { readonly user: U }, unknown extends U ? never : P> {
-  return new ServerImpl(options);
+  // `U` and `P` only shape the types that the caller sees.
+  return new ServerImpl(options as ServerOptions) as never;
 }
 
 class ServerImpl implements PipitServer {

@@ -38,7 +38,7 @@ const defaultMaxConnections = 10_000;
 export const defaultGraceMs = 10_000;
 
 /** Options of `createServer`. `U` is the type of the user, and `P` that of the entries of `publicMethods`. */
-export interface ServerOptions<U = unknown, P extends PublicEntry = unknown extends U ? PublicEntry : never> {
+export interface ServerOptions<U = unknown, P extends PublicEntry = never> {
   /** Id of this process for its clients and in the registry. Default: 64 random bits. */
   readonly id?: string | undefined;
   /**

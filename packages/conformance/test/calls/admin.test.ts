@@ -26,7 +26,11 @@ const Bank = service("shop.Bank", { get: unary(string, string) });
 const token = "a token of the operators";
 const asOperator = { metadata: { authorization: `Bearer ${token}` } };
 
-async function start(t: TestContext, rules: AdminOptions | undefined, options: ServerOptions = {}) {
+async function start(
+  t: TestContext,
+  rules: AdminOptions | undefined,
+  options: ServerOptions<unknown, typeof Admin> = {},
+) {
   const handlers = {
     get(text: string): string {
       if (text === "") throw new RpcError("invalid_argument", "No text");

@@ -176,7 +176,7 @@ test("a server with authenticate cannot be mounted", async () => {
 });
 
 interface Guard {
-  readonly options?: (allows: boolean) => ServerOptions;
+  readonly options?: (allows: boolean) => Parameters<typeof createServer>[0];
   readonly interceptor?: (allows: boolean) => Interceptor;
   readonly clientLimits?: ServerOptions["limits"];
   readonly metadata?: Record<string, string>;

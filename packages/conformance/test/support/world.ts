@@ -1,11 +1,4 @@
-import {
-  type ClientOptions,
-  createClient,
-  createServer,
-  type PipitClient,
-  type Server,
-  type ServerOptions,
-} from "pipit";
+import { type ClientOptions, createClient, createServer, type PipitClient, type Server } from "pipit";
 import { createTransport, type ByteTransport, type Clock, systemClock, type Transport } from "@pipit/protocol";
 import { memoryTransport, seededRandom, simulatedNetwork, virtualClock } from "@pipit/simulation";
 import { tcpStreams } from "@pipit/transport-tcp";
@@ -34,7 +27,7 @@ export interface World {
   pass(ms: number): Promise<void>;
   /** Lets time pass until `condition` is true. Fails after a minute. */
   until(condition: () => boolean): Promise<void>;
-  server(options?: ServerOptions): Server;
+  server(options?: Parameters<typeof createServer>[0]): Server;
   /** Lets a server listen, by default on a free port. Returns its address. */
   listen(server: Server, port?: number): Promise<string>;
   client(target: ClientOptions["target"], options?: Omit<ClientOptions, "target">): PipitClient;

@@ -144,11 +144,15 @@ export type Handler<M, X = unknown> =
  * Account }`. `Public` names the methods whose user may be undefined: `"list" | "login"`.
  */
 export type Implementation<S extends Service, X = unknown, Public = never> = {
-  readonly [N in keyof S["methods"]]: Handler<
-    S["methods"][N],
-    [Public] extends [never] ? X : N extends Public ? OptionalUser<X> : X
-  >;
+  readonly [N in keyof S["methods"]]: [Public] extends [never]
+    ? Handler<S["methods"][N], X>
+    : N extends Public
+      ? Strict<Handler<S["methods"][N], OptionalUser<X>>>
+      : Handler<S["methods"][N], X>;
 };
+
+/** A handler's type as a function. As a method it is bivariant, and would accept a handler that relies on a user. */
+type Strict<F> = F extends (request: infer Q, context: infer C) => infer R ? (request: Q, context: C) => R : never;
 
 /** The context extension `X` of a call that may be anonymous. */
 export type OptionalUser<X> = X extends { readonly user: infer U } ? { readonly user: U | undefined } : X;
