@@ -1,5 +1,9 @@
 import { escapeLine } from "./escape-line.ts";
 
+const host = globalThis as {
+  readonly process?: { readonly pid: number; readonly env?: Record<string, string | undefined> };
+};
+
 /** The longest text of a line, in characters. A peer chooses the length of some error messages. */
 const maxChars = 1000;
 
@@ -11,9 +15,9 @@ export const debugLog: ((text: string) => void) | undefined = /* @__PURE__ */ is
 
 /** Reads the variable directly, because loading `node:util` for `debuglog` would slow down every start. */
 function isEnabled(): boolean {
-  return /(?:^|,)\s*(?:pipit\*?|\*)\s*(?:,|$)/i.test(globalThis.process?.env?.["NODE_DEBUG"] ?? "");
+  return /(?:^|,)\s*(?:pipit\*?|\*)\s*(?:,|$)/i.test(host.process?.env?.["NODE_DEBUG"] ?? "");
 }
 
 function write(text: string): void {
-  console.error(`PIPIT ${process.pid}: ${new Date().toISOString()} ${escapeLine(text.slice(0, maxChars))}`);
+  console.error(`PIPIT ${host.process?.pid}: ${new Date().toISOString()} ${escapeLine(text.slice(0, maxChars))}`);
 }
