@@ -15,6 +15,7 @@ import {
   shutdownOnSignals,
   tcp,
 } from "pipit";
+import { Admin, serveAdmin } from "pipit/server/admin";
 import { consulRegistry } from "@pipit/registry/consul";
 import { etcdRegistry } from "@pipit/registry/etcd";
 import { kubernetesRegistry } from "@pipit/registry/kubernetes";
@@ -152,6 +153,15 @@ test("functions of a transport run where it was made", async () => {
   await place.run("bob", () => verifying.call(Health.methods.check, {}));
   await server.close();
   check(seen, "transport", "TlsOptions");
+});
+
+test("the admin service's log runs where its handler does", async () => {
+  const seen = new Seen();
+  await using server = createServer().use((request, next) => place.run("handler", () => next(request)));
+  serveAdmin(server, { authorize: () => true, log: () => seen.note("AdminOptions.log") });
+  await using client = createClient({ target: `127.0.0.1:${(await server.listen()).port}` });
+  await place.run("alice", () => client.service(Admin).offline({}));
+  check(seen, "handler", "AdminOptions");
 });
 
 test("onClosed of shutdownOnSignals runs where that was called", async () => {

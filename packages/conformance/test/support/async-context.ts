@@ -8,6 +8,7 @@ export type Whose = "call" | "handler" | "client" | "server" | "registry" | "tra
 
 /** Every function that a user can pass in. The first test says if an option is missing here. */
 export const functions: Readonly<Record<string, Whose>> = {
+  "AdminOptions.log": "handler",
   "BroadcastOptions.onResult": "call",
   "CallOptions.onEnd": "call",
   "CallOptions.onMetadata": "call",

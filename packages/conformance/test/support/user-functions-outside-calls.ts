@@ -28,6 +28,7 @@ import { etcdRegistry } from "pipit/registry/etcd";
 import { kubernetesRegistry } from "pipit/registry/kubernetes";
 import { nacosRegistry } from "pipit/registry/nacos";
 import { zookeeperRegistry } from "pipit/registry/zookeeper";
+import { Admin, serveAdmin } from "pipit/server/admin";
 import { identity, trusting } from "../../../transport-tcp/test/fixtures.ts";
 import { Probe } from "./contracts.ts";
 import type { FailingHook, FailureMode } from "./failing-hook.ts";
@@ -183,6 +184,20 @@ const lifecycleRows: readonly OtherRow[] = [
       hook.recover();
       await clock.advance(60_000);
       assert.deepEqual(await clock.runUntil(client.call(Probe.methods.plain, message)), message);
+      await clock.runUntil(Promise.all([client.close(), server.close()]));
+    },
+  },
+  {
+    name: "AdminOptions.log",
+    async check(hook, clock) {
+      const server = serverWith(clock);
+      serveAdmin(server, { authorize: () => true, log: hook.fn() });
+      const transport = createTransport(streamsWith(() => ({})));
+      const { host, port } = await clock.runUntil(server.listen({ transport }));
+      const client = createClient({ target: `${host}:${port}`, clock, transport });
+      assert.equal((await clock.runUntil(client.service(Admin).offline({}))).state, "offline");
+      hook.recover();
+      assert.equal((await clock.runUntil(client.service(Admin).online({}))).state, "serving");
       await clock.runUntil(Promise.all([client.close(), server.close()]));
     },
   },
