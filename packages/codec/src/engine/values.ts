@@ -61,7 +61,7 @@ export function parseInt64(value: unknown): bigint | undefined {
 }
 
 /** Like `instanceof`, but also matches the class in another realm, as used by test runners such as Jest. */
-function isInstance<T>(value: unknown, type: abstract new (...parts: never[]) => T): value is T {
+export function isInstance<T>(value: unknown, type: abstract new (...parts: never[]) => T): value is T {
   return value instanceof type || classNameOf(value) === type.name;
 }
 

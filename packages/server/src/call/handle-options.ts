@@ -8,8 +8,8 @@ export interface HandleOptions<Name extends string = string> {
   /** `compress` for individual methods, keyed by method name. It overrides that of the service. */
   readonly methods?: { readonly [N in Name]?: { readonly compress?: boolean | undefined } | undefined } | undefined;
   /**
-   * Lets handlers reply with objects that have further properties, such as database rows. These are not sent. Default
-   * false: a generated message rejects them, to catch misspelt fields.
+   * Lets handlers reply with objects that have further properties, such as database rows. These are not sent. Replies
+   * need codecs. Default false: a generated message rejects them.
    */
   readonly ignoreExtraFields?: boolean | undefined;
 }

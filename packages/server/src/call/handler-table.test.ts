@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { service, unary } from "@pipit/core";
+import { oneway, service, unary } from "@pipit/core";
 import { HandlerTable } from "./handler-table.ts";
 
 const Echo = service("test.Echo", { say: unary<string, string>(), ask: unary<string, string>() });
@@ -20,6 +20,12 @@ test("handlers of a class instance have their own this, and the class may have o
   assert.equal(table.entryOf(Echo.methods.say)?.handler("a", undefined as never), "a!");
   assert.equal(table.lookup("test.Echo", "ask"), undefined);
   assert.equal(table.lookup("test.Echo", "decorate"), undefined);
+});
+
+test("ignoreExtraFields is rejected for a reply without a codec, whose extra fields would be sent", () => {
+  const options = { ignoreExtraFields: true };
+  assert.throws(() => new HandlerTable().add(Echo, { say: () => "" }, options), /needs a codec.*test\.Echo.say/);
+  new HandlerTable().add(service("test.Log", { add: oneway<string>() }), { add() {} }, options);
 });
 
 test("a service that is handled twice, an unknown method, and a handler that is no function are refused by name", () => {

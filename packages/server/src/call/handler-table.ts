@@ -62,7 +62,7 @@ export class HandlerTable {
       warnIfCallbackStyle(method, handler as AnyHandler);
       const isPlain = method.kind === "unary" && method.idempotency !== "once";
       const validators = validatorsOf(method);
-      const trimReply = options.ignoreExtraFields === true ? declaredFields(method.response) : undefined;
+      const trimReply = options.ignoreExtraFields === true ? replyTrimmer(method) : undefined;
       const entry = { method, handler: handler.bind(implementation) as AnyHandler, validators, trimReply, isPlain };
       const compress = options.methods?.[name]?.compress ?? options.compress;
       const forTransports = withPolicy(validators?.unvalidated ?? method, { compress });
@@ -116,4 +116,11 @@ function warnIfCallbackStyle(method: Method, handler: (...args: never[]) => unkn
         "(request, context) and returns its reply or throws; a streaming handler uses for await and yield",
     ),
   );
+}
+
+/** @throws TypeError if no codec declares the fields of the reply, so that further ones could be sent */
+function replyTrimmer(method: Method): HandlerEntry["trimReply"] {
+  if (method.kind === "oneway") return undefined;
+  if ("~def" in Object(method.response)) return declaredFields(method.response);
+  throw new TypeError(`ignoreExtraFields needs a codec for the reply of ${methodPath(method)}, to know its fields`);
 }
