@@ -41,6 +41,15 @@ test("Protobuf sends the fields and enum values of an earlier or later version",
   }
 });
 
+test("a version is still known after many modules with the same fields have loaded", async () => {
+  const text = (values: string): string => proto("", values).replace("versions", "many");
+  const regenerated = await moduleOf("first/first.proto", text("USD = 1;"));
+  let last = regenerated;
+  for (let i = 0; i < 5; i++) last = await moduleOf(`later${i}/later${i}.proto`, text(""));
+  const money = { cents: 5n, unit: "usd" };
+  assert.deepEqual(protobuf(regenerated.Money).decode(protobuf(last.Money).encode(money)), money);
+});
+
 test("other encodings skip the fields of another version", async () => {
   const thrift = await moduleOf("a/money.thrift", "struct Money { 1: i64 cents }");
   await moduleOf("b/money.thrift", "struct Money { 1: i64 cents, 2: string memo }");

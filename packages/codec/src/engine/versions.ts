@@ -8,9 +8,14 @@ import type { Declaration } from "./types.ts";
 interface Version {
   readonly fields: readonly string[];
   readonly def: Declaration;
+  /** The embedded IDL of the module that declares it. */
+  readonly idl: { readonly files?: object } | undefined;
 }
 
-/** How many versions with equal fields are kept, so that loading a file again and again takes no more memory. */
+/**
+ * How many versions with equal fields and file names are kept, so that loading a file again and again takes no more
+ * memory. Those of other modules are no copies: their enums and oneofs may differ.
+ */
 const maxCopies = 4;
 
 const versions = /* @__PURE__ */ new Map<string, Version[]>();
@@ -18,7 +23,8 @@ const versions = /* @__PURE__ */ new Map<string, Version[]>();
 /** Records the declaration of a message. */
 export function addVersion(typeName: string, version: Version): void {
   const known = versions.get(typeName) ?? [];
-  const copies = known.filter(({ fields }) => fields.join() === version.fields.join());
+  const keyOf = ({ fields, idl }: Version): string => [fields, Object.keys(idl?.files ?? {})].join();
+  const copies = known.filter((one) => keyOf(one) === keyOf(version));
   versions.set(typeName, [version, ...known.filter((one) => one !== copies[maxCopies - 1])]);
 }
 

@@ -47,7 +47,7 @@ export function message<F extends Readonly<Record<string, any>>>(
   const { idl, aliases } = options;
   const typeName = idl?.[1] ?? options.name;
   const def = structDef(members, options, new Map(Object.entries(aliases ?? {})), keyChecker(names, typeName));
-  if (typeName !== undefined) addVersion(typeName, { fields: names, def });
+  if (typeName !== undefined) addVersion(typeName, { fields: names, def, idl: idl?.[0] });
   return makeCodec<MessageCodec<F>>(Object.assign(def, { idl, typeName }));
 }
 
