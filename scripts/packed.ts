@@ -1,6 +1,7 @@
 // `npm run test:packed` tests what users install: the tarball of `npm pack`, the picks of single packages, and
 // the examples, imports and links of the installed docs.
 // Other package managers, the git URL, test runners and the oldest TypeScript are in `npm run test:toolchains`.
+import { spawnSync } from "node:child_process";
 import { cpSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { type BuildOptions, build } from "esbuild";
@@ -76,6 +77,7 @@ if (await report("pipit: install", install(project, [tarball]))) {
   await report("pipit: reads none of its files after the import", run("node", ["after-import.mjs"], { cwd: project }));
   await checkBundledNodeCopy();
   await checkCommand();
+  await checkPlugin();
   await checkContractPackage();
   await checkPicks();
   await checkReadmes();
@@ -131,6 +133,16 @@ async function checkCommand(): Promise<void> {
     const exported = run(join(project, "node_modules/.bin/pipit"), ["export", file, `${file}.proto`], { cwd: project });
     await report(`pipit export ${file}`, exported);
   }
+}
+
+/** Sends the installed plugin the `CodeGeneratorRequest` that protoc writes for `message Quote {}` in `a.proto`. */
+async function checkPlugin(): Promise<void> {
+  const field = (number: number, text: string): string => String.fromCharCode(number * 8 + 2, text.length) + text;
+  const input = field(1, "a.proto") + field(15, field(1, "a.proto") + field(4, field(1, "Quote")));
+  const plugin = join(project, "node_modules/.bin/protoc-gen-pipit");
+  const { status, stdout, stderr, error } = spawnSync(plugin, { input, encoding: "utf8" });
+  const ok = status === 0 && /a\.gen\.ts[^]*export const Quote\b/.test(stdout);
+  await report("protoc-gen-pipit", check(ok, error?.message ?? stdout + stderr));
 }
 
 /** Builds the package of docs/setup.md that shares a contract, with the tsconfig shown there, and imports it. */
