@@ -45,7 +45,8 @@ const tree = {
     import "google/protobuf/descriptor.proto"; import "google/protobuf/duration.proto";
     enum Level { LOW = 0; HIGH = 1; }
     message Quota { optional int64 calls = 1; optional google.protobuf.Duration per = 2; repeated Level levels = 3;
-      map<string, double> costs = 4; optional bytes salt = 5; optional bool is_hard = 6; }
+      map<string, double> costs = 4; optional bytes salt = 5; optional bool is_hard = 6;
+      optional group Burst = 7 { optional int32 size = 1; } }
     extend google.protobuf.MethodOptions { repeated string roles = 50001; optional Quota quota = 50002; }
     extend google.protobuf.FieldOptions { optional sint32 rank = 50001; }`,
   "lib/money.proto": `syntax = "proto3"; package lib; import "google/protobuf/duration.proto";
@@ -69,6 +70,7 @@ const tree = {
         option (acme.quota) = { calls: 0x10 per < seconds: 90 > levels: [HIGH, LOW]; costs { key: "a" value: -1.5 } };
         option (acme.quota).salt = "ab";
         option (.acme.quota).is_hard = true;
+        option (acme.quota).burst.size = 3;
       }
     }`,
 };
@@ -111,6 +113,28 @@ test("options choose the integers and the imports, and a misspelt option fails",
     /"\.\.\/google\/protobuf\/duration\.gen\.js"[^]*implicit\(int64String\)/,
   );
   assert.match(protoc("wrong", "--pipit_opt=int64=long", "lib/money.proto").stderr, /"int64=long".*int64=bigint/);
+});
+
+test("the module of a well-known file has no unused import", () => {
+  assert.equal(protoc("struct", "google/protobuf/struct.proto").stderr, "");
+  const [, names = ""] = /import \{([^}]*)\}/.exec(textOf("struct/google/protobuf/struct.gen.ts")) ?? [];
+  assert.deepEqual(names.match(/\w+(?=,|\s*$)/g), ["EmbeddedIdl", "Infer", "openEnumeration"]);
+});
+
+test("modules load despite odd file names, and files that need the same module fail", async () => {
+  const header = 'syntax = "proto3"; package odd;';
+  write("odd/c# 1%.proto", `${header} message TagsEntry { int32 id = 1; }`);
+  write("odd/c_ 1_.proto", header);
+  write(
+    "odd/main.proto",
+    `${header} import "c# 1%.proto"; import "google/protobuf/compiler/plugin.proto";
+    message Event { map<string, string> tags = 1; repeated .odd.TagsEntry others = 2; google.protobuf.compiler.Version by = 3; }`,
+  );
+  assert.equal(protoc("odd-gen", "-Iodd", "--pipit_opt=import_extension=ts", "main.proto", "c# 1%.proto").stderr, "");
+  const events = protobuf((await load("odd-gen/main.gen.ts")).Event);
+  const event = { tags: { a: "b" }, others: [{ id: 1 }], by: { major: 3 } };
+  assert.deepEqual(events.decode(events.encode(event)), event);
+  assert.match(protoc("odd-twice", "-Iodd", "c# 1%.proto", "c_ 1_.proto").stderr, /both be written to c_ 1_\.gen\.ts/);
 });
 
 test("the modules serve and call over gRPC, and describe themselves by reflection", async () => {
@@ -164,7 +188,15 @@ test("custom options are the same from the plugin, from sources and from a descr
     assert.doesNotMatch((await pipit("generate", at(input), "--out", at(out))).errors, /options/);
   }
   const costs = { a: -1.5 };
-  const quota = { calls: "16", per: "90s", levels: ["HIGH", "LOW"], costs, salt: "YWI=", isHard: true };
+  const quota = {
+    calls: "16",
+    per: "90s",
+    levels: ["HIGH", "LOW"],
+    costs,
+    salt: "YWI=",
+    isHard: true,
+    burst: { size: 3 },
+  };
   for (const { Orders } of [orders, await load("sources.ts"), await load("set.ts")]) {
     const echo = Orders.methods["echo"] as (typeof Orders.methods)[string];
     assert.deepEqual(customOptions(echo), { "acme.roles": ["admin"], "acme.quota": quota });

@@ -31,14 +31,15 @@ export function writeOption(
     if (!reader.take("[")) writeValue(field);
     else for (; !reader.close("]"); reader.take(",")) writeValue(field);
   };
-  const writeValue = ({ number, node, entry, type }: JsonField): void => {
-    out.varint(tagOf(number, node?.wire ?? Wire.delimited));
+  const writeValue = ({ number, node, entry, type, delimited }: JsonField): void => {
+    out.varint(tagOf(number, node?.wire ?? (delimited ? Wire.groupStart : Wire.delimited)));
     if (node !== undefined) return node.write(out, readScalar(reader, type));
     const close = reader.take("<") ? ">" : "}";
     if (close === "}") reader.expect("{");
-    const start = out.begin();
+    const start = delimited ? undefined : out.begin();
     for (; !reader.close(close); reader.takeOne([",", ";"])) writeField(entry ?? types.of(type as ProtoMessage));
-    out.end(start);
+    if (start === undefined) out.varint(tagOf(number, Wire.groupEnd));
+    else out.end(start);
   };
   writeField(message);
 }

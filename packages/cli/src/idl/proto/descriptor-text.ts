@@ -129,16 +129,19 @@ class Printer {
     // The messages of groups and of map entries are declared by their fields.
     const groups = [...fields, ...extension].filter((field) => this.#isProto2 && wordOf(field.type) === "group");
     const implied = types.filter((type) => type.options?.["mapEntry"] || groups.some((field) => hasType(field, type)));
+    // A type of another scope may have the name of a map's entry.
+    const own = (field: FieldDescriptor): MessageDescriptor | undefined =>
+      implied.find((type) => hasType(field, type) && (!type.options?.["mapEntry"] || hasTypeIn(field, scope)));
     const oneofs = groupBy(fields, (field) => (field.proto3Optional ? "" : `${field.oneofIndex ?? ""}`));
     // Keep the order of the fields: a oneof takes the position of its first field.
     const members = fields.flatMap((field) => {
       const [oneof, cases] = [oneofDecl[field.oneofIndex ?? -1], oneofs.get(`${field.oneofIndex}`)];
-      if (oneof === undefined || cases === undefined) return this.#field(field, implied, false);
+      if (oneof === undefined || cases === undefined) return this.#field(field, own(field), false);
       return cases[0] === field
         ? this.block(
             "oneof",
             oneof,
-            cases.flatMap((one) => this.#field(one, implied, true)),
+            cases.flatMap((one) => this.#field(one, own(one), true)),
           )
         : [];
     });
@@ -155,7 +158,9 @@ class Printer {
       ...extensionRange.map(({ start, end }) => `extensions ${start} to ${end - 1};`),
       ...extension
         .filter(({ extendee = "" }) => this.#definesOptions || !isOptions(extendee))
-        .flatMap((field) => this.block("extend", { name: field.extendee ?? "" }, this.#field(field, implied, false))),
+        .flatMap((field) =>
+          this.block("extend", { name: field.extendee ?? "" }, this.#field(field, own(field), false)),
+        ),
     ];
   }
 
@@ -163,8 +168,9 @@ class Printer {
     return this.declarations(type, type.nestedType);
   }
 
-  #field(field: FieldDescriptor, implied: readonly MessageDescriptor[], isInOneof: boolean): string[] {
-    const [own, label] = [implied.find((type) => hasType(field, type)), wordOf(field.label)];
+  /** Prints a field. `own` is the message that it declares, if it is a map or a group. */
+  #field(field: FieldDescriptor, own: MessageDescriptor | undefined, isInOneof: boolean): string[] {
+    const label = wordOf(field.label);
     const options = fieldOptionsOf(field);
     if (own?.options?.["mapEntry"] && label === "repeated") {
       return this.#numbered(`map<${own.field?.map(typeOf).join(", ")}> `, field, options);
@@ -205,6 +211,11 @@ function wordOf(value = ""): string {
 
 function hasType({ typeName = "" }: FieldDescriptor, type: MessageDescriptor): boolean {
   return lastPart(typeName) === type.name;
+}
+
+/** Whether a field's type is nested in `scope`. protobuf.js does not qualify such names. */
+function hasTypeIn({ typeName = "" }: FieldDescriptor, scope: MessageDescriptor): boolean {
+  return (typeName.split(".").at(-2) ?? scope.name) === scope.name;
 }
 
 function typeOf({ type, typeName }: FieldDescriptor): string {

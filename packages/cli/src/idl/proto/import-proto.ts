@@ -69,7 +69,7 @@ export function importProto(proto: Proto, fileName: string, options: ImportOptio
   );
   if (embedding) writer.embed("protobuf", embedding.files, embedding.options, modules?.imports.map(namespaceOf));
   const constants = reserveNames(writer, inputs, embedding !== undefined);
-  for (const type of types) codecOf(writer, type);
+  for (const type of types) if (!hasBuiltInCodec(type, options)) codecOf(writer, type);
   const contracts = services.map((service, i) => {
     const names = methodNames(service.methods, namerOf(writer));
     const members = service.methods.map((method, k) => methodOf(writer, method, names[k] as string));
@@ -152,8 +152,7 @@ function codecOf(writer: Writer, type: ProtoType, field?: ProtoField): string {
   if (lossless && type.name === "google.protobuf.Timestamp") return writer.import("timestamp");
   const [, wrapped] = /^google\.protobuf\.(U?Int64)Value$/.exec(type.name) ?? [];
   if (wrapped !== undefined) return codecOf(writer, wrapped.toLowerCase() as ProtoScalar);
-  const wellKnown = lossless && isDuration(type) ? undefined : inferredTypes.get(type.name);
-  if (wellKnown !== undefined) return wellKnownCodec(writer, wellKnown);
+  if (hasBuiltInCodec(type, writer.options)) return wellKnownCodec(writer, inferredTypes.get(type.name) as Schema);
   if (!lossless && type.name === "google.protobuf.Empty") return writer.call("struct", "{}");
   return writer.reference(type, type.kind === "message");
 }
@@ -161,6 +160,11 @@ function codecOf(writer: Writer, type: ProtoType, field?: ProtoField): string {
 /** The name of a scalar's codec. */
 function leafOf({ lossless, int64 }: Partial<ImportOptions>, type: ProtoScalar, field?: ProtoField): string {
   return lossless || int64 !== undefined ? losslessLeaf(type, field, int64) : inferredLeaves[type];
+}
+
+/** Whether `pipit` has the codec of a well-known type, so that the type gets no constant. */
+function hasBuiltInCodec(type: DeclaredType, { lossless }: ImportOptions): boolean {
+  return inferredTypes.has(type.name) && !(lossless && isDuration(type));
 }
 
 function isDuration(type: ProtoType): boolean {

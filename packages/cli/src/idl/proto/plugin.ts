@@ -69,13 +69,17 @@ function generateFiles(
   const options: ImportOptions = { optional: false, lossless: true, int64 };
   const readOptions = optionReader(proto);
   const paths = new Set(requested);
+  const sources = new Map<string, string>();
   // Iterating a Set also visits the entries that are added during the loop.
   return Array.from(paths, (path) => {
+    const name = `${stemOf(path)}.ts`;
+    if (sources.has(name)) throw new Error(`${sources.get(name)} and ${path} would both be written to ${name}`);
+    sources.set(name, path);
     const file = files.get(path) as ProtoFile;
     const imports = embeddedImports(file, proto, true).map((one) => one.path);
     const specifierOf = (imported: string): string => {
       // Compilers supply `google/protobuf` themselves, so nobody asks for its modules.
-      if (builtInFile(imported) !== undefined) paths.add(imported);
+      if (imported.startsWith("google/protobuf/")) paths.add(imported);
       const relative = posix.relative(`/${posix.dirname(path)}`, `/${stemOf(imported)}`);
       return `${relative.startsWith("../") ? "" : "./"}${relative}${extension === "none" ? "" : `.${extension}`}`;
     };
@@ -85,11 +89,11 @@ function generateFiles(
       options: embeddedOptions([[file, path]], readOptions, onWarning),
       modules: { specifierOf, imports: imports.filter((one) => builtInFile(one) === undefined) },
     });
-    return { name: `${stemOf(path)}.ts`, content: `${source}\n` };
+    return { name, content: `${source}\n` };
   });
 }
 
-/** The path of a file's module, without its extension. */
+/** The path of a file's module, without its extension. Node reads an import as a URL, so `#`, `?` and `%` become `_`. */
 function stemOf(path: string): string {
-  return `${path.replace(/\.proto$/, "")}.gen`;
+  return `${path.replace(/\.proto$/, "").replaceAll(/[#?%]/g, "_")}.gen`;
 }
