@@ -313,6 +313,8 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
   }
 
   #queue(call: ServerCall): void {
+    // An operator must reach a server whose handlers all hang.
+    if (call.method.service === adminName && this.#admission.tryReserve(call.incoming.source)) return this.#admit(call);
     const queued = new QueuedCall(call, this.resolved.maxQueueWaitMs, (gone) => this.#leaveQueue(gone));
     const decision: Decision = this.#admission.enter(queued);
     if (decision === "wait") queued.wait();

@@ -17,7 +17,7 @@ import {
   unary,
 } from "pipit";
 import { Admin, type AdminOptions, serveAdmin } from "pipit/server/admin";
-import { failure } from "../support/outcome.ts";
+import { deferred, failure } from "../support/outcome.ts";
 import { warningsOf } from "../support/warnings.ts";
 import { webSocketOver } from "../support/web-socket-client.ts";
 
@@ -160,6 +160,23 @@ test("one service goes offline, and online for the server brings it back", async
   assert.equal(await after("online"), "serving serving serving");
 });
 
+test("an operator reaches a server at its concurrency limit, and admin calls are limited too", async (t) => {
+  const [started, released] = [deferred<void>(), deferred<boolean>()];
+  const authorize: AdminOptions["authorize"] = ({ metadata }) => !metadata.text("x-slow") || released.promise;
+  const { server, client, admin } = await start(t, { authorize }, { maxConcurrentCalls: 1, maxQueuedCalls: 0 });
+  const Stuck = service("shop.Stuck", { get: unary(string, string) });
+  server.handle(Stuck, { get: () => (started.resolve(), released.promise.then(String)) });
+  const stuck = client.service(Stuck).get("");
+  await started.promise;
+  const { state, inFlight } = await admin.offline({});
+  assert.deepEqual([state, inFlight], ["offline", 1]);
+  const slow = Array.from({ length: 4 }, () => admin.status({}, { metadata: { "x-slow": "1" } }));
+  assert.equal((await failure(admin.status({}))).code, "resource_exhausted");
+  released.resolve(true);
+  await Promise.all([stuck, ...slow]);
+  assert.equal((await admin.status({})).inFlight, 0);
+});
+
 test("a request that selects nothing known changes nothing", async (t) => {
   const { admin, lines, ready } = await start(t, { token });
   for (const name of ["Shop", "", Health.name, null, 7]) {
@@ -175,7 +192,7 @@ test("each change is logged with its caller, on one line and without the token",
   const byToken = await start(t, { token });
   await byToken.admin.offline({}, asOperator);
   await byToken.admin.status({}, asOperator);
-  const byUser = await start(t, { authorize: () => true }, { identify: () => ({ id: "ada\n" }) });
+  const byUser = await start(t, { authorize: () => true }, { identify: () => ({ id: "ada\n\x9b\u202e" }) });
   await byUser.admin.online({ service: Shop.name });
   const byCertificate = await start(t, { authorize: () => true }, { authenticate: () => "ops" });
   await byCertificate.admin.online({});
@@ -183,7 +200,7 @@ test("each change is logged with its caller, on one line and without the token",
     [byToken, byUser, byCertificate].flatMap(({ lines }) => lines.map((line) => line.replace(/:\d+$/, ""))),
     [
       "Server a was set offline by an operator at 127.0.0.1",
-      'Service shop.Shop of server a was set online by "ada\\n" at 127.0.0.1',
+      'Service shop.Shop of server a was set online by "ada\\n\\u009b\\u202e" at 127.0.0.1',
       'Server a was set online by "ops" at 127.0.0.1',
     ],
   );

@@ -1,5 +1,12 @@
 import { type Context, type Observer, RpcError } from "@pipit/core";
-import { callListener, checkOptions, describeValue, type OptionNames, processWide } from "@pipit/core/internal";
+import {
+  callListener,
+  checkOptions,
+  describeValue,
+  escapeLine,
+  type OptionNames,
+  processWide,
+} from "@pipit/core/internal";
 import { userId } from "../access/user.ts";
 import { control, type ServerControl } from "../control.ts";
 import type { Server } from "../create-server.ts";
@@ -91,10 +98,10 @@ function selectedService(request: unknown, core: ServerCore): string | undefined
   );
 }
 
-/** Describes a caller for the log. Names are quoted, so that they cannot forge a line. */
+/** Describes a caller for the log. Names are escaped, so that they cannot forge a line or control a terminal. */
 function callerOf({ user, peer }: Context): string {
   const name = userId(user) ?? userId(peer.identity);
-  return `${name === undefined ? "an operator" : JSON.stringify(name)} at ${peer.address}`;
+  return `${name === undefined ? "an operator" : escapeLine(JSON.stringify(name))} at ${peer.address}`;
 }
 
 function statusOf(id: string, core: ServerCore, meterOf: (service: string) => CallMeter): AdminStatus {

@@ -45,6 +45,8 @@ const minWeight = 0.02;
 const freshWeight = 0.1;
 /** Safety factor on the mean handler time when deciding whether a queued call could still meet its deadline. */
 const serviceMargin = 2;
+/** Concurrency slots above the limit, for admin calls. Few, because a call takes one before its caller is checked. */
+const reserveSlots = 4;
 
 /** The concurrency limit and its queue. Has no timers and no I/O. */
 export class Admission<W extends Waiting> {
@@ -79,6 +81,14 @@ export class Admission<W extends Waiting> {
   /** Takes a concurrency slot if one is free and the connection is within its fair share. Returns whether it did. */
   tryRun(source: CallSource): boolean {
     if (!this.#mayRun(source)) return false;
+    source.running++;
+    this.#running++;
+    return true;
+  }
+
+  /** Takes a slot even at the concurrency limit, unless the reserve above it is used up. Returns whether it did. */
+  tryReserve(source: CallSource): boolean {
+    if (this.#running >= this.#slots + reserveSlots) return false;
     source.running++;
     this.#running++;
     return true;
