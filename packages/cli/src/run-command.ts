@@ -76,8 +76,7 @@ async function run(command: Command, options: CommandOptions, terminal: Terminal
       return true;
     case "offline":
     case "online":
-      await setRotation(command.type, at(command.address, command.service));
-      return true;
+      return setRotation(command.type, at(command.address, command.service));
     case "members":
       await printMembers(command.seed, options, terminal);
       return true;

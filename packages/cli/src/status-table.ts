@@ -1,6 +1,6 @@
 /** The table of `pipit status`. All text from peers passes through {@link printable}. */
-import { escapeLine } from "@pipit/core/internal";
 import type { StatusRow } from "./status-report.ts";
+import { printable } from "./terminal.ts";
 
 const headings = ["SERVICE, INSTANCE", "TAG", "STATE", "CALLS/S", "ERRORS/S", "P50 MS", "P99 MS"];
 /** The columns before this one are text, and the others numbers. */
@@ -55,11 +55,6 @@ function notesOf({ problem, state, registryState, calls = [], ejections = [] }: 
   }
   if (ejections.length > limits.notes) notes.push(`ejected ${ejections.length - limits.notes} more; see --json`);
   return notes;
-}
-
-function printable(text: string, maxChars: number): string {
-  const escaped = escapeLine(text.slice(0, maxChars + 1));
-  return escaped.length > maxChars ? `${escaped.slice(0, maxChars - 1)}…` : escaped;
 }
 
 /** Breaks text at spaces. Further lines are indented. */

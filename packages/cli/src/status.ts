@@ -14,6 +14,8 @@ import { statusTable } from "./status-table.ts";
 const defaultTimeoutMs = 3000;
 /** Most instances that are asked at once, which bounds the open sockets. */
 const maxConcurrency = 64;
+/** Most rows of one registry entry, so that one peer cannot flood the output. */
+const maxServices = 256;
 
 /** An instance's report, or why there is none. */
 type Answer = InstanceReport | string;
@@ -66,6 +68,8 @@ function rowsOf(instance: InstanceView, answer: Answer, isWanted: (service: stri
   const listed = { service, id, address: addressOf(instance), tag, registryState };
   if (typeof answer === "string") return [{ ...listed, problem: answer }];
   const { services, ...clients } = answer;
-  const rows = services.filter((each) => isWanted(each.service)).map((each) => ({ ...listed, ...each, ...clients }));
+  const wanted = new Map(services.filter((each) => isWanted(each.service)).map((each) => [each.service, each]));
+  if (wanted.size > maxServices) return [{ ...listed, problem: `over ${maxServices} services` }];
+  const rows = [...wanted.values()].map((each) => ({ ...listed, ...each, ...clients }));
   return rows.length > 0 ? rows : [{ ...listed, problem: "the server does not have this service" }];
 }

@@ -19,7 +19,13 @@ export interface Terminal {
   readonly environment: Readonly<Record<string, string | undefined>>;
 }
 
-/** Escapes control characters, so that text from a server cannot control the terminal. */
+/** Escapes control characters and bidirectional overrides, so that text from a server cannot control the terminal. */
 export function escapeControls(text: string): string {
-  return text.replace(/[\0-\x08\x0b-\x1f\x7f-\x9f]/g, escapeLine);
+  return text.replace(/[\0-\x08\x0b-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069]/g, escapeLine);
+}
+
+/** Escapes a peer's text as one line, and cuts it to `maxChars`. */
+export function printable(text: string, maxChars: number): string {
+  const escaped = escapeLine(text.slice(0, maxChars + 1));
+  return escaped.length > maxChars ? `${escaped.slice(0, maxChars - 1)}…` : escaped;
 }

@@ -291,6 +291,7 @@ test("call reaches a tagged instance only with its --tag, and instances lists th
 
 test("control characters from a server do not reach the terminal", () => {
   assert.equal(escapeControls('{"a":"\x9b2J é"}\n\tb\x1b[2J'), '{"a":"\\u009b2J é"}\n\tb\\u001b[2J');
+  assert.equal(escapeControls("a\u202eb\u2067c"), "a\\u202eb\\u2067c");
 });
 
 test("call --idl calls a server that speaks gRPC, by its .proto", async () => {

@@ -40,7 +40,7 @@ async function startCluster(t: TestContext) {
       price: () => (fails ? Promise.reject(new RpcError("unavailable", "down")) : id),
     });
     if (admin === undefined) serveAdmin(server.handle(Orders, { place: () => id }), { token, log: () => undefined });
-    else if (admin !== false) server.handle(Admin, { status: () => admin } as never);
+    else if (admin !== false) server.handle(Admin, { status: () => admin, offline: () => admin } as never);
     closing.push(() => server.close());
     return { server, address: `127.0.0.1:${(await server.listen()).port}` };
   }
@@ -136,15 +136,20 @@ test("text from a peer cannot control the terminal, forge a row or fill the scre
   const { address, serve } = await startCluster(t);
   const evil = `\x1b[2J\x9b\r\n\t\u202e${"x".repeat(2000)}`;
   const endpoint = { address: evil, isEjected: true, ejection: { reason: evil, remainingMs: 1e300 } };
-  const services = [{ name: Quotes.name, state: evil, callsPerSecond: Infinity, errorsPerSecond: 0 }];
-  await serve("evil", {
+  const report = { name: Quotes.name, state: evil, callsPerSecond: Infinity, errorsPerSecond: 0 };
+  const services = Array.from({ length: 50 }, () => report);
+  const peer = await serve("evil", {
     admin: {
+      state: evil,
+      inFlight: evil,
       services,
       clients: [{ services: [{ target: evil, endpoints: Array.from({ length: 20 }, () => endpoint) }] }],
     },
   });
   const table = await pipit(["status", address, ...patient]);
   const json = await pipit(["status", address, "--json", ...patient]);
+  const offline = await pipit(["offline", peer.address, ...patient]);
+  assert.match(offline.out, /^[ -~…]{1,400}$/);
   assert.doesNotMatch(table.out + json.out, /[^ -~…\n]/);
   assert.deepEqual([table.out.split("\n").length, table.out.length < 6000], [17, true]);
   assert.equal((JSON.parse(json.out) as StatusRow).state, evil);
@@ -163,6 +168,9 @@ test("offline and online take a server or a service out of rotation and back", a
   assert.deepEqual([row?.state, row?.registryState], ["offline", "draining"]);
   assert.match((await run("call", registry, "Quotes/price", '""')).errors, /are out of rotation/);
   assert.equal((await run("call", address, "Quotes/price", '""')).out, '"a"');
+  const inVain = await run("online", address, "Orders");
+  assert.equal(inVain.code, 1);
+  assert.match(inVain.out, /is offline: so is the whole server; omit the service/);
   assert.match((await run("online", address)).out, /is serving/);
   assert.match((await run("offline", address, "Orders")).out, /^example.Orders at .* is offline/);
   assert.equal((await status()).get("a")?.state, "serving");
