@@ -66,6 +66,15 @@ test("instances, metadata and mappings return after Nacos has lost its data", { 
   await untilListed(open(), "a dubbo+tri undefined", show, users);
 });
 
+test("providers register although they race for the mapping, and find documents locked", { timeout }, async (t) => {
+  const { nacos, open } = await start(t);
+  nacos.lockedReads = 3;
+  const register = (application: string, port: number): Promise<unknown> =>
+    open({ application, registerMode: "instance" }).register(provider(application, users, port + 1));
+  await Promise.all(["a", "b", "c"].map(register));
+  await untilListed(open(), "a, b, c", ({ id }) => id, users);
+});
+
 test("enabled rules in Nacos are reported, also those that appear later", { timeout }, async (t) => {
   const { nacos, open } = await start(t);
   await open({ application: "users" }).register(provider("a", users, 1));

@@ -135,8 +135,13 @@ export class NacosClient {
       });
     } catch (error) {
       if (hasNacosCode(error, nacosCodes.notSetUp)) connection.close(error);
-      const isRefusal = hasNacosCode(error, nacosCodes.forbidden) || hasNacosCode(error, nacosCodes.invalidParameter);
-      throw isRefusal ? new RegistryRefusal((error as Error).message, { cause: error }) : error;
+      throw isRefusal(error) ? new RegistryRefusal((error as Error).message, { cause: error }) : error;
     }
   }
+}
+
+function isRefusal(error: unknown): boolean {
+  // Alibaba's server uses the same code for reading a document during a write, which succeeds when it is retried.
+  if (hasNacosCode(error, nacosCodes.invalidParameter)) return !error.message.includes("being modified");
+  return hasNacosCode(error, nacosCodes.forbidden);
 }

@@ -46,6 +46,8 @@ export class FakeNacos {
   isUp = true;
   /** While true, requests get no response. */
   isPaused = false;
+  /** The number of next reads of a document that find it locked by a write. */
+  lockedReads = 0;
   password = "secret";
   logins = 0;
   readonly tokens = new Set<string>();
@@ -171,6 +173,10 @@ export class FakeNacos {
         return { count: serviceNames.length, serviceNames };
       }
       case "ConfigQueryRequest":
+        if (this.lockedReads > 0) {
+          this.lockedReads--;
+          return { resultCode: 500, errorCode: 400, message: "requested file is being modified, please try later." };
+        }
         return content === undefined ? 300 : { content, md5: md5Of(content) };
       case "ConfigPublishRequest":
         if (content !== undefined && (fields.casMd5 ?? md5Of(content)) !== md5Of(content)) return 500;
