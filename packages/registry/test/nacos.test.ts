@@ -13,7 +13,7 @@ import { openWritable, registration, registrySuite, suiteService } from "./regis
 import { assertExits } from "./remote/exits.ts";
 import { FakeNacos } from "./remote/fake-nacos.ts";
 import { outageSuite } from "./remote/outage-suite.ts";
-import { readerSuite, untilListed } from "./remote/reader-suite.ts";
+import { assertSharedName, readerSuite, untilListed } from "./remote/reader-suite.ts";
 
 const timeout = 120_000;
 const onEvent = (): void => {};
@@ -128,6 +128,11 @@ test("a Nacos subscription ends with its last watcher, and a malformed push is s
   await pass(() => events.includes("recovered") && nacos.subscriptions().length === 1);
   await watcher.return?.();
   await pass(() => nacos.subscriptions().length === 0);
+});
+
+test("services with one name in Nacos are serving independently", { timeout }, async (t) => {
+  const [, open] = await start(t);
+  await assertSharedName(open({ names: () => "shared" }), open({ names: () => "shared" }));
 });
 
 test("with tls, Nacos's certificate is checked", { timeout }, async (t) => {

@@ -5,9 +5,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { inspect } from "node:util";
 import type { InstanceView, Registry } from "@pipit/core";
 import { type ConsulRegistryOptions, consulRegistry } from "../../src/consul/index.ts";
+import { systemClock } from "../../src/system/system-clock.ts";
 import { openWritable, registration, registrySuite, suiteService } from "../../test/registry-suite.ts";
 import { assertExits } from "../../test/remote/exits.ts";
-import { readerSuite, untilListed } from "../../test/remote/reader-suite.ts";
+import { assertSharedName, readerSuite, untilListed } from "../../test/remote/reader-suite.ts";
 import { clientTls } from "./certificates.ts";
 import { type ConsulServer, startConsul } from "./consul-server.ts";
 
@@ -77,7 +78,7 @@ test("instances of other frameworks are found by their checks, weights and tags"
     const service = { ID, Name: "orders", Port: 80, Tags: ["grpc"], Weights: { Passing: 5, Warning: 2 }, Check };
     return consul.call("PUT", "/v1/agent/service/register", { ...service, ...fields });
   };
-  await register("passing", "passing", { Address: "127.0.0.2", Meta: { rack: "r1" } });
+  await register("passing", "passing", { Address: "[::1]", Meta: { rack: "r1" } });
   await register("warning", "warning");
   await register("critical", "critical");
   await register("untagged", "passing", { Tags: [] });
@@ -88,12 +89,34 @@ test("instances of other frameworks are found by their checks, weights and tags"
     onEvent: (event) => event.type === "entryIgnored" && ignored.push(event.name),
   });
   const show = ({ id, host, weight }: InstanceView): string => `${id} ${host} ${weight}`;
-  const [first] = await untilListed(registry, "node/passing 127.0.0.2 5, node/warning 127.0.0.1 2", show);
+  const [first] = await untilListed(registry, "node/passing ::1 5, node/warning 127.0.0.1 2", show);
   assert.deepEqual(first?.metadata, { rack: "r1" });
   await consul.call("PUT", "/v1/agent/check/pass/service:critical");
   await consul.call("PUT", "/v1/agent/check/fail/service:warning");
-  await untilListed(registry, "node/critical 127.0.0.1 5, node/passing 127.0.0.2 5", show);
+  await untilListed(registry, "node/critical 127.0.0.1 5, node/passing ::1 5", show);
   assert.deepEqual(ignored, ["node/malformed"]);
+});
+
+test("services with one name in Consul are serving independently", { timeout }, (t) =>
+  assertSharedName(open(t, "", { names: () => "shared" }), open(t, "", { names: () => "shared" })),
+);
+
+test("a sole instance is removed at once if its probe fails, but not if its heartbeat does", { timeout }, async (t) => {
+  // Time stands still, so a missing instance is never dropped later.
+  const clock = { ...systemClock, now: () => 0 };
+  for (const [Type, expected] of Object.entries({ http: "http/b up", ttl: "ttl/a up, ttl/b up" })) {
+    const register = (ID: string, Status: string): Promise<unknown> => {
+      const Service = { ID, Service: Type, Port: 80 };
+      const Check = { CheckID: ID, Name: ID, ServiceID: ID, Type, Status };
+      return consul.call("PUT", "/v1/catalog/register", { Node: Type, Address: "127.0.0.1", Service, Check });
+    };
+    const registry = open(t, Type, { clock });
+    await register("a", "passing");
+    await untilListed(registry, `${Type}/a up`);
+    await register("a", "critical");
+    await register("b", "passing");
+    await untilListed(registry, expected);
+  }
 });
 
 test("maintenance mode of a service or node drains it, and only the operator ends it", { timeout }, async (t) => {
@@ -133,6 +156,8 @@ test("an instance stays healthy by heartbeats, returns if deregistered, and fail
   await untilPassing("beating", 1);
   isFrozen = true;
   await untilPassing("beating", 0);
+  const [check] = await consul.call<{ Type: string }[]>("GET", "/v1/health/checks/beating");
+  assert.equal(check?.Type, "ttl", "by which clients recognize a heartbeat");
 });
 
 test("a wrong token or metadata key fails at once, and the error has no secret", { timeout }, async (t) => {

@@ -46,13 +46,20 @@ export class ConsulClient {
     return true;
   }
 
-  /** Runs a blocking query, which returns once the result's index differs from `index`, or after `waitMs`. */
-  async query<T>(path: string, { index, waitMs, signal }: BlockingQuery): Promise<{ result: T; index: number }> {
+  /**
+   * Runs a blocking query for a list, which returns once its index differs from `index`, or after `waitMs`.
+   * @throws RegistryRefusal if the list is empty because of ACLs, which Consul reports since 1.11
+   */
+  async query<T>(path: string, { index, waitMs, signal }: BlockingQuery): Promise<{ result: T[]; index: number }> {
     // Consul adds up to a sixteenth as jitter.
     const poll = { signal, waitMs: index === 0 ? 0 : Math.ceil(waitMs + waitMs / 16) };
     const request = { method: "GET", path: `${path}?index=${index}&wait=${waitMs}ms`, poll } as const;
     const { text, headers } = checked(await this.#send(request));
-    return { result: JSON.parse(text) as T, index: Number(headers["x-consul-index"]) };
+    const result = JSON.parse(text) as T[];
+    if (result.length === 0 && headers["x-consul-results-filtered-by-acls"] === "true") {
+      throw new RegistryRefusal("ACLs hide all instances: the token needs service:read and node:read");
+    }
+    return { result, index: Number(headers["x-consul-index"]) };
   }
 
   close(): void {

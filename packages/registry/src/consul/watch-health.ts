@@ -1,5 +1,5 @@
 import type { RemoteEntry, WatchListener } from "../driver/index.ts";
-import { decodeMetadata } from "../remote/entry-metadata.ts";
+import { decodeMetadata, recordsFor } from "../remote/entry-metadata.ts";
 import { RecordList } from "../remote/record-list.ts";
 import type { Clock } from "../system/clock.ts";
 import type { ConsulClient } from "./consul-client.ts";
@@ -19,7 +19,19 @@ interface ServiceHealth {
     readonly Meta?: Readonly<Record<string, string>> | null;
     readonly Weights?: { readonly Passing: number; readonly Warning: number };
   };
-  readonly Checks?: readonly { readonly CheckID: string; readonly Status: string }[] | null;
+  readonly Checks?: readonly Check[] | null;
+}
+
+interface Check {
+  readonly CheckID: string;
+  readonly Status: string;
+  readonly Type?: string;
+}
+
+/** An instance, and its critical checks other than those that only drain it. */
+interface CheckedEntry {
+  readonly entry: RemoteEntry;
+  readonly failing: readonly Check[];
 }
 
 /** Options of {@link watchHealth}. */
@@ -44,9 +56,12 @@ export async function watchHealth(
   const list = new RecordList(listener, idOf, (health: ServiceHealth) => entryOf(health, service));
   let index = 0;
   while (!signal.aborted) {
-    const answer = await client.query<readonly ServiceHealth[]>(path, { index, waitMs, signal });
+    const answer = await client.query<ServiceHealth>(path, { index, waitMs, signal });
     const tagged = answer.result.filter(({ Service }) => requiredTags.every((tag) => Service.Tags?.includes(tag)));
-    listener.onEntries(list.parse(tagged));
+    const found = list.parse(recordsFor(service, tagged, ({ Service }) => Service.Meta));
+    const healthy = found.filter(({ failing }) => failing.length === 0).map(({ entry }) => entry);
+    const unready = found.filter(({ failing }) => !failing.every(isHeartbeat)).map(({ entry }) => entry.instance.id);
+    listener.onEntries(healthy, new Set(unready));
     // An index that went backwards, as after restoring a snapshot, must be reset. The index 0 never blocks.
     index = answer.index < index ? 0 : answer.index || 1;
     await new Promise<void>((resolve) => clock.after(pauseMs, resolve));
@@ -57,19 +72,24 @@ function idOf({ Node, Service }: ServiceHealth): string {
   return `${Node.Node}/${Service.ID}`;
 }
 
-/** Returns undefined for an unhealthy instance. An instance in maintenance mode is draining. */
-function entryOf(health: ServiceHealth, service: string): RemoteEntry | undefined {
+/** An instance in maintenance mode is draining. */
+function entryOf(health: ServiceHealth, service: string): CheckedEntry {
   const { Node, Service } = health;
   const checks = health.Checks ?? [];
-  const failing = checks.flatMap(({ CheckID, Status }) => (Status === "critical" ? CheckID : []));
-  if (!failing.every((id) => isMaintenance(id) || id.startsWith(servingCheck))) return undefined;
+  const critical = checks.filter(({ Status }) => Status === "critical");
+  const failing = critical.filter((check) => !isMaintenance(check) && !check.CheckID.startsWith(servingCheck));
   const hasWarning = checks.some(({ Status }) => Status === "warning");
   const weight = (hasWarning ? Service.Weights?.Warning : Service.Weights?.Passing) ?? 1;
   const record = { id: idOf(health), service, host: Service.Address || Node.Address, port: Service.Port, weight };
   const entry = decodeMetadata(record, Service.Meta);
-  return failing.some(isMaintenance) ? { ...entry, draining: true } : entry;
+  return { entry: critical.some(isMaintenance) ? { ...entry, draining: true } : entry, failing };
 }
 
-function isMaintenance(checkId: string): boolean {
-  return checkId === "_node_maintenance" || checkId.startsWith("_service_maintenance:");
+function isMaintenance({ CheckID }: Check): boolean {
+  return CheckID === "_node_maintenance" || CheckID.startsWith("_service_maintenance:");
+}
+
+/** Whether a check also fails when only Consul is unreachable, unlike a probe of the instance. */
+function isHeartbeat({ CheckID, Type }: Check): boolean {
+  return CheckID === "serfHealth" || Type === "ttl";
 }

@@ -1,6 +1,6 @@
 import type { EntrySession, RegistryDriver, RemoteEntry } from "../driver/index.ts";
 import { entryName } from "../remote/entry-format.ts";
-import { decodeMetadata, encodeMetadata } from "../remote/entry-metadata.ts";
+import { decodeMetadata, encodeMetadata, recordsFor } from "../remote/entry-metadata.ts";
 import { RecordList } from "../remote/record-list.ts";
 import { addressOf, type NacosInstance, type NacosPublisher } from "./naming.ts";
 import type { OpenedNacos } from "./open-client.ts";
@@ -16,7 +16,9 @@ export function nacosDriver(opened: OpenedNacos, nameOf: (service: string) => st
     services: () => naming.services(),
     watch(service, listener, signal) {
       const list = new RecordList(listener, addressOf, (found: NacosInstance) => entryOf(found, service));
-      return naming.watch(nameOf(service), (all) => listener.onEntries(list.parse(all)), signal);
+      const onInstances = (all: readonly NacosInstance[]): void =>
+        listener.onEntries(list.parse(recordsFor(service, all, ({ metadata }) => metadata)));
+      return naming.watch(nameOf(service), onInstances, signal);
     },
     close: () => client.close(),
   };

@@ -8,6 +8,8 @@ import { RegistryRefusal, type RemoteEntry } from "./driver.ts";
  */
 const prefix = "pipit-";
 
+type MetadataMap = Readonly<Record<string, string>> | null | undefined;
+
 /**
  * Returns the map of strings for an entry. Fields with default values are omitted.
  *
@@ -15,14 +17,25 @@ const prefix = "pipit-";
  * @throws RegistryRefusal if a metadata key has the reserved prefix
  */
 export function encodeMetadata({ instance, draining, owner }: RemoteEntry, weight?: number): Record<string, string> {
-  const { id, generation, protocols, tag, zone, version, metadata } = instance;
+  const { id, service, generation, protocols, tag, zone, version, metadata } = instance;
   const reserved = Object.keys(metadata).find((key) => key.startsWith(prefix));
   if (reserved !== undefined) throw new RegistryRefusal(`The metadata key "${reserved}" has a reserved prefix`);
-  const fields = { id, generation, owner, protocols, tag, zone, version, weight, draining: draining || undefined };
+  const fields = { id, service, generation, owner, protocols, tag, zone, version, weight, draining };
   const own = Object.entries(fields).flatMap(([name, value]) =>
-    value === undefined || value === "" ? [] : [[prefix + name, String(value)] as const],
+    value === undefined || value === "" || value === false ? [] : [[prefix + name, String(value)] as const],
   );
   return { ...metadata, ...Object.fromEntries(own) };
+}
+
+/**
+ * Selects the records for a service. If `names` gives several services one name, a server has a record for each of
+ * them, and only the record of `service` says whether that service is serving.
+ */
+export function recordsFor<R>(service: string, records: readonly R[], mapOf: (record: R) => MetadataMap): R[] {
+  const isOwn = (record: R): boolean => mapOf(record)?.[`${prefix}service`] === service;
+  const idOf = (record: R): string | undefined => mapOf(record)?.[`${prefix}id`];
+  const ids = new Set(records.filter(isOwn).map(idOf));
+  return records.filter((record) => isOwn(record) || !ids.has(idOf(record)));
 }
 
 /**
@@ -33,12 +46,14 @@ export function encodeMetadata({ instance, draining, owner }: RemoteEntry, weigh
  */
 export function decodeMetadata(
   record: Pick<Instance, "id" | "service" | "host" | "port" | "weight">,
-  map: Readonly<Record<string, string>> | null | undefined,
+  map: MetadataMap,
 ): RemoteEntry {
   const field = (name: string): string | undefined => map?.[prefix + name];
   const instance = createInstance({
     ...record,
     id: field("id") ?? record.id,
+    // Some frameworks register an IPv6 address as it is written in a URL.
+    host: record.host.replace(/^\[(.*)\]$/, "$1"),
     generation: Number(field("generation") ?? 0),
     weight: Number(field("weight") ?? record.weight),
     protocols: field("protocols")?.split(","),

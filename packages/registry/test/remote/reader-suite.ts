@@ -19,6 +19,18 @@ export async function untilListed(
   assert.fail(`Expected "${expected}", got "${seen}"`);
 }
 
+/** Checks that two services of one server are serving independently. Both registries give all services one name. */
+export async function assertSharedName(writer: Registry, reader: Registry): Promise<void> {
+  const first = await writer.register({ ...registration("a"), service: "first" });
+  const second = await writer.register({ ...registration("a"), service: "second" });
+  for (const isServing of [false, true]) {
+    await first.setServing?.(isServing);
+    await second.setServing?.(!isServing);
+    await untilListed(reader, isServing ? "a up" : "a draining", undefined, "first");
+    await untilListed(reader, isServing ? "a draining" : "a up", undefined, "second");
+  }
+}
+
 /**
  * Tests that instances survive the trip through a server. The registry suite reads them from the registry that wrote them.
  *

@@ -1,0 +1,48 @@
+// Responses that the Consul of ../peers/servers/consul.test.ts is too old to give, or cannot be made to give.
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { createServer, type RequestListener } from "node:http";
+import type { AddressInfo } from "node:net";
+import { type TestContext, test } from "node:test";
+import type { Registry } from "@pipit/core";
+import { consulRegistry } from "../src/consul/index.ts";
+
+const timeout = 120_000;
+
+async function connect(t: TestContext, respond: RequestListener): Promise<Registry> {
+  const agent = createServer(respond).listen(0, "127.0.0.1");
+  await once(agent, "listening");
+  const { port } = agent.address() as AddressInfo;
+  const registry = consulRegistry({ agent: `http://127.0.0.1:${port}`, onEvent: () => {} });
+  t.after(async () => {
+    await registry.close();
+    agent.close();
+  });
+  return registry;
+}
+
+test("a list that Consul's ACLs have emptied is an error, but a partial list is used", { timeout }, async (t) => {
+  const visible = { Node: { Node: "n", Address: "127.0.0.1" }, Service: { ID: "a", Address: "", Port: 1 } };
+  const registry = await connect(t, ({ url }, response) => {
+    response.writeHead(200, { "x-consul-index": "1", "x-consul-results-filtered-by-acls": "true" });
+    response.end(JSON.stringify(url?.includes("partial") === true ? [visible] : []));
+  });
+  await assert.rejects(registry.list("hidden"), /the token needs service:read and node:read/);
+  assert.equal((await registry.list("partial")).instances.length, 1);
+});
+
+test("a Consul index that goes backwards is reset, and the index 0 is not reused", { timeout }, async (t) => {
+  const indexes = ["7", "3", "0", "9"];
+  const asked: (string | undefined)[] = [];
+  let finish = (): void => {};
+  const finished = new Promise<void>((resolve) => (finish = resolve));
+  const registry = await connect(t, ({ url = "" }, response) => {
+    asked.push(/index=(\d+)/.exec(url)?.[1]);
+    const index = indexes.shift();
+    if (index === undefined) finish();
+    else response.writeHead(200, { "x-consul-index": index }).end("[]");
+  });
+  await registry.watch("orders")[Symbol.asyncIterator]().next();
+  await finished;
+  assert.deepEqual(asked, ["0", "7", "0", "1", "9"]);
+});
