@@ -51,7 +51,7 @@ Options
   --timeout-ms N        call timeout (default 10000; 3000 for status; none for streams)
   --watch               for health: keep polling, and print each change
   --json                for status: print each row as a line of JSON
-  --allow-plaintext     send PIPIT_ADMIN_TOKEN to other machines without TLS
+  --allow-plaintext     send PIPIT_ADMIN_TOKEN, and Consul's or Nacos's credentials, to other machines without TLS
   --verbose             print response metadata, trailers and the call record as JSON on standard error
   --tls                 use TLS with Node's default CA certificates; implied by --ca, --cert, --key, --server-name
   --ca FILE             CA certificates to trust instead of the defaults
@@ -95,8 +95,6 @@ export interface CommandOptions extends RegistryOptions {
   readonly watch: boolean;
   /** Whether `status` prints JSON instead of a table. */
   readonly json: boolean;
-  /** Whether the admin token may be sent to other machines without TLS. */
-  readonly allowPlaintext: boolean;
   /** The TLS settings; undefined for a plaintext connection. */
   readonly tls: TlsFiles | undefined;
   /** The `--optional` flag: `pipit import` generates contracts in which senders may omit zero-valued fields. */

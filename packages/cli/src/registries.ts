@@ -13,6 +13,8 @@ export interface RegistryOptions {
   readonly prefix: string | undefined;
   readonly apiServer: string | undefined;
   readonly serviceLabel: string | undefined;
+  /** Whether the admin token, and credentials for Consul and Nacos, may be sent to other machines without TLS. */
+  readonly allowPlaintext: boolean;
 }
 
 /** A registry that a command reads, and must close. */
@@ -50,15 +52,18 @@ const schemes: Readonly<Record<string, (settings: Settings) => Promise<OpenRegis
     const { zookeeperRegistry } = await import("@pipit/registry/zookeeper");
     return remote(parts, () => zookeeperRegistry({ servers: parts, user, password, tls, root: prefix, onEvent }));
   },
-  async consul({ parts, token, tls, onEvent }) {
+  async consul({ parts, token, tls, allowPlaintext, onEvent }) {
     const { consulRegistry } = await import("@pipit/registry/consul");
     if (parts.length > 1) throw new UsageError("consul: takes the address of one agent");
-    return remote(parts, () => consulRegistry({ agent: toUrl(parts.join(), tls), token, tls, onEvent }));
+    return remote(parts, () =>
+      consulRegistry({ agent: toUrl(parts.join(), tls), token, tls, allowPlaintext, onEvent }),
+    );
   },
-  async nacos({ parts, user, password, tls, prefix, onEvent }) {
+  async nacos({ parts, user, password, tls, allowPlaintext, prefix, onEvent }) {
     const { nacosRegistry } = await import("@pipit/registry/nacos");
     const [namespace, nacosGroup] = prefix?.split(/\/(.*)/s) ?? [];
-    return remote(parts, () => nacosRegistry({ servers: parts, namespace, nacosGroup, user, password, tls, onEvent }));
+    const options = { servers: parts, namespace, nacosGroup, user, password, tls, allowPlaintext, onEvent };
+    return remote(parts, () => nacosRegistry(options));
   },
   async kubernetes({ parts, apiServer: server, serviceLabel, token, tls, onEvent }) {
     const { kubernetesRegistry } = await import("@pipit/registry/kubernetes");

@@ -90,6 +90,10 @@ test("Consul, with a token and TLS", { timeout }, async (t) => {
   await using _b = await serveName("b", registry);
   await checkCommands(`consul:localhost:${consul.securePort}`, [], { ...tlsVariables, PIPIT_REGISTRY_TOKEN: token });
   await assertRefused([`consul:127.0.0.1:${consul.port}`], { PIPIT_REGISTRY_TOKEN: "battery" }, /ACL not found/);
+  // This address leads to the same agent, but does not count as local.
+  const [remote, environment] = [`consul:0.0.0.0:${consul.port}`, { PIPIT_REGISTRY_TOKEN: token }];
+  assert.match((await pipit(["instances", remote], "", environment)).errors, /token is not sent over plaintext/);
+  assert.equal((await pipit(["instances", remote, "--allow-plaintext"], "", environment)).code, 0);
 });
 
 test("Kubernetes, with a token: an unready pod is listed, but not called", { timeout }, async (t) => {

@@ -5,6 +5,7 @@ import { type RegistryDriver, remoteRegistry, type RemoteRegistryOptions } from 
 import { nameIn, type ServiceNames } from "../instances/service-names.ts";
 import { parseEndpoint } from "../remote/http-client.ts";
 import { checkRemoteOptions } from "../remote/options.ts";
+import { assertProtected } from "../remote/plaintext.ts";
 import { checkSecret, type Renewable, renewing } from "../remote/secrets.ts";
 import type { RegistryTlsOptions } from "../remote/tls.ts";
 import { bindContext } from "../support/bind-context.ts";
@@ -27,6 +28,8 @@ export interface ConsulRegistryOptions extends RemoteRegistryOptions {
   readonly token?: Renewable<string> | undefined;
   /** TLS settings for an `https:` agent. */
   readonly tls?: RegistryTlsOptions | undefined;
+  /** Sends `token` to another machine without TLS. Default false. */
+  readonly allowPlaintext?: boolean | undefined;
   /** The name in Consul of each service, as an object or a function. Default: the service's own name. */
   readonly names?: ServiceNames | undefined;
   /** Consul tags to register with, in addition to the routing tag. Default: none. */
@@ -41,6 +44,7 @@ const ownOptionNames: Readonly<Record<Exclude<keyof ConsulRegistryOptions, keyof
   agent: 1,
   token: 1,
   tls: 1,
+  allowPlaintext: 1,
   names: 1,
   tags: 1,
   requiredTags: 1,
@@ -63,6 +67,7 @@ export function consulRegistry(options: ConsulRegistryOptions = {}): Registry {
   const agent = parseEndpoint("agent", options.agent ?? "http://127.0.0.1:8500");
   if (tls !== undefined && agent.protocol !== "https:") throw new TypeError("Option tls needs an https: URL as agent");
   const token = options.token === undefined ? undefined : renewing(options.token, checkSecret("token"), clock);
+  if (token !== undefined) assertProtected("token", [agent], options.allowPlaintext);
   const client = new ConsulClient({ agent, token, tls, clock });
   const names = bindContext(options.names);
   const nameOf = (service: string): string => nameIn(names, service);

@@ -19,7 +19,7 @@ export interface NacosRegistryOptions extends RemoteRegistryOptions, NacosServer
 }
 
 /**
- * Creates a registry backed by the gRPC API of Nacos 2 and newer. It also finds the services that other frameworks
+ * Creates a registry backed by the gRPC API of Nacos 2.1.1 or newer. It also finds the services that other frameworks
  * registered; for Dubbo's, use `dubboNacosRegistry`.
  *
  * During an outage, calls continue with the last known instances. Local instances are re-registered afterwards.

@@ -2,6 +2,7 @@ import { systemRandom } from "@pipit/core";
 import { describeValue, formatAddress } from "@pipit/core/internal";
 import { HttpClient } from "../remote/http-client.ts";
 import type { RemoteRegistryOptions } from "../remote/options.ts";
+import { assertProtected } from "../remote/plaintext.ts";
 import { inRandomOrder } from "../remote/random-order.ts";
 import { credentialsOf, type Renewable } from "../remote/secrets.ts";
 import { type RegistryTlsOptions, tlsSettings } from "../remote/tls.ts";
@@ -28,6 +29,8 @@ export interface NacosServerOptions {
   readonly password?: Renewable<string> | undefined;
   /** TLS settings for both the gRPC port and the login. `{}` trusts Node's bundled CAs. Default: no TLS. */
   readonly tls?: RegistryTlsOptions | undefined;
+  /** Sends `password` to other machines without TLS. Default false. */
+  readonly allowPlaintext?: boolean | undefined;
 }
 
 /** The names of {@link NacosServerOptions}. */
@@ -39,6 +42,7 @@ export const nacosServerOptionNames: Readonly<Record<keyof NacosServerOptions, 1
   user: 1,
   password: 1,
   tls: 1,
+  allowPlaintext: 1,
 };
 
 /** A Nacos client with the settings that a driver needs. */
@@ -73,6 +77,7 @@ export function openNacos(options: NacosServerOptions & Pick<RemoteRegistryOptio
   const scheme = tls === undefined ? "http" : "https";
   const endpoints = addresses.map(({ host, port }) => new URL(`${scheme}://${formatAddress(host, port)}`));
   const credentials = credentialsOf(options, clock);
+  if (credentials !== undefined) assertProtected("password", endpoints, options.allowPlaintext);
   const client = new NacosClient({
     servers: grpcAddresses,
     tls: tls && tlsSettings(tls, clock),
