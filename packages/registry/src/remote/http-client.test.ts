@@ -47,6 +47,16 @@ test("Retry-After, in seconds or as a date, delays the next attempt by at most a
   }
 });
 
+test("an error response that quotes the token is passed on without it", async (t) => {
+  const { url } = await start(t, ({ headers }, response) =>
+    response.writeHead(403).end(`denied: ${String(headers.authorization ?? headers["x-consul-token"])}`),
+  );
+  const client = open(t, [url]);
+  assert.equal(await summary(client.request({ ...check, headers: { "x-consul-token": "secret" } })), "403 denied: …");
+  const lines = client.lines({ ...check, headers: { authorization: "Bearer secret" } }, new AbortController().signal);
+  assert.deepEqual([(await lines.next()).value, (await lines.next()).done], ["denied: Bearer …", true]);
+});
+
 test("an idle connection that the server closes just then is replaced", async (t) => {
   const used = new WeakSet<object>();
   const { url } = await start(t, ({ socket }, response) => {

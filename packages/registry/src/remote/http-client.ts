@@ -74,20 +74,20 @@ export class HttpClient {
     const { endpoints, isWrongServer } = this.#options;
     for (let attempt = 1; ; attempt += 1) {
       const at = this.#at;
-      const response = await this.#read(await this.#send(request));
+      const response = await this.#read(await this.#send(request), request);
       if (attempt === endpoints.length || isWrongServer?.(response) !== true) return response;
       this.#leave(at);
     }
   }
 
-  async #read({ response, done }: Answer): Promise<HttpResponse> {
+  async #read({ response, done }: Answer, request: HttpRequest): Promise<HttpResponse> {
     try {
       let text = "";
       for await (const part of response) {
         text += part as string;
         if (text.length > maxTextChars) throw new Error("The registry server's response exceeds the size limit");
       }
-      return { status: response.statusCode ?? 0, headers: response.headers, text };
+      return { status: response.statusCode ?? 0, headers: response.headers, text: redact(text, response, request) };
     } finally {
       done();
     }
@@ -118,9 +118,9 @@ export class HttpClient {
         rest = lines.pop() ?? "";
         if (rest.length > maxTextChars)
           throw new Error("A line in the registry server's response exceeds the size limit");
-        yield* lines;
+        for (const line of lines) yield redact(line, response, request);
       }
-      if (rest !== "") yield rest;
+      if (rest !== "") yield redact(rest, response, request);
     } catch (error) {
       if (!signal.aborted) throw error;
     } finally {
@@ -147,7 +147,7 @@ export class HttpClient {
       if (status >= 500) this.#leave(at);
       const waitMs = status === 429 || status >= 500 ? retryAfterMs(answer.response) : Number.NaN;
       if (!(waitMs > 0)) return answer;
-      const text = (await this.#read(answer)).text.slice(0, 200).trim();
+      const text = (await this.#read(answer, request)).text.slice(0, 200).trim();
       throw new RetryAfterError(`HTTP status ${status}, retry after ${waitMs / 1000} s: ${text}`, waitMs);
     } catch (error) {
       this.#leave(at);
@@ -210,7 +210,7 @@ export class HttpClient {
     if (check === undefined) return;
     const streams = Array.from(this.#streams).filter(([, server]) => server === endpoint);
     try {
-      await this.#read(await this.#sendTo(endpoint, check));
+      await this.#read(await this.#sendTo(endpoint, check), check);
     } catch (error) {
       for (const [stream] of streams) stream.destroy(error as Error);
     }
@@ -236,4 +236,10 @@ export function parseEndpoint(option: string, text: string): URL {
     );
   }
   return url;
+}
+
+/** Removes the request's token from an error response. A proxy's error page may quote it, and errors are logged. */
+function redact(text: string, { statusCode = 0 }: IncomingMessage, { headers }: HttpRequest): string {
+  const token = (headers?.["authorization"] ?? headers?.["x-consul-token"])?.replace(/^Bearer /, "");
+  return statusCode >= 300 && token ? text.replaceAll(token, "…") : text;
 }
