@@ -266,8 +266,13 @@ export class Route implements WaitQueue {
       : count === 0
         ? `No endpoints for ${this.text}${this.#whyNone}`
         : `None of the ${count} endpoints of ${this.text} is available`;
-    const why = isPrintableError(cause) ? cause.message : this.#registryReason();
+    const why = isPrintableError(cause) ? cause.message : (this.#registryReason() ?? this.#rotationReason());
     return new RpcError("unavailable", why ? `${text}: ${why}` : text, { handled: "no", cause });
+  }
+
+  #rotationReason(): string | undefined {
+    const isOut = ({ state, weight }: RouteEndpoint): boolean => state === "draining" || weight === 0;
+    return this.#endpoints.length > 0 && this.#endpoints.every(isOut) ? "all are out of rotation" : undefined;
   }
 
   /** Fails the calls that wait for a server to return, because the client is closing. */

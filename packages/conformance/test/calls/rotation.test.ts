@@ -173,7 +173,9 @@ for (const [kind, hasSetServing] of [
     assert.deepEqual([await servedBy(Shop), await servedBy(Shop, "canary"), await servedBy(Bank)], ["b", "b", "a,b"]);
     await b.setServing(false);
     await nextTurn();
-    assert.equal((await failure(client.service(Shop).get({ text: "" }, { timeoutMs: 60_000 }))).code, "unavailable");
+    const { code, message } = await failure(client.service(Shop).get({ text: "" }, { timeoutMs: 60_000 }));
+    assert.equal(code, "unavailable");
+    assert.match(message, /is available: all are out of rotation/);
     await Promise.all([a.setServing(true, Shop), b.setServing(true), canary.setServing(true)]);
     assert.deepEqual([await servedBy(Shop), await servedBy(Shop, "canary")], ["a,b", "canary"]);
   });
