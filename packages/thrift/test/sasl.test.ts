@@ -56,6 +56,7 @@ test("the call is sent once the login has succeeded", async () => {
 
 for (const [name, answer, code, message] of [
   ["a refusal", sending("\x03\0\0\0\x03no\n"), "unauthenticated", /refused the SASL login: "no\\n"/],
+  ["a refusal that quotes the password", sending("\x03\0\0\0\x0abad sesame"), "unauthenticated", /"bad …"/],
   ["a challenge", sending("\x02\0\0\0\0"), "unavailable", /does not answer in SASL PLAIN/],
   ["a huge answer", sending("\x03\x7f\0\0\0"), "unavailable", /does not answer in SASL PLAIN/],
   ["a close", (stream: ByteStream) => stream.end(), "unavailable", /during the SASL login/],

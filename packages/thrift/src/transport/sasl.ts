@@ -36,6 +36,7 @@ interface Refusal {
 /** What all logins of one transport share. */
 interface Account {
   readonly request: Uint8Array;
+  readonly password: string;
   readonly allowsPlaintext: boolean;
   /** By server address. */
   readonly refusals: Map<string, Refusal>;
@@ -56,7 +57,7 @@ export function saslLogins(options: SaslOptions): StartLogin {
     }
   }
   const request = Buffer.concat([message(Status.start, "PLAIN"), message(Status.ok, `\0${username}\0${password}`)]);
-  const account: Account = { request, allowsPlaintext: allowPlaintext === true, refusals: new Map() };
+  const account: Account = { request, password, allowsPlaintext: allowPlaintext === true, refusals: new Map() };
   return (address, clock) => new SaslLogin(account, address, clock);
 }
 
@@ -102,9 +103,10 @@ export class SaslLogin {
   }
 
   #onRefusal(reason: string): RpcError {
-    const { refusals } = this.#account;
+    const { refusals, password } = this.#account;
     const [last, nowMs] = [refusals.get(this.#address), this.#clock.now()];
-    const text = `The server refused the SASL login: ${JSON.stringify(reason.slice(0, 200))}`;
+    // The reason may quote the login, and errors are logged.
+    const text = `The server refused the SASL login: ${JSON.stringify(reason.replaceAll(password, "…").slice(0, 200))}`;
     const error = failure("unauthenticated", text);
     // Concurrent logins count as one.
     if (last !== undefined && nowMs < last.untilMs) return error;
