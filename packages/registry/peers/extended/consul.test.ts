@@ -37,7 +37,12 @@ outageSuite(
       expiryMs: 8_000,
       connect: () => consulRegistry({ ...options, names: (service) => prefix + service }),
       stop: () => consul.process.stop(),
-      start: () => consul.process.start(),
+      async start() {
+        // The agent starts without data, and rejects the management token until it has created it again.
+        proxy.setCut(true);
+        await consul.process.start();
+        proxy.setCut(false);
+      },
       wipe: async () => consul.process.wipe(),
       expireSessions: async () => void (await deregister(prefix)),
       deleteEntries: () => deregister(prefix),
