@@ -157,11 +157,11 @@ test("functions of a transport run where it was made", async () => {
 
 test("the admin service's log runs where its handler does", async () => {
   const seen = new Seen();
-  await using server = createServer().use((request, next) => place.run("handler", () => next(request)));
+  await using server = createServer().use((request, next) => place.run("admin", () => next(request)));
   serveAdmin(server, { authorize: () => true, log: () => seen.note("AdminOptions.log") });
   await using client = createClient({ target: `127.0.0.1:${(await server.listen()).port}` });
   await place.run("alice", () => client.service(Admin).offline({}));
-  check(seen, "handler", "AdminOptions");
+  check(seen, "admin", "AdminOptions");
 });
 
 test("onClosed of shutdownOnSignals runs where that was called", async () => {

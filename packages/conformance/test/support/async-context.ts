@@ -2,13 +2,13 @@ import { AsyncLocalStorage } from "node:async_hooks";
 
 /**
  * Whose async context a function runs in: that of the call, of the handler, or where the client, server, registry or transport was made to which it
- * was given. `process` is where `shutdownOnSignals` was called.
+ * was given. `process` is where `shutdownOnSignals` was called, and `admin` is a handler of the admin service.
  */
-export type Whose = "call" | "handler" | "client" | "server" | "registry" | "transport" | "process";
+export type Whose = "call" | "handler" | "client" | "server" | "registry" | "transport" | "process" | "admin";
 
 /** Every function that a user can pass in. The first test says if an option is missing here. */
 export const functions: Readonly<Record<string, Whose>> = {
-  "AdminOptions.log": "handler",
+  "AdminOptions.log": "admin",
   "BroadcastOptions.onResult": "call",
   "CallOptions.onEnd": "call",
   "CallOptions.onMetadata": "call",

@@ -96,7 +96,7 @@ test("a version or group that leaves no provider is explained, once", () => {
   list.update([old]);
   list.update([old, java("rest", "")]);
   const reason =
-    "Error: Ignored provider has the version 1.0.0 and no group; dubboRegistry() expects no version and the group eu";
+    "Error: Ignored provider has the version 1.0.0 and no group; the registry expects no version and the group eu";
   assert.deepEqual(told, [`dubbo://10.0.0.1:20880/${service}: ${reason}`]);
 });
 
