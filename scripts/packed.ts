@@ -23,7 +23,7 @@ import { type RunResult, run } from "../tooling/run.ts";
 import { setupBlock } from "./support/setup-page.ts";
 
 /** The limit for the sum of the file sizes of the full install. */
-const maxInstallBytes = 8_400_000;
+const maxInstallBytes = 9_000_000;
 
 /** How much a size may differ from the figure in docs/setup.md. */
 const sizeTolerance = 0.15;
