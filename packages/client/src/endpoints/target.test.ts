@@ -39,6 +39,7 @@ test("the error for an invalid target shows it without a password, and what was 
   for (const target of ["https://", "https://a?b", "https://a:70000", "https://ann:secret@a"]) {
     assert.throws(() => endpointsOf({ target }), { name: "TypeError", message: /^(?!.*secret).*expected a URL/ });
   }
+  assert.throws(() => endpointsOf({ target: "ann:secret@a:1" }), /Client target "…@a:1"/);
   assert.throws(() => endpointsOf({ target: [] }), /at least one address/);
   assert.throws(() => endpointsOf({ target: "a:1", authority: "a/b" }), /authority.*expected "host"/);
   assert.throws(() => endpointsOf({ target: "a:1", authority: "a" }, false), /authority.*run on HTTP/);

@@ -107,7 +107,7 @@ function withName(endpoint: ResolvedEndpoint, serverName: TargetOptions["serverN
 function malformed(target: string, problem: string): TypeError {
   // A URL may contain a password, or a token in its query.
   const shown = JSON.stringify(target)
-    ?.replace(/\/\/.*@/, "//…@")
+    ?.replace(/^("(?:[^@]*?\/\/)?).*@/, "$1…@")
     .replace(/\?.*"/, '?…"');
   return new TypeError(`Client target ${shown}: ${problem}`);
 }

@@ -34,3 +34,9 @@ test("parseIpPort accepts only an IP address with a port", () => {
     assert.deepEqual(found === undefined ? host : [host, port], found, text);
   }
 });
+
+test("the error for an address with a password does not show it", () => {
+  for (const text of ["ann:sesame@host:1", "http://ann:ses@me@host:1"]) {
+    assert.throws(() => parseAddress(text), /Cannot parse address "…@host:1"/);
+  }
+});

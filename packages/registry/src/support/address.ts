@@ -13,7 +13,9 @@ export function parseAddress(text: string): { host: string; port: number } {
   const match = /^\s*(?:\[([^\]]+)\]|([^\s:[\]]+)):(\d{1,5})\s*$/.exec(text);
   const port = Number(match?.[3]);
   if (match === null || port > 65_535) {
-    throw new TypeError(`Cannot parse address ${JSON.stringify(text)}: expected host:port, [v6]:port or unix:/path`);
+    // The text before an @ may be a password.
+    const shown = JSON.stringify(text.replace(/^.*@/s, "…@"));
+    throw new TypeError(`Cannot parse address ${shown}: expected host:port, [v6]:port or unix:/path`);
   }
   return { host: (match[1] ?? match[2]) as string, port };
 }
