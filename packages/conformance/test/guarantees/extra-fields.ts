@@ -3,12 +3,13 @@ import { array, message, optional, record, serverStream, service, string, struct
 import { collect, failure } from "../support/outcome.ts";
 import type { Guarantee } from "../support/suite.ts";
 
-const Tag = message({ name: string });
+// Hessian identifies the case of a union by its class name.
+const Tag = message({ name: string }, { name: "laws.Tag" });
 const User = message({
   name: string,
   tags: array(Tag),
   byRole: record(Tag),
-  pinned: optional(union({ tag: Tag, text: string })),
+  pinned: optional(union({ tag: Tag })),
 });
 const Users = service("laws.Users", { get: unary(struct({}), User), list: serverStream(struct({}), User) });
 
@@ -31,9 +32,11 @@ const handlers = { get: () => new Row(), list: () => [new Row()] };
 /** A reply with properties that its `message` does not declare is an error, or is sent without them. */
 export const extraFields: Guarantee = (it) => {
   it("a reply with further fields fails by default", {}, async (world) => {
-    const server = world.server({ onError: () => undefined }).handle(Users, handlers);
+    const errors: unknown[] = [];
+    const server = world.server({ onError: (error) => void errors.push(error) }).handle(Users, handlers);
     const users = world.client(await world.listen(server)).service(Users);
     assert.equal((await world.run(failure(users.get({})))).code, "internal");
+    assert.match(String(errors), /unknown field/);
   });
 
   it("ignoreExtraFields omits them at every depth", {}, async (world) => {
