@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import { mkdtempSync } from "node:fs";
+import { mkdtempSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -132,7 +132,9 @@ function testUpgrade(release: EarlierRelease, copy: string, successor: Release):
     registries.push(registry);
     const { host, port } = await registry.open();
     const planPath = join(sources[release], "apps/demo/data/line.json");
-    const settings = { id: `${name}-1`, kind: name, seeds: [`${host}:${port}`], planPath, dataDir };
+    const adminTokenPath = join(dataDir, "admin-token");
+    writeFileSync(adminTokenPath, randomBytes(16).toString("hex"));
+    const settings = { id: `${name}-1`, kind: name, seeds: [`${host}:${port}`], planPath, dataDir, adminTokenPath };
     const process = await startAppProcess(releases, of, `demo/src/${name}/main.ts`, settings);
     const client = createClient({ target: { registry } });
     return {
