@@ -191,7 +191,6 @@ export abstract class Session<S extends SessionStream = SessionStream>
     try {
       const rest = this.#magicRead < magic.length ? this.#readMagic(chunk) : chunk;
       if (rest.length > 0) this.#parser.push(rest, this, borrowed);
-      this.#renewCredit();
       if (this.reader.bytes.length > maxRetainedBytes) this.reader.reset(nothing);
     } catch (error) {
       if (!(error instanceof ProtocolFault)) throw error;
@@ -270,6 +269,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
     const bytes = readVarint(this.reader);
     if (type === FrameType.windowReturn) {
       credit.onReturn(bytes);
+      this.#renewCredit();
       return false;
     }
     if (stream === undefined) return false;
@@ -514,6 +514,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
     const excess = this.hasOffers ? undefined : this.#unreadExcess(state);
     if (excess === undefined) this.readMessage(stream, flags, charge);
     else this.rejectMessage(stream, new RpcError("resource_exhausted", `Rejected ${charge} streamed bytes: ${excess}`));
+    this.#renewCredit();
   }
 
   /** Why an item must be rejected whose sender cannot be made to wait; undefined if there is memory for it. */
@@ -532,8 +533,8 @@ export abstract class Session<S extends SessionStream = SessionStream>
     const size = credit === undefined ? 0 : wholeBytes(this.reader, flags);
     credit?.onRequest(flags, size);
     if (stream !== undefined) this.readMessage(stream, flags, 0);
-    if (credit === undefined || this.closed || (flags & Flag.withoutCredit) === 0 || size > chunkBytes) return;
     this.#renewCredit();
+    if (credit === undefined || this.closed || (flags & Flag.withoutCredit) === 0 || size > chunkBytes) return;
     // The client holds back its further requests, unless it learns that this one, or credit for them, will be late.
     if (credit.bytes < size || stream?.state?.assembly?.reservation?.isGranted === false)
       this.#writeNumber(FrameType.connectionWindow, 0, 0);
@@ -558,6 +559,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
     const charge = wholeBytes(reader, flags) + frameHeadBytes;
     this.#receiveCredit?.onItem(flags, charge, true);
     this.#giveConnectionCredit(this.#flow.takeLate(charge));
+    this.#renewCredit();
   }
 
   /** The connection is closed: releases everything that is held for it. */
@@ -653,6 +655,7 @@ export abstract class Session<S extends SessionStream = SessionStream>
     this.#incoming.addChunk(stream, state, assembly, bytes.subarray(start, end));
     // Allows the peer a few more control frames, such as its pace marks, per 64 KiB.
     this.flood.countWork((assembly.buffer.size >>> 16) - (filled >>> 16));
+    if (state.assembly === undefined) this.#renewCredit();
   }
 
   #giveConnectionCredit(credit: number): void {
