@@ -20,7 +20,7 @@ import { installedTool, oldestTypeScript } from "../tooling/tools.ts";
 const linked = ["tsx", ".bin/tsx", "zod", "@opentelemetry/api", "@types/node", "undici-types"];
 
 /** Third-party packages that only blocks which are not run here import. */
-const notInstalled = /^(?:jose|pg|react|@nestjs\/common|@opentelemetry\/(?!api$).+)$/;
+const notInstalled = /^(?:jose|pg|react|@nestjs\/common|@bufbuild\/.+|@opentelemetry\/(?!api$).+)$/;
 
 const folder = temporaryFolder();
 const project = join(folder, "project");

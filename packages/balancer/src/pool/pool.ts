@@ -105,6 +105,7 @@ export class PoolCore<E extends Endpoint> implements Pool<E> {
   lastStartMs: number = Number.NEGATIVE_INFINITY;
   /** Whether so many backends are ejected that ejections are ignored. */
   isPanic = false;
+  /** @internal */
   onEjection: Pool["onEjection"] = undefined;
   readonly #now: () => number;
   /** The cached time. A typed array, because V8 may heap-allocate each new value of a float field. */
