@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { installDebianPackages } from "../../../../tooling/debian-packages.ts";
@@ -135,6 +135,10 @@ export class ReverseProxy implements AsyncDisposable {
     const { files } = programs[this.#name];
     assert.equal(blocks.length, files.length);
     assert.doesNotMatch(blocks.join(""), /\b(?!127\.)\d+\.\d+\.\d+\.\d+/, "Every address must be on loopback");
-    for (const [i, file] of files.entries()) writeFileSync(join(this.#folder, file), blocks[i] as string);
+    for (const [i, file] of files.entries()) {
+      // Traefik watches its routes, and would answer 404 if it read the file while it is empty.
+      writeFileSync(join(this.#folder, "next"), blocks[i] as string);
+      renameSync(join(this.#folder, "next"), join(this.#folder, file));
+    }
   }
 }
