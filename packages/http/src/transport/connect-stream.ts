@@ -206,9 +206,13 @@ export class ConnectStream extends ConnectCall implements MessageReceiver<Inboun
   #restartTimeout(): void {
     this.#stopTimeout?.();
     if (!this.#hasHeartbeats || this.#isPaused || !this.isReading) return;
-    this.#stopTimeout = startPeerTimeout(this.owner.clock, heartbeatTimeoutMs, () =>
-      this.onError({ error: new RpcError("unavailable", heartbeatTimeoutText), handled: "maybe", refused: false }),
-    );
+    const { clock, connection } = this.owner;
+    const { contentFrames } = connection;
+    this.#stopTimeout = startPeerTimeout(clock, heartbeatTimeoutMs, () => {
+      // On a slow link, a heartbeat may wait behind the other responses of an HTTP/2 connection.
+      if (connection.contentFrames !== contentFrames) return this.#restartTimeout();
+      this.onError({ error: new RpcError("unavailable", heartbeatTimeoutText), handled: "maybe", refused: false });
+    });
   }
 
   #onHeartbeat(message: Uint8Array, charge: number): void {

@@ -49,6 +49,8 @@ export interface Exchange {
 
 /** An HTTP/2 connection, or a pool of HTTP/1.1 sockets to one server. */
 export interface HttpConnection extends ClientConnection {
+  /** The HEADERS and DATA frames received so far. Absent if responses do not share a socket. */
+  readonly contentFrames?: number;
   /** Starts a request. No event is delivered before this returns. @throws RpcError if the headers cannot be sent */
   exchange(handler: ExchangeHandler): Exchange;
 }

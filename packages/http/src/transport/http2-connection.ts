@@ -46,6 +46,10 @@ export class Http2Connection extends Http2ClientConnection implements HttpConnec
     this.#target = target;
   }
 
+  get contentFrames(): number {
+    return this.session.contentFrames;
+  }
+
   override get available(): boolean {
     return this.state === "ready" && super.available;
   }
