@@ -116,3 +116,13 @@ test("what cannot share a port is refused by name", async () => {
   );
   await assert.rejects(server.listen({ transport: [] }), /at least one transport/);
 });
+
+test("a client that has sent nothing learns of a shutdown before the server counts as closed", async () => {
+  const server = echo();
+  const { port } = await server.listen({ transport: [tcp(), lines(tcpStreams())] });
+  const spare = connect(port, "127.0.0.1").resume();
+  // Connections are accepted in order.
+  await ask(port, "GET /livez HTTP/1.1\r\n\r\n");
+  await server.close();
+  assert.equal(spare.readableEnded, true);
+});

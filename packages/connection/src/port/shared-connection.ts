@@ -3,7 +3,7 @@ import { type Peek, PeekedStream } from "./peeked-stream.ts";
 import { CloseTimer } from "../liveness/close-timer.ts";
 import { detectForeignProtocol, httpAnswer, tlsAlert } from "./foreign-protocols.ts";
 
-/** How long a client of an unknown protocol may take to read the response, in milliseconds. */
+/** How long a client may take to send its first bytes to a draining port, or to close after a half-close, in ms. */
 const lingerMs = 1_000;
 
 /** A connection to a shared port: detects the protocol from the first bytes, and hands the stream over to it. */
@@ -14,7 +14,7 @@ export class SharedConnection implements WireConnection, Peek {
   #served: WireConnection | undefined;
   /** A drain request that came before the protocol was detected. It is passed on once the protocol is known. */
   #drained: { readonly why: RpcError | undefined } | undefined;
-  #isAnswered = false;
+  #isEnded = false;
   #hasReceived = false;
   readonly #timer: CloseTimer;
 
@@ -34,8 +34,8 @@ export class SharedConnection implements WireConnection, Peek {
   drain(why?: RpcError): void {
     if (this.#served !== undefined) return this.#served.drain(why);
     this.#drained = { why };
-    // A client that has not sent a request loses nothing by the close.
-    this.#timer.destroyAfter(lingerMs);
+    // An HTTP/1.1 client keeps spare connections. Half-closing makes it drop them before the port counts as closed.
+    this.#timer.start(lingerMs, () => this.#end());
   }
 
   destroy(): void {
@@ -44,7 +44,7 @@ export class SharedConnection implements WireConnection, Peek {
   }
 
   onFirst(bytes: Uint8Array): void {
-    if (this.#isAnswered) return;
+    if (this.#isEnded) return;
     let isUndecided = false;
     for (const wire of this.#wires) {
       const isMatch = wire.recognises(bytes);
@@ -80,12 +80,16 @@ export class SharedConnection implements WireConnection, Peek {
   #answer(bytes: Uint8Array): void {
     const protocol = detectForeignProtocol(bytes);
     if (protocol === "http_partial") return;
-    this.#isAnswered = true;
     const served = this.#wires.map((wire) => wire.protocol);
     if (protocol === "http") this.#stream.write(httpAnswer(bytes, this.#options.acceptor.ready(), served));
     if (protocol === "tls") this.#stream.write(tlsAlert);
     const greeting = this.#wires.find((wire) => wire.greeting !== undefined)?.greeting;
     if (protocol === "unknown" && greeting !== undefined) this.#stream.write(greeting);
+    this.#end();
+  }
+
+  #end(): void {
+    this.#isEnded = true;
     this.#timer.end(lingerMs);
   }
 }
