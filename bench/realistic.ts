@@ -1,14 +1,14 @@
 // CPU time per call. Needs Linux. `npm run bench -- realistic [TABLE…] [--only ROW,…] [--rounds N] [--quick]`
 //
-// - `workloads`, the default: gRPC with tokens, request ids and deadlines, beside grpc-js, grpc-go and tonic (`--systems NAME,…`).
-//   Needs Go and Rust; `--quick` needs neither, and runs three rows beside grpc-js. `--runs N` takes the median ratio of N runs in
-//   fresh processes. `--save` updates docs/benchmarks.md and the README's chart.
+// - `workloads`, the default: gRPC with generated contracts, tokens, request ids and deadlines, beside grpc-js, grpc-go and tonic
+//   (`--systems NAME,…`). Needs Go and Rust; `--quick` needs neither, and runs three rows beside grpc-js. `--runs N` takes the median
+//   of N runs in fresh processes. `--save` updates docs/benchmarks.md, and the README's chart and headline.
 // - `features`: what production features cost, with Pipit on both ends (`--protocol native|grpc|triple`).
 // - `protocols`: tiny calls, large messages and streams over each protocol, with Pipit on both ends.
 // - `startup`: from the import to the first reply, beside grpc-js.
 //
 // `--against CHECKOUT` compares the rows of the first three tables with another built checkout.
-// PIPIT_BENCH_NODE_FLAGS passes flags to Node.js, such as `--cpu-prof`.
+// The programs run on Node 24, or on the binary in PIPIT_BENCH_NODE. PIPIT_BENCH_NODE_FLAGS passes flags to it, such as `--cpu-prof`.
 import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { loadavg } from "node:os";
@@ -16,9 +16,9 @@ import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { benchmarkFiles, type ResultRow, type Results, resultsPath } from "../scripts/support/benchmark-results.ts";
 import { root } from "../tooling/repository.ts";
-import { nodePrograms, protoPath } from "./realistic/install.ts";
+import { checkGeneratedContracts, nodePrograms, protoPath } from "./realistic/install.ts";
 import { type Measurement, measure, type Setup } from "./realistic/measure.ts";
-import { nodeFolder, setUpFeature, setUpWorkload } from "./realistic/systems.ts";
+import { node, nodeFolder, setUpFeature, setUpWorkload } from "./realistic/systems.ts";
 import {
   type Feature,
   features,
@@ -63,8 +63,10 @@ const tables = {
   startup: compareStartup,
 };
 const chosenTables = choose(positionals.join(",") || "workloads", Object.keys(tables)) as (keyof typeof tables)[];
+const machine = machineLine(String(execFileSync(node, ["--version"])).trim());
 
-console.log(`${machineLine()}\n`);
+console.log(`${machine}\n`);
+checkGeneratedContracts();
 if (values.against !== undefined) await compareCheckouts(resolve(values.against));
 else for (const table of chosenTables) await tables[table]();
 console.log(`\nLoad average at the end: ${loadavg()[0]?.toFixed(1)}`);
@@ -81,22 +83,23 @@ async function compareSystems(): Promise<void> {
     const runs: Measurement[][] = [];
     while (runs.length < Number(values.runs)) runs.push(await runWorkload(workload, compared));
     const ratios: Record<string, number> = {};
+    const p99Ms: Record<string, number> = {};
+    const peakMiB: Record<string, number> = {};
     for (const [i, system] of compared.entries()) {
+      const own = runs.map((run) => run[i] as Measurement);
+      const medianOf = (key: keyof Measurement): number => median(own.map((result) => result[key]));
       // Without the anchor, `at(-1)` compares with the last system.
       const cpuUs = (run: Measurement[], at: number): number => (run.at(at) as Measurement).cpuUs;
       const ratio = median(runs.map((run) => cpuUs(run, i) / cpuUs(run, compared.indexOf(anchor))));
-      rows.push([
-        i === 0 ? `${name}: ${about}` : "",
-        system,
-        short(ratio),
-        ...cellsOf(runs.at(-1)?.[i] as Measurement),
-      ]);
+      rows.push([i === 0 ? `${name}: ${about}` : "", system, short(ratio), ...cellsOf(own.at(-1) as Measurement)]);
       ratios[system] = Number(ratio.toFixed(2));
+      if (!workload.h2load) p99Ms[system] = Number(medianOf("p99Ms").toPrecision(2));
+      peakMiB[system] = Math.round(medianOf("peakMiB"));
     }
-    saved.push({ name, about, ratios });
+    saved.push({ name, about, ratios, p99Ms, peakMiB });
   }
   printTable(["workload", "system", "ratio", "CPU µs", "spread", "kernel", "peak MiB", "p99 ms"], rows);
-  if (values.save) save({ machine: machineLine(), rows: saved });
+  if (values.save) save({ machine, rows: saved });
 }
 
 async function runWorkload(workload: Workload, systems: readonly SystemName[]): Promise<Measurement[]> {
@@ -170,7 +173,7 @@ function isPartOf(part: Feature, together: Feature): boolean {
 
 function compareStartup(): void {
   const once = (system: SystemName, loader: string): number =>
-    Number(execFileSync(process.execPath, [join(nodeFolder, "first-reply.mjs"), system, protoPath, loader]));
+    Number(execFileSync(node, [join(nodeFolder, "first-reply.mjs"), system, protoPath, loader]));
   const loaders = [
     ["import", "import"],
     ["require", "require"],

@@ -14,7 +14,7 @@ if (job.ports === undefined) serve();
 else await call(job.ports[0] as number);
 
 function serve(): void {
-  const records = makeRecords((seconds, ms) => ({ seconds, nanos: ms * 1e6 }));
+  const records = makeRecords();
   const echo: Unary = ({ request }, reply) => reply(null, request);
   const echoLater: Unary = ({ request, metadata }, reply) => {
     if (metadata.get("x-request-id").length === 0) reply(new Error("The request id is missing"));

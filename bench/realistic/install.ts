@@ -1,17 +1,30 @@
 /** Builds the programs of the benchmark. Those of other languages are built once per machine and version of their source. */
+import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 import { installDebianPackages } from "../../tooling/debian-packages.ts";
+import { root } from "../../tooling/repository.ts";
 import { type RunResult, run } from "../../tooling/run.ts";
-import { installOnce } from "../../tooling/tools.ts";
+import { installedTool, installOnce } from "../../tooling/tools.ts";
 
 const here = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
 
 /** The path of the service definition. */
 export const protoPath = here("bench.proto");
+
+/** Returns the path of the Node.js that runs the programs: the version that the manual recommends, or PIPIT_BENCH_NODE. */
+export async function nodeBinary(): Promise<string> {
+  return process.env["PIPIT_BENCH_NODE"] ?? join(await installedTool("node", "24"), "../.bin/node");
+}
+
+/** Throws if bench.gen.ts differs from what `pipit generate` writes. */
+export function checkGeneratedContracts(): void {
+  const args = ["generate", "bench/realistic/bench.proto", "--out", "bench/realistic/bench.gen.ts", "--check"];
+  execFileSync("npm", ["run", "--silent", "pipit", "--", ...args], { cwd: root });
+}
 
 /**
  * Compiles the programs for Node.js and returns their folder. A TypeScript loader would add to their memory and startup time.

@@ -1,38 +1,11 @@
 // Pipit as a server or a client; see program.ts.
 import * as p from "pipit";
+import { Bench as Generated, idl, Small, type SmallInput } from "./bench.gen.ts";
 import { chunk, job, makeRecords, metadataSource, profile, readTls, runRounds } from "./program.ts";
 
-const Item = p.struct({ name: p.string, kind: p.enumeration(["none", "book", "tool"]) });
-const Profile = p.struct({
-  name: p.string,
-  score: p.f64,
-  weight: p.f32,
-  active: p.bool,
-  age: p.i32,
-  serial: p.int,
-  contact: p.optional(p.union({ nick: p.string, hidden: p.bool })),
-  items: p.array(Item),
-});
-const SmallStruct = p.struct({ profile: p.optional(Profile) });
-type Small = p.Infer<typeof SmallStruct>;
-const Small = job.zod ? ((await zodSmall()) as typeof SmallStruct) : SmallStruct;
-const Query = p.struct({ count: p.i32 });
-const Entry = p.struct({
-  id: p.string,
-  title: p.string,
-  quantity: p.i32,
-  created: p.optional(p.date),
-  labels: p.record(p.string),
-});
-const Bytes = p.struct({ data: p.bytes });
-const Bench = p.service("bench.Bench", {
-  echo: p.unary(Small, Small, job.once ? { idempotency: "once" } : {}),
-  echoLater: p.unary(Small, Small),
-  list: p.unary(Query, p.struct({ records: p.array(Entry) })),
-  bulk: p.unary(Bytes, Bytes),
-  watch: p.serverStream(Query, Entry),
-  download: p.serverStream(Query, Bytes),
-});
+const Echoed = job.zod ? ((await zodSmall()) as typeof Small) : Small;
+const echo = p.unary(Echoed, Echoed, job.once ? { idempotency: "once" } : {});
+const Bench = job.zod || job.once ? p.service(Generated.name, { ...Generated.methods, echo }, { idl }) : Generated;
 
 let interceptedMs = 0;
 const timing = async <Q, R>(request: Q, next: (request: Q) => R): Promise<Awaited<R>> => {
@@ -49,9 +22,8 @@ await (job.ports === undefined ? serve() : call(job.ports));
 
 async function transportOf(tls: p.TcpOptions["tls"]): Promise<p.Transport> {
   if (job.protocol === "native") return p.tcp({ tls });
-  if (job.protocol === "triple")
-    return (await import("pipit/dubbo")).dubbo({ protocol: "triple", proto: job.proto, tls });
-  return (await import("pipit/grpc")).grpc({ proto: job.proto, tls });
+  if (job.protocol === "triple") return (await import("pipit/dubbo")).dubbo({ protocol: "triple", tls });
+  return (await import("pipit/grpc")).grpc({ tls });
 }
 
 async function connect(ports: readonly number[]) {
@@ -62,7 +34,7 @@ async function connect(ports: readonly number[]) {
 }
 
 async function serve(): Promise<void> {
-  const records = makeRecords((seconds, ms) => new Date(seconds * 1000 + ms));
+  const records = makeRecords();
   const backend = job.backend === undefined ? undefined : await connect([job.backend]);
   let count = 0;
   const replyStore = job.once ? p.memoryReplyStore({ maxEntries: 1e7, maxBytes: 2 ** 32 }) : undefined;
@@ -104,7 +76,7 @@ async function call(ports: readonly number[]): Promise<void> {
     { name: "Punch cards", kind: "tool" },
   ] as const;
   const contact = job.zod ? {} : { contact: { type: "nick", value: "countes" } as const };
-  const small: Small = { profile: { ...profile, ...contact, items: [...items] } };
+  const small: SmallInput = { profile: { ...profile, ...contact, items: [...items] } };
   const query = { count: job.count ?? 0 };
   if (job.method === "List") await runRounds(() => bench.list(query, options()));
   if (job.method === "EchoLater") await runRounds(() => bench.echoLater(small, options()));

@@ -1,7 +1,7 @@
 /** Starts the processes of a system for a workload. */
 import { join } from "node:path";
 import { h2load, installH2load } from "./h2load.ts";
-import { certificateFiles, goProgram, nodePrograms, protoPath, tonicProgram } from "./install.ts";
+import { certificateFiles, goProgram, nodeBinary, nodePrograms, protoPath, tonicProgram } from "./install.ts";
 import type { Setup } from "./measure.ts";
 import { type Program, startProgram } from "./processes.ts";
 import type { Job } from "./program.ts";
@@ -11,6 +11,8 @@ type JobOptions = Omit<Job, "proto" | "certificate" | "key">;
 
 /** The folder of the compiled programs for Node.js. */
 export const nodeFolder = await nodePrograms();
+/** The path of the Node.js that runs them. */
+export const node = await nodeBinary();
 const files = { proto: protoPath, ...(await certificateFiles()) };
 
 async function commandOf(system: SystemName, job: Job, folder: string): Promise<string[]> {
@@ -18,7 +20,7 @@ async function commandOf(system: SystemName, job: Job, folder: string): Promise<
   if (system === "grpc-go") return [await goProgram(), JSON.stringify(job)];
   const flags = process.env["PIPIT_BENCH_NODE_FLAGS"]?.split(" ") ?? [];
   const program = job.textLength === undefined ? system.toLowerCase() : "pipit-text";
-  return [process.execPath, ...flags, join(folder, `${program}.mjs`), JSON.stringify(job)];
+  return [node, ...flags, join(folder, `${program}.mjs`), JSON.stringify(job)];
 }
 
 async function start(system: SystemName, job: JobOptions, folder = nodeFolder, side?: "client"): Promise<Program> {

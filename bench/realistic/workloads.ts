@@ -49,10 +49,11 @@ export interface Workload extends Load, Pace {
 
 const server = { side: "server", anchor: "tonic" } as const;
 const busy = { ...server, connections: 50, inFlight: 1000 };
-const metadata = { method: "EchoLater", users: 1 } as const;
+const users = 1000;
+const metadata = { method: "EchoLater", users } as const;
 const steady = { ...server, ...metadata, connections: 20, inFlight: 20, rate: 2000 };
 const few = { ...server, connections: 4, inFlight: 4 };
-const records = { method: "List", count: 100, users: 1 } as const;
+const records = { method: "List", count: 100, users } as const;
 const client = { side: "client", anchor: "grpc-go", signal: true } as const;
 
 /** The rows of the comparison, by name. */
@@ -66,7 +67,6 @@ export const workloads: Readonly<Record<string, Workload>> = {
   },
   a: { ...busy, about: "the same with deadlines", method: "Echo" },
   "a-meta": { ...busy, ...metadata, about: "the same with metadata and an async handler" },
-  "a-users": { ...busy, ...metadata, about: "the same with the tokens of 1,000 users", users: 1000 },
   b: { ...server, ...metadata, about: "200 connections, one call each", connections: 200, inFlight: 200 },
   c: { ...steady, about: "2,000 calls/s over 20 connections, metadata" },
   d: { ...steady, about: "the same with TLS", tls: true },

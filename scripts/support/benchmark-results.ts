@@ -1,4 +1,4 @@
-/** Derives the README's chart and the first table of docs/benchmarks.md from the saved results of `bench realistic`. */
+/** Derives the README's chart and headline, and the first table of docs/benchmarks.md from the saved results of `bench realistic`. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { root } from "../../tooling/repository.ts";
@@ -9,12 +9,18 @@ export interface Results {
   readonly rows: readonly ResultRow[];
 }
 
-/** One workload: each system's CPU time per call relative to the anchor's, as the median of the runs. */
+/** One workload. Figures are by system, and are the medians of the runs. */
 export interface ResultRow {
   readonly name: string;
   readonly about: string;
-  readonly ratios: Readonly<Record<string, number>>;
+  /** CPU time per call, relative to the anchor's. */
+  readonly ratios: Figures;
+  /** Latency as the client measures it. h2load reports none. */
+  readonly p99Ms?: Figures;
+  readonly peakMiB?: Figures;
 }
+
+type Figures = Readonly<Record<string, number>>;
 
 /** The path of the saved results, from the root. */
 export const resultsPath = "bench/realistic/results.json";
@@ -34,22 +40,43 @@ const charted = {
 export function benchmarkFiles(): Map<string, string> {
   const read = (path: string): string => readFileSync(join(root, path), "utf8");
   const results = JSON.parse(read(resultsPath)) as Results;
-  const page = read("docs/benchmarks.md").replace(/(?<=<!-- results -->\n)[^]*(?=<!-- end of results -->)/, () =>
-    tableOf(results),
-  );
+  const withResults = (path: string, text: string): [string, string] => [
+    path,
+    read(path).replace(/(?<=<!-- results -->\n)[^]*(?=<!-- end of results -->)/, () => text),
+  ];
   return new Map([
-    ["docs/benchmarks.md", page],
+    withResults("README.md", headlineOf(results)),
+    withResults("docs/benchmarks.md", tableOf(results)),
     ["docs/images/benchmark.svg", chartOf(results)],
   ]);
 }
 
+function headlineOf({ rows }: Results): string {
+  const shareOf = ({ ratios }: ResultRow, system: string): number =>
+    (ratios["Pipit"] as number) / (ratios[system] as number);
+  const busy = rows.find(({ name }) => name === "a-meta") as ResultRow;
+  const [tonic, grpcJs] = ["tonic", "grpc-js"].map((system) => Math.round(shareOf(busy, system) * 100));
+  const shares = rows.filter(({ ratios }) => "tonic" in ratios).map((row) => shareOf(row, "tonic"));
+  const wins = shares.filter((share) => share < 1).length;
+  return `
+With 1,000 calls in flight, Pipit takes ${tonic} % of the CPU time of Rust's tonic, and ${grpcJs} % of grpc-js's. It beats tonic in ${wins} of
+${shares.length} workloads, and at worst takes ${format(Math.max(...shares))} times as much ([all results, and the method](docs/benchmarks.md)).
+
+`;
+}
+
 function tableOf({ machine, rows }: Results): string {
-  const lines = rows.map(({ about, ratios }) => {
-    const [own, ...others] = Object.keys(colors).map((system) => format(ratios[system]));
-    return `| ${about} | **${own}** | ${others.join(" | ")} |\n`;
+  const systems = Object.keys(colors);
+  const columns = (["p99Ms", "peakMiB"] as const).filter((key) => rows.some((row) => key in row));
+  const line = (cells: readonly string[]): string => `| ${cells.join(" | ")} |\n`;
+  const lines = rows.map((row) => {
+    const [own, ...others] = systems.map((system) => format(row.ratios[system]));
+    const figures = columns.map((key) => systems.map((system) => row[key]?.[system] ?? "–").join("/"));
+    return line([row.about, `**${own}**`, ...others, ...figures]);
   });
-  const head = `| workload | ${Object.keys(colors).join(" | ")} |\n|---|--:|--:|--:|--:|\n`;
-  return `\n${head}${lines.join("")}\n${machine}.\n\n`;
+  const titles = { p99Ms: "p99 ms, in the same order", peakMiB: "peak MiB" };
+  const head = line(["workload", ...systems, ...columns.map((key) => titles[key])]);
+  return `\n${head}|---|${"--:|".repeat(systems.length + columns.length)}\n${lines.join("")}\n${machine}.\n\n`;
 }
 
 function chartOf({ rows }: Results): string {
