@@ -46,7 +46,8 @@ export async function runSuite(t: TestContext, mode: Mode, configuration: Config
   let failed: readonly string[] = [];
   let output = "";
   for (let i = 0; i <= reruns; i++) {
-    if (i > 0) t.diagnostic(`Running again after: ${output}`);
+    // The report names each failed case, and says why it failed. `npm test` would hide a diagnostic.
+    if (i > 0) console.log(`RERUN ${i} of "${t.name}", after this report:\n${output.trim()}`);
     output = await runCases(total === undefined ? parallelCases : 1, failed);
     const report = parseReport(output);
     if (report === undefined) continue;
