@@ -13,6 +13,10 @@ const write = (path: string, value: Fields): void =>
 
 if (!(await run("changeset", ["version"], { show: true })).ok) process.exit(1);
 
+// Changesets that bring their own headings leave the heading of Changesets empty.
+const changelog = join(root, "packages/pipit/CHANGELOG.md");
+writeFileSync(changelog, readFileSync(changelog, "utf8").replaceAll(/^### \w+ Changes\n+(?=#)/gm, ""));
+
 const version = String(read("packages/core/package.json")["version"]);
 const lockfile = read("package-lock.json");
 const locked = lockfile["packages"] as Record<string, Fields>;
