@@ -8,6 +8,8 @@ export interface OptionSource {
   readonly heading: string;
   readonly file: string;
   readonly name: string;
+  /** An interface in the same file that this one extends, and whose options come first. */
+  readonly base?: string;
 }
 
 /** One row of a table. */
@@ -89,6 +91,7 @@ const sources: readonly OptionSource[] = [
     heading: "http(options) of a client",
     file: "packages/http/src/transport/http-client.ts",
     name: "ConnectClientOptions",
+    base: "HttpClientOptions",
   },
   { heading: "dubbo(options)", file: "packages/dubbo/src/transport/dubbo.ts", name: "DubboOptions" },
   { heading: "thrift(options)", file: "packages/thrift/src/transport/thrift.ts", name: "ThriftOptions" },
@@ -152,6 +155,10 @@ const sources: readonly OptionSource[] = [
 /** Types of the options that the introduction explains once, instead of a row in each table. */
 const typesForTests = new Set(["`Clock`", "`Random`"]);
 
+/** A first sentence that says only whose options these are, as the heading does. */
+const repeatsHeading =
+  /^(?:Options of (?:`|a method)|Options shared|(?:The|Connection and) (?:\w+ )?options).*?\.(?: |$)/;
+
 const introduction = `# Options
 
 \`npm run options\` generates this page from the doc comments. Names that end in \`Ms\` are milliseconds, and in \`Bytes\` bytes.
@@ -161,12 +168,13 @@ For [tests](testing.md), clients, servers, \`tcp\` and network registries also t
 /** The text of `docs/options.md`. */
 export function optionsPage(): string {
   const parts = sources.map((source) => {
-    const { summary, rows } = readOptions(readFileSync(join(root, source.file), "utf8"), source.name);
-    const table = rows
+    const code = readFileSync(join(root, source.file), "utf8");
+    const { summary, rows } = readOptions(code, source.name);
+    const table = [...(source.base === undefined ? [] : readOptions(code, source.base).rows), ...rows]
       .filter(({ type }) => !typesForTests.has(type))
       .map(({ name, type, text }) => `| \`${name}\` | ${type} | ${withoutUnit(name, text)} |`);
     const head = `## ${source.heading.replace(/^[\w.]+\(.*\)$/, "`$&`")}\n\n\`${source.name}\`.`;
-    const lead = ` ${summary.replace(/^Options of `[\w.]+`\. ?/, "")}`.trimEnd(); // the heading names the function
+    const lead = ` ${summary.replace(repeatsHeading, "")}`.trimEnd();
     return `${head}${lead}\n\n| option | type | description |\n|---|---|---|\n${table.join("\n")}\n`;
   });
   return `${introduction}\n\n${parts.join("\n")}`;

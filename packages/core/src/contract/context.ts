@@ -61,9 +61,9 @@ export interface Context<E = {}> extends CallContext {
   readonly protocol?: string | undefined;
   /** The protocol's full method name, if it differs from the contract's: `shop.Shop/GetPrice` for `getPrice`. */
   readonly wireName?: string | undefined;
-  /** The request's `user-agent` header, over gRPC and Triple. */
+  /** The request's `user-agent` header, over gRPC, Triple and HTTP. */
   readonly userAgent?: string | undefined;
-  /** The host that the caller addressed (`:authority`), over gRPC and Triple. The caller chooses it freely. */
+  /** The host that the caller addressed (`:authority`), over gRPC, Triple and HTTP. The caller chooses it freely. */
   readonly authority?: string | undefined;
   /** Number of this attempt, from 1. */
   readonly attempt: number;

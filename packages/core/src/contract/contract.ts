@@ -44,10 +44,7 @@ export interface MethodOptions<E> {
    * text that an attacker can choose: the compressed size can reveal the secret (the BREACH attack). Default false.
    */
   readonly compress?: boolean | undefined;
-  /**
-   * Keeps only this many of the newest replies for a slow reader, and drops older ones. For streams such as prices.
-   * Default: nothing is dropped, and a slow reader applies backpressure.
-   */
+  /** How many of the newest replies are kept for a slow reader; older ones are dropped. Default: all. */
   readonly newest?: number | undefined;
 }
 

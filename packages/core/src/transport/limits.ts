@@ -14,7 +14,7 @@ export interface ConnectionLimits {
    * 16 KiB, where the receiver counts all headers and 32 bytes for each. From 8 to 128 KiB.
    */
   readonly maxMetadataBytes?: number | undefined;
-  /** Most concurrent calls per connection; more fail with `resource_exhausted`. Default 4,096; at most 1,048,576. */
+  /** Most concurrent calls per connection; a Pipit client queues further calls. Default 4,096; at most 1,048,576. */
   readonly maxStreams: number;
   /**
    * Longest wait for the peer's preface, for `authenticate`, and for the rest of a frame that has begun, in
