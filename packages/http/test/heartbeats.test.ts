@@ -197,10 +197,30 @@ test("a browser gets the cookies that were set before the first heartbeat, and n
   assert.match(String(warn.mock.calls[0]?.arguments[0]), /set-cookie of test\.Feed\/watch was not sent/);
 });
 
+/** Leaves only `accept` to ask for heartbeats, as in a page's request and in the metadata that gateways forward. */
+const askInAccept = (agent: string | undefined, without?: string) => (headers: Headers) => {
+  headers.delete("pipit-heartbeat");
+  headers.set("accept", `*/*, ${heartbeatMediaType}`);
+  if (agent !== undefined) headers.set("user-agent", agent);
+  if (without !== undefined) headers.delete(without);
+};
+
+for (const agent of ["Mozilla/5.0", "Amazon CloudFront"]) {
+  test(`a page gets heartbeats with the user-agent ${agent}`, async (t) => {
+    const clock = virtualClock();
+    const { feed, seen } = overFetch(t, clock, () => ["a"], askInAccept(agent));
+    await clock.runUntil(collect(feed.watch("")));
+    assert.equal(seen.headers.get("content-type"), "application/connect+json; heartbeat=1");
+  });
+}
+
 const others: Record<string, (headers: Headers) => void> = {
-  "a client that does not ask": (headers) => headers.delete("accept"),
-  "a third-party client that forwards the accept header": (headers) => headers.delete("pipit-json"),
-  "an earlier http() that forwards the accept header": (headers) => headers.set("user-agent", "pipit"),
+  "a client that does not ask": askInAccept("Mozilla/5.0", "accept"),
+  "a third-party client that forwards the accept header": askInAccept("connect-go/1.18", "pipit-json"),
+  "an earlier http() that forwards the accept header": askInAccept("pipit"),
+  "an earlier fetch client on Node.js that forwards the accept header": askInAccept("node"),
+  "an earlier fetch client on Bun that forwards the accept header": askInAccept("Bun/1.2.0"),
+  "an earlier fetch client on workerd that forwards the accept header": askInAccept(undefined),
 };
 for (const [who, rewrite] of Object.entries(others)) {
   test(`${who} gets plain Connect, and no timeout without a confirmation`, async (t) => {
@@ -216,7 +236,9 @@ for (const [who, rewrite] of Object.entries(others)) {
   });
 }
 
-test("the fetch client asks without a new header, and keeps the caller's accept", async () => {
+test("in a page, the fetch client asks without a new header, and keeps the caller's accept", async (t) => {
+  Object.assign(globalThis, { location: new URL("http://page.test") });
+  t.after(() => Reflect.deleteProperty(globalThis, "location"));
   let sent = new Headers();
   const fetch = async (_: string, { headers }: RequestInit): Promise<Response> => {
     sent = new Headers(headers);

@@ -41,6 +41,7 @@ import { filesMediaType, toFilesBody } from "../rules/files.ts";
 import { ConnectHeader, connectMediaType, formatTimeoutMs, mediaTypeOf, parseRetryAfterMs } from "../rules/headers.ts";
 import {
   hasParameter,
+  heartbeatHeader,
   heartbeatMediaType,
   heartbeatParameter,
   heartbeatTimeoutMs,
@@ -225,7 +226,9 @@ export class FetchCall {
     headers.set("content-type", contentType);
     headers.set(ConnectHeader.version, "1");
     headers.set(ConnectHeader.dialect, "contract");
-    if (isStream) headers.set("accept", `${headers.get("accept") ?? "*/*"}, ${heartbeatMediaType}`);
+    // Only pages and their workers have a location, and are subject to CORS.
+    if (isStream && (globalThis as { location?: object }).location === undefined) headers.set(heartbeatHeader, "1");
+    else if (isStream) headers.set("accept", `${headers.get("accept") ?? "*/*"}, ${heartbeatMediaType}`);
     return { headers, body: blob ?? (isStream ? toEnvelope(0, message) : message) };
   }
 

@@ -9,10 +9,10 @@ export const heartbeatTimeoutMs = 45_000;
 /** The message of the error after {@link heartbeatTimeoutMs}. */
 export const heartbeatTimeoutText = "Heartbeat timeout: the server sent nothing for 45000 ms";
 
-/** The request header with which `http()` asks for heartbeats. Its value is always `1`. */
+/** The request header with which clients outside browsers ask for heartbeats. Its value is always `1`. */
 export const heartbeatHeader = "pipit-heartbeat";
 
-/** The fetch client asks with this in `accept`, since a new header would fail CORS policies that list the headers. */
+/** A page asks with this in `accept`, since a new header would fail CORS policies that list the headers. */
 export const heartbeatMediaType = "application/vnd.pipit.heartbeat";
 
 /** The server confirms with this parameter of `content-type`, a header that pages of other origins can always read. */

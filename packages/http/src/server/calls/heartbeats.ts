@@ -13,13 +13,17 @@ import type { Exchange } from "../exchange/exchange.ts";
 import type { CallProtocol } from "./protocols.ts";
 import type { Responder } from "./responders.ts";
 
+/** The `user-agent` of `fetch` outside browsers. workerd sends none. Browsers are not matched, since CDNs replace theirs. */
+const serverAgents = /^(?:$|node|undici|Bun\/|Deno\/)/;
+
 /** Whether a request asks for heartbeats. */
 export function wantsHeartbeats(method: Method, { name }: CallProtocol, fields: readonly string[]): boolean {
   if (method.kind !== "server_stream" || name !== "connect") return false;
   if (fieldOf(fields, heartbeatHeader) === "1") return true;
-  // `accept` is metadata, which a gateway may have forwarded with another client.
-  const isFetchClient = fieldOf(fields, ConnectHeader.dialect) !== undefined && !isPipitAgent(fields);
-  return isFetchClient && fieldOf(fields, "accept")?.includes(heartbeatMediaType) === true;
+  // `accept` is metadata, which a gateway may have forwarded with a client that knows no heartbeats.
+  const isServer = isPipitAgent(fields) || serverAgents.test(fieldOf(fields, "user-agent") ?? "");
+  const isPage = !isServer && fieldOf(fields, ConnectHeader.dialect) !== undefined;
+  return isPage && fieldOf(fields, "accept")?.includes(heartbeatMediaType) === true;
 }
 
 /**
