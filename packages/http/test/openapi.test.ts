@@ -129,3 +129,21 @@ test("a Standard Schema without a JSON Schema allows any JSON, and a failed conv
   const failing = { "~standard": { ...v.string()["~standard"], jsonSchema } };
   assert.throws(() => describe(failing), /^TypeError: Cannot describe request of S\/m0: no morphs/);
 });
+
+test("nonFinite lists the strings that stand for floats", () => {
+  const { paths } = toOpenApi([service("S", { m: unary(c.f64, c.f32) })], { nonFinite: true });
+  const post = paths["/S/m"]?.post;
+  const strings = { type: "string", enum: ["NaN", "Infinity", "-Infinity"] };
+  assert.deepEqual(at(post, "requestBody", ...schemaIn), { anyOf: [{ type: "number", format: "double" }, strings] });
+  assert.deepEqual(at(post, "responses", 200, ...schemaIn, "anyOf", 1), strings);
+});
+
+test("f32 allows its largest value as Go and Java print it, and no value that becomes an infinity", () => {
+  const { minimum, maximum } = describe(c.f32).requests[0] as { minimum: number; maximum: number };
+  assert.ok(maximum >= 3.4028235e38 && minimum === -maximum && Number.isFinite(Math.fround(maximum)));
+});
+
+test("applications can refer to connect.Error, also if every method declares errors", () => {
+  const { components } = toOpenApi([service("S", { m: unary(c.bool, c.bool, { errors: { no: c.u8 } }) })]);
+  assert.deepEqual(at(components.schemas, "connect.Error", "required"), ["code"]);
+});

@@ -21,7 +21,7 @@ interface JsonSchemaSource {
 /** What OpenAPI's tools need beyond `toJsonSchema`. */
 const leafAdditions: Readonly<Record<string, JsonSchema>> = {
   // A larger number would become an infinity, which is no JSON number.
-  f32: { format: "float", minimum: -3.4028234663852886e38, maximum: 3.4028234663852886e38 },
+  f32: { format: "float", minimum: -3.4028235e38, maximum: 3.4028235e38 },
   u64: { format: "uint64", examples: ["0"] },
   i64: { format: "int64", examples: ["0"] },
   int64String: { examples: ["0"] },
@@ -34,9 +34,14 @@ export class Components {
   readonly schemas: Map<string, JsonSchema> = new Map();
   readonly #references = new Map<unknown, JsonSchema>();
   readonly #useCounts = new Map<unknown, number>();
+  readonly #nonFinite: boolean;
 
-  /** @param sources every message type of the document, once for each use */
-  constructor(sources: readonly unknown[]) {
+  /**
+   * @param sources every message type of the document, once for each use
+   * @param nonFinite whether floats also allow the strings of NaN and the infinities
+   */
+  constructor(sources: readonly unknown[], nonFinite: boolean) {
+    this.#nonFinite = nonFinite;
     const count = (schema: Schema, graph: TypeGraph): void => {
       const key = graph.declarations.get(schema) ?? schema;
       const uses = (this.#useCounts.get(key) ?? 0) + 1;
@@ -71,7 +76,11 @@ export class Components {
   }
 
   #ofCodec(schema: Schema, graph: TypeGraph, hint: string): JsonSchema {
-    if (typeof schema === "string") return { ...leafJsonSchemas[schema], ...leafAdditions[schema] };
+    if (typeof schema === "string") {
+      const leaf = { ...leafJsonSchemas[schema], ...leafAdditions[schema] };
+      const allowsStrings = this.#nonFinite && leaf["type"] === "number";
+      return allowsStrings ? { anyOf: [leaf, { enum: ["NaN", "Infinity", "-Infinity"] }] } : leaf;
+    }
     const key = graph.declarations.get(schema) ?? schema;
     const name = schema.type === "struct" || schema.type === "enumeration" ? schema.name : undefined;
     const build = (): JsonSchema => {

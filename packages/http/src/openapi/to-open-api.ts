@@ -14,6 +14,8 @@ export interface OpenApiOptions {
   readonly version?: string | undefined;
   /** The URLs at which the services are mounted, such as `/rpc`. Default: the root of the document's own host. */
   readonly servers?: readonly string[] | undefined;
+  /** Whether floats also allow `"NaN"` and the infinities, as validators need. Default false. */
+  readonly nonFinite?: boolean | undefined;
 }
 
 /** An OpenAPI 3.1 document: plain data that `JSON.stringify` writes, and that you may change. */
@@ -25,7 +27,7 @@ export interface OpenApiDocument {
   [member: string]: unknown;
 }
 
-const optionNames: OptionNames<OpenApiOptions> = { title: 1, version: 1, servers: 1 };
+const optionNames: OptionNames<OpenApiOptions> = { title: 1, version: 1, servers: 1, nonFinite: 1 };
 
 /**
  * Describes the unary and one-way methods of services as `http()` serves them. OpenAPI 3.1 cannot describe streams. A
@@ -46,6 +48,7 @@ export function toOpenApi(services: readonly Service[], options: OpenApiOptions 
     .filter(({ kind }) => kind === "unary" || kind === "oneway");
   const components = new Components(
     methods.flatMap(({ request, response, errors }) => [request, response, ...(Object.values(errors) as unknown[])]),
+    options.nonFinite === true,
   );
   const paths = methods.map((method) => [
     `/${encodeURIComponent(method.service)}/${encodeURIComponent(method.name)}`,
@@ -91,12 +94,10 @@ function describeMethod(method: Method, components: Components): object {
       detailSchema({ const: declaredErrorType(name) }, describe(source, name)),
     ),
   );
+  const error = components.define(errorSchema, "connect.Error", () => errorSchema(components, []));
   const failure =
     declared.length === 0
-      ? {
-          description: "An error.",
-          ...json(components.define(errorSchema, "connect.Error", () => errorSchema(components, []))),
-        }
+      ? { description: "An error.", ...json(error) }
       : {
           description: `An error. Declared errors are in \`details\`: ${Object.keys(method.errors).join(", ")}.`,
           ...json(components.define(method, `${id}.error`, () => errorSchema(components, declared))),
