@@ -5,7 +5,7 @@ import { emitWarning } from "@pipit/core/internal";
 export class Announcement {
   readonly service: string;
   readonly lease: Lease;
-  /** The latest state that was sent to the registry; undefined if that failed. */
+  /** The latest state that was sent to the registry; undefined if that failed, or the weight is a placeholder. */
   #isServing: boolean | undefined;
   /** The application's weight, while the lease has weight 0 in its place. */
   #weight: number | undefined;
@@ -16,7 +16,7 @@ export class Announcement {
   constructor(service: string, lease: Lease, heldWeight: number | undefined) {
     this.service = service;
     this.lease = lease;
-    this.#isServing = heldWeight === undefined;
+    if (heldWeight === undefined) this.#isServing = true;
     this.#weight = heldWeight;
   }
 
@@ -45,7 +45,8 @@ export class Announcement {
   }
 
   async #setState(serving: boolean): Promise<void> {
-    await Promise.all([serving && this.#restoreWeight(), this.lease.setServing?.(serving)]);
+    // Such a lease needs no weight of 0. It ends at once, or it could not be told from a 0 that the application sets.
+    await Promise.all([this.lease.setServing?.(serving), this.#restoreWeight()]);
   }
 
   async #holdWeight(): Promise<void> {

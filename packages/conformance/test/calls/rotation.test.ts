@@ -252,6 +252,16 @@ for (const [kind, hasSetServing] of [
   });
 }
 
+test("a weight of 0 stays, although it was set on a server that had never been ready", async (t) => {
+  const { registry, leases, share } = capturing(true);
+  const server = named(t, "a", { registry, weight: 2 });
+  await server.setServing(false);
+  await server.listen();
+  await leases[0]?.update({ weight: 0 });
+  await server.setServing(true);
+  assert.equal(await share(), 0);
+});
+
 test("a failing registry causes one warning, and the next call tries again", async (t) => {
   let isDown = true;
   const { registry, share } = capturing(false, async () => assert.ok(!isDown, "The registry is down"));
