@@ -8,6 +8,7 @@ import { ScriptedTransport } from "./support/scripted-transport.ts";
 const Store = service("client.Store", {
   get: unary<string, string>({ idempotency: "safe" }),
   add: unary<string, string>(),
+  pay: unary<string, string>({ idempotency: "once" }),
 });
 
 function rig(options: Partial<ClientOptions> = {}) {
@@ -49,4 +50,31 @@ test("failback does not send a kept call again while it waits for the answer to 
   for (const _ of "ab") transport.last.answer("done");
   await clock.advance(0);
   assert.equal(later.pending, 0);
+});
+
+test("the option idempotency decides whether forking may send a method", async () => {
+  const { clock, transport, client } = rig();
+  const reply = forking(client, Store.methods.add, "a", { idempotency: "idempotent" });
+  await clock.advance(1);
+  transport.last.answer("done");
+  assert.equal(await clock.runUntil(reply), "done");
+  await assert.rejects(forking(client, Store.methods.get, "a", { idempotency: "none" }), /neither safe nor idempotent/);
+  await assert.rejects(forking(client, Store.methods.pay, "a", { idempotency: "safe" }), /cannot override "once"/);
+  await assert.rejects(forking(client, Store.methods.get, "a", { idempotency: "once" as never }), /expected "none"/);
+});
+
+test("the option idempotency decides whether failback repeats a call that may have run", async () => {
+  const lost = { error: new RpcError("unavailable", "lost"), handled: "maybe", refused: false } as const;
+  for (const [method, idempotency, retries, pending] of [
+    [Store.methods.add, "idempotent", false, 1],
+    [Store.methods.get, "none", true, 0],
+  ] as const) {
+    const { clock, transport, client } = rig({ retries });
+    using later = failback(client, method, { idempotency });
+    const call = later.call("a").catch(() => undefined);
+    await clock.advance(1);
+    transport.last.calls.pop()?.onFailure({ ...lost, retriesReturned: 0 });
+    await clock.runUntil(call);
+    assert.deepEqual([later.pending, transport.last.calls.length], [pending, 0]);
+  }
 });

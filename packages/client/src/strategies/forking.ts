@@ -4,12 +4,14 @@ import { runOuter } from "../layers/invoke.ts";
 import { isRepeatable } from "../policies/retry-policy.ts";
 import { signals } from "../support/signal-hub.ts";
 import type { ReplyOf, RequestOf } from "./broadcast.ts";
-import { callFactory, endpointsFor, sendTo, singleTry, type UnaryMethod } from "./send-to.ts";
+import { callFactory, endpointsFor, sendTo, singleTry, type UnaryMethod, withIdempotency } from "./send-to.ts";
 
 /** Options of {@link forking}. */
 export interface ForkingOptions extends CallOptions {
   /** How many endpoints are called at once. Default 2. */
   readonly forks?: number | undefined;
+  /** Overrides the contract's `idempotency`. The options of `client.service` do not apply here. */
+  readonly idempotency?: "none" | "safe" | "idempotent" | undefined;
 }
 
 /**
@@ -24,11 +26,12 @@ export async function forking<Q, S, E>(
   request: RequestOf<Q, S>,
   options: ForkingOptions = {},
 ): Promise<ReplyOf<Q, S>> {
-  const { forks = 2, ...callOptions } = options;
-  if (!isRepeatable(method.idempotency)) {
+  const { forks = 2, idempotency, ...callOptions } = options;
+  const sentMethod = withIdempotency(method, idempotency);
+  if (!isRepeatable(sentMethod.idempotency)) {
     throw new TypeError(`Cannot send ${method.service}/${method.name} in parallel: it is neither safe nor idempotent`);
   }
-  const call = callFactory(client, method, request, callOptions, singleTry)();
+  const call = callFactory(client, method, request, callOptions, singleTry, sentMethod)();
   const signal = call.options?.signal;
   return runOuter(call, async () => {
     const endpoints = await endpointsFor(call);
