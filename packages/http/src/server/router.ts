@@ -9,7 +9,7 @@ import { exposedServices } from "./access/exposed-services.ts";
 import { answerPreflight } from "./access/origins.ts";
 import { HttpCall, isPipitClient, type Route } from "./calls/http-call.ts";
 import { type CallProtocol, messageOfQuery, protocols, timeoutOf } from "./calls/protocols.ts";
-import { createResponder, respondWithError } from "./calls/responders.ts";
+import { createResponder, headersTooLarge, respondWithError } from "./calls/responders.ts";
 import { isShutdownRefusal } from "./calls/shutdown.ts";
 import type { Exchange } from "./exchange/exchange.ts";
 import type { HttpSettings } from "./options.ts";
@@ -73,6 +73,12 @@ export class Router {
     respondWithError(exchange, { httpStatus, code, message, details: [] }, [...fields, PipitHeader.handled, "refused"]);
   }
 
+  /** Whether headers exceed `limits.maxMetadataBytes`. Without that option, a mounted handler has its host's limit. */
+  exceedsLimit(fields: readonly string[]): boolean {
+    const { maxMetadataBytes } = this.options.limits;
+    return maxMetadataBytes !== undefined && fields.reduce((sum, { length }) => sum + length, 0) > maxMetadataBytes;
+  }
+
   #serve(exchange: Exchange): Rejection | void {
     const { origins, proxies, basePath, other, isOtherOnly } = this.settings;
     const { method: verb, url } = exchange;
@@ -91,6 +97,7 @@ export class Router {
     if (problem !== undefined) return new Rejection(403, problem, ["vary", "origin"]);
     exchange.corsFields = origins.corsFields(exchange);
     if (verb === "OPTIONS") return answerPreflight(exchange);
+    if (this.exceedsLimit(exchange.fields)) return respondWithError(exchange, headersTooLarge);
     if (query !== undefined && (!isGet || !query.has("encoding"))) return notPost(verb);
 
     const given =

@@ -35,6 +35,26 @@ test("a request whose body a parser has consumed fails with a message that says 
   }
 });
 
+test("limits.maxMetadataBytes applies if it is set, also to a WebSocket handshake", async (t) => {
+  const limited = httpHandler(createShop(t, { server: { limits: { maxMetadataBytes: 9000 } } }));
+  const withCookie = (bytes: number) => ({ ...init, headers: { ...init.headers, cookie: "x".repeat(bytes) } });
+  const app = createServer(limited.node).on("upgrade", limited.upgrade);
+  t.after(() => app.close().closeAllConnections());
+  await once(app.listen(0, "127.0.0.1"), "listening");
+  const { port } = app.address() as AddressInfo;
+  const url = `http://127.0.0.1:${port}/shop.Shop/echo`;
+  for (const send of [fetch, limited.fetch]) {
+    assert.equal((await send(new Request(url, withCookie(8000)))).status, 200);
+    assert.match(
+      await summary(send(new Request(url, withCookie(9000)))),
+      /^431 .*resource_exhausted.*maxMetadataBytes/,
+    );
+  }
+  const upgrade = `GET / HTTP/1.1\r\nhost: a\r\nconnection: upgrade\r\nupgrade: websocket\r\ncookie: ${"x".repeat(9000)}`;
+  assert.match(await text(connect(port, "127.0.0.1").end(`${upgrade}\r\n\r\n`)), /^HTTP\/1.1 431 /);
+  assert.equal((await httpHandler(createShop(t)).fetch(new Request(url, withCookie(200_000)))).status, 200);
+});
+
 test("a body that the platform has buffered is served, as it was sent or decompressed", async (t) => {
   const rpc = httpHandler(createShop(t, { server: { limits: { maxMessageBytes: 300_000 } } }));
   let parsed: object | undefined;

@@ -6,6 +6,7 @@ import { afterReads, loadBuiltin, startPeerTimeout } from "@pipit/core/internal"
 import { toSocket } from "../../support/to-socket.ts";
 import { rejectUpgrade } from "../../websocket/upgrade.ts";
 import { isDirect, retriesRefusal, shutdownRefusal } from "../calls/shutdown.ts";
+import { headersTooLarge } from "../calls/responders.ts";
 import type { Router } from "../router.ts";
 import { type ConnectionOwner, NodeConnection, type OwnedExchange } from "./node-connection.ts";
 import { acceptUpgrade, checkUpgrade, type UpgradeEvent } from "./upgrade.ts";
@@ -140,7 +141,7 @@ export class Http1Connection implements WireConnection, ConnectionOwner {
     const socket = this.#socket;
     if (socket.writableEnded) return;
     if (this.#requests.current !== undefined || !socket.writable) return void socket.destroy();
-    const tooLarge = { status: 431, message: "The request headers are too large (limits.maxMetadataBytes)" };
+    const tooLarge = { status: 431, message: headersTooLarge.message };
     rejectUpgrade(
       socket,
       code === "HPE_HEADER_OVERFLOW" ? tooLarge : { status: 400, message: `Malformed HTTP: ${code}` },

@@ -8,7 +8,7 @@ import {
   type RequestHeaders,
   type StreamHandler,
 } from "@pipit/grpc/internal";
-import { respondWithError } from "../calls/responders.ts";
+import { headersTooLarge, respondWithError } from "../calls/responders.ts";
 import { type BodyHandler, type Chunk, Exchange } from "../exchange/exchange.ts";
 import type { Router } from "../router.ts";
 
@@ -24,10 +24,7 @@ export function serveHttp2(
 ): void {
   const exchange = new Http2Exchange(connection, stream, headers);
   stream.handler = exchange;
-  if (headers.isTruncated) {
-    const message = "The request headers are too large (limits.maxMetadataBytes)";
-    return respondWithError(exchange, { httpStatus: 431, code: "resource_exhausted", message, details: [] });
-  }
+  if (headers.isTruncated) return respondWithError(exchange, headersTooLarge);
   router.serve(exchange);
   if (!hasBody) exchange.onEnd();
 }

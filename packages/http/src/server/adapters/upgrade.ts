@@ -4,6 +4,7 @@ import type { RpcError, ServeOptions, StreamPeer, WireConnection } from "@pipit/
 import type { CallEnvironment } from "@pipit/core/internal";
 import { checkHandshake, rejectUpgrade, serveWebSocket } from "../../websocket/upgrade.ts";
 import { requestMetadata } from "../calls/http-call.ts";
+import { headersTooLarge } from "../calls/responders.ts";
 import type { RequestHead } from "../exchange/exchange.ts";
 import type { Router } from "../router.ts";
 import { headOf } from "./node-connection.ts";
@@ -33,6 +34,7 @@ export function checkUpgrade(
   const rejection =
     (refusal && { status: 503, message: refusal.message }) ??
     (problem === undefined ? undefined : { status: 403, message: problem }) ??
+    (router.exceedsLimit(client.fields) ? { status: 431, message: headersTooLarge.message } : undefined) ??
     (hasPath(router, request) ? checkHandshake(request) : { status: 404, message: `Expected the path ${basePath}` });
   if (rejection === undefined) return client;
   rejectUpgrade(socket, rejection);

@@ -44,6 +44,14 @@ export function respondWithError(exchange: Exchange, failure: Failure, fields: s
   exchange.respond(httpStatus, fields, JSON.stringify(errorToJson(failure)));
 }
 
+/** The failure of a request whose headers exceed the limit. */
+export const headersTooLarge: Failure = {
+  httpStatus: 431,
+  code: "resource_exhausted",
+  message: "The request headers are too large (limits.maxMetadataBytes)",
+  details: [],
+};
+
 /** A Connect unary response. Nothing is sent before the call ends, since the outcome decides the HTTP status. */
 class UnaryResponder implements Responder {
   readonly isWritable = true;
