@@ -313,8 +313,8 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
   }
 
   #queue(call: ServerCall): void {
-    // An operator must reach a server whose handlers all hang.
-    if (call.method.service === adminName && this.#admission.tryReserve(call.incoming.source)) return this.#admit(call);
+    const reserve = reserveFor(call);
+    if (reserve > 0 && this.#admission.tryReserve(call.incoming.source, reserve)) return this.#admit(call);
     const queued = new QueuedCall(call, this.resolved.maxQueueWaitMs, (gone) => this.#leaveQueue(gone));
     const decision: Decision = this.#admission.enter(queued);
     if (decision === "wait") queued.wait();
@@ -379,6 +379,15 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
 function isProbe({ entry }: ServerCall): boolean {
   const { service } = entry.method;
   return entry.builtIn?.isPublic === true || service === Health.name || service === adminName;
+}
+
+/**
+ * The concurrency slots above the limit that a call may use, so that operators and probes reach a server whose handlers
+ * all hang. Few, because a call takes one before its caller is checked. Probes get half, and one per connection.
+ */
+function reserveFor({ method, incoming }: ServerCall): number {
+  if (method.service === adminName) return 4;
+  return method.service === Health.name && incoming.source.running === 0 ? 2 : 0;
 }
 
 function publishStart(call: ServerCall): void {

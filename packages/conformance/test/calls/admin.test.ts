@@ -177,6 +177,39 @@ test("an operator reaches a server at its concurrency limit, and admin calls are
   assert.equal((await admin.status({})).inFlight, 0);
 });
 
+test("a server at its concurrency limit answers probes, and probes that hang leave room for an operator", async (t) => {
+  const released = deferred<string>();
+  let started = deferred<void>();
+  const { client, admin, target } = await start(
+    t,
+    { token },
+    {
+      maxConcurrentCalls: 1,
+      maxQueuedCalls: 0,
+      identify: ({ metadata }) => (metadata.text("x-slow") ? (started.resolve(), released.promise) : "ada"),
+    },
+  );
+  const slow = { metadata: { "x-slow": "1" } };
+  const probe = async (options = {}): Promise<string> => {
+    await using prober = createClient({ target, retries: false });
+    return (await prober.service(Health).check({}, options)).status;
+  };
+  const pending = [client.service(Shop).get("a", slow)];
+  await started.promise;
+  assert.equal(await probe(), "serving");
+  const besideCalls = await failure(client.service(Health).check({}));
+  assert.equal(besideCalls.code, "resource_exhausted", "a connection gets no more than its share");
+  for (const _ of [1, 2]) {
+    started = deferred();
+    pending.push(probe(slow));
+    await started.promise;
+  }
+  assert.equal((await failure(probe())).code, "resource_exhausted");
+  assert.equal((await admin.status({}, asOperator)).inFlight, 3);
+  released.resolve("ada");
+  await Promise.all(pending);
+});
+
 test("a request that selects nothing known changes nothing", async (t) => {
   const { admin, lines, ready } = await start(t, { token });
   for (const name of ["Shop", "", Health.name, null, 7]) {

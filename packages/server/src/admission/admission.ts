@@ -45,8 +45,6 @@ const minWeight = 0.02;
 const freshWeight = 0.1;
 /** Safety factor on the mean handler time when deciding whether a queued call could still meet its deadline. */
 const serviceMargin = 2;
-/** Concurrency slots above the limit, for admin calls. Few, because a call takes one before its caller is checked. */
-const reserveSlots = 4;
 
 /** The concurrency limit and its queue. Has no timers and no I/O. */
 export class Admission<W extends Waiting> {
@@ -86,8 +84,8 @@ export class Admission<W extends Waiting> {
     return true;
   }
 
-  /** Takes a slot even at the concurrency limit, unless the reserve above it is used up. Returns whether it did. */
-  tryReserve(source: CallSource): boolean {
+  /** Takes a slot even at the concurrency limit, unless `reserveSlots` above it are in use. Returns whether it did. */
+  tryReserve(source: CallSource, reserveSlots: number): boolean {
     if (this.#running >= this.#slots + reserveSlots) return false;
     source.running++;
     this.#running++;
