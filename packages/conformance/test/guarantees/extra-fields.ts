@@ -1,5 +1,17 @@
 import assert from "node:assert/strict";
-import { array, message, optional, record, serverStream, service, string, struct, unary, union } from "pipit";
+import {
+  array,
+  type Context,
+  message,
+  optional,
+  record,
+  serverStream,
+  service,
+  string,
+  struct,
+  unary,
+  union,
+} from "pipit";
 import { collect, failure } from "../support/outcome.ts";
 import type { Guarantee } from "../support/suite.ts";
 
@@ -50,6 +62,20 @@ export const extraFields: Guarantee = (it) => {
       ),
       user,
     );
+  });
+
+  it("ignoreExtraFields omits them from the data of a declared error", {
+    needs: ["declared errors"],
+  }, async (world) => {
+    const errors = { taken: User };
+    const Names = service("laws.Names", { take: unary(struct({}), Tag, { errors }) });
+    const take = (_: unknown, { error }: Context<typeof errors>): never => {
+      throw error("taken", new Row());
+    };
+    const server = world.server().handle(Names, { take }, { ignoreExtraFields: true });
+    const names = world.client(await world.listen(server)).service(Names);
+    const { error, data } = await world.run(failure(names.take({})));
+    assert.deepEqual([error, data], ["taken", user]);
   });
 
   it("ignoreExtraFields omits them from the items of a stream", { needs: ["streams"] }, async (world) => {

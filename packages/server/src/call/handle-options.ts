@@ -8,8 +8,8 @@ export interface HandleOptions<Name extends string = string> {
   /** `compress` for individual methods, keyed by method name. It overrides that of the service. */
   readonly methods?: { readonly [N in Name]?: { readonly compress?: boolean | undefined } | undefined } | undefined;
   /**
-   * Lets handlers reply with objects that have further properties, such as database rows. These are not sent. Replies
-   * need codecs. Default false: a generated message rejects them.
+   * Lets replies and declared errors have further properties, as database rows do. These are not sent. Both need
+   * codecs. Default false: a generated message rejects them.
    */
   readonly ignoreExtraFields?: boolean | undefined;
 }

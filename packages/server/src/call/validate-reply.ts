@@ -1,6 +1,6 @@
 import { type IncomingCall, type Method, RpcError } from "@pipit/core";
 import { asReceived, describeIssues, messageOf, type Validator } from "@pipit/core/internal";
-import { requireSync } from "@pipit/codec/internal";
+import { declaredFields, requireSync } from "@pipit/codec/internal";
 import type { HandlerEntry } from "./handler-table.ts";
 import { stripFields } from "../validation/strip-fields.ts";
 
@@ -28,9 +28,12 @@ export function replyToSend(call: Sender, given: unknown): unknown {
 export function errorToSend(call: Sender, failure: RpcError): RpcError {
   const { code, message, error, metadata, details, handled, retryAfterMs } = failure;
   if (error === undefined || failure.data === undefined) return failure;
-  const validator = call.entry.validators?.errors.get(error);
-  if (validator === undefined) return failure;
-  const data = messageToSend(call, validator, { error }, failure.data);
+  const { method, validators, trimReply } = call.entry;
+  const validator = validators?.errors.get(error);
+  if (validator === undefined && trimReply === undefined) return failure;
+  let data: unknown = failure.data;
+  if (trimReply !== undefined) data = declaredFields((method.errors as Record<string, unknown>)[error])(data);
+  if (validator !== undefined) data = messageToSend(call, validator, { error }, data);
   return new RpcError(code, message, { error, data, metadata, details, handled, retryAfterMs });
 }
 
