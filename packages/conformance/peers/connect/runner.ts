@@ -22,7 +22,10 @@ export interface Configuration {
 /** Cases that run at the same time. */
 const parallelCases = 4;
 
-/** How often a failed case runs again, alone. Some cases have timeouts of 200 ms, which a busy machine can miss. */
+/**
+ * How often a failed case runs again, alone. Some cases measure real time, so a busy machine can fail them: "Deadline
+ * Propagation" allows 500 ms until the handler starts, and "Timeouts" and "Client Cancellation" race against 200 ms.
+ */
 const reruns = 4;
 
 /**
