@@ -8,9 +8,11 @@ import {
   implicit,
   message,
   openEnumeration,
+  optional,
   record,
   string,
   struct,
+  uint64,
 } from "@pipit/codec";
 import { decodedSize } from "@pipit/codec/internal";
 import { MessageCodec } from "../src/codec/message-codec.ts";
@@ -89,7 +91,10 @@ for (const compile of ["never", "always"] as const) {
     it("accepts safe numbers and dates", () => {
       const encoded = codec.encode({ clusterId: 5, textId: -2, at: new Date(1001) });
       assert.deepEqual(Uint8Array.from(encoded), bytesOf("1005 1803 2a06 0801 10c0843d"));
-      for (const value of [{ clusterId: 2 ** 53 }, { clusterId: -1 }, { textId: "9223372036854775808" }]) {
+      for (const value of [
+        ...[2 ** 53, -1, -1n, 2n ** 64n].map((clusterId) => ({ clusterId })),
+        { textId: "9223372036854775808" },
+      ]) {
         assert.throws(() => codec.encode(value), { code: "range" });
       }
     });
@@ -97,6 +102,29 @@ for (const compile of ["never", "always"] as const) {
     it("rejects misspelt fields and malformed unknown fields", () => {
       assert.throws(() => codec.encode({ child: { cluster_id: 1 } }), /\$\.child: .*Did you mean "clusterId"/);
       assert.throws(() => codec.encode({ $unknown: bytesOf("0a05") }), { code: "truncated", path: "$.$unknown" });
+    });
+
+    it("finds a misspelt field at any position, and accepts fields in any order", () => {
+      const all = codecOf(message({ limit: optional(i32), clusterId: optional(uint64) }));
+      const [limit, clusterId, other] = [1, 2, 3];
+      for (const value of [
+        { other, limit, clusterId },
+        { limit, other, clusterId },
+        { limit, clusterId, other },
+        { clusterId, other },
+        { clusterId, limit, other },
+      ]) {
+        assert.throws(() => all.encode(value), /unknown field "other"/);
+      }
+      assert.deepEqual(Uint8Array.from(all.encode({ clusterId, other: undefined, limit })), bytesOf("0801 1002"));
+    });
+
+    it("writes only the own properties of a record, and rejects other kinds of objects", () => {
+      const data = Object.assign(Object.create({ inherited: 1 }) as object, { own: 2 });
+      assert.deepEqual(codec.decode(codec.encode({ data })), { ...empty, data: { own: 2 } });
+      for (const other of [new Map([["a", 1]]), ["a"], "a"]) {
+        assert.throws(() => codec.encode({ data: other }), { code: "type", path: "$.data" });
+      }
     });
 
     it("counts unknown fields against the limit on the decoded size", (t) => {

@@ -6,6 +6,7 @@ import { keyChecker } from "../engine/unknown-keys.ts";
 import { isBytes, mapPairs, recordPairs } from "../engine/values.ts";
 import { toUuid } from "../kinds/uuid.ts";
 import { itemsOf, type ListContainer } from "./containers.ts";
+import { hasEscapes } from "./escaped-text.ts";
 import { type EnumChoices, tablesOf } from "../engine/enums.ts";
 import { assertPlainObject, isPlainName, mayBeUndefined, type MemberBase, type MessageForm } from "./members.ts";
 
@@ -68,15 +69,13 @@ export class EncoderSource extends Source {
       return members.map((_, i) => this.bind(`v[${i}]`));
     }
     this.line('if(typeof v!=="object"||v===null)bad();');
-    if (isStrict)
-      this.line(
-        `${this.external(
-          keyChecker(
-            members.map(({ name }) => name),
-            typeName,
-          ),
-        )}(v);`,
-      );
+    if (isStrict) {
+      const names = members.map(({ name }) => name);
+      const [list, check] = [names, keyChecker(names, typeName)].map((value) => this.external(value));
+      // Properties are usually in the order of declaration. V8 optimizes this loop per type, unlike the shared check.
+      const next = `while(i<${names.length}&&${list}[i]!==k)i++;`;
+      this.line(`let i=0;for(const k in v){${next}if(i++===${names.length}){${check}(v);break;}}`);
+    }
     const values = members.map(({ name, skipsNull }) => {
       const member = isPlainName(name) ? `v.${name}` : `${this.external(getOwn)}(v,${this.external(name)})`;
       return this.bind(skipsNull === true ? `${member}??undefined` : member);
@@ -112,6 +111,17 @@ export class EncoderSource extends Source {
   writeString(v: string, isUuid: boolean): void {
     if (isUuid) this.line(`p=Z(p,${this.external(toUuid)}(${v}),${this.reserved});`);
     else this.line(`if(typeof ${v}!=="string")bad();p=Z(p,${v},${this.reserved});`);
+  }
+
+  /**
+   * Like {@link writeString}, but bails out for a string with escaped bytes, which only the interpreter writes.
+   *
+   * @param prefixBytes the size of the shortest length prefix. A string with one byte per character is not searched
+   */
+  writeUnescaped(v: string, prefixBytes: number): void {
+    const start = this.bind(`p+${prefixBytes}`);
+    this.writeString(v, false);
+    this.line(`if(p-${start}!==${v}.length&&${this.external(hasEscapes)}(${v}))bad();`);
   }
 
   /** Emits the statements that check and write a byte string. */

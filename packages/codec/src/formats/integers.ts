@@ -99,14 +99,20 @@ export function integerChecker(
   const [wireMin, wireMax] = wireRange;
   const isBigint = isBigintType(type);
   const acceptsBoth = type === "integer" || type.includes("int64");
+  // Comparing a number with a bigint is slow, so each has its own bounds.
+  const bounds = [min > wireMin ? min : wireMin, max < wireMax ? max : wireMax];
+  const [leastNumber, greatestNumber] = bounds.map(Number) as [number, number];
+  const [leastBigint, greatestBigint] = bounds.map(BigInt) as [bigint, bigint];
   return (given) => {
     const value = type === "int64String" ? (parseInt64(given) ?? given) : given;
     if (typeof value !== "number" && typeof value !== "bigint") expected(type, value);
     if (!acceptsBoth && (typeof value === "bigint") !== isBigint) expected(type, value);
     if (typeof value === "number" && !Number.isSafeInteger(value)) expectedNumber(type, value);
-    if (value < min || value > max) expectedNumber(type, value);
-    if (value < wireMin || value > wireMax) expectedNumber(wireName, value);
-    return isBigint && typeof value === "number" ? BigInt(value) : value;
+    const fits =
+      typeof value === "number"
+        ? value >= leastNumber && value <= greatestNumber
+        : value >= leastBigint && value <= greatestBigint;
+    return fits ? value : expectedNumber(value < min || value > max ? type : wireName, value);
   };
 }
 
@@ -120,7 +126,10 @@ export function integerJoiner(
   return (low, high) => {
     let value: number | bigint = isBigint ? toBigint(low, high, isSigned) : toNumber(low, high, isSigned);
     if (type === "integer" && !Number.isSafeInteger(value)) value = toBigint(low, high, isSigned);
-    if (value < min || value > max) fail("range", `expected ${type}, got ${toBigint(low, high, isSigned)}`);
+    // Every bigint type includes the values whose highest bit is clear.
+    const isSurelyInRange = isBigint && high >> 31 === 0;
+    if (!isSurelyInRange && (value < min || value > max))
+      fail("range", `expected ${type}, got ${toBigint(low, high, isSigned)}`);
     return type === "int64String" ? String(value) : value;
   };
 }
