@@ -1,9 +1,11 @@
 // `npm run bench -- protobuf [--quick] [--only Greet,Order]`: Pipit's Protobuf beside protobufjs and protobuf-es.
 //
 // Each message has a process of its own, in which all implementations are measured in turns. Ratios are to the fastest peer; the goal follows.
+// Without `--only`, a second table compares generated contracts with hand-written ones, for Protobuf and Thrift.
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
+import { compareGenerated } from "./protobuf/generated.ts";
 import { pipitName } from "./protobuf/implementations.ts";
 import { messages } from "./protobuf/messages.ts";
 import type { RowRequest, RowResult } from "./protobuf/row.ts";
@@ -43,6 +45,7 @@ for (const { name, title } of wanted) {
 }
 console.log("Ratios to the fastest peer, then the ns to encode / decode one message:\n");
 printTable(["message", "bytes", "encode", "decode", pipitName, "protobufjs", "protobuf-es"], rows);
+if (only === undefined) await compareGenerated(pace);
 
 /** Measures one message in a new process. */
 async function row(request: RowRequest): Promise<RowResult[]> {

@@ -34,7 +34,8 @@ export interface BenchMessage {
 
 const Address = struct({ street: string, city: string, zip: string, country: string });
 const Item = struct({ sku: string, name: string, quantity: u32, price: f64 });
-const Order = struct({
+/** The hand-written contract of the order. */
+export const Order = struct({
   id: u32,
   customer: string,
   email: string,
@@ -58,7 +59,7 @@ const Order = struct({
 });
 
 /** The order of the benchmark of calls, with eleven items. */
-const order = {
+export const order = {
   ...sampleOrder,
   coupon: "AUTUMN-2026-A",
   channel: "online shop, phone",
@@ -71,7 +72,7 @@ const order = {
 };
 
 /** The contract of `Order` that `pipit generate` writes. */
-const generatedOrder = losslessCodecs()(parseProto(proto).types.get("bench.Order") as ProtoMessage);
+export const generatedOrder = losslessCodecs()(parseProto(proto).types.get("bench.Order") as ProtoMessage);
 
 export const messages: readonly BenchMessage[] = [
   { name: "Greet", title: "a greeting", codec: struct({ name: string }), value: { name: "world" } },

@@ -2,7 +2,8 @@
 import { once } from "node:events";
 import * as grpc from "@grpc/grpc-js";
 import { loadSync } from "@grpc/proto-loader";
-import { chunk, job, makeRecords, metadataSource, profile, readTls, runRounds } from "./program.ts";
+import { chunk, job, metadataSource, profile, readTls, runRounds } from "./program.ts";
+import { makeRecords } from "./records.ts";
 
 type Unary<Request = unknown> = grpc.handleUnaryCall<Request, unknown>;
 type Query = { readonly count: number };

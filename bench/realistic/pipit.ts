@@ -1,7 +1,8 @@
 // Pipit as a server or a client; see program.ts.
 import * as p from "pipit";
 import { Bench as Generated, idl, Small, type SmallInput } from "./bench.gen.ts";
-import { chunk, job, makeRecords, metadataSource, profile, readTls, runRounds } from "./program.ts";
+import { chunk, job, metadataSource, profile, readTls, runRounds } from "./program.ts";
+import { makeRecords } from "./records.ts";
 
 const Echoed = job.zod ? ((await zodSmall()) as typeof Small) : Small;
 const echo = p.unary(Echoed, Echoed, job.once ? { idempotency: "once" } : {});

@@ -51,17 +51,6 @@ export const profile = { name: "Ada L.", score: 3.25, weight: 61.5, active: true
 /** A message of the download. */
 export const chunk = { data: Buffer.alloc(65_536, 7) };
 
-/** Makes the 100 records that servers return. */
-export function makeRecords() {
-  return Array.from({ length: 100 }, (_, i) => ({
-    id: `rec-${String(i * 7919).padStart(12, "0")}`,
-    title: `A title of the record ${i}`,
-    quantity: i + 1,
-    created: { seconds: 1_700_000_000 + i, nanos: 123_000_000 },
-    labels: { region: "eu-west-1", tier: "standard" },
-  }));
-}
-
 /** Returns a function that gives the metadata of the next call. Ids repeat after 8,192 calls: no header table holds that many. */
 export function metadataSource(users: number): () => Record<string, string> {
   const hex = (bytes: number): string => randomBytes(bytes).toString("hex");
