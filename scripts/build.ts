@@ -63,17 +63,15 @@ async function bundle(entries: string[], output: OutputOptions, input: InputOpti
 
 /** Bundles all packages as CommonJS. ES modules re-export it, so that `import` and `require` give the same copy. */
 async function bundleForNode(): Promise<void> {
+  // A group also takes all that its module imports.
   const groups = [
-    // Without `protocol/src/testing`, which loads `node:test`.
-    {
-      name: "main",
-      test: /packages.(codec|core|connection|protocol|transport-tcp|client|server|balancer).src.(?!testing)/,
-    },
-    { name: "grpc", test: /packages.(idl|protobuf|grpc).src/ },
+    { name: "main", test: /pipit.src.index\.ts/ },
+    { name: "grpc", test: /pipit.src.grpc\.ts/ },
   ];
   const chunks = await bundle(
     stems,
-    { ...commonJs, dir: "dist/pipit-node", codeSplitting: { groups } },
+    // V8 keeps the source text, and needs two bytes per character unless all are Latin-1.
+    { ...commonJs, dir: "dist/pipit-node", charset: "ascii", codeSplitting: { groups } },
     {
       external: /^(@opentelemetry\/|node:)/,
       resolve: { conditionNames: ["pipit-source", "node", "import"] },
