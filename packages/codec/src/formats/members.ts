@@ -91,13 +91,8 @@ export class MemberLayout {
   readonly #checkKeys: ((object: object) => void) | undefined;
 
   constructor({ form, members, isStrict, typeName }: MessageShape) {
-    this.#checkKeys =
-      isStrict === true
-        ? keyChecker(
-            members.map(({ name }) => name),
-            typeName,
-          )
-        : undefined;
+    const names = members.map(({ name }) => name);
+    this.#checkKeys = isStrict === true ? keyChecker(names, typeName) : undefined;
     this.#form = form;
     this.#members = members;
     this.#inherited = members.map(({ name }) => name in Object.prototype);

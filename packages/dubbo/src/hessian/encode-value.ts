@@ -329,14 +329,10 @@ const keyCheckers = new WeakMap<object, (object: object) => void>();
 /** Rejects keys that a `message` does not declare. */
 function checkKeys(schema: SchemaOf<"struct">, value: object): void {
   let check = keyCheckers.get(schema);
-  if (check === undefined)
-    keyCheckers.set(
-      schema,
-      (check = keyChecker(
-        schema.fields.map(({ name }) => name),
-        schema.name,
-      )),
-    );
+  if (check === undefined) {
+    const names = schema.fields.map(({ name }) => name);
+    keyCheckers.set(schema, (check = keyChecker(names, schema.name)));
+  }
   check(value);
 }
 
