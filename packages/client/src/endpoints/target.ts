@@ -1,5 +1,5 @@
 import type { InstanceView, Registry } from "@pipit/core";
-import { describeValue, syncResult, rejectNacos } from "@pipit/core/internal";
+import { describeValue, formatAddress, syncResult, rejectNacos } from "@pipit/core/internal";
 import type { ResolvedEndpoint } from "./route.ts";
 
 /** The servers that a client calls: an address, a list of addresses, or a registry that resolves service names. */
@@ -71,8 +71,7 @@ export function parseTarget(
  * `host:port`, with brackets around an IPv6 host. A `host` that is a whole address (`unix:/path`) is returned as it is.
  */
 export function addressOf(host: string, port: number): string {
-  if (host.startsWith("unix:")) return host;
-  return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
+  return host.startsWith("unix:") ? host : formatAddress(host, port);
 }
 
 /** Parses an address, a URL, or a gRPC name such as `dns:///host:port`, whose port defaults to 443. */

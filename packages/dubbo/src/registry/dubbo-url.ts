@@ -1,3 +1,4 @@
+import { formatAddress } from "@pipit/core/internal";
 import { type VersionAndGroup, wildcard } from "../calls/provider-target.ts";
 
 /*
@@ -19,8 +20,7 @@ export interface DubboUrl {
 /** Encodes a URL as a znode name. */
 export function encodeUrl({ scheme, host, port, service, parameters }: DubboUrl): string {
   const query = Array.from(parameters, ([name, value]) => `${name}=${value}`).join("&");
-  const authority = host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
-  return encodeURIComponent(`${scheme}://${authority}/${service}?${query}`);
+  return encodeURIComponent(`${scheme}://${formatAddress(host, port)}/${service}?${query}`);
 }
 
 /**

@@ -10,7 +10,7 @@ import {
   type Transport,
   unary,
 } from "@pipit/core";
-import { startPeerTimeout } from "@pipit/core/internal";
+import { formatAddress, startPeerTimeout } from "@pipit/core/internal";
 import { dubbo } from "../transport/dubbo.ts";
 import type { ApplicationInstance } from "./application-instance.ts";
 
@@ -35,8 +35,7 @@ export function fetchMetadata({ application, host, revision, metadataService }: 
     version: "1.0.0",
     overloads: { getMetadataInfo: ["java.lang.String"] },
   });
-  const address = host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
-  return callOnce(transport, address, MetadataService.methods.getMetadataInfo, revision);
+  return callOnce(transport, formatAddress(host, port), MetadataService.methods.getMetadataInfo, revision);
 }
 
 /** Makes a single call on a dedicated connection. */
