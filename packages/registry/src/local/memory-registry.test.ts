@@ -22,3 +22,15 @@ test("a registry refuses iterators beyond its limit, and accepts one after anoth
   await one.return?.();
   assert.equal((await two.next()).done, false);
 });
+
+test("registering many instances builds one snapshot, for the first reader", async () => {
+  const registry = memoryRegistry();
+  for (let i = 0; i < 100; i++) await registry.register(registration(`i${i}`));
+  const listed = await registry.list(suiteService);
+  assert.deepEqual([listed.instances.length, listed.revision], [100, 1]);
+  for (let i = 100; i < 200; i++) await registry.register(registration(`i${i}`));
+  for await (const watched of registry.watch(suiteService)) {
+    assert.deepEqual([watched.instances.length, watched.revision], [200, 2]);
+    break;
+  }
+});

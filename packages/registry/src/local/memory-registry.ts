@@ -30,6 +30,9 @@ export function memoryRegistry(options: MemoryRegistryOptions = {}): Registry {
 class MemoryRegistry implements Registry {
   readonly #hub: SnapshotHub;
   readonly #services = new Map<string, Map<string, LeaseEntry>>();
+  readonly #watched = new Set<string>();
+  /** The services whose snapshot is out of date, because nobody has read them since their last change. */
+  readonly #unpublished = new Set<string>();
   readonly #maxInstances: number;
   readonly #leasePort: LeasePort = {
     change: (entry, next, action) => this.#change(entry, next, action),
@@ -40,7 +43,13 @@ class MemoryRegistry implements Registry {
 
   constructor(options: MemoryRegistryOptions) {
     this.#maxInstances = options.maxInstances ?? defaultMaxInstances;
-    this.#hub = new SnapshotHub({ maxWatchers: options.maxWatchers });
+    this.#hub = new SnapshotHub({
+      maxWatchers: options.maxWatchers,
+      onWatched: (service, isWatched) => {
+        this.#watched[isWatched ? "add" : "delete"](service);
+        this.#publish(service);
+      },
+    });
   }
 
   async register(registration: Registration): Promise<Lease> {
@@ -64,6 +73,7 @@ class MemoryRegistry implements Registry {
   }
 
   list(service: string): Promise<Snapshot> {
+    this.#publish(service);
     return this.#hub.list(service);
   }
 
@@ -78,7 +88,7 @@ class MemoryRegistry implements Registry {
     const entries = getOrInsert(this.#services, service, () => new Map());
     if (!entries.has(id)) this.#instanceCount += 1;
     entries.set(id, entry);
-    this.#publish(service);
+    this.#onChange(service);
   }
 
   #change(entry: LeaseEntry, next: Readonly<LeaseEntry>, action: string): void {
@@ -88,7 +98,7 @@ class MemoryRegistry implements Registry {
     if (current !== entry) throw lostLeaseError(entry, action, current);
     if (next.instance === entry.instance && next.draining === entry.draining) return;
     Object.assign(entry, next);
-    this.#publish(service);
+    this.#onChange(service);
   }
 
   #remove(entry: LeaseEntry): void {
@@ -98,10 +108,17 @@ class MemoryRegistry implements Registry {
     entries.delete(id);
     if (entries.size === 0) this.#services.delete(service);
     this.#instanceCount -= 1;
-    this.#publish(service);
+    this.#onChange(service);
+  }
+
+  /** A snapshot copies all instances, so it waits for a reader. An empty one does not: it frees the service's memory. */
+  #onChange(service: string): void {
+    this.#unpublished.add(service);
+    if (this.#watched.has(service) || !this.#services.has(service)) this.#publish(service);
   }
 
   #publish(service: string): void {
+    if (!this.#unpublished.delete(service)) return;
     const views = [];
     for (const { instance, draining } of this.#services.get(service)?.values() ?? []) {
       views.push(Object.freeze({ ...instance, state: draining ? ("draining" as const) : ("up" as const) }));
