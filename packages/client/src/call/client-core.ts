@@ -134,7 +134,7 @@ export class ClientCore {
     return this.#transport.canSendMetadata?.(name, value) ?? true;
   }
 
-  get routes(): Iterable<Route> {
+  get routes(): readonly Route[] {
     return [...this.#routes.values()].flatMap((route) => route.all);
   }
 
@@ -312,7 +312,7 @@ export class ClientCore {
       random,
       home: this.#home,
       waiting: this.waiting,
-      onChange: () => this.#recount(),
+      onChange: () => this.routes.forEach((route) => route.onChange(channel)),
       onEvidence: (evidence) => this.#report(channel, evidence),
       onStall: (stalled, waitedMs) => hedgeStalledCalls(this, stalled, waitedMs),
       onGone: () => this.#channels.onGone(channel),
@@ -321,18 +321,11 @@ export class ClientCore {
     return channel;
   }
 
-  #recount(): void {
-    for (const route of this.routes) route.recount();
-  }
-
   /** Reports a connection failure to the service registry, once for each registered instance that uses the channel. */
   #report(channel: EndpointChannel, evidence: Evidence): void {
     const { target } = this;
     if (target.type !== "registry") return;
-    const ids = new Set<string>();
-    for (const route of this.routes) {
-      for (const endpoint of route.endpoints) if (endpoint.channel === channel) ids.add(endpoint.id);
-    }
+    const ids = new Set(this.routes.flatMap((route) => route.idsOf(channel)));
     const { registry } = target;
     for (const id of ids) this.#home.runInAsyncScope(callListener, undefined, () => registry.report?.(id, evidence));
   }

@@ -33,7 +33,7 @@ test("picks exclude no endpoint any more when the memory of a missing method has
   });
   route.update([{ id: "a", address: "a" }]);
   lacking.add(go);
-  route.recount();
+  route.onChange(channel);
   route.pickFirst(undefined, go);
   assert.deepEqual(excludes, [true]);
   nowMs += 10_000;
@@ -41,6 +41,33 @@ test("picks exclude no endpoint any more when the memory of a missing method has
   for (let count = 0; count < 3; count++) route.pickFirst(undefined, go);
   // The first pick notices that it has expired.
   assert.deepEqual(excludes, [true, false, false]);
+});
+
+test("the work for endpoints that fail one after the other is proportional to their number", () => {
+  const readsFor = (count: number): number => {
+    let reads = 0;
+    const state = { failing: false, isLacking: false, failOver: () => undefined };
+    const counting: ProxyHandler<object> = { get: (target, key) => (reads++, Reflect.get(target, key) as unknown) };
+    const route = new Route({
+      text: "",
+      policy: "",
+      balancer: { update: () => undefined, pick: () => undefined },
+      clock: systemClock,
+      waiting: {} as WaitLimit,
+      openChannel: () => new Proxy({ ...state }, counting) as EndpointChannel,
+      closeChannel: () => undefined,
+    });
+    route.update(Array.from({ length: count }, (_, i) => ({ id: `i${i}`, address: `a${i}` })));
+    for (const { id, channel } of route.endpoints) {
+      channel.failing = true;
+      route.onChange(channel);
+      assert.deepEqual(route.idsOf(channel), [id]);
+    }
+    assert.equal(route.isAvailable(), false);
+    return reads;
+  };
+  const [few, many] = [readsFor(20), readsFor(200)];
+  assert.ok(many < 11 * few, `${few} reads for 20 endpoints, and ${many} for 200`);
 });
 
 /** A route with the default balancer, and the addresses of its open channels. */

@@ -8,7 +8,7 @@ import type {
   Result,
 } from "@pipit/balancer";
 import { type Clock, type Method, type Registry, RpcError } from "@pipit/core";
-import { callListener, isPrintableError, syncResult, warn } from "@pipit/core/internal";
+import { callListener, getOrInsert, isPrintableError, syncResult, warn } from "@pipit/core/internal";
 import { debug } from "#debug";
 import type { Breaker } from "./breaker.ts";
 import type { EndpointChannel } from "./endpoint-channel.ts";
@@ -78,6 +78,10 @@ export class Route implements WaitQueue {
   readonly #pool: PolicyBalancer<RouteEndpoint>["pool"] | undefined;
   readonly #breaker: Breaker | undefined;
   #endpoints: readonly RouteEndpoint[] = [];
+  /** The ids of the endpoints, by channel. Several endpoints may have the same address. */
+  #ids = new Map<EndpointChannel, string[]>();
+  /** The channels of this route that are failing. */
+  #failing = new Set<EndpointChannel>();
   #resolved = false;
   /** Suffix of the "No endpoints" error message that explains why there are none. Empty if no reason is known. */
   #whyNone = "";
@@ -87,7 +91,6 @@ export class Route implements WaitQueue {
   #emptiedAtMs = Number.NEGATIVE_INFINITY;
   #cancelCheck: (() => void) | undefined;
   #checkCount = 0;
-  #failingCount = 0;
   /** Whether any endpoint recently rejected a method as unimplemented. May stay true a while after that expires. */
   #hasMissingMethods = false;
 
@@ -136,7 +139,8 @@ export class Route implements WaitQueue {
   update(resolved: readonly ResolvedEndpoint[], whyNone = ""): void {
     const { balancer, openChannel, closeChannel } = this.#options;
     const before = this.#endpoints;
-    const endpoints = resolved.map((endpoint) => ({ ...endpoint, channel: openChannel(endpoint) }));
+    // With the spread first, V8 would give each endpoint its own hidden class, and every read would miss its cache.
+    const endpoints = resolved.map((endpoint) => ({ channel: openChannel(endpoint), ...endpoint }));
     try {
       balancer.update(endpoints);
     } catch (error) {
@@ -145,7 +149,7 @@ export class Route implements WaitQueue {
       for (const { channel } of endpoints) closeChannel(channel);
       throw error;
     }
-    this.#endpoints = endpoints;
+    this.#setEndpoints(endpoints);
     this.#whyNone = whyNone;
     if (endpoints.length === 0 && before.some(({ channel }) => channel.hasServed)) {
       this.#emptiedAtMs = this.#options.clock.now();
@@ -154,7 +158,7 @@ export class Route implements WaitQueue {
     for (const { channel } of before) closeChannel(channel);
     const first = !this.#resolved;
     this.#resolved = true;
-    this.recount();
+    this.#resumeIfUsable(this.#failing);
     // Calls that waited for name resolution resume (and usually fail) even if there are no endpoints.
     if (first || this.#endpoints.length > 0) this.#waiters.resume();
   }
@@ -178,18 +182,18 @@ export class Route implements WaitQueue {
     this.#lastThrown = error;
   }
 
-  /** Recounts the endpoints that are failing or lack methods, and resumes waiting calls if any endpoint is usable. */
-  recount(): void {
-    this.#failingCount = 0;
-    this.#hasMissingMethods = this.#endpoints.some(hasMissingMethods);
-    let usable = 0;
-    for (const { channel } of this.#endpoints) {
-      if (channel.failing) this.#failingCount++;
-      else usable++;
-    }
-    if (usable === 0) return;
-    this.#waiters.resume();
-    if (this.#failingCount > 0) for (const { channel } of this.#endpoints) channel.failOver();
+  /** Returns the ids of the endpoints that use a channel. */
+  idsOf(channel: EndpointChannel): readonly string[] {
+    return this.#ids.get(channel) ?? [];
+  }
+
+  /** Records that a channel has begun or ceased to fail or to lack methods. Ignores the channels of other routes. */
+  onChange(channel: EndpointChannel): void {
+    if (!this.#ids.has(channel)) return;
+    this.#hasMissingMethods ||= channel.isLacking;
+    if (channel.failing) this.#failing.add(channel);
+    else this.#failing.delete(channel);
+    this.#resumeIfUsable(channel.failing ? [channel] : this.#failing);
   }
 
   /** Reports an attempt's result to the circuit breaker. Returns whether the breaker opened. */
@@ -202,7 +206,7 @@ export class Route implements WaitQueue {
    * Picks an endpoint for a first attempt, preferring reachable ones that have the method. Usually allocates nothing.
    */
   pickFirst(hashKey: string | undefined, method: Method): RoutePick | undefined {
-    if (this.#failingCount === 0 && !this.#hasMissingMethods) {
+    if (this.#failing.size === 0 && !this.#hasMissingMethods) {
       return hashKey === undefined ? this.#options.balancer.pick() : this.#pick(hashKey, undefined);
     }
     // Missing methods expire without an event, so check again.
@@ -283,10 +287,25 @@ export class Route implements WaitQueue {
   /** Shuts down a service's load balancing: fails the calls that wait for an endpoint, and releases its channels. */
   close(error: RpcError): void {
     const channels = this.#endpoints.map(({ channel }) => channel);
-    this.#endpoints = [];
+    this.#setEndpoints([]);
     callListener(() => this.#options.balancer.update([]));
     this.#waiters.giveUp(error);
     for (const channel of channels) this.#options.closeChannel(channel);
+  }
+
+  #setEndpoints(endpoints: readonly RouteEndpoint[]): void {
+    this.#endpoints = endpoints;
+    this.#ids = new Map();
+    for (const { id, channel } of endpoints) getOrInsert(this.#ids, channel, () => []).push(id);
+    this.#failing = new Set(endpoints.filter(isFailing).map(({ channel }) => channel));
+    this.#hasMissingMethods = endpoints.some(hasMissingMethods);
+  }
+
+  /** If any endpoint is usable, resumes the calls that wait for one, or for a stalled server among `failing`. */
+  #resumeIfUsable(failing: Iterable<EndpointChannel>): void {
+    if (this.#failing.size === this.#ids.size) return;
+    this.#waiters.resume();
+    for (const channel of failing) channel.failOver();
   }
 
   #registryReason(): string | undefined {
