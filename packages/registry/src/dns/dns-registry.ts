@@ -5,7 +5,7 @@ import { withDebugLog } from "../support/debug-log.ts";
 import { guardListener } from "../support/user-function.ts";
 import type { Clock } from "../system/clock.ts";
 import { type DnsEndpoint, DnsLookup, type DnsResolver, type DnsRound, parseDnsQuery } from "./dns-lookup.ts";
-import { createInstance } from "../instances/instance.ts";
+import { createInstance, withState } from "../instances/instance.ts";
 import { nameIn } from "../instances/service-names.ts";
 import { SnapshotHub } from "../instances/snapshot-hub.ts";
 import { systemClock } from "../system/system-clock.ts";
@@ -300,7 +300,7 @@ const statesByRank: readonly InstanceState[] = ["up", "suspect", "stale"];
 
 function createView(service: string, { id, host, port, weight, name, rank }: DnsEndpoint): InstanceView {
   const instance = createInstance({ id, service, host, port, weight, metadata: { "dns.name": name } }, 0);
-  return Object.freeze({ ...instance, state: statesByRank[rank] ?? "stale" });
+  return withState(instance, statesByRank[rank] ?? "stale");
 }
 
 /** The default `onEvent`: warns of a DNS name without an address, whose only other symptom is failing calls. */

@@ -2,6 +2,7 @@ import type { InstanceState, InstanceView } from "@pipit/core";
 import { getOrInsert } from "@pipit/core/internal";
 import { isLocal } from "../support/address.ts";
 import { EmptyProtection, type EmptyProtectionOptions } from "../instances/empty-protection.ts";
+import { withState } from "../instances/instance.ts";
 import type { MemberState, RecordChange } from "../gossip/interface/types.ts";
 import { decodeInstance, type InstanceRecord, InstanceRecordError } from "./instance-record.ts";
 
@@ -159,7 +160,7 @@ export class ServiceView {
 }
 
 function viewOf(entry: Entry, state: InstanceState): InstanceView {
-  if (entry.view?.state !== state) entry.view = Object.freeze({ ...entry.record.instance, state });
+  if (entry.view?.state !== state) entry.view = withState(entry.record.instance, state);
   return entry.view;
 }
 

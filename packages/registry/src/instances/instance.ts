@@ -1,4 +1,4 @@
-import type { Instance, InstanceUpdate, Registration } from "@pipit/core";
+import type { Instance, InstanceState, InstanceUpdate, InstanceView, Registration } from "@pipit/core";
 import { checkedTag } from "@pipit/core/internal";
 
 /** Maximum length of an instance id or host, in UTF-16 units. Enough for a host name and a UUID. */
@@ -130,4 +130,10 @@ function assertString(id: string, field: string, value: unknown): void {
 
 function show(value: unknown): string {
   return typeof value === "string" ? JSON.stringify(value) : String(value);
+}
+
+/** Returns an instance as snapshots list it. */
+export function withState(instance: Instance, state: InstanceState): InstanceView {
+  // With a spread, V8 would give each view its own hidden class, and every read would miss its cache.
+  return Object.freeze(Object.assign({}, instance, { state }));
 }

@@ -1,6 +1,6 @@
 import type { Lease, Registration, Registry, Snapshot, WatchOptions } from "@pipit/core";
 import { getOrInsert } from "@pipit/core/internal";
-import { createInstance } from "../instances/instance.ts";
+import { createInstance, withState } from "../instances/instance.ts";
 import { assertNewer, createLease, type LeaseEntry, type LeasePort, lostLeaseError } from "../instances/lease.ts";
 import { SnapshotHub } from "../instances/snapshot-hub.ts";
 
@@ -121,7 +121,7 @@ class MemoryRegistry implements Registry {
     if (!this.#unpublished.delete(service)) return;
     const views = [];
     for (const { instance, draining } of this.#services.get(service)?.values() ?? []) {
-      views.push(Object.freeze({ ...instance, state: draining ? ("draining" as const) : ("up" as const) }));
+      views.push(withState(instance, draining ? "draining" : "up"));
     }
     this.#hub.publish(service, views);
   }

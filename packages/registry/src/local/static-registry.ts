@@ -1,7 +1,7 @@
 import type { InstanceView, Lease, Registration, Registry, Snapshot, WatchOptions } from "@pipit/core";
 import { formatAddress } from "@pipit/core/internal";
 import { parseAddress } from "../support/address.ts";
-import { createInstance } from "../instances/instance.ts";
+import { createInstance, withState } from "../instances/instance.ts";
 import { SnapshotHub } from "../instances/snapshot-hub.ts";
 
 /** A fixed address (`"host:port"`, `"[v6]:port"` or `"unix:/path"`) or instance. The default id is the address. */
@@ -65,5 +65,5 @@ class StaticRegistry implements Registry {
 function createView(service: string, address: StaticAddress): InstanceView {
   const given: StaticInstance = typeof address === "string" ? parseAddress(address) : address;
   const id = given.id ?? (given.port === 0 ? given.host : formatAddress(given.host, given.port));
-  return Object.freeze({ ...createInstance({ ...given, id, service }, 1), state: "up" });
+  return withState(createInstance({ ...given, id, service }, 1), "up");
 }

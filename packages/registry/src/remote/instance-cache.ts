@@ -1,6 +1,7 @@
 import type { InstanceView } from "@pipit/core";
 import { getOrInsert } from "@pipit/core/internal";
 import { EmptyProtection, type EmptyProtectionOptions } from "../instances/empty-protection.ts";
+import { withState } from "../instances/instance.ts";
 
 /** Options of {@link InstanceCache}. */
 export interface InstanceCacheOptions {
@@ -97,6 +98,6 @@ export class InstanceCache {
   }
 
   #staleView(view: InstanceView): InstanceView {
-    return getOrInsert(this.#staleViews, view, () => Object.freeze({ ...view, state: "stale" }));
+    return getOrInsert(this.#staleViews, view, () => withState(view, "stale"));
   }
 }

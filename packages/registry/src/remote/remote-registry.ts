@@ -12,7 +12,7 @@ import { describeValue, messageOf } from "@pipit/core/internal";
 import { withDebugLog } from "../support/debug-log.ts";
 import { guardListener } from "../support/user-function.ts";
 import type { Clock } from "../system/clock.ts";
-import { assertReachable, createInstance } from "../instances/instance.ts";
+import { assertReachable, createInstance, withState } from "../instances/instance.ts";
 import { assertNewer, createLease, type LeaseEntry, type LeasePort, lostLeaseError } from "../instances/lease.ts";
 import { SnapshotHub } from "../instances/snapshot-hub.ts";
 import { systemClock } from "../system/system-clock.ts";
@@ -219,7 +219,7 @@ class RemoteRegistry implements Registry {
     const state = draining ? "draining" : "up";
     let view = this.#views.get(instance);
     if (view?.state !== state) {
-      view = Object.freeze({ ...instance, state });
+      view = withState(instance, state);
       this.#views.set(instance, view);
     }
     return view;

@@ -2,6 +2,7 @@ import type { InstanceView, Random } from "@pipit/core";
 import { getOrInsert } from "@pipit/core/internal";
 import type { Clock } from "../system/clock.ts";
 import type { EmptyProtectionOptions } from "../instances/empty-protection.ts";
+import { withState } from "../instances/instance.ts";
 import { backoffMs } from "./backoff.ts";
 import type { WatchListener, RegistryDriver, RemoteEntry } from "./driver.ts";
 import { InstanceCache } from "./instance-cache.ts";
@@ -157,9 +158,7 @@ function newestById(entries: readonly RemoteEntry[], owner: string): InstanceVie
 const views = new WeakMap<RemoteEntry, InstanceView>();
 
 function viewOf(entry: RemoteEntry): InstanceView {
-  return getOrInsert(views, entry, () =>
-    Object.freeze({ ...entry.instance, state: entry.draining ? "draining" : "up" }),
-  );
+  return getOrInsert(views, entry, () => withState(entry.instance, entry.draining ? "draining" : "up"));
 }
 
 function actionOf(service: string): string {
