@@ -21,7 +21,7 @@ import {
   unary,
 } from "@pipit/protocol";
 import { seededRandom, type VirtualClock, virtualClock } from "@pipit/simulation";
-import { bindAny, clientPreface, frame, serverPreface } from "./support/raw-peer.ts";
+import { bindAny, clientPreface, clientPrefaceWith, frame, serverPreface, u32le } from "./support/raw-peer.ts";
 import { RecordedCall } from "./support/recorded-call.ts";
 
 /*
@@ -188,6 +188,22 @@ test("once its request is decoded, a call at the server keeps nothing of what ca
   await collect(clock);
   assert.equal(isKept(came), false);
   assert.ok(calls.every(({ open, requestBytes }) => open && requestBytes.length === 0));
+});
+
+test("a connection does not keep an offered request alive after it is decoded", { skip }, async () => {
+  const world = scene();
+  const { clock, stream } = world;
+  const calls = await listenTo(world);
+  const message = encodeMessage(Any.methods.echo, "request", "x".repeat(60_000));
+  stream.receive(clientPrefaceWith(0x08), bindAny(0, "any.Any", "echo"));
+  stream.receive(frame(0x01, 0, [0, 0x23], u32le(message.length)));
+  await clock.advance(10);
+  stream.receive(frame(0x09, 0, message));
+  const assembled = calls.map(({ requestBytes }) => new WeakRef(requestBytes.buffer));
+  assert.equal(calls[0]?.decodeRequest(), "x".repeat(60_000));
+  stream.receive(frame(0x0d, 0, Buffer.alloc(8)));
+  await collect(clock);
+  assert.deepEqual(assembled.map(isKept), [false]);
 });
 
 test("the server keeps nothing of what follows an HTTP request that it has answered", { skip }, async () => {

@@ -151,9 +151,10 @@ export class IncomingMessages<S extends SessionStream> {
     if (reservation === undefined) this.#memory.addBuffered(part.length);
     if (buffer.size < totalBytes) return;
     this.completed++;
+    const { bytes } = buffer;
     this.drop(state);
-    if (packed === undefined) this.arrive(stream, new Reader(buffer.bytes), charge);
-    else this.#decompress(stream, state, buffer.bytes, packed, charge);
+    if (packed === undefined) this.arrive(stream, new Reader(bytes), charge);
+    else this.#decompress(stream, state, bytes, packed, charge);
   }
 
   /** Skips a chunk of a rejected or dropped message. @throws ProtocolFault if it exceeds the announced size */
@@ -186,6 +187,8 @@ export class IncomingMessages<S extends SessionStream> {
       this.#memory.addBuffered(-assembly.buffer.size);
       this.begunBytes -= assembly.totalBytes;
     } else if (this.#granted?.delete(assembly) !== true) this.offeredItemBytes -= assembly.charge;
+    // The timer of `GrantTimeout` may still refer to the assembly.
+    assembly.buffer.reset(undefined, assembly.buffer.size);
     assembly.reservation?.release();
   }
 
