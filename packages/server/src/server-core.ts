@@ -82,6 +82,8 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
   readonly resolved: ResolvedServerOptions;
   readonly #access: AccessControl;
   readonly #admission: Admission<QueuedCall>;
+  /** The calls that have a slot above the concurrency limit. */
+  readonly #reserved = new Set<ServerCall>();
   /** Defers calls while the event loop is busy. Undefined, like the method limiters, if `overloadProtection` is off. */
   readonly #scheduler: CallScheduler | undefined;
   readonly #limiters: MethodLimiters | undefined;
@@ -250,7 +252,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
   }
 
   freeSlot(call: ServerCall): void {
-    this.#admission.free(call.incoming.source);
+    this.#admission.free(call.incoming.source, this.#reserved.size > 0 && this.#reserved.delete(call));
   }
 
   countCancel(call: ServerCall): void {
@@ -314,7 +316,10 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
 
   #queue(call: ServerCall): void {
     const reserve = reserveFor(call);
-    if (reserve > 0 && this.#admission.tryReserve(call.incoming.source, reserve)) return this.#admit(call);
+    if (reserve > 0 && this.#admission.tryReserve(call.incoming.source, reserve)) {
+      this.#reserved.add(call);
+      return this.#admit(call);
+    }
     const queued = new QueuedCall(call, this.resolved.maxQueueWaitMs, (gone) => this.#leaveQueue(gone));
     const decision: Decision = this.#admission.enter(queued);
     if (decision === "wait") queued.wait();

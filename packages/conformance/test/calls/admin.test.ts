@@ -210,6 +210,37 @@ test("a server at its concurrency limit answers probes, and probes that hang lea
   await Promise.all(pending);
 });
 
+test("a probe above the concurrency limit does not keep a queued call from a free slot", async (t) => {
+  const gate = () => ({ started: deferred<void>(), released: deferred<string>() });
+  const [call, probe] = [gate(), gate()];
+  const { server, client, admin, target } = await start(
+    t,
+    { token },
+    {
+      maxConcurrentCalls: 1,
+      maxQueueWaitMs: 60_000,
+      identify({ metadata }) {
+        if (!metadata.text("x-slow")) return "ada";
+        const { started, released } = metadata.text("x-slow") === "call" ? call : probe;
+        started.resolve();
+        return released.promise;
+      },
+    },
+  );
+  await using prober = createClient({ target });
+  const first = client.service(Shop).get("a", { metadata: { "x-slow": "call" } });
+  await call.started.promise;
+  const probed = prober.service(Health).check({}, { metadata: { "x-slow": "probe" }, timeoutMs: 60_000 });
+  await probe.started.promise;
+  const second = client.service(Shop).get("b");
+  // The server reads the calls of one connection in order.
+  await admin.status({}, asOperator);
+  assert.equal(server.stats().queued, 1);
+  call.released.resolve("ada");
+  assert.deepEqual(await Promise.all([first, second]).finally(() => probe.released.resolve("ada")), ["a", "b"]);
+  await probed;
+});
+
 test("a request that selects nothing known changes nothing", async (t) => {
   const { admin, lines, ready } = await start(t, { token });
   for (const name of ["Shop", "", Health.name, null, 7]) {

@@ -54,6 +54,8 @@ export class Admission<W extends Waiting> {
   readonly #mayRun = (source: CallSource): boolean => mayTake(source.running, this.#slots - this.#running, this.#slots);
   readonly #slots: number;
   #running = 0;
+  /** The slots in use above the limit. Counted apart, or a steady flow of probes would starve the queue. */
+  #reserved = 0;
   #queued = 0;
   /** When a concurrency slot was last freed while calls were queued, in milliseconds. Used to predict queue waits. */
   #lastFreeMs: number | undefined;
@@ -69,7 +71,7 @@ export class Admission<W extends Waiting> {
   }
 
   get running(): number {
-    return this.#running;
+    return this.#running + this.#reserved;
   }
 
   get queued(): number {
@@ -86,9 +88,9 @@ export class Admission<W extends Waiting> {
 
   /** Takes a slot even at the concurrency limit, unless `reserveSlots` above it are in use. Returns whether it did. */
   tryReserve(source: CallSource, reserveSlots: number): boolean {
-    if (this.#running >= this.#slots + reserveSlots) return false;
+    if (this.#reserved >= reserveSlots) return false;
     source.running++;
-    this.#running++;
+    this.#reserved++;
     return true;
   }
 
@@ -116,10 +118,13 @@ export class Admission<W extends Waiting> {
   /**
    * Frees a concurrency slot of this connection, and admits queued calls: highest criticality first, round-robin across
    * connections, oldest first within a connection. Connections over their fair share are skipped.
+   *
+   * @param isReserved whether the slot came from {@link tryReserve}
    */
-  free(source: CallSource): void {
+  free(source: CallSource, isReserved = false): void {
     source.running--;
-    this.#running--;
+    if (isReserved) this.#reserved--;
+    else this.#running--;
     if (this.#queued > 0) this.#admitWaiting();
     else if (this.#lastFreeMs !== undefined) {
       this.#lastFreeMs = undefined;
