@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { string } from "@pipit/codec";
 import { oneway, service, unary } from "@pipit/core";
 import { HandlerTable } from "./handler-table.ts";
 
@@ -26,6 +27,13 @@ test("ignoreExtraFields is rejected for a reply without a codec, whose extra fie
   const options = { ignoreExtraFields: true };
   assert.throws(() => new HandlerTable().add(Echo, { say: () => "" }, options), /needs a codec.*test\.Echo.say/);
   new HandlerTable().add(service("test.Log", { add: oneway<string>() }), { add() {} }, options);
+});
+
+test("ignoreExtraFields is rejected for a declared error without a codec", () => {
+  const schema = { "~standard": { version: 1, vendor: "test", validate: (value: unknown) => ({ value }) } } as const;
+  const Names = service("test.Names", { take: unary(string, string, { errors: { gone: string, taken: schema } }) });
+  const add = (): void => new HandlerTable().add(Names, { take: () => "" }, { ignoreExtraFields: true });
+  assert.throws(add, /needs a codec for the error taken of test\.Names.take/);
 });
 
 test("a service that is handled twice, an unknown method, and a handler that is no function are refused by name", () => {
