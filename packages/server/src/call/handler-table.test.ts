@@ -33,7 +33,7 @@ test("ignoreExtraFields is rejected for a declared error without a codec", () =>
   const schema = { "~standard": { version: 1, vendor: "test", validate: (value: unknown) => ({ value }) } } as const;
   const Names = service("test.Names", { take: unary(string, string, { errors: { gone: string, taken: schema } }) });
   const add = (): void => new HandlerTable().add(Names, { take: () => "" }, { ignoreExtraFields: true });
-  assert.throws(add, /needs a codec for the error taken of test\.Names.take/);
+  assert.throws(add, /needs codecs for the reply and errors of test\.Names.take/);
 });
 
 test("a service that is handled twice, an unknown method, and a handler that is no function are refused by name", () => {

@@ -121,10 +121,7 @@ function warnIfCallbackStyle(method: Method, handler: (...args: never[]) => unkn
 /** @throws TypeError if no codec declares the fields of the reply or of an error, so that further ones could be sent */
 function replyTrimmer(method: Method): HandlerEntry["trimReply"] {
   if (method.kind === "oneway") return undefined;
-  const errors = Object.entries(method.errors).map(([name, type]) => [`error ${name}`, type] as const);
-  for (const [part, type] of [["reply", method.response] as const, ...errors]) {
-    if ("~def" in Object(type)) continue;
-    throw new TypeError(`ignoreExtraFields needs a codec for the ${part} of ${methodPath(method)}, to know its fields`);
-  }
-  return declaredFields(method.response);
+  const types = [method.response, ...Object.values(method.errors)];
+  if (types.every((type) => "~def" in Object(type))) return declaredFields(method.response);
+  throw new TypeError(`ignoreExtraFields needs codecs for the reply and errors of ${methodPath(method)}`);
 }
