@@ -25,7 +25,7 @@ test("handlers of a class instance have their own this, and the class may have o
 
 test("ignoreExtraFields is rejected for a reply without a codec, whose extra fields would be sent", () => {
   const options = { ignoreExtraFields: true };
-  assert.throws(() => new HandlerTable().add(Echo, { say: () => "" }, options), /needs a codec.*test\.Echo.say/);
+  assert.throws(() => new HandlerTable().add(Echo, { say: () => "" }, options), /needs codecs.*test\.Echo.say/);
   new HandlerTable().add(service("test.Log", { add: oneway<string>() }), { add() {} }, options);
 });
 

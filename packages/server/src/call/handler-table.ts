@@ -121,7 +121,7 @@ function warnIfCallbackStyle(method: Method, handler: (...args: never[]) => unkn
 /** @throws TypeError if no codec declares the fields of the reply or of an error, so that further ones could be sent */
 function replyTrimmer(method: Method): HandlerEntry["trimReply"] {
   if (method.kind === "oneway") return undefined;
-  const types = [method.response, ...Object.values(method.errors)];
-  if (types.every((type) => "~def" in Object(type))) return declaredFields(method.response);
+  const { response, errors } = method;
+  if ([response, ...Object.values(errors)].every((type) => "~def" in Object(type))) return declaredFields(response);
   throw new TypeError(`ignoreExtraFields needs codecs for the reply and errors of ${methodPath(method)}`);
 }
