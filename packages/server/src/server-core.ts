@@ -285,7 +285,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
   }
 
   toCallerError(call: ServerCall, thrown: unknown): RpcError {
-    const { reply, unexpected, id } = mapHandlerError(this.drainSignals.unwrap(thrown), () => this.createId());
+    const { reply, unexpected, id } = mapHandlerError(this.drainSignals.unwrap(call, thrown), () => this.createId());
     // Handlers commonly throw after a cancellation or at the deadline, which a nested call may hit first.
     if (unexpected && call.cancelled === undefined && !isOwnDeadline(call, thrown)) this.reportError(call, thrown, id);
     return reply;

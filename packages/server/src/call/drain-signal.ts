@@ -28,8 +28,8 @@ export class DrainSignals {
     if (known !== undefined) return known.signal;
     const { signal } = call;
     if (signal.aborted || call.ended) return signal;
-    if (this.#reason !== undefined) return AbortSignal.abort(this.#reason);
     const controller = new AbortController();
+    if (this.#reason !== undefined) controller.abort(this.#reason);
     signal.addEventListener("abort", () => controller.abort(signal.reason));
     this.#controllers.set(call, controller);
     return controller.signal;
@@ -47,8 +47,9 @@ export class DrainSignals {
   }
 
   /** Returns the reason of the signals if `thrown` is an error that Node.js has wrapped around it, else `thrown`. */
-  unwrap(thrown: unknown): unknown {
-    const isCaused = this.#reason !== undefined && thrown instanceof Error && thrown.cause === this.#reason;
-    return isCaused && thrown.name === "AbortError" ? this.#reason : thrown;
+  unwrap(call: ServerCall, thrown: unknown): unknown {
+    if (this.#reason === undefined || !(thrown instanceof Error) || thrown.name !== "AbortError") return thrown;
+    // Deno's `events.on` sets no cause.
+    return (thrown.cause ?? this.#controllers.get(call)?.signal.reason) === this.#reason ? this.#reason : thrown;
   }
 }
