@@ -62,6 +62,12 @@ async function start(name: string, { transport: create, cannot }: ProtocolUnderT
   return { round, close: () => lasting.close().then(() => server.close({ graceMs: 0 })) };
 }
 
+/** Not inline in the test, whose variables would keep the list alive until the next census. */
+function describeGrowth(first: string, second: string): string {
+  const types = heapGrowth(first, second).slice(0, 4);
+  return types.map(({ name, count, bytes }) => `${name} ${bytes} B in ${count}`).join(", ");
+}
+
 test("churn leaks no objects, and no codec is compiled per connection", async (context) => {
   const pairs = await Promise.all(Object.entries(protocols).map(([name, protocol]) => start(name, protocol)));
   context.after(() => Promise.all(pairs.map(({ close }) => close())));
@@ -80,9 +86,7 @@ test("churn leaks no objects, and no codec is compiled per connection", async (c
   let [warm, last] = [cold, cold];
   for (let count = 1; count < phases; count++) {
     [warm, last] = [last, await phase()];
-    const growth = heapGrowth(warm.census, last.census);
-    const types = growth.slice(0, 4).map(({ name, count: objects, bytes }) => `${name} ${bytes} B in ${objects}`);
-    context.diagnostic(`${last.compilations} compilations; growth: ${types.join(", ")}`);
+    context.diagnostic(`${last.compilations} compilations; growth: ${describeGrowth(warm.census, last.census)}`);
   }
   // A leak on a single protocol would add at least one object per round.
   const leaked = heapGrowth(warm.census, last.census).filter(
