@@ -12,6 +12,8 @@ import { root } from "../../tooling/repository.ts";
 
 /** A process that runs this long counts as hung. Generous, because the machine may be busy. */
 const processTimeoutMs = 900_000;
+/** The same for files of `test:extended`, some of which need eight minutes of CPU time. */
+const extendedTimeoutMs = 3_600_000;
 /**
  * Test files of one workspace share a process, because loading the packages takes longer than most files need. A file
  * that depends on the state of its process opts out with a comment that starts like this.
@@ -94,7 +96,8 @@ async function runBatch(
   const markers = paths.length > 1 ? paths : [];
   using entry = entryOf(paths);
   const patterns = name === undefined ? {} : { testNamePatterns: [name] };
-  for await (const { type, data } of run({ files: [entry.path], timeout: processTimeoutMs, ...patterns })) {
+  const timeout = paths.some((path) => path.includes(".extended.")) ? extendedTimeoutMs : processTimeoutMs;
+  for await (const { type, data } of run({ files: [entry.path], timeout, ...patterns })) {
     if (type === "test:stdout" || type === "test:stderr") process.stderr.write(data.message);
     if (type === "test:diagnostic" && data.nesting === 0) {
       const [, what, count] = /^([a-z]+) (\d+)$/.exec(data.message) ?? [];
