@@ -6,7 +6,6 @@ import { keyChecker } from "../engine/unknown-keys.ts";
 import { isBytes, mapPairs, recordPairs } from "../engine/values.ts";
 import { toUuid } from "../kinds/uuid.ts";
 import { itemsOf, type ListContainer } from "./containers.ts";
-import { hasEscapes } from "./escaped-text.ts";
 import { type EnumChoices, tablesOf } from "../engine/enums.ts";
 import { assertPlainObject, isPlainName, mayBeUndefined, type MemberBase, type MessageForm } from "./members.ts";
 
@@ -71,10 +70,7 @@ export class EncoderSource extends Source {
     this.line('if(typeof v!=="object"||v===null)bad();');
     if (isStrict) {
       const names = members.map(({ name }) => name);
-      const [list, check] = [names, keyChecker(names, typeName)].map((value) => this.external(value));
-      // Properties are usually in the order of declaration. V8 optimizes this loop per type, unlike the shared check.
-      const next = `while(i<${names.length}&&${list}[i]!==k)i++;`;
-      this.line(`let i=0;for(const k in v){${next}if(i++===${names.length}){${check}(v);break;}}`);
+      this.line(`${this.external(keyChecker(names, typeName))}(v);`);
     }
     const values = members.map(({ name, skipsNull }) => {
       const member = isPlainName(name) ? `v.${name}` : `${this.external(getOwn)}(v,${this.external(name)})`;
@@ -113,15 +109,10 @@ export class EncoderSource extends Source {
     else this.line(`if(typeof ${v}!=="string")bad();p=Z(p,${v},${this.reserved});`);
   }
 
-  /**
-   * Like {@link writeString}, but bails out for a string with escaped bytes, which only the interpreter writes.
-   *
-   * @param prefixBytes the size of the shortest length prefix. A string with one byte per character is not searched
-   */
-  writeUnescaped(v: string, prefixBytes: number): void {
-    const start = this.bind(`p+${prefixBytes}`);
+  /** Like {@link writeString}, but bails out at lone surrogates: only the interpreter writes escaped bytes. */
+  writeUnescaped(v: string): void {
     this.writeString(v, false);
-    this.line(`if(p-${start}!==${v}.length&&${this.external(hasEscapes)}(${v}))bad();`);
+    this.line(`if(!${v}.isWellFormed())bad();`);
   }
 
   /** Emits the statements that check and write a byte string. */

@@ -152,7 +152,7 @@ class EncoderGenerator {
       case "float":
         return source.line(`if(typeof ${v}!=="number")bad();V.setFloat32(p,${v},true);p+=4;`);
       case "string":
-        return keepsBytes ? source.writeUnescaped(v, 1) : source.writeString(v, type === "uuid");
+        return keepsBytes ? source.writeUnescaped(v) : source.writeString(v, type === "uuid");
       case "bytes":
         return source.writeBytes(v);
       default:
@@ -226,21 +226,12 @@ class EncoderGenerator {
 
   #map({ number, key, value, container }: MapPlan, v: string): void {
     const { source } = this;
-    const k = source.newName();
-    const x = source.newName();
-    if (container === "record") {
-      // V8 compiles this form of loop to direct loads, without lists of keys and values.
-      source.line(`if(Object.prototype.toString.call(${v})!=="[object Object]")bad();`);
-      source.line(`for(const ${k} in ${v})if(Object.prototype.hasOwnProperty.call(${v},${k})){const ${x}=${v}[${k}];`);
-    } else {
-      const [keys, values] = source.bindEntries(container, v);
-      const i = source.newName();
-      source.line(`for(let ${i}=0;${i}<${keys}.length;${i}++){const ${k}=${keys}[${i}],${x}=${values}[${i}];`);
-    }
-    source.line(tag(number, Wire.delimited));
+    const [keys, values] = source.bindEntries(container, v);
+    const i = source.newName();
+    source.line(`for(let ${i}=0;${i}<${keys}.length;${i}++){${tag(number, Wire.delimited)}`);
     const q = source.bind("p++");
-    this.#tagged(1, key, k);
-    this.#tagged(2, value, x);
+    this.#tagged(1, key, source.bind(`${keys}[${i}]`));
+    this.#tagged(2, value, source.bind(`${values}[${i}]`));
     source.line(`${source.reserve()}p=M(${q},p);${source.reserve()}}`);
   }
 

@@ -97,7 +97,7 @@ export class EncoderGenerator {
         source.line(`if(typeof ${v}!=="number")bad();`);
         return source.line(this.#dialect.writeDouble(type === "f32" ? `Math.fround(${v})` : v));
       case "string":
-        if (plan.keepsBytes) return source.writeUnescaped(v, this.#dialect.name === "binary" ? 4 : 1);
+        if (plan.keepsBytes) return source.writeUnescaped(v);
         return source.writeString(v, type === "uuid");
       case "binary":
         return source.writeBytes(v);
