@@ -13,8 +13,8 @@ export interface HandlerEntry {
   readonly method: Method;
   readonly handler: AnyHandler;
   readonly validators: MethodValidators | undefined;
-  /** Copies a reply without the properties that its codec does not declare. Set by `ignoreExtraFields`. */
-  readonly trimReply?: ((reply: unknown) => unknown) | undefined;
+  /** Copies a reply, or the data of `error`, without the properties that its codec does not declare. Set by `ignoreExtraFields`. */
+  readonly trim?: ((message: unknown, error?: string) => unknown) | undefined;
   /** Whether the method is unary and stores no replies (`idempotency: "once"`), so its calls take the fast path. */
   readonly isPlain: boolean;
   /** Set if the protocol itself provides the method, such as gRPC's health check. */
@@ -62,8 +62,8 @@ export class HandlerTable {
       warnIfCallbackStyle(method, handler as AnyHandler);
       const isPlain = method.kind === "unary" && method.idempotency !== "once";
       const validators = validatorsOf(method);
-      const trimReply = options.ignoreExtraFields === true ? replyTrimmer(method) : undefined;
-      const entry = { method, handler: handler.bind(implementation) as AnyHandler, validators, trimReply, isPlain };
+      const trim = options.ignoreExtraFields === true ? trimmerOf(method) : undefined;
+      const entry = { method, handler: handler.bind(implementation) as AnyHandler, validators, trim, isPlain };
       const compress = options.methods?.[name]?.compress ?? options.compress;
       const forTransports = withPolicy(validators?.unvalidated ?? method, { compress });
       served.set(name, forTransports);
@@ -119,9 +119,13 @@ function warnIfCallbackStyle(method: Method, handler: (...args: never[]) => unkn
 }
 
 /** @throws TypeError if no codec declares the fields of the reply or of an error, so that further ones could be sent */
-function replyTrimmer(method: Method): HandlerEntry["trimReply"] {
+function trimmerOf(method: Method): HandlerEntry["trim"] {
   if (method.kind === "oneway") return undefined;
-  const { response, errors } = method;
-  if ([response, ...Object.values(errors)].every((type) => "~def" in Object(type))) return declaredFields(response);
-  throw new TypeError(`ignoreExtraFields needs codecs for the reply and errors of ${methodPath(method)}`);
+  const trimmers = new Map<string | undefined, (message: unknown) => unknown>();
+  for (const [error, type] of [[undefined, method.response] as const, ...Object.entries(method.errors)]) {
+    if (!("~def" in Object(type)))
+      throw new TypeError(`ignoreExtraFields needs codecs for the reply and errors of ${methodPath(method)}`);
+    trimmers.set(error, declaredFields(type));
+  }
+  return (message, error) => trimmers.get(error)?.(message) ?? message;
 }

@@ -1,6 +1,6 @@
 import { type IncomingCall, type Method, RpcError } from "@pipit/core";
 import { asReceived, describeIssues, messageOf, type Validator } from "@pipit/core/internal";
-import { declaredFields, requireSync } from "@pipit/codec/internal";
+import { requireSync } from "@pipit/codec/internal";
 import type { HandlerEntry } from "./handler-table.ts";
 import { stripFields } from "../validation/strip-fields.ts";
 
@@ -18,8 +18,8 @@ export class InvalidReplyError extends Error {
 
 /** Validates a reply or stream item, and removes the fields that its schema strips. @throws InvalidReplyError */
 export function replyToSend(call: Sender, given: unknown): unknown {
-  const { validators, trimReply } = call.entry;
-  const reply = trimReply === undefined ? given : trimReply(given);
+  const { validators, trim } = call.entry;
+  const reply = trim === undefined ? given : trim(given);
   const validator = validators?.response;
   return validator === undefined ? reply : messageToSend(call, validator, "response", reply);
 }
@@ -28,11 +28,10 @@ export function replyToSend(call: Sender, given: unknown): unknown {
 export function errorToSend(call: Sender, failure: RpcError): RpcError {
   const { code, message, error, metadata, details, handled, retryAfterMs } = failure;
   if (error === undefined || failure.data === undefined) return failure;
-  const { method, validators, trimReply } = call.entry;
+  const { validators, trim } = call.entry;
   const validator = validators?.errors.get(error);
-  if (validator === undefined && trimReply === undefined) return failure;
-  let data: unknown = failure.data;
-  if (trimReply !== undefined) data = declaredFields((method.errors as Record<string, unknown>)[error])(data);
+  if (validator === undefined && trim === undefined) return failure;
+  let data = trim === undefined ? failure.data : trim(failure.data, error);
   if (validator !== undefined) data = messageToSend(call, validator, { error }, data);
   return new RpcError(code, message, { error, data, metadata, details, handled, retryAfterMs });
 }
