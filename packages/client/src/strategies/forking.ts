@@ -1,6 +1,7 @@
 import type { CallOptions } from "@pipit/core";
 import type { PipitClient } from "../create-client.ts";
 import { runOuter } from "../layers/invoke.ts";
+import type { MethodCallOptions } from "../options/service-options.ts";
 import { isRepeatable } from "../policies/retry-policy.ts";
 import { signals } from "../support/signal-hub.ts";
 import type { ReplyOf, RequestOf } from "./broadcast.ts";
@@ -11,7 +12,7 @@ export interface ForkingOptions extends CallOptions {
   /** How many endpoints are called at once. Default 2. */
   readonly forks?: number | undefined;
   /** Overrides the contract's `idempotency`. The options of `client.service` do not apply here. */
-  readonly idempotency?: "none" | "safe" | "idempotent" | undefined;
+  readonly idempotency?: MethodCallOptions["idempotency"];
 }
 
 /**
