@@ -1,14 +1,13 @@
 /** Builds the programs of the benchmark. Those of other languages are built once per machine and version of their source. */
 import { execFileSync } from "node:child_process";
-import { createHash } from "node:crypto";
-import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync } from "node:fs";
+import { cpSync, mkdirSync, readdirSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 import { installDebianPackages } from "../../tooling/debian-packages.ts";
 import { root } from "../../tooling/repository.ts";
 import { type RunResult, run } from "../../tooling/run.ts";
-import { installedTool, installOnce } from "../../tooling/tools.ts";
+import { hashOf, installedTool, installOnce } from "../../tooling/tools.ts";
 
 const here = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
 
@@ -77,9 +76,9 @@ export async function tonicProgram(): Promise<string> {
 
 /** Runs `commands` in a copy of the folder `name`, and returns the copy. */
 function buildOnce(name: string, commands: readonly (readonly [string, ...string[]])[]): Promise<string> {
-  const hash = createHash("sha256").update(readFileSync(protoPath));
-  for (const file of readdirSync(here(name)).sort()) hash.update(readFileSync(here(`${name}/${file}`)));
-  return installOnce(`bench-${name}-${hash.digest("hex").slice(0, 12)}`, async (cwd) => {
+  const files = readdirSync(here(name)).sort();
+  const hash = hashOf([protoPath, ...files.map((file) => here(`${name}/${file}`))]);
+  return installOnce(`bench-${name}-${hash}`, async (cwd) => {
     console.error(`Building the program in bench/realistic/${name}, which takes some minutes once`);
     await installDebianPackages({ protoc: "protobuf-compiler", "/usr/include/google/protobuf": "libprotobuf-dev" });
     cpSync(here(name), cwd, { recursive: true });

@@ -1,9 +1,9 @@
-import { readdirSync, rmSync } from "node:fs";
+import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { installDebianPackages } from "../../../tooling/debian-packages.ts";
 import { run } from "../../../tooling/run.ts";
-import { installOnce } from "../../../tooling/tools.ts";
+import { hashOf, installOnce } from "../../../tooling/tools.ts";
 
 const projectFile = fileURLToPath(new URL("java/pom.xml", import.meta.url));
 const sources = fileURLToPath(new URL("java/org/acme/", import.meta.url));
@@ -31,13 +31,12 @@ async function classPath(version: string, folders: readonly string[]): Promise<s
   const jars = await installOnce(`dubbo-${version}`, (to) =>
     run("mvn", ["-B", "-q", ...wanted, `-DoutputDirectory=${to}`]),
   );
-  const classes = join(jars, "..", `dubbo-peer-classes-${version}`);
-  rmSync(classes, { recursive: true, force: true });
   const files = folders.flatMap((folder) => {
     const names = readdirSync(join(sources, folder)).filter((name) => name.endsWith(".java"));
     return names.map((name) => join(sources, folder, name));
   });
-  const { ok, output } = await run("javac", ["-parameters", "-d", classes, "-cp", join(jars, "*"), ...files]);
-  if (!ok) throw new Error(`Cannot compile the program for Dubbo ${version}: ${output}`);
+  const classes = await installOnce(`dubbo-peer-classes-${version}-${hashOf(files)}`, (to) =>
+    run("javac", ["-parameters", "-d", to, "-cp", join(jars, "*"), ...files]),
+  );
   return `${classes}:${join(jars, "*")}`;
 }

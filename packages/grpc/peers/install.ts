@@ -1,10 +1,9 @@
-import { createHash } from "node:crypto";
-import { chmodSync, mkdirSync, readdirSync, readFileSync } from "node:fs";
+import { chmodSync, mkdirSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { installDebianPackages } from "../../../tooling/debian-packages.ts";
 import { type RunResult, run } from "../../../tooling/run.ts";
-import { installedFromConda, installedPython, installedTool, installOnce } from "../../../tooling/tools.ts";
+import { hashOf, installedFromConda, installedPython, installedTool, installOnce } from "../../../tooling/tools.ts";
 
 /** Python's gRPC is C-core, as that of C++, PHP and Ruby. */
 const pythonPackages = ["grpcio-tools==1.86.0", "grpcio-status==1.86.0"];
@@ -55,7 +54,7 @@ export async function goProgram(): Promise<string> {
 
 /** The folder's name has a hash of the sources, so that it is built again when they change. */
 async function buildGoPeer(go: string): Promise<string> {
-  const folder = await installOnce(`grpc-go-${hashOf(["go/main.go", "go/go.mod"])}`, (to) =>
+  const folder = await installOnce(`grpc-go-${hashOf(["go/main.go", "go/go.mod"].map(here))}`, (to) =>
     run(go, ["build", "-C", here("go"), "-o", join(to, "peer"), "."], { env: { GOFLAGS: "-modcacherw" } }),
   );
   return join(folder, "peer");
@@ -64,7 +63,7 @@ async function buildGoPeer(go: string): Promise<string> {
 async function buildJavaPeer(): Promise<string> {
   await installDebianPackages({ javac: "default-jdk-headless", mvn: "maven" });
   const folder = await installOnce(
-    `grpc-java-${hashOf(["java/Peer.java", "java/pom.xml", "greeter.proto"])}`,
+    `grpc-java-${hashOf(["java/Peer.java", "java/pom.xml", "greeter.proto"].map(here))}`,
     async (to) => {
       const platform = `-Dplatform=linux-${process.arch === "arm64" ? "aarch_64" : "x86_64"}`;
       const copied = await runMaven(["dependency:copy-dependencies", `-DoutputDirectory=${to}`, platform]);
@@ -87,10 +86,4 @@ async function compileJava(folder: string): Promise<RunResult> {
   if (!made.ok) return made;
   const sources = [here("java/Peer.java"), join(generated, "peers/GreeterOuterClass.java")];
   return run("javac", ["-d", join(folder, "classes"), "-cp", `${folder}/*`, ...sources]);
-}
-
-function hashOf(files: readonly string[]): string {
-  const hash = createHash("sha256");
-  for (const file of files) hash.update(readFileSync(here(file)));
-  return hash.digest("hex").slice(0, 12);
 }
