@@ -55,6 +55,8 @@ export const count: number = Tree.decode(Tree.encode({ parent: {} })).children.l
 
 const gitUrl = `git+file://${root}`;
 const folder = temporaryFolder();
+/** yarn caches a tarball by its name and version, and a clone by its URL, so an earlier run's would be used. */
+const yarnEnv = { YARN_CACHE_FOLDER: join(folder, "yarn-cache") };
 const tarball = process.env["PIPIT_TARBALL"] ?? (await packPipit(folder));
 
 const steps: Readonly<Record<string, () => Promise<void>>> = { tools, managers, "git-others": gitOthers, git };
@@ -97,9 +99,7 @@ async function managers(): Promise<void> {
   for (const { name, version, program } of otherManagers) {
     const cwd = emptyProject(join(folder, name));
     const path = join(await installedTool(name, version), program);
-    // yarn caches a tarball by its name and version.
-    const env = { YARN_CACHE_FOLDER: join(folder, "yarn-cache") };
-    if (await report(`${name}: tarball`, run("node", [path, "add", tarball], { cwd, env })))
+    if (await report(`${name}: tarball`, run("node", [path, "add", tarball], { cwd, env: yarnEnv })))
       await checkInstall(name, cwd);
   }
 }
@@ -110,7 +110,8 @@ async function gitOthers(): Promise<void> {
     const cwd = join(folder, `git-${name}`);
     // pnpm itself rejects a git dependency that is not in this list.
     writeFiles(cwd, { "package.json": { private: true, pnpm: { onlyBuiltDependencies: ["pipit"] } } });
-    const result = await run("node", [join(await installedTool(name, version), program), "add", gitUrl], { cwd });
+    const path = join(await installedTool(name, version), program);
+    const result = await run("node", [path, "add", gitUrl], { cwd, env: yarnEnv });
     await report(`${name}: git URL fails`, {
       ...result,
       ok: !result.ok && result.output.includes("npm ci && npm pack"),
