@@ -26,20 +26,19 @@ export async function contractsOfServer(
   client: PipitClient,
   { metadata }: CommandOptions,
 ): Promise<readonly Service[]> {
-  const { services } = await requireReflection(client.call(Reflection.methods.list, {}, { metadata }));
+  const reply = client.call(Reflection.methods.list, {}, { metadata });
+  const { services } = await requireReflection(reply, ", or pass --contract FILE");
   return services.map(contractOf);
 }
 
 /** Awaits the response of a `Reflection` method. @throws UsageError if reflection is disabled */
-export async function requireReflection<T>(reply: Promise<T>): Promise<T> {
+export async function requireReflection<T>(reply: Promise<T>, otherAdvice = ""): Promise<T> {
   try {
     return await reply;
   } catch (error) {
     if (!isRpcError(error) || error.code !== "unimplemented") throw error;
-    throw new UsageError(
-      "Server reflection is disabled. Use createServer({ reflection: true }), or pass --contract FILE",
-      { cause: error },
-    );
+    const text = `Server reflection is disabled. Use createServer({ reflection: true })${otherAdvice}`;
+    throw new UsageError(text, { cause: error });
   }
 }
 

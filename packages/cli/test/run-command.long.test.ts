@@ -187,7 +187,7 @@ test("stats prints what a server counts", async () => {
   assert.deepEqual([connections, calls.failed], [1, 0]);
   assert.ok(calls.started >= 3);
   await using shut = await serve({ reflection: false });
-  assert.match((await pipit(["stats", shut.address])).errors, /reflection: true/);
+  assert.match((await pipit(["stats", shut.address])).errors, /reflection: true \}\)$/m);
 });
 
 test("a watched server is printed again whenever its health changes", async () => {
