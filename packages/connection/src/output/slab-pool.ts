@@ -3,6 +3,12 @@ import { Writer } from "@pipit/codec";
 /** Size of a slab: a pooled write buffer for one event loop turn's frames. Enough for hundreds of small calls. */
 export const slabBytes: number = 64 * 1024;
 
+/**
+ * Size of a new write buffer for little output. When thousands of connections write in one turn, as in a shutdown, a
+ * slab for each would trigger garbage collections whose total cost is quadratic.
+ */
+const smallSlabBytes = 2048;
+
 /** Size of a write buffer for bulk transfers (streams, large messages): the largest write (1 MiB) plus one chunk. */
 const largeSlabBytes = 1024 * 1024 + (64 * 1024 + 256) + 1024;
 
@@ -31,8 +37,9 @@ export class SlabPool {
   readonly #long: Writer[] = [];
   #longBytes = 0;
 
-  take(): Writer {
-    return this.#slabs.pop() ?? new Writer(slabBytes);
+  /** Takes a write buffer from the pool, or allocates one that suits `expectedBytes`. It grows if more is written. */
+  take(expectedBytes: number = slabBytes): Writer {
+    return this.#slabs.pop() ?? new Writer(expectedBytes > smallSlabBytes ? slabBytes : smallSlabBytes);
   }
 
   /** Takes a large write buffer from the pool, for a connection that carries only streams or large messages. */

@@ -67,6 +67,8 @@ export class WriteBuffer {
   #depth = 0;
   /** Size of the last message of {@link finishFrame} or {@link takeFrom}, if it was long; otherwise 0. */
   #longBytes = 0;
+  /** Size of the last flushed output, as an estimate of the next. */
+  #flushedBytes = 0;
   #isScheduled = false;
   #isClosed = false;
 
@@ -224,6 +226,7 @@ export class WriteBuffer {
     if (writer === noSlab) return undefined;
     this.#use(noSlab);
     this.mark = -1;
+    this.#flushedBytes = writer.pos;
     const isTakenAtOnce = isWrittenAlone && this.stream?.copiesWrites === true && this.stream.unsentBytes === 0;
     if (writer.pos > (isTakenAtOnce ? 0 : maxCopiedBytes) && this.#viewed === undefined) {
       this.#viewed = writer;
@@ -291,7 +294,7 @@ export class WriteBuffer {
 
   #openWriter(): Writer {
     if (this.#depth > 0) return (this.writer = this.#nested[this.#depth - 1] ??= new Writer());
-    return this.#use(this.usesLargeSlabs ? this.#pool.takeLarge() : this.#pool.take());
+    return this.#use(this.usesLargeSlabs ? this.#pool.takeLarge() : this.#pool.take(this.#flushedBytes));
   }
 
   #use(slab: Writer): Writer {
