@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { mock } from "node:test";
+import { inspect } from "node:util";
 import { type Context, type HandlerFailure, isRpcError, RpcError } from "pipit";
 import { Probe } from "../support/contracts.ts";
 import type { Guarantee } from "../support/suite.ts";
@@ -136,6 +137,37 @@ export const unexpectedErrorGuarantee: Guarantee = (it) => {
     assert.equal(log.length, 2);
     for (const error of log) assert.match(String(error), /\$\.text: expected string/);
   });
+
+  const secretReplies = {
+    "has an invalid field": () => ({ text: 20_202_020 }),
+    "has a getter that throws": () => ({
+      get text(): string {
+        throw new Error("The password 20202020 was rejected");
+      },
+    }),
+  };
+  for (const [what, reply] of Object.entries(secretReplies)) {
+    for (const name of ["plain", "once", "items"] as const) {
+      it(`the caller of ${name} gets only an id for a reply that ${what}`, {
+        needs: name === "items" ? ["streams"] : [],
+      }, async (world) => {
+        const log: { error: unknown; id: string }[] = [];
+        const server = world
+          .server({ onError: (error, { id }) => log.push({ error, id }) })
+          .handle(Probe, { plain: reply, once: reply, items: () => [reply()] } as never);
+        const client = world.client(await world.listen(server));
+        const error =
+          name === "items"
+            ? (await world.run(collect(client.call(Probe.methods.items, { text: "" })))).error
+            : await world.run(failure(client.call(Probe.methods[name], { text: "" })));
+        assert.equal(error?.code, "internal");
+        assert.doesNotMatch(error.message, /20202020/);
+        assert.equal(log.length, 1);
+        assert.match(inspect(log[0]?.error, { depth: 5 }), /20202020/);
+        assert.ok(error.message.includes(`error id ${log[0]?.id}`), error.message);
+      });
+    }
+  }
 
   it("a nested call that times out is logged, unless it had all the time of its caller", async (world) => {
     const log: string[] = [];

@@ -1,5 +1,5 @@
-import { RpcError } from "@pipit/core";
-import { InvalidReplyError, replyToSend } from "./validate-reply.ts";
+import { isRpcError, RpcError } from "@pipit/core";
+import { replyToSend } from "./validate-reply.ts";
 import type { ServerCall } from "./server-call.ts";
 
 /* The `end…` functions end a call for its caller, and then free its concurrency slot. */
@@ -42,10 +42,14 @@ export function failUnsent(call: ServerCall, error: unknown): void {
   call.fail(RpcError.with(unsent, unsent.message, { handled: "yes" }));
 }
 
-/** Reports a reply that cannot be sent to `onError`. Returns the error for the caller. */
+/**
+ * Reports a reply that cannot be sent to `onError`. Returns the error for the caller, without the message of a codec
+ * or validator, which may quote the reply.
+ */
 export function reportUnsent(call: ServerCall, error: unknown): RpcError {
   const id = call.core.createId();
   call.core.reportError(call, error, id);
-  if (error instanceof InvalidReplyError) return new RpcError("internal", `Reply failed validation, error id ${id}`);
-  return RpcError.from(error, "internal");
+  // These name only a size limit, or metadata that the protocol cannot carry.
+  if (isRpcError(error) && (error.code === "resource_exhausted" || error.cause === undefined)) return error;
+  return new RpcError("internal", `Reply failed validation, error id ${id}`);
 }

@@ -12,7 +12,7 @@ interface Sender {
 }
 
 /** An outgoing message failed validation. Its text is for the log only, since issues may quote the message. */
-export class InvalidReplyError extends Error {
+class InvalidReplyError extends Error {
   override readonly name: string = "InvalidReplyError";
 }
 
