@@ -66,6 +66,16 @@ export const onceReplayGuarantee: Guarantee = (it) => {
     assert.deepEqual([await send("right"), await send(), await send("right")], ["receipt 1", "log in", "receipt 1"]);
   });
 
+  it("an interceptor's invalid answer to a replay reaches the caller only as an id", needs, async (world) => {
+    const stub: Interceptor = async (request, next) =>
+      request.replay === true
+        ? { streaming: false, message: { text: 20_202_020 }, metadata: request.metadata, trailers: request.metadata }
+        : next(request);
+    const { send } = await serve(world, stub);
+    assert.equal(await send(), "receipt 1");
+    assert.match(await send(), /^internal: Reply failed validation, error id \w+$/);
+  });
+
   it("a rejection after next is stored if the handler ran, and not if the call was a replay", needs, async (world) => {
     const checkLater: Interceptor = async (request, next) => {
       const reply = await next(request);

@@ -461,7 +461,11 @@ export interface IncomingCall {
    * have used up the memory limits.
    */
   demand?(): void;
-  /** Ends the call with a single reply. @throws RpcError `internal` if encoding fails; the call then stays open */
+  /**
+   * Ends the call with a single reply.
+   *
+   * @throws RpcError `internal` if encoding fails; the call then stays open. With a `cause`, its text is only logged
+   */
   reply(message: unknown, trailers: Metadata | undefined, retriesReturned: number): void;
   /** Ends a stream of replies. */
   end(trailers: Metadata | undefined, retriesReturned: number): void;

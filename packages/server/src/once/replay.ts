@@ -9,9 +9,9 @@ import {
 import { ignoreRejection, isThenable } from "@pipit/core/internal";
 import { awaitHook } from "../call/await-hook.ts";
 import type { ServerCall } from "../call/server-call.ts";
-import { endWith } from "../call/end-call.ts";
+import { endWith, endWithReply } from "../call/end-call.ts";
 import { hasInterceptors, interceptReplay, resultOf } from "../call/interceptor-chain.ts";
-import { encodedMethod, replyToSend } from "../call/validate-reply.ts";
+import { encodedMethod } from "../call/validate-reply.ts";
 import type { StoredReply } from "./reply-store.ts";
 
 /**
@@ -56,8 +56,7 @@ async function replayIntercepted(
   }
   const ownReply = resultOf(call, reply);
   if (passed !== undefined) return endWithStored(call, passed);
-  if (call.open) call.reply(replyToSend(call, ownReply));
-  call.release();
+  endWithReply(call, ownReply);
 }
 
 /** The request for the interceptors; undefined if its codec rejects it, which must not cost a retry its reply. */
@@ -87,12 +86,11 @@ function decodeStored(call: ServerCall, stored: StoredReply): unknown {
 
 function endWithStored(call: ServerCall, stored: StoredReply): void {
   try {
-    // An earlier release may have stored fields that the schema strips.
-    call.reply(replyToSend(call, decodeStored(call, stored)));
+    // This validates the reply again, since an earlier release may have stored fields that the schema strips.
+    endWithReply(call, decodeStored(call, stored));
   } catch (thrown) {
-    return endWithThrown(call, thrown);
+    endWithThrown(call, thrown);
   }
-  call.release();
 }
 
 /** Fails a duplicate. Never with `handled: "no"`, which invites the caller to repeat the operation under a new key. */

@@ -139,7 +139,26 @@ test("a stored reply that cannot be sent fails each call that repeats it, and fr
     assert.equal(call.error?.code, "resource_exhausted");
     assert.equal(server.stats().inFlight, 0);
   }
-  assert.equal(reported.length, 1);
+  assert.equal(reported.length, 2);
+  await server.close();
+});
+
+test("a stored reply that the caller's protocol cannot encode is logged, and never quoted to the caller", async () => {
+  const reported: string[] = [];
+  const server = createServer({ ...inSameTurn, onError: (error) => void reported.push(String(error)) });
+  server.handle(Orders, { place: () => "secret" });
+  const transport = new ListeningTransport();
+  await server.listen({ transport });
+  const reply = (value: unknown): never => {
+    const cause = new Error(`Cannot encode ${String(value)}`);
+    throw new RpcError("internal", cause.message, { cause, handled: "no" });
+  };
+  for (let sending = 1; sending <= 2; sending++) {
+    const { error } = transport.call(Orders.methods.place, "", { idempotencyKey: "k", reply });
+    assert.match(error?.message ?? "", /^Reply failed validation, error id \w+$/);
+    assert.equal(error?.handled, "yes");
+  }
+  assert.deepEqual(reported, Array(2).fill("RpcError: Cannot encode secret"));
   await server.close();
 });
 
