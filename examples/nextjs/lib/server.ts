@@ -47,7 +47,11 @@ const server = createServer({
 
   // Calls to the backend inherit the deadline, and are cancelled when the browser leaves.
   list: ({ before }) => sightings.list({ before, limit: 5 }),
-  watch: ({ after }) => sightings.watch({ after }),
+  watch({ after }, { sendMetadata }) {
+    // Starts the heartbeats, since the next sighting may take hours.
+    sendMetadata();
+    return sightings.watch({ after });
+  },
 
   async add({ photo, ...details }, { user }) {
     const stored = photo && { type: photo.type, data: new Uint8Array(await photo.arrayBuffer()) };

@@ -185,18 +185,6 @@ test("a quiet stream sends bytes every 5 s, and none after its end", async (t) =
   );
 });
 
-test("a browser gets the cookies that were set before the first heartbeat, and none in the body", async (t) => {
-  const clock = virtualClock();
-  const warn = t.mock.method(process, "emitWarning", () => undefined);
-  const { feed, seen } = overFetch(t, clock, quietMinute(clock), (headers) =>
-    headers.set("origin", "http://feed.test"),
-  );
-  await clock.runUntil(collect(feed.watch("")));
-  assert.deepEqual(seen.headers.getSetCookie(), ["early=secret; HttpOnly"]);
-  assert.doesNotMatch(seen.body, /secret/);
-  assert.match(String(warn.mock.calls[0]?.arguments[0]), /set-cookie of test\.Feed\/watch was not sent/);
-});
-
 /** Leaves only `accept` to ask for heartbeats, as in a page's request and in the metadata that gateways forward. */
 const askInAccept = (agent: string | undefined, without?: string) => (headers: Headers) => {
   headers.delete("pipit-heartbeat");
@@ -204,6 +192,32 @@ const askInAccept = (agent: string | undefined, without?: string) => (headers: H
   if (agent !== undefined) headers.set("user-agent", agent);
   if (without !== undefined) headers.delete(without);
 };
+
+const browsers: Record<string, (headers: Headers) => void> = {
+  "a browser": (headers) => headers.set("origin", "http://feed.test"),
+  "a page behind a CDN that drops origin": askInAccept("Amazon CloudFront"),
+};
+for (const [who, rewrite] of Object.entries(browsers)) {
+  test(`${who} gets every cookie that is set before the first item, and none in the body`, async (t) => {
+    const clock = virtualClock();
+    const { feed, seen } = overFetch(t, clock, quietMinute(clock), rewrite);
+    await clock.runUntil(collect(feed.watch("")));
+    assert.deepEqual(seen.headers.getSetCookie(), ["early=secret; HttpOnly", "late=secret; HttpOnly"]);
+    assert.doesNotMatch(seen.body, /secret/);
+  });
+
+  test(`${who} gets heartbeats before the first item once the handler calls sendMetadata`, async (t) => {
+    const clock = virtualClock();
+    async function* watch(_: string, { sendMetadata }: Context): AsyncGenerator<string> {
+      await sleep(clock, 7000);
+      sendMetadata();
+      yield await sleep(clock, 10_000).then(() => "a");
+    }
+    const { feed, seen } = overFetch(t, clock, watch, rewrite);
+    assert.deepEqual(await clock.runUntil(collect(feed.watch(""))), ["a"]);
+    assert.deepEqual([...new Set(seen.atMs)], [0, 10_000, 15_000, 17_000]);
+  });
+}
 
 for (const agent of ["Mozilla/5.0", "Amazon CloudFront"]) {
   test(`a page gets heartbeats with the user-agent ${agent}`, async (t) => {

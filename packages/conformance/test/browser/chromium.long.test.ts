@@ -109,7 +109,7 @@ test("the fetch client uploads a file, also to another origin", options, async (
 });
 
 test(
-  "a quiet stream gets heartbeats, its cookie and its late metadata, also from another origin",
+  "a quiet stream gets heartbeats, and its late cookie and metadata, also from another origin",
   options,
   async (t) => {
     const page = await open(t, app);
@@ -141,7 +141,7 @@ test(
       ["yes", "a"],
       ["yes", "a"],
     ]);
-    assert.deepEqual(types, Array(2).fill("application/connect+json; heartbeat=1; metadata=late"));
+    assert.deepEqual(types, Array(2).fill("application/connect+json; heartbeat=1"));
     assert.ok((await page.context().cookies()).some(({ name }) => name === "quiet"));
   },
 );

@@ -29,11 +29,13 @@ export function labServer(options: ServerOptions = {}): { server: Server; counte
         else yield { text: letter };
       }
     },
-    async *quiet(request, { replyMetadata }) {
-      replyMetadata.set("set-cookie", `quiet=${request.text}; Path=/; HttpOnly`);
+    async *quiet(request, { replyMetadata, sendMetadata }) {
       // Set after the first heartbeat's timer and for longer, so it fires later.
       await sleep(5500);
-      replyMetadata.set("waited", "yes");
+      replyMetadata.set("set-cookie", `quiet=${request.text}; Path=/; HttpOnly`);
+      sendMetadata({ waited: "yes" });
+      // The page reads a heartbeat meanwhile.
+      await sleep(5000);
       yield request;
     },
     async *download({ text, count: total }) {

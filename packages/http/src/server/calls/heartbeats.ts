@@ -29,26 +29,34 @@ export function wantsHeartbeats(method: Method, { name }: CallProtocol, fields: 
 /**
  * Sends the heartbeats of a server stream. The first one may need the response headers before the handler has finished
  * its metadata. The headers then have only its cookies, and the metadata follows in a heartbeat.
+ *
+ * A browser takes cookies only from the headers, so its heartbeats wait until the handler has sent them.
  */
 export class Heartbeats {
   readonly #exchange: Exchange;
   readonly #responder: Responder;
   readonly #clock: Clock;
+  readonly #waitsForHeaders: boolean;
   #stopTimer: (() => void) | undefined;
   /** The cookies in the response headers; undefined unless a heartbeat has sent the headers. */
   #sentCookies: readonly unknown[] | undefined;
 
-  constructor(exchange: Exchange, responder: Responder, clock: Clock) {
+  constructor(exchange: Exchange, responder: Responder, clock: Clock, isBrowser: boolean) {
     this.#exchange = exchange;
     this.#responder = responder;
     this.#clock = clock;
+    // Only a page asks without this header. A CDN may have dropped the other signs of a browser.
+    this.#waitsForHeaders = isBrowser || fieldOf(exchange.fields, heartbeatHeader) !== "1";
   }
 
   /** @param metadata returns the response metadata that the handler has set so far */
   start(metadata: () => Metadata | undefined): void {
     const beat = (): void => {
       this.start(metadata);
-      if (this.#responder.hasBegun !== true) this.#sendHeaders(metadata()?.getAll("set-cookie") ?? []);
+      if (this.#responder.hasBegun !== true) {
+        if (this.#waitsForHeaders) return;
+        this.#sendHeaders(metadata()?.getAll("set-cookie") ?? []);
+      }
       // Under backpressure, the client has other bytes to read.
       if (this.#exchange.isWritable) this.#exchange.write(toEnvelope(EnvelopeFlag.heartbeat, new Uint8Array()));
     };

@@ -106,7 +106,7 @@ export class HttpCall implements IncomingCall, ExchangeHandler, MessageSink {
     if (wantsHeartbeats(method, protocol, exchange.fields)) {
       const confirming = { ...protocol, mediaType: protocol.mediaType + heartbeatParameter };
       this.#responder = createResponder(exchange, confirming, compresses);
-      this.#heartbeats = new Heartbeats(exchange, this.#responder, clock);
+      this.#heartbeats = new Heartbeats(exchange, this.#responder, clock, isBrowser(exchange.fields));
     } else this.#responder = createResponder(exchange, protocol, compresses);
     exchange.handler = this;
     exchange.isPausable = streamsOutput(method);
@@ -213,11 +213,8 @@ export class HttpCall implements IncomingCall, ExchangeHandler, MessageSink {
 
   sendMetadata(metadata: Metadata): void {
     if (!this.open) return;
-    let late = this.#heartbeats?.latePartOf(metadata);
+    const late = this.#heartbeats?.latePartOf(metadata);
     if (late === undefined) return this.#responder.sendHeaders(withoutProtocolHeaders(headerFields(metadata)));
-    // The page's script could read a cookie in the body, in spite of `HttpOnly`.
-    if (isBrowser(this.#exchange.fields))
-      late = withoutCookies(this.method, late, "a heartbeat had sent the headers. Set cookies in a stream's first 5 s");
     this.#heartbeats?.sendMetadata(withoutProtocolHeaders(headerFields(late)));
   }
 
