@@ -169,6 +169,23 @@ export const unexpectedErrorGuarantee: Guarantee = (it) => {
     }
   }
 
+  it("the caller gets only an id for a declared error with invalid data", {
+    needs: ["declared errors"],
+  }, async (world) => {
+    const log: { error: unknown; id: string }[] = [];
+    const server = world.server({ onError: (error, { id }) => log.push({ error, id }) }).handle(Probe, {
+      declared(_: unknown, context: { error(name: string, data: unknown): RpcError }) {
+        throw context.error("notFound", { id: -20_202_020 });
+      },
+    } as never);
+    const client = world.client(await world.listen(server));
+    const error = await world.run(failure(client.call(Probe.methods.declared, { text: "" })));
+    assert.deepEqual([error.code, error.handled, log.length], ["internal", "yes", 1]);
+    assert.doesNotMatch(error.message, /20202020/);
+    assert.match(String(log[0]?.error), /declared error "notFound" cannot be encoded/);
+    assert.ok(error.message.includes(`error id ${log[0]?.id}`), error.message);
+  });
+
   it("a nested call that times out is logged, unless it had all the time of its caller", async (world) => {
     const log: string[] = [];
     const slow = world.server().handle(Probe, { plain: () => new Promise(() => undefined) } as never);

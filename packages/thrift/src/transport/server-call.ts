@@ -101,8 +101,9 @@ export class ThriftServerCall<O extends CallOwner = CallOwner> extends UnaryServ
     if (declared !== undefined) {
       try {
         return this.#write(MessageType.reply, declaredErrorFormat(protocol, declared.format, error), error.data);
-      } catch {
-        // The error's data do not match the contract, so it is sent as a TApplicationException.
+      } catch (thrown) {
+        // Invalid data are the handler's bug. Above the send limit, the error is sent without its data.
+        if (RpcError.from(thrown).code !== "resource_exhausted") throw thrown;
       }
     }
     this.#write(MessageType.exception, applicationErrorFormat(protocol), toApplicationError(error, isRefused));
