@@ -181,6 +181,15 @@ test("a proxy's error page gets the code of its status, and stays out of the mes
   await assert.rejects(say(hello), { code: "unknown", message: /not from a Connect server/ });
 });
 
+test("an error above the receive limit names the limit, but a proxy's long page keeps its status", async (t) => {
+  let type = "application/json";
+  const body = JSON.stringify({ code: "not_found", message: "x".repeat(5_000_000) });
+  const { say } = await start(t, (_, response) => response.writeHead(404, { "content-type": type }).end(body));
+  await assert.rejects(say(hello), { code: "resource_exhausted", message: /maxMessageBytes/, handled: "maybe" });
+  type = "text/html";
+  await assert.rejects(say(hello), { code: "unimplemented", message: /HTTP status 404, text\/html/ });
+});
+
 test("a reply without a length ends with its connection, but a truncated reply fails", async (t) => {
   const headers = "200 OK\r\ncontent-type: application/json\r\n";
   const old = await start(t, answering(`HTTP/1.0 ${headers}\r\n{"text":"hello"}`));

@@ -7,6 +7,7 @@ import type { World } from "../support/world.ts";
 const Request = struct({ text: string, replyLength: u32 });
 const Text = struct({ text: string });
 const Sizes = service("laws.Sizes", { get: unary(Request, Text), list: serverStream(Request, Text) });
+const Imports = service("laws.Imports", { load: unary(Text, Text, { errors: { rejected: Text } }) });
 
 type Limits = ServerOptions["limits"];
 
@@ -60,6 +61,17 @@ export const messageSize: Guarantee = (it) => {
     const limits = { maxMessageBytes: 1000, maxSendMessageBytes: 80_000, maxReceiveMessageBytes: 80_000 };
     const { get } = await connect(world, { server: limits, client: limits });
     assert.equal((await world.run(get(70_000, 70_000))).text.length, 70_000);
+  });
+
+  it("a declared error with 1 MB of data keeps its code and its name", {
+    needs: ["declared errors", "large messages"],
+  }, async (world) => {
+    const server = world.server().handle(Imports, {
+      load: (_, { error }) => Promise.reject(error("rejected", { text: "x".repeat(1e6) }, { code: "not_found" })),
+    });
+    const imports = world.client(await world.listen(server)).service(Imports);
+    const { code, error, handled } = await world.run(failure(imports.load({ text: "" })));
+    assert.deepEqual([code, error, handled], ["not_found", "rejected", "yes"]);
   });
 
   it("the limits apply to each message of a stream", { needs: ["streams", "size limits"] }, async (world) => {

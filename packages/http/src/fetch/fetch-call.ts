@@ -269,7 +269,9 @@ export class FetchCall {
     if (!isStream) this.#trailers = metadataOf(trailers);
     const mediaType = mediaTypeOf(contentType);
     if (status !== 200) {
-      const json = mediaType === "application/json" ? parseJson(await read(maxErrorBytes)) : undefined;
+      const body = mediaType === "application/json" ? await read(maxErrorBytes + 1) : new Uint8Array();
+      assertSize("Reply", body.length, maxErrorBytes);
+      const json = parseJson(body);
       const code = codeOfHttpStatus(status);
       const retryAfterMs = parseRetryAfterMs(response.headers.get("retry-after"));
       if (json !== undefined) {

@@ -15,8 +15,8 @@ import { ConnectHeader, formatTimeoutMs, isProtocolHeader, mediaTypeOf, parseRet
 import { splitTrailers } from "../rules/metadata.ts";
 import type { Exchange, ExchangeFailure, ExchangeHandler, HttpConnection, RequestTemplate } from "./exchange.ts";
 
-/** The most bytes that are read of a response whose status is not 200. Longer ones count as having no body. */
-const maxErrorBytes = 1024 * 1024;
+/** A response whose status is not 200 may have this many bytes, even if the receive limit is lower. */
+const minErrorLimitBytes = 1024 * 1024;
 
 /** Response headers that servers and proxies add to every response, and that are no metadata of the call. */
 const transportHeaders = /^(?:date|vary|x-accel-buffering|x-content-type-options|access-control-.*)$/;
@@ -161,8 +161,7 @@ export abstract class HttpClientCall implements OutgoingStream, ExchangeHandler 
 
   /** Reads the body of an error response; undefined unless it is JSON. `foreign` fills in what it lacks. */
   protected readError(body: Uint8Array, foreign: RpcError): ConnectStatus | undefined {
-    const isJson = mediaTypeOf(fieldOf(this.response.fields, "content-type")) === "application/json";
-    const json = isJson ? parseJson(body) : undefined;
+    const json = this.#isJson ? parseJson(body) : undefined;
     return json && errorFromJson("code" in json ? json : { message: foreign.message, ...json }, foreign.code);
   }
 
@@ -200,7 +199,11 @@ export abstract class HttpClientCall implements OutgoingStream, ExchangeHandler 
   }
 
   get #maxBytes(): number {
-    return this.response.status === 200 ? this.owner.context.maxMessageBytes : maxErrorBytes;
+    return Math.max(this.owner.context.maxMessageBytes, this.response.status === 200 ? 0 : minErrorLimitBytes);
+  }
+
+  get #isJson(): boolean {
+    return mediaTypeOf(fieldOf(this.response.fields, "content-type")) === "application/json";
   }
 
   #complete(body: Uint8Array | RpcError): void {
@@ -208,6 +211,8 @@ export abstract class HttpClientCall implements OutgoingStream, ExchangeHandler 
     try {
       if (!(body instanceof RpcError)) this.onBody(body);
       else if (this.response.status === 200) this.fail(body, "yes");
+      // The status alone gives the code of a proxy's page, but not that of a Connect error.
+      else if (this.#isJson && body.code === "resource_exhausted") this.fail(body, "maybe");
       else this.onBody(new Uint8Array(0));
     } catch (error) {
       this.fail(RpcError.from(error), "yes");
