@@ -74,9 +74,9 @@ function overFetch(t: TestContext, clock: VirtualClock, watch: Watch, rewrite?: 
     seen.headers = headers;
     return new Response(body?.pipeThrough(new TransformStream({ transform })), { headers });
   }
-  const feed = createFetchClient(Feed, { url: "http://feed.test", fetch });
+  t.mock.method(globalThis, "fetch", fetch);
   return {
-    feed,
+    feed: createFetchClient(Feed, { url: "http://feed.test" }),
     seen,
     silence: () => void (isSilent = true),
     stall: (ms: number) => void (resumeAtMs = clock.now() + ms),
@@ -216,6 +216,30 @@ for (const [who, rewrite] of Object.entries(browsers)) {
     const { feed, seen } = overFetch(t, clock, watch, rewrite);
     assert.deepEqual(await clock.runUntil(collect(feed.watch(""))), ["a"]);
     assert.deepEqual([...new Set(seen.atMs)], [0, 10_000, 15_000, 17_000]);
+  });
+}
+
+/** Each sets up a client that may have a cookie jar, and returns its options. */
+const cookieJars: Record<string, (t: TestContext) => object> = {
+  "a client with its own fetch": () => ({ fetch: (url: string, init: RequestInit) => fetch(url, init) }),
+  "React Native": (t) => {
+    const original = Object.getOwnPropertyDescriptor(globalThis, "navigator") ?? { value: undefined };
+    Object.defineProperty(globalThis, "navigator", { value: { product: "ReactNative" }, configurable: true });
+    t.after(() => Object.defineProperty(globalThis, "navigator", original));
+    return {};
+  },
+};
+for (const [who, setUp] of Object.entries(cookieJars)) {
+  test(`${who} gets every cookie in the headers, and heartbeats after them`, async (t) => {
+    const clock = virtualClock();
+    const { seen } = overFetch(t, clock, async function* (request, context) {
+      yield* quietMinute(clock)(request, context) as AsyncIterable<string>;
+      await sleep(clock, 12_000);
+    });
+    const feed = createFetchClient(Feed, { url: "http://feed.test", ...setUp(t) });
+    assert.deepEqual(await clock.runUntil(collect(feed.watch(""))), ["a"]);
+    assert.deepEqual(seen.headers.getSetCookie(), ["early=secret; HttpOnly", "late=secret; HttpOnly"]);
+    assert.deepEqual([...new Set(seen.atMs)], [0, 60_000, 65_000, 70_000, 72_000]);
   });
 }
 

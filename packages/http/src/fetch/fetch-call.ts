@@ -226,9 +226,14 @@ export class FetchCall {
     headers.set("content-type", contentType);
     headers.set(ConnectHeader.version, "1");
     headers.set(ConnectHeader.dialect, "contract");
-    // Only pages and their workers have a location, and are subject to CORS.
-    if (isStream && (globalThis as { location?: object }).location === undefined) headers.set(heartbeatHeader, "1");
-    else if (isStream) headers.set("accept", `${headers.get("accept") ?? "*/*"}, ${heartbeatMediaType}`);
+    if (isStream) {
+      const { location, navigator } = globalThis as { location?: object; navigator?: { product?: string } };
+      // A cookie jar reads only response headers, so a heartbeat must not send those before the handler does.
+      const mayStoreCookies = this.#settings.fetch !== undefined || navigator?.product === "ReactNative";
+      // Only pages and their workers have a location, and are subject to CORS.
+      if (location === undefined) headers.set(heartbeatHeader, mayStoreCookies ? "wait" : "1");
+      else headers.set("accept", `${headers.get("accept") ?? "*/*"}, ${heartbeatMediaType}`);
+    }
     return { headers, body: blob ?? (isStream ? toEnvelope(0, message) : message) };
   }
 

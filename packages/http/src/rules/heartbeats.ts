@@ -9,7 +9,10 @@ export const heartbeatTimeoutMs = 45_000;
 /** The message of the error after {@link heartbeatTimeoutMs}. */
 export const heartbeatTimeoutText = "Heartbeat timeout: the server sent nothing for 45000 ms";
 
-/** The request header with which clients outside browsers ask for heartbeats. Its value is always `1`. */
+/**
+ * The request header with which clients outside browsers ask for heartbeats. With the value `1`, a heartbeat may send
+ * the response headers. With `wait`, it may not.
+ */
 export const heartbeatHeader = "pipit-heartbeat";
 
 /** A page asks with this in `accept`, since a new header would fail CORS policies that list the headers. */

@@ -19,7 +19,7 @@ const serverAgents = /^(?:$|node|undici|Bun\/|Deno\/)/;
 /** Whether a request asks for heartbeats. */
 export function wantsHeartbeats(method: Method, { name }: CallProtocol, fields: readonly string[]): boolean {
   if (method.kind !== "server_stream" || name !== "connect") return false;
-  if (fieldOf(fields, heartbeatHeader) === "1") return true;
+  if (fieldOf(fields, heartbeatHeader) !== undefined) return true;
   // `accept` is metadata, which a gateway may have forwarded with a client that knows no heartbeats.
   const isServer = isPipitAgent(fields) || serverAgents.test(fieldOf(fields, "user-agent") ?? "");
   const isPage = !isServer && fieldOf(fields, ConnectHeader.dialect) !== undefined;
@@ -30,7 +30,7 @@ export function wantsHeartbeats(method: Method, { name }: CallProtocol, fields: 
  * Sends the heartbeats of a server stream. The first one may need the response headers before the handler has finished
  * its metadata. The headers then have only its cookies, and the metadata follows in a heartbeat.
  *
- * A browser takes cookies only from the headers, so its heartbeats wait until the handler has sent them.
+ * A browser or a cookie jar takes cookies only from the headers, so its heartbeats wait until the handler has sent them.
  */
 export class Heartbeats {
   readonly #exchange: Exchange;
@@ -45,7 +45,7 @@ export class Heartbeats {
     this.#exchange = exchange;
     this.#responder = responder;
     this.#clock = clock;
-    // Only a page asks without this header. A CDN may have dropped the other signs of a browser.
+    // A page asks without this header, but its script could add it to read an `HttpOnly` cookie from the body.
     this.#waitsForHeaders = isBrowser || fieldOf(exchange.fields, heartbeatHeader) !== "1";
   }
 

@@ -29,7 +29,6 @@ import {
   fieldOf,
   fieldsToMetadata,
   isPipitAgent,
-  metadataToFields,
   noFields,
   replyFields,
 } from "@pipit/grpc/internal";
@@ -214,8 +213,8 @@ export class HttpCall implements IncomingCall, ExchangeHandler, MessageSink {
   sendMetadata(metadata: Metadata): void {
     if (!this.open) return;
     const late = this.#heartbeats?.latePartOf(metadata);
-    if (late === undefined) return this.#responder.sendHeaders(withoutProtocolHeaders(headerFields(metadata)));
-    this.#heartbeats?.sendMetadata(withoutProtocolHeaders(headerFields(late)));
+    if (late === undefined) return this.#responder.sendHeaders(headerFields(metadata));
+    this.#heartbeats?.sendMetadata(headerFields(late));
   }
 
   send(item: unknown): void {
@@ -227,14 +226,14 @@ export class HttpCall implements IncomingCall, ExchangeHandler, MessageSink {
   reply(message: unknown, trailers: Metadata | undefined, retriesReturned: number): void {
     if (!this.open) return;
     // Trailers that cannot be sent are the handler's error, so they are validated before the reply is written.
-    const fields = trailerFields(this.#sendable(trailers), this.retriesLent - retriesReturned);
+    const fields = responseFields(this.#sendable(trailers), this.retriesLent - retriesReturned);
     this.send(message);
     if (this.#close()) this.#responder.end(undefined, fields);
   }
 
   end(trailers: Metadata | undefined, retriesReturned: number): void {
     if (!this.open) return;
-    const fields = trailerFields(this.#sendable(trailers), this.retriesLent - retriesReturned);
+    const fields = responseFields(this.#sendable(trailers), this.retriesLent - retriesReturned);
     // A one-way call has an empty message as its reply.
     if (this.method.kind === "oneway") this.#responder.send(this.#route.protocol.isJson ? "{}" : "");
     if (this.#close()) this.#responder.end(undefined, fields);
@@ -317,24 +316,16 @@ export class HttpCall implements IncomingCall, ExchangeHandler, MessageSink {
 }
 
 function headerFields(metadata: Metadata): readonly string[] {
-  try {
-    return metadataToFields(metadata);
-  } catch (error) {
-    throw asHandlerFault(error);
-  }
+  return withoutProtocolHeaders(responseFields(metadata, 0));
 }
 
-function trailerFields(trailers: Metadata | undefined, retriesUsed: number): readonly string[] {
+function responseFields(metadata: Metadata | undefined, retriesUsed: number): readonly string[] {
   try {
-    return replyFields(trailers, retriesUsed);
+    return replyFields(metadata, retriesUsed);
   } catch (error) {
-    throw asHandlerFault(error);
+    // Reply metadata that HTTP cannot carry is not the client's fault, so it must not get status 400.
+    throw new RpcError("internal", RpcError.from(error).message);
   }
-}
-
-/** Reply metadata that HTTP cannot carry is not the client's fault, so it must not get status 400. */
-function asHandlerFault(error: unknown): RpcError {
-  return new RpcError("internal", RpcError.from(error).message);
 }
 
 /** The reason with which a call is cancelled when its exchange ends early. */
