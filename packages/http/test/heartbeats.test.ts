@@ -254,6 +254,7 @@ for (const agent of ["Mozilla/5.0", "Amazon CloudFront"]) {
 
 const others: Record<string, (headers: Headers) => void> = {
   "a client that does not ask": askInAccept("Mozilla/5.0", "accept"),
+  "a client that sends pipit-heartbeat: 0": (headers) => headers.set("pipit-heartbeat", "0"),
   "a third-party client that forwards the accept header": askInAccept("connect-go/1.18", "pipit-json"),
   "an earlier http() that forwards the accept header": askInAccept("pipit"),
   "an earlier fetch client on Node.js that forwards the accept header": askInAccept("node"),

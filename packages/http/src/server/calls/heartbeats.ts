@@ -19,7 +19,7 @@ const serverAgents = /^(?:$|node|undici|Bun\/|Deno\/)/;
 /** Whether a request asks for heartbeats. */
 export function wantsHeartbeats(method: Method, { name }: CallProtocol, fields: readonly string[]): boolean {
   if (method.kind !== "server_stream" || name !== "connect") return false;
-  if (fieldOf(fields, heartbeatHeader) !== undefined) return true;
+  if (/^(?:1|wait)$/.test(fieldOf(fields, heartbeatHeader) ?? "")) return true;
   // `accept` is metadata, which a gateway may have forwarded with a client that knows no heartbeats.
   const isServer = isPipitAgent(fields) || serverAgents.test(fieldOf(fields, "user-agent") ?? "");
   const isPage = !isServer && fieldOf(fields, ConnectHeader.dialect) !== undefined;
