@@ -181,13 +181,18 @@ test("a proxy's error page gets the code of its status, and stays out of the mes
   await assert.rejects(say(hello), { code: "unknown", message: /not from a Connect server/ });
 });
 
-test("an error above the receive limit names the limit, but a proxy's long page keeps its status", async (t) => {
-  let type = "application/json";
-  const body = JSON.stringify({ code: "not_found", message: "x".repeat(5_000_000) });
-  const { say } = await start(t, (_, response) => response.writeHead(404, { "content-type": type }).end(body));
-  await assert.rejects(say(hello), { code: "resource_exhausted", message: /maxMessageBytes/, handled: "maybe" });
-  type = "text/html";
-  await assert.rejects(say(hello), { code: "unimplemented", message: /HTTP status 404, text\/html/ });
+test("an error above the receive limit names the limit, and keeps what its status and headers say", async (t) => {
+  const body = JSON.stringify({ code: "permission_denied", message: "x".repeat(5_000_000) });
+  const headers = { "content-type": "application/json", "retry-after": "7" };
+  const { say } = await start(t, (_, response) => response.writeHead(403, headers).end(body));
+  await assert.rejects(say(hello), { code: "permission_denied", message: /maxMessageBytes/, retryAfterMs: 7000 });
+});
+
+test("a proxy's long page is not read up to the receive limit", async (t) => {
+  const { say } = await start(t, (_, response) => {
+    response.writeHead(403, { "content-type": "text/html" }).write("x".repeat(2_000_000));
+  });
+  await assert.rejects(say(hello), { code: "permission_denied", message: /not from a Connect server/ });
 });
 
 test("a reply without a length ends with its connection, but a truncated reply fails", async (t) => {

@@ -226,11 +226,11 @@ test("a reply over maxMessageBytes is refused without being read to its end", as
   assert.ok(state.pulled < 15 && state.isCancelled);
 });
 
-test("an error over maxMessageBytes names the limit", async () => {
+test("an error over maxMessageBytes names the limit, and gets the code of its status", async () => {
   const failing = (length: number) =>
-    scripted(() => Response.json({ code: "not_found", message: "x".repeat(length) }, { status: 404 })).shop.echo(text);
+    scripted(() => Response.json({ code: "not_found", message: "x".repeat(length) }, { status: 403 })).shop.echo(text);
   await assert.rejects(failing(4_000_000), { code: "not_found" });
-  await assert.rejects(failing(5_000_000), { code: "resource_exhausted", message: /maxMessageBytes/ });
+  await assert.rejects(failing(5_000_000), { code: "permission_denied", message: /maxMessageBytes/ });
 });
 
 test("a response without a body stream is read whole", async () => {

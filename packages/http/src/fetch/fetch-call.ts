@@ -131,7 +131,8 @@ export class FetchCall {
 
   /** Makes the call. Yields the replies of a stream, and returns the reply of any other call. */
   async *run(request: unknown): AsyncGenerator<unknown, unknown> {
-    const [method, options] = [this.#method, this.#options];
+    const method = this.#method;
+    const options = this.#options;
     const isStream = method.kind === "server_stream";
     checkOptions(`A call of ${method.name}`, options, optionNames);
     const defaultMs = method.timeoutMs ?? (isStream ? Infinity : this.#settings.timeoutMs);
@@ -238,7 +239,7 @@ export class FetchCall {
   }
 
   async #post(headers: Headers, body: Body, deadlineMs: number): Promise<Response> {
-    const [method, { signal }] = [this.#method, this.#controller];
+    const method = this.#method;
     const { url, credentials, fetch = globalThis.fetch } = this.#settings;
     this.#throwIfFailed();
     const remainingMs = deadlineMs - systemClock.now();
@@ -251,7 +252,7 @@ export class FetchCall {
       method: "POST",
       headers,
       body,
-      signal,
+      signal: this.#controller.signal,
       // A redirect would take the headers to another host, or turn the call into a GET of a login page.
       redirect: "manual",
       ...(credentials && { credentials }),
@@ -275,7 +276,6 @@ export class FetchCall {
     const mediaType = mediaTypeOf(contentType);
     if (status !== 200) {
       const body = mediaType === "application/json" ? await read(maxErrorBytes + 1) : new Uint8Array();
-      assertSize("Reply", body.length, maxErrorBytes);
       const json = parseJson(body);
       const code = codeOfHttpStatus(status);
       const retryAfterMs = parseRetryAfterMs(response.headers.get("retry-after"));
@@ -289,7 +289,8 @@ export class FetchCall {
       }
       // Browsers report a redirect as status 0.
       const isRedirect = status === 0 || (status >= 300 && status < 400);
-      throw new RpcError(code, isRedirect ? "The server redirected the call" : `HTTP status ${status}`, {
+      const excess = body.length > maxErrorBytes ? `: Reply exceeds ${maxErrorBytes} bytes (maxMessageBytes)` : "";
+      throw new RpcError(code, isRedirect ? "The server redirected the call" : `HTTP status ${status}${excess}`, {
         retryAfterMs,
       });
     }
@@ -305,7 +306,8 @@ export class FetchCall {
     }
     for (;;) {
       const prefix = await readExactly(read, envelopePrefixBytes);
-      const [flags, size] = [prefix[0], new DataView(prefix.buffer, prefix.byteOffset).getUint32(1)];
+      const flags = prefix[0];
+      const size = new DataView(prefix.buffer, prefix.byteOffset).getUint32(1);
       const isEnd = flags === EnvelopeFlag.endStream;
       if (flags === 0) this.#handled = "yes";
       else if (!isEnd && flags !== EnvelopeFlag.heartbeat)
@@ -371,7 +373,8 @@ export class FetchCall {
   #end(failure: RpcError | undefined, startMs: number): RpcError | undefined {
     const elapsedMs = systemClock.now() - startMs;
     const { service, name: method } = this.#method;
-    const [target, handled] = [this.#settings.url, this.#handled];
+    const target = this.#settings.url;
+    const handled = this.#handled;
     const outcome = failure && { code: failure.code, message: failure.message, handled };
     const refusal = { code: "unavailable", message: "The server is shutting down", handled: "no" } as const;
     const starts = this.#sentAtMs.map((atMs, i) => (i === 0 ? 0 : atMs - startMs));

@@ -26,7 +26,8 @@ export function appendMetadata(headers: { append(name: string, value: string): v
 export function metadataOf(fields: readonly string[]): Metadata {
   const metadata = new Metadata();
   for (let i = 0; i < fields.length; i += 2) {
-    const [name, value] = [fields[i] as string, fields[i + 1] as string];
+    const name = fields[i] as string;
+    const value = fields[i + 1] as string;
     if (lowerCaseName(name) !== name || isProtocolHeader(name) || /^(pipit|grpc|content)-/.test(name)) continue;
     if (!name.endsWith("-bin")) metadata.append(name, value);
     else for (const part of value.split(",")) metadata.append(name, fromBase64(part.trim()) ?? new Uint8Array());
@@ -38,7 +39,8 @@ export function metadataOf(fields: readonly string[]): Metadata {
 export function splitTrailers(fields: readonly string[]): { headers: string[]; trailers: string[] } {
   const [headers, trailers]: [string[], string[]] = [[], []];
   for (let i = 0; i < fields.length; i += 2) {
-    const [name, value] = [fields[i] as string, fields[i + 1] as string];
+    const name = fields[i] as string;
+    const value = fields[i + 1] as string;
     if (name.startsWith(trailerPrefix)) trailers.push(name.slice(trailerPrefix.length), value);
     else headers.push(name, value);
   }

@@ -17,7 +17,8 @@ import type { HttpSettings } from "./options.ts";
 const plainText = ["content-type", "text/plain; charset=utf-8", "x-content-type-options", "nosniff"];
 
 /** Bounds of the route cache. Without `basePath`, a client can reach a method by any number of paths. */
-const [maxCachedPaths, maxCachedUrlLength] = [1024, 256];
+const maxCachedPaths = 1024;
+const maxCachedUrlLength = 256;
 
 interface Found {
   readonly method: Method;

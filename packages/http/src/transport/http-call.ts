@@ -15,8 +15,8 @@ import { ConnectHeader, formatTimeoutMs, isProtocolHeader, mediaTypeOf, parseRet
 import { splitTrailers } from "../rules/metadata.ts";
 import type { Exchange, ExchangeFailure, ExchangeHandler, HttpConnection, RequestTemplate } from "./exchange.ts";
 
-/** A response whose status is not 200 may have this many bytes, even if the receive limit is lower. */
-const minErrorLimitBytes = 1024 * 1024;
+/** The most bytes that are read of a response whose status is not 200. JSON may also fill a higher receive limit. */
+const errorLimitBytes = 1024 * 1024;
 
 /** Response headers that servers and proxies add to every response, and that are no metadata of the call. */
 const transportHeaders = /^(?:date|vary|x-accel-buffering|x-content-type-options|access-control-.*)$/;
@@ -52,6 +52,8 @@ export abstract class HttpClientCall implements OutgoingStream, ExchangeHandler 
   protected readonly ownFields: string[];
   readonly #received = new ReassemblyBuffer();
   #expectedBytes = Number.POSITIVE_INFINITY;
+  /** Why a JSON error could not be read, so that only its status gives the code. */
+  #unreadReason: string | undefined;
 
   /** @throws RpcError `invalid_argument` if headers cannot carry the metadata or the idempotency key */
   constructor(owner: CallOwner, call: OutgoingCall, template: RequestTemplate) {
@@ -192,14 +194,18 @@ export abstract class HttpClientCall implements OutgoingStream, ExchangeHandler 
     const { status, fields } = this.response;
     const type = fieldOf(fields, "content-type");
     const what = `HTTP status ${status}${type === undefined ? "" : `, ${type.slice(0, 100)}`}${hintFor(status)}`;
-    return new RpcError(codeOfHttpStatus(status), `The response is not from a ${protocol} server: ${what}`, {
+    const reason = this.#unreadReason ?? `The response is not from a ${protocol} server`;
+    return new RpcError(codeOfHttpStatus(status), `${reason}: ${what}`, {
       metadata: responseMetadata(fields),
       retryAfterMs: parseRetryAfterMs(fieldOf(fields, "retry-after")),
     });
   }
 
   get #maxBytes(): number {
-    return Math.max(this.owner.context.maxMessageBytes, this.response.status === 200 ? 0 : minErrorLimitBytes);
+    const { maxMessageBytes } = this.owner.context;
+    return this.response.status === 200
+      ? maxMessageBytes
+      : Math.max(this.#isJson ? maxMessageBytes : 0, errorLimitBytes);
   }
 
   get #isJson(): boolean {
@@ -211,9 +217,10 @@ export abstract class HttpClientCall implements OutgoingStream, ExchangeHandler 
     try {
       if (!(body instanceof RpcError)) this.onBody(body);
       else if (this.response.status === 200) this.fail(body, "yes");
-      // The status alone gives the code of a proxy's page, but not that of a Connect error.
-      else if (this.#isJson && body.code === "resource_exhausted") this.fail(body, "maybe");
-      else this.onBody(new Uint8Array(0));
+      else {
+        if (this.#isJson) this.#unreadReason = body.message;
+        this.onBody(new Uint8Array(0));
+      }
     } catch (error) {
       this.fail(RpcError.from(error), "yes");
     }
@@ -227,7 +234,8 @@ export function unsupportedEncoding(encoding: string): RpcError {
 function responseMetadata(fields: readonly string[]): Metadata | undefined {
   const own: string[] = [];
   for (let i = 0; i < fields.length; i += 2) {
-    const [name, value] = [fields[i] as string, fields[i + 1] as string];
+    const name = fields[i] as string;
+    const value = fields[i + 1] as string;
     const isForProxies = name === "cache-control" && value === "no-transform";
     if (!isProtocolHeader(name) && !transportHeaders.test(name) && !isForProxies) own.push(name, value);
   }

@@ -64,7 +64,8 @@ export class SocketAgent {
 function toHeaders(fields: readonly string[]): Record<string, string | string[]> {
   const headers: Record<string, string | string[]> = {};
   for (let i = 0; i < fields.length; i += 2) {
-    const [name, value] = [fields[i] as string, fields[i + 1] as string];
+    const name = fields[i] as string;
+    const value = fields[i + 1] as string;
     headers[name] = Object.hasOwn(headers, name) ? [headers[name] as string | string[], value].flat() : value;
   }
   return headers;

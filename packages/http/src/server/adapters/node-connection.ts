@@ -120,7 +120,8 @@ function writeHead(response: ServerResponse, status: number, fields: string[]): 
   if (isUntouched) return void response.writeHead(status, fields);
   const kept = new Set(["set-cookie", "vary"]);
   for (let i = 0; i < fields.length; i += 2) {
-    const [name, value] = [fields[i] as string, fields[i + 1] as string];
+    const name = fields[i] as string;
+    const value = fields[i + 1] as string;
     const before = kept.has(name) ? response.getHeader(name) : undefined;
     response.setHeader(name, before === undefined ? value : [before, value].flat().map(String));
     kept.add(name);
