@@ -6,7 +6,8 @@ import { basename, join, resolve } from "node:path";
 import { test, type TestContext } from "node:test";
 import { parseArgs } from "node:util";
 import { noBrowser, openPage, type Page } from "nodes/browser";
-import { freePort, Shell } from "../tooling/shell.ts";
+import { freePort } from "../tooling/free-port.ts";
+import { Shell } from "../tooling/shell.ts";
 import { temporaryFolder } from "./support/consumer.ts";
 import { addCookieRoutes, checkApp, checkCookieRoutes } from "./support/nextjs-example.ts";
 import { packPipit } from "./support/packing.ts";
@@ -47,7 +48,7 @@ const checks: Readonly<Record<string, (shell: Shell, project: string, t: TestCon
     await shell.run("npm run build", project);
     const server = await listening(shell, "PORT=0 npm run server", project);
     for (const [i, script] of ["dev", "preview"].entries()) {
-      const port = await freePort();
+      const port = String(await freePort());
       await shell
         .start(`PORT=${server} npm run ${script} -- --host 127.0.0.1 --port ${port}`, project)
         .prints("Local:");
@@ -62,7 +63,7 @@ const checks: Readonly<Record<string, (shell: Shell, project: string, t: TestCon
     addCookieRoutes(project);
     await shell.run("NEXT_TELEMETRY_DISABLED=1 npm run build", project);
     const backend = await listening(shell, "BACKEND_PORT=0 npm run backend", project);
-    const port = await freePort();
+    const port = String(await freePort());
     const start = `NEXT_TELEMETRY_DISABLED=1 BACKEND_PORT=${backend} npm start -- --hostname 127.0.0.1 --port ${port}`;
     const next = shell.start(start, project);
     await next.prints("Ready");

@@ -5,7 +5,8 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFil
 import { availableParallelism } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { describe, test } from "node:test";
-import { freePort, Shell } from "../tooling/shell.ts";
+import { freePort } from "../tooling/free-port.ts";
+import { Shell } from "../tooling/shell.ts";
 import { followTutorial, writtenPort } from "./support/follow-tutorial.ts";
 import { deadLinks } from "./support/links.ts";
 import { temporaryFolder } from "./support/consumer.ts";
@@ -94,7 +95,10 @@ describe("the installed documentation", { concurrency: availableParallelism() },
   });
 
   test("docs/discovery.md: the first terminal sees the second join, drain and leave", async (t) => {
-    const page = readFileSync(join(installed, "docs/discovery.md"), "utf8").replaceAll(writtenPort, await freePort());
+    const page = readFileSync(join(installed, "docs/discovery.md"), "utf8").replaceAll(
+      writtenPort,
+      String(await freePort()),
+    );
     const [first = "", second = ""] = page.match(/^node [^\n]*-e '\n[^]*?^'$/gm) ?? [];
     const shell = new Shell(t);
     const one = shell.start(first, project);

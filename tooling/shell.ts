@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { type AddressInfo, createServer } from "node:net";
 import type { TestContext } from "node:test";
 
 /** Much longer than any command takes: a command that takes this long has hung. */
@@ -82,16 +81,6 @@ export class Shell {
     assert.equal(await command.ended(), 0, `${line}:\n${command.output()}`);
     return command.output();
   }
-}
-
-/** A port that was free a moment ago. */
-export async function freePort(): Promise<string> {
-  const server = createServer().listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const { port } = server.address() as AddressInfo;
-  server.close();
-  await once(server, "close");
-  return String(port);
 }
 
 function killGroup(pid: number): void {

@@ -1,18 +1,9 @@
-import net from "node:net";
 import { ServiceBroker } from "moleculer";
+import { freePort } from "../../tooling/free-port.ts";
 import { versionOf } from "../support/version.ts";
 import type { System } from "./system.ts";
 
 /* Moleculer over TCP. Its TCP transporter must know the addresses of all nodes when it starts. */
-
-async function freePort(): Promise<number> {
-  return new Promise((resolve) => {
-    const server = net.createServer().listen(0, "127.0.0.1", () => {
-      const { port } = server.address() as net.AddressInfo;
-      server.close(() => resolve(port));
-    });
-  });
-}
 
 async function broker(nodeID: string, port: number, serverPort: number): Promise<ServiceBroker> {
   return new ServiceBroker({

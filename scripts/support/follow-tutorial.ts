@@ -1,15 +1,16 @@
 import assert from "node:assert/strict";
 import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { freePort } from "../../tooling/free-port.ts";
 import { stepsOf } from "../../tooling/tutorial.ts";
-import { freePort, type Shell } from "../../tooling/shell.ts";
+import type { Shell } from "../../tooling/shell.ts";
 
 /** The gossip port in the docs. Tests use a free port, because this one may be in use. */
 export const writtenPort = "7946";
 
 /** Follows the tutorial in the folder `parent`, with the packages in the `node_modules` folder `modules`. */
 export async function followTutorial(shell: Shell, parent: string, modules: string): Promise<void> {
-  const port = await freePort();
+  const port = String(await freePort());
   const steps = stepsOf(readFileSync(join(modules, "pipit/docs/tutorial.md"), "utf8"));
   const commands = steps.flatMap((step) => (step.kind === "command" ? [step.line.replaceAll(writtenPort, port)] : []));
   const [makeFolder = "", ...rest] = commands;

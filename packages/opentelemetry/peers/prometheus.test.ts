@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer as createHttpServer } from "node:http";
-import { type AddressInfo, createServer as createTcpServer } from "node:net";
+import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
@@ -23,6 +23,7 @@ import {
   string,
   unary,
 } from "pipit";
+import { freePort } from "../../../tooling/free-port.ts";
 
 /*
  * Everything that the alerts are about happens to one process at once, with the real SDK, and a real Prometheus reads it. Then each query of the
@@ -157,14 +158,6 @@ async function startPrometheus(target: number): Promise<string> {
     if (tries > 200) throw new Error("Prometheus does not start");
     await pause(100);
   }
-}
-
-async function freePort(): Promise<number> {
-  const server = createTcpServer();
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  const { port } = server.address() as AddressInfo;
-  await new Promise((resolve) => server.close(resolve));
-  return port;
 }
 
 async function listening(server: Server): Promise<string> {

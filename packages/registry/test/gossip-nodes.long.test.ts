@@ -3,6 +3,7 @@ import { createSocket } from "node:dgram";
 import { connect, createServer } from "node:net";
 import { networkInterfaces } from "node:os";
 import { test } from "node:test";
+import { freePort } from "../../../tooling/free-port.ts";
 import { parseAddress } from "../src/support/address.ts";
 import { gossipRegistry } from "../src/gossip-shell/gossip-registry.ts";
 import { fakeClock, settled } from "./fake-clock.ts";
@@ -238,11 +239,8 @@ test("a port whose UDP half is taken leaves no TCP half behind", { timeout }, as
   const tcp = createServer();
   const blocker = createSocket("udp4");
   t.after(() => blocker.close());
-  // Its TCP half was free: other processes connect from ports, too.
-  await new Promise<void>((resolve) => tcp.listen(0, "127.0.0.1", resolve));
-  const { port } = tcp.address() as { port: number };
+  const port = await freePort();
   await new Promise<void>((resolve) => blocker.bind(port, "127.0.0.1", resolve));
-  await new Promise((resolve) => tcp.close(resolve));
   const registry = gossipRegistry({ port });
   await assert.rejects(registry.open(), { code: "EADDRINUSE" });
   await new Promise<void>((resolve, reject) => tcp.once("error", reject).listen(port, "127.0.0.1", resolve));

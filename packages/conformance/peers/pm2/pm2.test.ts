@@ -7,7 +7,7 @@ import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { build } from "esbuild";
-import { gossipRegistry } from "pipit";
+import { freePort } from "../../../../tooling/free-port.ts";
 import { WorkerCaller } from "../../test/workers/call-workers.ts";
 
 const root = fileURLToPath(new URL("../../../../", import.meta.url));
@@ -41,11 +41,6 @@ test("PM2 starts the workers of the operations page, which all get calls, and re
   assert.equal(log.match(/exited with code \[0\]/gu)?.length, workerCount);
   assert.doesNotMatch(log, /SIGKILL/u);
 });
-
-async function freePort(): Promise<number> {
-  await using registry = gossipRegistry();
-  return (await registry.open()).port;
-}
 
 /** A PM2 of its own, in a folder with the programs of `docs/operations.md`. */
 class Pm2 implements AsyncDisposable {

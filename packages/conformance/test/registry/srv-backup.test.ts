@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { createServer as createTcpServer } from "node:net";
 import { test } from "node:test";
 import { createClient, createServer, dnsRegistry } from "pipit";
+import { freePort } from "../../../../tooling/free-port.ts";
 import { Probe } from "../support/contracts.ts";
 
 const timeout = 20_000;
@@ -44,11 +44,3 @@ test("calls go to SRV targets of a higher priority number only while those of th
     await backup.server.close({ graceMs: 0 });
   }
 });
-
-async function freePort(): Promise<number> {
-  const server = createTcpServer();
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  const { port } = server.address() as { port: number };
-  await new Promise((resolve) => server.close(resolve));
-  return port;
-}

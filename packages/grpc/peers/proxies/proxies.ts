@@ -6,8 +6,8 @@ import { chmodSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { installDebianPackages } from "../../../../tooling/debian-packages.ts";
+import { freePort } from "../../../../tooling/free-port.ts";
 import { run } from "../../../../tooling/run.ts";
-import { freePort } from "../../../../tooling/shell.ts";
 import { installedFromConda } from "../../../../tooling/tools.ts";
 
 interface Program {
@@ -78,13 +78,7 @@ export class ReverseProxy implements AsyncDisposable {
     const parts = ["tls.crt", "tls.key"].map((file) => readFileSync(join(folder, file)));
     writeFileSync(join(folder, "tls.pem"), Buffer.concat(parts));
     assert.ok((await run("mkdir", ["-p", "var/log/nginx", "var/tmp/nginx"], { cwd: folder })).ok);
-    return new ReverseProxy(
-      name,
-      folder,
-      { plain: Number(await freePort()), tls: Number(await freePort()) },
-      backends,
-      edit,
-    );
+    return new ReverseProxy(name, folder, { plain: await freePort(), tls: await freePort() }, backends, edit);
   }
 
   private constructor(

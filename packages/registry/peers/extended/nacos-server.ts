@@ -1,10 +1,9 @@
-import { createServer } from "node:net";
 import { join } from "node:path";
+import { freePort, reservePort } from "../../../../tooling/free-port.ts";
 import { run } from "../../../../tooling/run.ts";
 import { installOnce } from "../../../../tooling/tools.ts";
 import type { Clock } from "../../src/system/clock.ts";
 import { systemClock } from "../../src/system/system-clock.ts";
-import { freePort } from "../servers/proxy.ts";
 import { ServerProcess } from "../servers/server-process.ts";
 
 const version = "0.8.8";
@@ -78,15 +77,11 @@ export async function startNacos(tokenSeconds?: number): Promise<NacosServer> {
   return { process, port, call };
 }
 
-/** A port that was free a moment ago, as was the port 1,000 above it. */
+/** A free port, with another 1,000 above it. */
 async function freePortPair(): Promise<number> {
   for (let tries = 0; tries < 100; tries++) {
-    const port = (await freePort()) - 1_000;
-    const server = createServer();
-    const isFree = await new Promise<boolean>((resolve) => {
-      server.on("error", () => resolve(false)).listen(port, "127.0.0.1", () => server.close(() => resolve(true)));
-    });
-    if (isFree) return port;
+    const port = await freePort();
+    if (await reservePort(port + 1_000)) return port;
   }
   throw new Error("Found no free pair of ports");
 }

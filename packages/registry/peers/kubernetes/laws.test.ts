@@ -6,11 +6,12 @@ import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Registry } from "@pipit/core";
+import { freePort } from "../../../../tooling/free-port.ts";
 import { type KubernetesRegistryOptions, kubernetesRegistry } from "../../src/kubernetes/index.ts";
 import { fakeClock } from "../../test/fake-clock.ts";
 import { firstOf, registrySuite, suiteService } from "../../test/registry-suite.ts";
 import { type EtcdServer, startEtcd } from "../servers/etcd-server.ts";
-import { freePort, openProxy } from "../servers/proxy.ts";
+import { openProxy } from "../servers/proxy.ts";
 import type { ServerProcess } from "../servers/server-process.ts";
 import { adminToken, authorityOf, createApiServer, KubernetesApi } from "./api-server.ts";
 

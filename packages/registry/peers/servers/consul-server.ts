@@ -1,8 +1,8 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { freePort } from "../../../../tooling/free-port.ts";
 import { installedFromConda } from "../../../../tooling/tools.ts";
 import { certificateFile } from "./certificates.ts";
-import { freePort } from "./proxy.ts";
 import { ServerProcess } from "./server-process.ts";
 
 /** The token that may do everything. */

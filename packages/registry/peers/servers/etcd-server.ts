@@ -1,6 +1,6 @@
 import { join } from "node:path";
+import { freePort } from "../../../../tooling/free-port.ts";
 import { certificateFile } from "./certificates.ts";
-import { freePort } from "./proxy.ts";
 import { type ServerCommand, ServerProcess } from "./server-process.ts";
 
 /** A running etcd on loopback. */

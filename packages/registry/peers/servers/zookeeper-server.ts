@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
+import { freePort } from "../../../../tooling/free-port.ts";
 import { certificateFile } from "./certificates.ts";
-import { freePort } from "./proxy.ts";
 import { ServerProcess } from "./server-process.ts";
 
 /** Where Debian has the libraries of Java programs. */
