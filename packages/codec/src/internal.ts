@@ -86,7 +86,7 @@ export { type MaybeChecked, validatingDecoder, withValidation } from "./formats/
 // The JSON form of contracts.
 export { fromBase64, toBase64, toUnpaddedBase64 } from "./json/base64.ts";
 export { jsonConverter } from "./json/converter.ts";
-export { type JsonCodec, jsonCodec } from "./json/json-codec.ts";
+export { type JsonCodec, jsonCodec, parseJson } from "./json/json-codec.ts";
 export { omitted } from "./json/leaves.ts";
 export { jsonVariants, typedMark } from "./json/typed-json.ts";
 export { withFiles } from "./json/typed-values.ts";

@@ -15,6 +15,7 @@ export { assertMethodNames, withPolicy } from "./contract/method-policy.ts";
 export { asReceived } from "./contract/message-bytes.ts";
 export {
   validatesReplies,
+  parseWithinLimit,
   notDecoded,
   orEmptyStruct,
   ownsBuffer,

@@ -1,8 +1,9 @@
 // A process with a 256 MB heap survives messages that are small on the wire and huge when decoded, on every protocol.
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
+import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { after, test } from "node:test";
+import { promisify } from "node:util";
 import { createClient } from "pipit";
 import { bundled } from "../support/bundle.ts";
 import { atClient, emptyRows, manyMessages, transports } from "./small-heap-contract.ts";
@@ -64,3 +65,11 @@ for (const [name, { create, streams }] of Object.entries(transports)) {
     });
   });
 }
+
+test("both HTTP clients reject an error, a last envelope and a heartbeat that are too large when parsed", async () => {
+  await using caller = await bundled(new URL("./small-heap-errors.ts", import.meta.url));
+  const { stdout } = await promisify(execFile)(process.execPath, ["--max-old-space-size=96", caller.path]);
+  const outcomes = stdout.trim().split("\n");
+  assert.equal(outcomes.length, 6);
+  for (const outcome of outcomes) assert.match(outcome, new RegExp(`^resource_exhausted: .*${tooLarge.source}`));
+});

@@ -152,6 +152,18 @@ export function decodeMessage(
   }
 }
 
+/** Parses a part of a response within the limit on the decoded size. @throws RpcError that starts with `what` */
+export function parseWithinLimit<T>(parser: { parse(bytes: Uint8Array): T }, bytes: Uint8Array, what: string): T {
+  const outer = beginDecoding();
+  try {
+    return parser.parse(bytes);
+  } catch (error) {
+    throw notDecoded(error, "internal", what);
+  } finally {
+    endDecoding(outer);
+  }
+}
+
 /** The error for an undecodable message. A validator's exception may be confidential, so it is only the `cause`. */
 export function notDecoded(error: unknown, code: "invalid_argument" | "internal", what: string): RpcError {
   const tooLarge = tooLargeError(what);

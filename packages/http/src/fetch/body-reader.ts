@@ -13,8 +13,8 @@ export function bodyReader(response: Response, signal: AbortSignal, startTimeout
   return async (size) => {
     // React Native's responses have no stream.
     unread ??= reader === undefined ? new Uint8Array(await response.arrayBuffer()) : new Uint8Array();
-    const chunks = unread.length > 0 ? [unread] : [];
-    let { length } = unread;
+    let length = unread.length;
+    const chunks = length > 0 ? [unread] : [];
     while (length < size) {
       const chunk = (await reader?.read().finally(startTimeout?.()))?.value;
       if (chunk === undefined) break;
@@ -30,6 +30,10 @@ export function bodyReader(response: Response, signal: AbortSignal, startTimeout
 
 function concat(chunks: readonly Uint8Array[], length: number): Uint8Array {
   const bytes = new Uint8Array(length);
-  chunks.reduce((offset, chunk) => (bytes.set(chunk, offset), offset + chunk.length), 0);
+  let offset = 0;
+  for (const chunk of chunks) {
+    bytes.set(chunk, offset);
+    offset += chunk.length;
+  }
   return bytes;
 }

@@ -1,4 +1,4 @@
-import { type JsonCodec, jsonVariants, withFiles } from "@pipit/codec/internal";
+import { jsonVariants, withFiles } from "@pipit/codec/internal";
 import { parseCount, parseHandled, PipitHeader } from "@pipit/connection/unstable";
 import {
   type Code,
@@ -12,18 +12,16 @@ import {
 } from "@pipit/core";
 import {
   assertIdempotencyKey,
-  beginDecoding,
   callListener,
   checkedPositive,
   checkOptions,
   codeOfHttpStatus,
-  endDecoding,
   isPrintableError,
   messageOf,
   methodPath,
-  notDecoded,
   type OptionNames,
   orEmptyStruct,
+  parseWithinLimit,
   startPeerTimeout,
   toHex,
 } from "@pipit/core/internal";
@@ -166,7 +164,7 @@ export class FetchCall {
   }
 
   async #send(request: unknown, isStream: boolean, deadlineMs: number): Promise<Response> {
-    const { headers, body } = await this.#prepare(request, isStream);
+    const [headers, body] = await this.#prepare(request, isStream);
     for (let repeats = 0; ; repeats++) {
       const response = await this.#post(headers, body, deadlineMs).catch((error: unknown) => {
         // The server that refused the call was the only one, and has stopped listening.
@@ -188,9 +186,9 @@ export class FetchCall {
     }
   }
 
-  async #prepare(request: unknown, isStream: boolean): Promise<{ headers: Headers; body: Body }> {
+  async #prepare(request: unknown, isStream: boolean): Promise<[Headers, Body]> {
     const method = this.#method;
-    const { headers: common } = this.#settings;
+    const common = this.#settings.headers;
     const { metadata, idempotencyKey } = this.#options;
     this.#throwIfFailed();
     const headers = new Headers();
@@ -235,7 +233,7 @@ export class FetchCall {
       if (location === undefined) headers.set(heartbeatHeader, mayStoreCookies ? "wait" : "1");
       else headers.set("accept", `${headers.get("accept") ?? "*/*"}, ${heartbeatMediaType}`);
     }
-    return { headers, body: blob ?? (isStream ? toEnvelope(0, message) : message) };
+    return [headers, blob ?? (isStream ? toEnvelope(0, message) : message)];
   }
 
   async #post(headers: Headers, body: Body, deadlineMs: number): Promise<Response> {
@@ -260,8 +258,8 @@ export class FetchCall {
   }
 
   async *#receive(response: Response, isStream: boolean): AsyncGenerator<unknown, unknown> {
-    const { status } = response;
-    const { maxMessageBytes } = this.#settings;
+    const status = response.status;
+    const maxMessageBytes = this.#settings.maxMessageBytes;
     const maxErrorBytes = Math.max(maxMessageBytes, minErrorLimitBytes);
     const contentType = response.headers.get("content-type") ?? "";
     // The timeout runs only while the caller waits for bytes, and a stall of this process hardly counts.
@@ -302,7 +300,7 @@ export class FetchCall {
       const body = await read(maxMessageBytes + 1);
       this.#handled = "yes";
       assertSize("Reply", body.length, maxMessageBytes);
-      return this.#method.kind === "oneway" ? undefined : decode(codec, body, "Reply");
+      return this.#method.kind === "oneway" ? undefined : parseWithinLimit(codec, body, "Reply");
     }
     for (;;) {
       const prefix = await readExactly(read, envelopePrefixBytes);
@@ -320,7 +318,7 @@ export class FetchCall {
       }
       this.#reportMetadata(headers);
       if (isEnd) return this.#endStream(message, read);
-      yield decode(typed, message, "Reply");
+      yield parseWithinLimit(typed, message, "Reply");
     }
   }
 
@@ -358,7 +356,10 @@ export class FetchCall {
     for (const [error, source] of Object.entries(this.#method.errors)) {
       const detail = details.find(({ typeUrl }) => typeUrl === typeUrlPrefix + declaredErrorType(error));
       if (detail !== undefined)
-        declared ??= { error, data: decode(jsonVariants(source).typed, detail.value, `Data of the error ${error}`) };
+        declared ??= {
+          error,
+          data: parseWithinLimit(jsonVariants(source).typed, detail.value, `Data of the error ${error}`),
+        };
     }
     return new RpcError(code, text, {
       ...declared,
@@ -418,15 +419,4 @@ async function readExactly(read: ReadBytes, size: number): Promise<Uint8Array> {
   const bytes = await read(size);
   if (bytes.length < size) throw new RpcError("unavailable", "The stream was cut off before its end");
   return bytes;
-}
-
-function decode(codec: JsonCodec, bytes: Uint8Array, what: string): unknown {
-  const outer = beginDecoding();
-  try {
-    return codec.parse(bytes);
-  } catch (error) {
-    throw notDecoded(error, "internal", what);
-  } finally {
-    endDecoding(outer);
-  }
 }

@@ -1,5 +1,6 @@
-import { fromBase64, toUnpaddedBase64 } from "@pipit/codec/internal";
-import type { Code, ErrorDetail } from "@pipit/core";
+import { fromBase64, parseJson as parseJsonText, toUnpaddedBase64 } from "@pipit/codec/internal";
+import type { Code, ErrorDetail, RpcError } from "@pipit/core";
+import { parseWithinLimit } from "@pipit/core/internal";
 import { codeFromName, codeToName } from "./codes.ts";
 
 /* Errors as JSON: https://connectrpc.com/docs/protocol#error-end-stream */
@@ -78,12 +79,13 @@ export function endStreamFromJson(json: unknown): EndStream {
   return { error: error === null ? undefined : errorFromJson(error, "unknown"), fields };
 }
 
-/** Parses a JSON object; undefined for anything else. */
+/** Parses a JSON object; undefined for anything else. @throws RpcError above the limit on the decoded size */
 export function parseJson(bytes: Uint8Array): object | undefined {
   try {
-    const json: unknown = JSON.parse(new TextDecoder().decode(bytes));
+    const json = parseWithinLimit({ parse: () => parseJsonText(new TextDecoder().decode(bytes)) }, bytes, "Reply");
     return typeof json === "object" && json !== null ? json : undefined;
-  } catch {
+  } catch (error) {
+    if ((error as RpcError).code === "resource_exhausted") throw error;
     return undefined;
   }
 }

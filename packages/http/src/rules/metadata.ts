@@ -37,7 +37,8 @@ export function metadataOf(fields: readonly string[]): Metadata {
 
 /** Splits the header fields of a unary response into headers and trailers, whose prefix it removes. */
 export function splitTrailers(fields: readonly string[]): { headers: string[]; trailers: string[] } {
-  const [headers, trailers]: [string[], string[]] = [[], []];
+  const headers: string[] = [];
+  const trailers: string[] = [];
   for (let i = 0; i < fields.length; i += 2) {
     const name = fields[i] as string;
     const value = fields[i + 1] as string;

@@ -222,7 +222,7 @@ export abstract class HttpClientCall implements OutgoingStream, ExchangeHandler 
         this.onBody(new Uint8Array(0));
       }
     } catch (error) {
-      this.fail(RpcError.from(error), "yes");
+      this.fail(RpcError.from(error), this.response.status === 200 ? "yes" : "maybe");
     }
   }
 }

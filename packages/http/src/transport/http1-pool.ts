@@ -11,7 +11,8 @@ const maxConnecting = 64;
  * The first and the highest limit on TLS handshakes in progress. Handshakes share the CPU, so on a busy machine a large
  * burst would time out as a whole. The limit grows by one with each quick handshake, and halves with each slow one.
  */
-const [minHandshakes, maxHandshakes] = [4, 32];
+const minHandshakes = 4;
+const maxHandshakes = 32;
 
 /** A handshake is slow if it takes more than this share of the connect timeout. */
 const slowShare = 1 / 8;
