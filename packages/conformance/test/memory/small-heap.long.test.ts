@@ -66,10 +66,16 @@ for (const [name, { create, streams }] of Object.entries(transports)) {
   });
 }
 
-test("both HTTP clients reject an error, a last envelope and a heartbeat that are too large when parsed", async () => {
+test("both HTTP clients reject an error, a last envelope and a heartbeat that are too large when decoded", async () => {
   await using caller = await bundled(new URL("./small-heap-errors.ts", import.meta.url));
   const { stdout } = await promisify(execFile)(process.execPath, ["--max-old-space-size=96", caller.path]);
-  const outcomes = stdout.trim().split("\n");
-  assert.equal(outcomes.length, 6);
-  for (const outcome of outcomes) assert.match(outcome, new RegExp(`^resource_exhausted: .*${tooLarge.source}`));
+  const [error, ...others] = stdout
+    .trim()
+    .split("\n")
+    .map((line) => JSON.parse(line));
+  assert.equal(others.length, 21);
+  for (const { name, message } of [error, ...others]) assert.match(message, tooLarge, name);
+  for (const { name, code } of others) assert.equal(code, "resource_exhausted", name);
+  // As in 1.0, an error that http() does not read keeps what its status and Retry-After say.
+  assert.deepEqual([error.code, error.retryAfterMs], ["permission_denied", 7000]);
 });

@@ -153,10 +153,10 @@ export function decodeMessage(
 }
 
 /** Parses a part of a response within the limit on the decoded size. @throws RpcError that starts with `what` */
-export function parseWithinLimit<T>(parser: { parse(bytes: Uint8Array): T }, bytes: Uint8Array, what: string): T {
+export function parseWithinLimit<Input, T>(parser: { parse(input: Input): T }, input: Input, what: string): T {
   const outer = beginDecoding();
   try {
-    return parser.parse(bytes);
+    return parser.parse(input);
   } catch (error) {
     throw notDecoded(error, "internal", what);
   } finally {

@@ -30,13 +30,22 @@ import { EnvelopeFlag, envelopePrefixBytes, toEnvelope } from "../rules/envelope
 import {
   type ConnectStatus,
   declaredErrorType,
-  endStreamFromJson,
   errorFromJson,
+  parseEndStream,
   parseJson,
   typeUrlPrefix,
 } from "../rules/errors.ts";
 import { filesMediaType, toFilesBody } from "../rules/files.ts";
-import { ConnectHeader, connectMediaType, formatTimeoutMs, mediaTypeOf, parseRetryAfterMs } from "../rules/headers.ts";
+import {
+  connectMediaType,
+  dialectHeader,
+  drainingHeader,
+  formatTimeoutMs,
+  mediaTypeOf,
+  parseRetryAfterMs,
+  timeoutHeader,
+  versionHeader,
+} from "../rules/headers.ts";
 import {
   hasParameter,
   heartbeatHeader,
@@ -174,7 +183,7 @@ export class FetchCall {
       });
       const delayMs = repeatDelaysMs[repeats];
       // No status proves that a call did not run, since a proxy or a handler may have chosen it.
-      if (delayMs === undefined || !response.headers.has(ConnectHeader.draining)) return response;
+      if (delayMs === undefined || !response.headers.has(drainingHeader)) return response;
       this.#handled = "no";
       response.body?.cancel().catch(() => undefined);
       this.#throwIfFailed();
@@ -223,8 +232,8 @@ export class FetchCall {
       throw new RpcError("unauthenticated", "Option headers failed, or gave an invalid header", { cause });
     }
     headers.set("content-type", contentType);
-    headers.set(ConnectHeader.version, "1");
-    headers.set(ConnectHeader.dialect, "contract");
+    headers.set(versionHeader, "1");
+    headers.set(dialectHeader, "contract");
     if (isStream) {
       const { location, navigator } = globalThis as { location?: object; navigator?: { product?: string } };
       // A cookie jar reads only response headers, so a heartbeat must not send those before the handler does.
@@ -243,7 +252,7 @@ export class FetchCall {
     const remainingMs = deadlineMs - systemClock.now();
     if (remainingMs <= 0) throw new RpcError("deadline_exceeded", "Deadline exceeded before the call was sent");
     const timeout = formatTimeoutMs(remainingMs);
-    if (timeout !== undefined) headers.set(ConnectHeader.timeout, timeout);
+    if (timeout !== undefined) headers.set(timeoutHeader, timeout);
     this.#sentAtMs.push(systemClock.now());
     this.#handled = "maybe";
     return fetch(`${url}/${encodeURIComponent(method.service)}/${encodeURIComponent(method.name)}`, {
@@ -313,7 +322,7 @@ export class FetchCall {
       assertSize("Reply", size, flags === 0 ? maxMessageBytes : maxErrorBytes);
       const message = await readExactly(read, size);
       if (flags === EnvelopeFlag.heartbeat) {
-        if (size > 0) this.#reportMetadata([...headers, ...endStreamFromJson(parseJson(message)).fields]);
+        if (size > 0) this.#reportMetadata([...headers, ...parseEndStream(message).fields]);
         continue;
       }
       this.#reportMetadata(headers);
@@ -330,9 +339,7 @@ export class FetchCall {
   }
 
   async #endStream(message: Uint8Array, read: ReadBytes): Promise<void> {
-    const json = parseJson(message);
-    if (json === undefined) throw new RpcError("internal", "The end of the stream is not a JSON object");
-    const { error, fields } = endStreamFromJson(json);
+    const { error, fields } = parseEndStream(message);
     this.#trailers = metadataOf(fields);
     // The runtime reuses an HTTP/1.1 connection only if the body was read to its end.
     await read(1).catch(() => undefined);

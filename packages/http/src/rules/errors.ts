@@ -1,5 +1,5 @@
-import { fromBase64, parseJson as parseJsonText, toUnpaddedBase64 } from "@pipit/codec/internal";
-import type { Code, ErrorDetail, RpcError } from "@pipit/core";
+import { chargeMemory, fromBase64, parseJson as parseJsonText, toUnpaddedBase64 } from "@pipit/codec/internal";
+import { type Code, type ErrorDetail, RpcError } from "@pipit/core";
 import { parseWithinLimit } from "@pipit/core/internal";
 import { codeFromName, codeToName } from "./codes.ts";
 
@@ -26,6 +26,9 @@ export const typeUrlPrefix = "type.googleapis.com/";
 
 /** Maximum number of details that are read from one error. */
 const maxDetails = 1024;
+
+/** The machine words that an entry of binary metadata takes. */
+const metadataEntryWords = 32;
 
 /** The type of the detail that carries a declared error in the contract's JSON. Its value is the data as JSON text. */
 export function declaredErrorType(name: string): string {
@@ -70,13 +73,30 @@ export function endStreamToJson({ error, fields }: EndStream): object {
   return { error: error && errorToJson(error), metadata: fields.length > 0 ? metadata : undefined };
 }
 
-/** Reads the object in the last envelope of a stream. Never throws: malformed parts are left out. */
-export function endStreamFromJson(json: unknown): EndStream {
+/**
+ * Parses the last envelope of a stream, or a heartbeat with metadata. Malformed parts are left out.
+ *
+ * @throws RpcError if it is not a JSON object, or exceeds the limit on the decoded size
+ */
+export function parseEndStream(bytes: Uint8Array): EndStream {
+  const json = parseJson(bytes);
+  if (json === undefined) throw new RpcError("internal", "An envelope of the response is not a JSON object");
   const { error = null, metadata } = membersOf(json);
-  const fields = Object.entries(membersOf(metadata)).flatMap(([name, values]) =>
-    [values].flat().flatMap((value) => (typeof value === "string" ? [name.toLowerCase(), value] : [])),
-  );
+  const fields = parseWithinLimit({ parse: fieldsFromJson }, membersOf(metadata), "Reply");
   return { error: error === null ? undefined : errorFromJson(error, "unknown"), fields };
+}
+
+function fieldsFromJson(metadata: Readonly<Record<string, unknown>>): string[] {
+  const fields: string[] = [];
+  for (const name of Object.keys(metadata)) {
+    for (const value of [metadata[name]].flat()) {
+      if (typeof value !== "string") continue;
+      // Each comma may start another entry of the metadata.
+      chargeMemory((metadataEntryWords + name.length) * (value.replace(/[^,]/g, "").length + 1));
+      fields.push(name.toLowerCase(), value);
+    }
+  }
+  return fields;
 }
 
 /** Parses a JSON object; undefined for anything else. @throws RpcError above the limit on the decoded size */
@@ -91,5 +111,5 @@ export function parseJson(bytes: Uint8Array): object | undefined {
 }
 
 function membersOf(json: unknown): Readonly<Record<string, unknown>> {
-  return typeof json === "object" && json !== null ? (json as Record<string, unknown>) : {};
+  return typeof json === "object" && json !== null && !Array.isArray(json) ? (json as Record<string, unknown>) : {};
 }

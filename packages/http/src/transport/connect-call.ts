@@ -3,7 +3,7 @@ import { type OutgoingCall, RpcError, streamsInput } from "@pipit/core";
 import { declaredError, encodeForLater, fieldOf, noMethodText, type EndFields } from "@pipit/grpc/internal";
 import type { HttpFormat } from "../formats/contract-formats.ts";
 import type { ConnectStatus } from "../rules/errors.ts";
-import { ConnectHeader, mediaTypeOf } from "../rules/headers.ts";
+import { mediaTypeOf, streamAcceptEncodingHeader } from "../rules/headers.ts";
 import { parseTypedParameter, toHttpRequest, typedParameter } from "../rules/typed-json.ts";
 import type { RequestTemplate } from "./exchange.ts";
 import { type CallOwner, HttpClientCall } from "./http-call.ts";
@@ -46,7 +46,7 @@ export class ConnectCall extends HttpClientCall {
 
   override onResponse(status: number, fields: readonly string[]): void {
     super.onResponse(status, fields);
-    const accepted = fieldOf(fields, "accept-encoding") ?? fieldOf(fields, ConnectHeader.streamAcceptEncoding);
+    const accepted = fieldOf(fields, "accept-encoding") ?? fieldOf(fields, streamAcceptEncodingHeader);
     this.owner.acceptsGzip ||= accepted?.includes("gzip") === true;
     const type = mediaTypeOf(fieldOf(fields, "content-type"));
     if (status !== 200 || type === this.method.mediaType) return;
@@ -75,7 +75,7 @@ export class ConnectCall extends HttpClientCall {
     const end = this.readHeaders();
     if (this.response.status === 200) return this.end(this.decode(body, 0, body.length), undefined, end, true);
     const foreign = this.foreignResponse("Connect");
-    const status = this.readError(body, foreign);
+    const status = this.readError(foreign);
     if (status === undefined) this.fail(foreign, "maybe");
     else this.end(undefined, status, { ...end, retryAfterMs: end.retryAfterMs ?? foreign.retryAfterMs }, true);
   }

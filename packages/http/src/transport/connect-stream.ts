@@ -14,8 +14,8 @@ import {
   secondMessage,
 } from "@pipit/grpc/internal";
 import { EnvelopeFlag, envelopePrefixBytes, toEnvelope } from "../rules/envelope.ts";
-import { type EndStream, endStreamFromJson, parseJson } from "../rules/errors.ts";
-import { ConnectHeader } from "../rules/headers.ts";
+import { type EndStream, parseEndStream } from "../rules/errors.ts";
+import { streamEncodingHeader } from "../rules/headers.ts";
 import {
   hasParameter,
   heartbeatHeader,
@@ -75,7 +75,7 @@ export class ConnectStream extends ConnectCall implements MessageReceiver<Inboun
   override begin(minCompressedBytes: number): this {
     if (minCompressedBytes !== Number.POSITIVE_INFINITY) {
       this.#compression = new CompressionQueue(this.context.compress, () => this.onWritable());
-      this.ownFields.push(ConnectHeader.streamEncoding, "gzip");
+      this.ownFields.push(streamEncodingHeader, "gzip");
     }
     if (streamsInput(this.call.method)) return this.start(undefined);
     this.ownFields.push(heartbeatHeader, "1");
@@ -124,7 +124,7 @@ export class ConnectStream extends ConnectCall implements MessageReceiver<Inboun
   override onResponse(status: number, fields: readonly string[]): void {
     super.onResponse(status, fields);
     if (status !== 200) return;
-    this.encoding = fieldOf(fields, ConnectHeader.streamEncoding) || "identity";
+    this.encoding = fieldOf(fields, streamEncodingHeader) || "identity";
     if (!/^(?:identity|gzip|deflate)$/.test(this.encoding))
       return this.fail(unsupportedEncoding(this.encoding), "maybe");
     const contentType = fieldOf(fields, "content-type") ?? "";
@@ -217,8 +217,7 @@ export class ConnectStream extends ConnectCall implements MessageReceiver<Inboun
 
   #onHeartbeat(message: Uint8Array, charge: number): void {
     this.intake.isAtHeartbeat = false;
-    if (message.length > 0 && this.#awaitsMetadata)
-      this.#reportLateMetadata(endStreamFromJson(parseJson(message)).fields);
+    if (message.length > 0 && this.#awaitsMetadata) this.#reportLateMetadata(parseEndStream(message).fields);
     this.release(charge);
     // The intake takes every message for the one that the caller waits for.
     if (this.#isDemanded) this.intake.demand();
@@ -248,8 +247,6 @@ export class ConnectStream extends ConnectCall implements MessageReceiver<Inboun
 
   #readOutcome(bytes: Uint8Array): void {
     if (this.#outcome !== undefined) throw new RpcError("internal", "The response continues after its last envelope");
-    const json = parseJson(bytes);
-    if (json === undefined) throw new RpcError("internal", "The last envelope of the response is not a JSON object");
-    this.#outcome = endStreamFromJson(json);
+    this.#outcome = parseEndStream(bytes);
   }
 }

@@ -11,7 +11,7 @@ import {
   requestFields,
 } from "@pipit/grpc/internal";
 import { type ConnectStatus, errorFromJson, parseJson } from "../rules/errors.ts";
-import { ConnectHeader, formatTimeoutMs, isProtocolHeader, mediaTypeOf, parseRetryAfterMs } from "../rules/headers.ts";
+import { formatTimeoutMs, isProtocolHeader, mediaTypeOf, parseRetryAfterMs, timeoutHeader } from "../rules/headers.ts";
 import { splitTrailers } from "../rules/metadata.ts";
 import type { Exchange, ExchangeFailure, ExchangeHandler, HttpConnection, RequestTemplate } from "./exchange.ts";
 
@@ -54,6 +54,7 @@ export abstract class HttpClientCall implements OutgoingStream, ExchangeHandler 
   #expectedBytes = Number.POSITIVE_INFINITY;
   /** Why a JSON error could not be read, so that only its status gives the code. */
   #unreadReason: string | undefined;
+  #errorJson: object | undefined;
 
   /** @throws RpcError `invalid_argument` if headers cannot carry the metadata or the idempotency key */
   constructor(owner: CallOwner, call: OutgoingCall, template: RequestTemplate) {
@@ -96,7 +97,7 @@ export abstract class HttpClientCall implements OutgoingStream, ExchangeHandler 
 
   fields(): readonly string[] {
     const timeout = formatTimeoutMs(this.leftMs);
-    return timeout === undefined ? this.ownFields : [ConnectHeader.timeout, timeout, ...this.ownFields];
+    return timeout === undefined ? this.ownFields : [timeoutHeader, timeout, ...this.ownFields];
   }
 
   // Only streaming calls use these five methods.
@@ -162,8 +163,8 @@ export abstract class HttpClientCall implements OutgoingStream, ExchangeHandler 
   }
 
   /** Reads the body of an error response; undefined unless it is JSON. `foreign` fills in what it lacks. */
-  protected readError(body: Uint8Array, foreign: RpcError): ConnectStatus | undefined {
-    const json = this.#isJson ? parseJson(body) : undefined;
+  protected readError(foreign: RpcError): ConnectStatus | undefined {
+    const json = this.#errorJson;
     return json && errorFromJson("code" in json ? json : { message: foreign.message, ...json }, foreign.code);
   }
 
@@ -212,17 +213,26 @@ export abstract class HttpClientCall implements OutgoingStream, ExchangeHandler 
     return mediaTypeOf(fieldOf(this.response.fields, "content-type")) === "application/json";
   }
 
+  /** Parses an error's JSON, or notes why it cannot be read. The response's status then gives the code. */
+  #parseError(body: Uint8Array | RpcError): void {
+    if (body instanceof RpcError) return void (this.#unreadReason = body.message);
+    try {
+      this.#errorJson = parseJson(body);
+    } catch (error) {
+      this.#unreadReason = (error as RpcError).message;
+    }
+  }
+
   #complete(body: Uint8Array | RpcError): void {
     if (!this.isReading) return;
     try {
+      const isOk = this.response.status === 200;
+      if (!isOk && this.#isJson) this.#parseError(body);
       if (!(body instanceof RpcError)) this.onBody(body);
-      else if (this.response.status === 200) this.fail(body, "yes");
-      else {
-        if (this.#isJson) this.#unreadReason = body.message;
-        this.onBody(new Uint8Array(0));
-      }
+      else if (isOk) this.fail(body, "yes");
+      else this.onBody(new Uint8Array(0));
     } catch (error) {
-      this.fail(RpcError.from(error), this.response.status === 200 ? "yes" : "maybe");
+      this.fail(RpcError.from(error), "yes");
     }
   }
 }

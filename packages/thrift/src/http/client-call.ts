@@ -35,7 +35,7 @@ export class ThriftHttpCall extends HttpClientCall {
     if (!isThrift || (!isOk && head.type !== MessageType.exception)) {
       const foreign = this.foreignResponse(`Thrift (${this.#context.style.protocol.name})`);
       // Pipit's servers explain in JSON why they could not read a request.
-      const status = isOk ? undefined : this.readError(body, foreign);
+      const status = isOk ? undefined : this.readError(foreign);
       return this.fail(status === undefined ? foreign : new RpcError(status.code, status.message), "maybe");
     }
     const target: ReplyTarget = {

@@ -2,7 +2,7 @@ import { type Clock, Metadata, type Method } from "@pipit/core";
 import { fieldOf, isPipitAgent } from "@pipit/grpc/internal";
 import { EnvelopeFlag, toEnvelope } from "../../rules/envelope.ts";
 import { endStreamToJson } from "../../rules/errors.ts";
-import { ConnectHeader } from "../../rules/headers.ts";
+import { dialectHeader } from "../../rules/headers.ts";
 import {
   heartbeatHeader,
   heartbeatIntervalMs,
@@ -22,7 +22,7 @@ export function wantsHeartbeats(method: Method, { name }: CallProtocol, fields: 
   if (/^(?:1|wait)$/.test(fieldOf(fields, heartbeatHeader) ?? "")) return true;
   // `accept` is metadata, which a gateway may have forwarded with a client that knows no heartbeats.
   const isServer = isPipitAgent(fields) || serverAgents.test(fieldOf(fields, "user-agent") ?? "");
-  const isPage = !isServer && fieldOf(fields, ConnectHeader.dialect) !== undefined;
+  const isPage = !isServer && fieldOf(fields, dialectHeader) !== undefined;
   return isPage && fieldOf(fields, "accept")?.includes(heartbeatMediaType) === true;
 }
 

@@ -1,6 +1,12 @@
 import { fieldOf, parseTimeout } from "@pipit/grpc/internal";
 import { filesMediaType } from "../../rules/files.ts";
-import { ConnectHeader, connectMediaType, parseTimeoutMs } from "../../rules/headers.ts";
+import {
+  connectMediaType,
+  parseTimeoutMs,
+  streamAcceptEncodingHeader,
+  streamEncodingHeader,
+  timeoutHeader,
+} from "../../rules/headers.ts";
 import { typedMediaType } from "../../rules/typed-json.ts";
 import type { Framing } from "../exchange/body-reader.ts";
 
@@ -20,8 +26,8 @@ const unary = { name: "connect", framing: "none", encodingHeader: "content-encod
 const streaming = {
   name: "connect",
   framing: "envelopes",
-  encodingHeader: ConnectHeader.streamEncoding,
-  acceptHeader: ConnectHeader.streamAcceptEncoding,
+  encodingHeader: streamEncodingHeader,
+  acceptHeader: streamAcceptEncodingHeader,
 };
 const grpcWeb = { name: "grpc-web", encodingHeader: "grpc-encoding", acceptHeader: "grpc-accept-encoding" };
 
@@ -47,7 +53,7 @@ export const protocols: ReadonlyMap<string, CallProtocol> = new Map(
 
 /** The timeout of a request in milliseconds: Infinity if it has none, undefined if it is malformed. */
 export function timeoutOf({ name }: CallProtocol, fields: readonly string[]): number | undefined {
-  const text = fieldOf(fields, name === "connect" ? ConnectHeader.timeout : "grpc-timeout");
+  const text = fieldOf(fields, name === "connect" ? timeoutHeader : "grpc-timeout");
   if (text === undefined) return Number.POSITIVE_INFINITY;
   return name === "connect" ? parseTimeoutMs(text) : parseTimeout(text);
 }
