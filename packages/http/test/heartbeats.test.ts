@@ -288,6 +288,13 @@ test("in a page, the fetch client asks without a new header, and keeps the calle
   assert.equal(sent.get("accept"), `application/*, ${heartbeatMediaType}`);
 });
 
+test("a heartbeat that is neither empty nor a JSON object fails the call", async () => {
+  const headers = { "content-type": "application/connect+json; heartbeat=1; metadata=late" };
+  const fetch = async (): Promise<Response> => new Response(toEnvelope(4, Buffer.from("{")), { headers });
+  const stream = createFetchClient(Feed, { url: "/", fetch }).watch("");
+  await assert.rejects(collect(stream), { code: "internal", message: /not a JSON object/ });
+});
+
 test("heartbeats pass between compressed items", async (t) => {
   const clock = virtualClock();
   const items = Array.from({ length: 50 }, (_, i) => String(i).repeat(5000));

@@ -26,7 +26,7 @@ import {
   toHex,
 } from "@pipit/core/internal";
 import { codeFromName } from "../rules/codes.ts";
-import { EnvelopeFlag, envelopePrefixBytes, toEnvelope } from "../rules/envelope.ts";
+import { endStreamFlag, envelopePrefixBytes, heartbeatFlag, toEnvelope } from "../rules/envelope.ts";
 import {
   type ConnectStatus,
   declaredErrorType,
@@ -315,13 +315,12 @@ export class FetchCall {
       const prefix = await readExactly(read, envelopePrefixBytes);
       const flags = prefix[0];
       const size = new DataView(prefix.buffer, prefix.byteOffset).getUint32(1);
-      const isEnd = flags === EnvelopeFlag.endStream;
+      const isEnd = flags === endStreamFlag;
       if (flags === 0) this.#handled = "yes";
-      else if (!isEnd && flags !== EnvelopeFlag.heartbeat)
-        throw new RpcError("internal", `Unsupported envelope flags ${flags}`);
+      else if (!isEnd && flags !== heartbeatFlag) throw new RpcError("internal", `Unsupported envelope flags ${flags}`);
       assertSize("Reply", size, flags === 0 ? maxMessageBytes : maxErrorBytes);
       const message = await readExactly(read, size);
-      if (flags === EnvelopeFlag.heartbeat) {
+      if (flags === heartbeatFlag) {
         if (size > 0) this.#reportMetadata([...headers, ...parseEndStream(message).fields]);
         continue;
       }

@@ -102,7 +102,7 @@ function fieldsFromJson(metadata: Readonly<Record<string, unknown>>): string[] {
 /** Parses a JSON object; undefined for anything else. @throws RpcError above the limit on the decoded size */
 export function parseJson(bytes: Uint8Array): object | undefined {
   try {
-    const json = parseWithinLimit({ parse: () => parseJsonText(new TextDecoder().decode(bytes)) }, bytes, "Reply");
+    const json = parseWithinLimit({ parse: parseJsonText }, new TextDecoder().decode(bytes), "Reply");
     return typeof json === "object" && json !== null ? json : undefined;
   } catch (error) {
     if ((error as RpcError).code === "resource_exhausted") throw error;

@@ -13,7 +13,7 @@ import {
   ReplayBuffer,
   secondMessage,
 } from "@pipit/grpc/internal";
-import { EnvelopeFlag, envelopePrefixBytes, toEnvelope } from "../rules/envelope.ts";
+import { endStreamFlag, envelopePrefixBytes, heartbeatFlag, toEnvelope } from "../rules/envelope.ts";
 import { type EndStream, parseEndStream } from "../rules/errors.ts";
 import { streamEncodingHeader } from "../rules/headers.ts";
 import {
@@ -31,7 +31,7 @@ import { type CallOwner, unsupportedEncoding } from "./http-call.ts";
 
 /** Receives the envelopes of a response, which are gRPC's messages with two more flags. */
 class EnvelopeIntake extends MessageIntake {
-  readonly maxFlags: number = EnvelopeFlag.heartbeat;
+  readonly maxFlags: number = heartbeatFlag;
   /** Whether the message that is delivered now ends the stream. */
   isAtEnd = false;
   /** Whether the message that is delivered now is a heartbeat. Its receiver resets this. */
@@ -39,8 +39,8 @@ class EnvelopeIntake extends MessageIntake {
 
   override onMessage(bytes: Uint8Array, start: number, end: number, isCompressed: boolean): void {
     const flags = bytes[start - envelopePrefixBytes] as number;
-    if (flags === EnvelopeFlag.heartbeat) this.afterMessages(() => (this.isAtHeartbeat = true));
-    else if ((flags & EnvelopeFlag.endStream) !== 0) this.afterMessages(() => (this.isAtEnd = true));
+    if (flags === heartbeatFlag) this.afterMessages(() => (this.isAtHeartbeat = true));
+    else if ((flags & endStreamFlag) !== 0) this.afterMessages(() => (this.isAtEnd = true));
     super.onMessage(bytes, start, end, isCompressed);
   }
 }

@@ -162,7 +162,7 @@ export abstract class HttpClientCall implements OutgoingStream, ExchangeHandler 
     return { ...readEndFields([...headers, ...trailers]), metadata: fieldsToMetadata(trailers) };
   }
 
-  /** Reads the body of an error response; undefined unless it is JSON. `foreign` fills in what it lacks. */
+  /** The status in an error response; undefined unless its body is JSON. `foreign` fills in what it lacks. */
   protected readError(foreign: RpcError): ConnectStatus | undefined {
     const json = this.#errorJson;
     return json && errorFromJson("code" in json ? json : { message: foreign.message, ...json }, foreign.code);
@@ -215,9 +215,9 @@ export abstract class HttpClientCall implements OutgoingStream, ExchangeHandler 
 
   /** Parses an error's JSON, or notes why it cannot be read. The response's status then gives the code. */
   #parseError(body: Uint8Array | RpcError): void {
-    if (body instanceof RpcError) return void (this.#unreadReason = body.message);
     try {
-      this.#errorJson = parseJson(body);
+      if (body instanceof RpcError) this.#unreadReason = body.message;
+      else this.#errorJson = parseJson(body);
     } catch (error) {
       this.#unreadReason = (error as RpcError).message;
     }

@@ -1,6 +1,6 @@
 import { type Clock, Metadata, type Method } from "@pipit/core";
 import { fieldOf, isPipitAgent } from "@pipit/grpc/internal";
-import { EnvelopeFlag, toEnvelope } from "../../rules/envelope.ts";
+import { heartbeatFlag, toEnvelope } from "../../rules/envelope.ts";
 import { endStreamToJson } from "../../rules/errors.ts";
 import { dialectHeader } from "../../rules/headers.ts";
 import {
@@ -58,7 +58,7 @@ export class Heartbeats {
         this.#sendHeaders(metadata()?.getAll("set-cookie") ?? []);
       }
       // Under backpressure, the client has other bytes to read.
-      if (this.#exchange.isWritable) this.#exchange.write(toEnvelope(EnvelopeFlag.heartbeat, new Uint8Array()));
+      if (this.#exchange.isWritable) this.#exchange.write(toEnvelope(heartbeatFlag, new Uint8Array()));
     };
     this.#stopTimer = this.#clock.after(heartbeatIntervalMs, beat, { background: true });
   }
@@ -79,7 +79,7 @@ export class Heartbeats {
 
   sendMetadata(fields: readonly string[]): void {
     const json = JSON.stringify(endStreamToJson({ error: undefined, fields }));
-    this.#exchange.write(toEnvelope(EnvelopeFlag.heartbeat, Buffer.from(json)));
+    this.#exchange.write(toEnvelope(heartbeatFlag, Buffer.from(json)));
   }
 
   #sendHeaders(cookies: readonly unknown[]): void {
