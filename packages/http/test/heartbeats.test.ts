@@ -1,5 +1,8 @@
 // Runs in its own process: it replaces the timers of the system's clock, which the fetch client uses.
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { createServer as createHttpServer, type ServerResponse } from "node:http";
+import type { AddressInfo } from "node:net";
 import { describe, type TestContext, test } from "node:test";
 import { createClient } from "@pipit/client";
 import { string } from "@pipit/codec";
@@ -310,4 +313,28 @@ test("heartbeats pass between compressed items", async (t) => {
   const client = createClient({ target: `http://127.0.0.1:${port}`, transport: http() });
   t.after(() => client.close().then(() => clock.runUntil(server.close({ graceMs: 0 }))));
   assert.deepEqual(await collect(client.service(Feed).watch("")), items);
+});
+
+test("a mounted handler may set headers on Node's response until its first item, and gets heartbeats after it", async (t) => {
+  const clock = virtualClock();
+  let raw: ServerResponse | undefined;
+  const server = createServer({ clock, onError() {} }).handle(Feed, {
+    async *watch() {
+      await clock.advance(minute);
+      raw?.setHeader("set-cookie", "late=1");
+      yield "a";
+      await clock.advance(5000);
+    },
+  });
+  const rpc = httpHandler(server);
+  const app = createHttpServer((request, response) => rpc.node(request, (raw = response)));
+  t.after(() => (app.close().closeAllConnections(), clock.runUntil(server.close({ graceMs: 0 }))));
+  await once(app.listen(0, "127.0.0.1"), "listening");
+  const response = await fetch(`http://127.0.0.1:${(app.address() as AddressInfo).port}/test.Feed/watch`, {
+    method: "POST",
+    headers: { "content-type": "application/connect+json", "pipit-heartbeat": "1" },
+    body: toEnvelope(0, Buffer.from('""')),
+  });
+  assert.deepEqual(response.headers.getSetCookie(), ["late=1"]);
+  assert.equal(await response.text(), '\0\0\0\0\x03"a"\x04\0\0\0\0\x02\0\0\0\x02{}');
 });

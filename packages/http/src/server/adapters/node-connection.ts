@@ -151,6 +151,7 @@ class NodeExchange extends Exchange implements Abortable {
     this.#body = buffered === undefined ? request : toReadable(buffered);
     this.#request = request;
     this.#response = response;
+    this.isShared = environment !== undefined;
   }
 
   get isWritable(): boolean {

@@ -31,6 +31,7 @@ export function wantsHeartbeats(method: Method, { name }: CallProtocol, fields: 
  * its metadata. The headers then have only its cookies, and the metadata follows in a heartbeat.
  *
  * A browser or a cookie jar takes cookies only from the headers, so its heartbeats wait until the handler has sent them.
+ * So do those of a response that the application may still add headers to.
  */
 export class Heartbeats {
   readonly #exchange: Exchange;
@@ -46,7 +47,7 @@ export class Heartbeats {
     this.#responder = responder;
     this.#clock = clock;
     // A page asks without this header, but its script could add it to read an `HttpOnly` cookie from the body.
-    this.#waitsForHeaders = isBrowser || fieldOf(exchange.fields, heartbeatHeader) !== "1";
+    this.#waitsForHeaders = isBrowser || exchange.isShared || fieldOf(exchange.fields, heartbeatHeader) !== "1";
   }
 
   /** @param metadata returns the response metadata that the handler has set so far */

@@ -72,6 +72,8 @@ export abstract class Exchange implements RequestHead {
   corsFields: readonly string[] | undefined = undefined;
   /** Whether the response is a stream of replies, whose reader may pause for any time. */
   isPausable = false;
+  /** Whether the application holds the response too, and may add headers until they are sent. */
+  isShared = false;
   /** The key of the request body in the connection's flow control. */
   abstract readonly stream: object;
 
