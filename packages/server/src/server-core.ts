@@ -252,7 +252,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
   }
 
   freeSlot(call: ServerCall): void {
-    this.#admission.free(call.incoming.source, this.#reserved.delete(call));
+    this.#admission.free(call.incoming.source, this.#reserved.size > 0 && this.#reserved.delete(call));
   }
 
   countCancel(call: ServerCall): void {

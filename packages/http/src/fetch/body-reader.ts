@@ -13,8 +13,8 @@ export function bodyReader(response: Response, signal: AbortSignal, startTimeout
   return async (size) => {
     // React Native's responses have no stream.
     unread ??= reader === undefined ? new Uint8Array(await response.arrayBuffer()) : new Uint8Array();
-    let length = unread.length;
-    const chunks = length > 0 ? [unread] : [];
+    const chunks = unread.length > 0 ? [unread] : [];
+    let { length } = unread;
     while (length < size) {
       const chunk = (await reader?.read().finally(startTimeout?.()))?.value;
       if (chunk === undefined) break;

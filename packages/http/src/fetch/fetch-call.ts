@@ -26,7 +26,7 @@ import {
   toHex,
 } from "@pipit/core/internal";
 import { codeFromName } from "../rules/codes.ts";
-import { endStreamFlag, envelopePrefixBytes, heartbeatFlag, toEnvelope } from "../rules/envelope.ts";
+import { EnvelopeFlag, envelopePrefixBytes, toEnvelope } from "../rules/envelope.ts";
 import {
   type ConnectStatus,
   declaredErrorType,
@@ -36,16 +36,7 @@ import {
   typeUrlPrefix,
 } from "../rules/errors.ts";
 import { filesMediaType, toFilesBody } from "../rules/files.ts";
-import {
-  connectMediaType,
-  dialectHeader,
-  drainingHeader,
-  formatTimeoutMs,
-  mediaTypeOf,
-  parseRetryAfterMs,
-  timeoutHeader,
-  versionHeader,
-} from "../rules/headers.ts";
+import { ConnectHeader, connectMediaType, formatTimeoutMs, mediaTypeOf, parseRetryAfterMs } from "../rules/headers.ts";
 import {
   hasParameter,
   heartbeatHeader,
@@ -173,7 +164,7 @@ export class FetchCall {
   }
 
   async #send(request: unknown, isStream: boolean, deadlineMs: number): Promise<Response> {
-    const [headers, body] = await this.#prepare(request, isStream);
+    const { headers, body } = await this.#prepare(request, isStream);
     for (let repeats = 0; ; repeats++) {
       const response = await this.#post(headers, body, deadlineMs).catch((error: unknown) => {
         // The server that refused the call was the only one, and has stopped listening.
@@ -183,7 +174,7 @@ export class FetchCall {
       });
       const delayMs = repeatDelaysMs[repeats];
       // No status proves that a call did not run, since a proxy or a handler may have chosen it.
-      if (delayMs === undefined || !response.headers.has(drainingHeader)) return response;
+      if (delayMs === undefined || !response.headers.has(ConnectHeader.draining)) return response;
       this.#handled = "no";
       response.body?.cancel().catch(() => undefined);
       this.#throwIfFailed();
@@ -195,9 +186,9 @@ export class FetchCall {
     }
   }
 
-  async #prepare(request: unknown, isStream: boolean): Promise<[Headers, Body]> {
+  async #prepare(request: unknown, isStream: boolean): Promise<{ headers: Headers; body: Body }> {
     const method = this.#method;
-    const common = this.#settings.headers;
+    const { headers: common } = this.#settings;
     const { metadata, idempotencyKey } = this.#options;
     this.#throwIfFailed();
     const headers = new Headers();
@@ -232,8 +223,8 @@ export class FetchCall {
       throw new RpcError("unauthenticated", "Option headers failed, or gave an invalid header", { cause });
     }
     headers.set("content-type", contentType);
-    headers.set(versionHeader, "1");
-    headers.set(dialectHeader, "contract");
+    headers.set(ConnectHeader.version, "1");
+    headers.set(ConnectHeader.dialect, "contract");
     if (isStream) {
       const { location, navigator } = globalThis as { location?: object; navigator?: { product?: string } };
       // A cookie jar reads only response headers, so a heartbeat must not send those before the handler does.
@@ -242,7 +233,7 @@ export class FetchCall {
       if (location === undefined) headers.set(heartbeatHeader, mayStoreCookies ? "wait" : "1");
       else headers.set("accept", `${headers.get("accept") ?? "*/*"}, ${heartbeatMediaType}`);
     }
-    return [headers, blob ?? (isStream ? toEnvelope(0, message) : message)];
+    return { headers, body: blob ?? (isStream ? toEnvelope(0, message) : message) };
   }
 
   async #post(headers: Headers, body: Body, deadlineMs: number): Promise<Response> {
@@ -252,7 +243,7 @@ export class FetchCall {
     const remainingMs = deadlineMs - systemClock.now();
     if (remainingMs <= 0) throw new RpcError("deadline_exceeded", "Deadline exceeded before the call was sent");
     const timeout = formatTimeoutMs(remainingMs);
-    if (timeout !== undefined) headers.set(timeoutHeader, timeout);
+    if (timeout !== undefined) headers.set(ConnectHeader.timeout, timeout);
     this.#sentAtMs.push(systemClock.now());
     this.#handled = "maybe";
     return fetch(`${url}/${encodeURIComponent(method.service)}/${encodeURIComponent(method.name)}`, {
@@ -267,8 +258,8 @@ export class FetchCall {
   }
 
   async *#receive(response: Response, isStream: boolean): AsyncGenerator<unknown, unknown> {
-    const status = response.status;
-    const maxMessageBytes = this.#settings.maxMessageBytes;
+    const { status } = response;
+    const { maxMessageBytes } = this.#settings;
     const maxErrorBytes = Math.max(maxMessageBytes, minErrorLimitBytes);
     const contentType = response.headers.get("content-type") ?? "";
     // The timeout runs only while the caller waits for bytes, and a stall of this process hardly counts.
@@ -315,12 +306,13 @@ export class FetchCall {
       const prefix = await readExactly(read, envelopePrefixBytes);
       const flags = prefix[0];
       const size = new DataView(prefix.buffer, prefix.byteOffset).getUint32(1);
-      const isEnd = flags === endStreamFlag;
+      const isEnd = flags === EnvelopeFlag.endStream;
       if (flags === 0) this.#handled = "yes";
-      else if (!isEnd && flags !== heartbeatFlag) throw new RpcError("internal", `Unsupported envelope flags ${flags}`);
+      else if (!isEnd && flags !== EnvelopeFlag.heartbeat)
+        throw new RpcError("internal", `Unsupported envelope flags ${flags}`);
       assertSize("Reply", size, flags === 0 ? maxMessageBytes : maxErrorBytes);
       const message = await readExactly(read, size);
-      if (flags === heartbeatFlag) {
+      if (flags === EnvelopeFlag.heartbeat) {
         if (size > 0) this.#reportMetadata([...headers, ...parseEndStream(message).fields]);
         continue;
       }

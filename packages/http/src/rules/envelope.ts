@@ -1,15 +1,16 @@
 /** Size of the prefix of each message in a stream: one byte of flags, and a 4-byte big-endian length. */
 export const envelopePrefixBytes = 5;
 
-/* The flags of an envelope. */
-
-export const compressedFlag = 1;
-/** Connect: the last envelope of a response, which holds the error and the trailers as JSON. */
-export const endStreamFlag = 2;
-/** Pipit's extension of Connect, for clients that ask for it. Empty, or late response metadata as JSON. */
-export const heartbeatFlag = 4;
-/** gRPC-Web: the last envelope of a response, which holds the trailers as an HTTP/1 header block. */
-export const trailersFlag = 0x80;
+/** The flags of an envelope. */
+export const EnvelopeFlag = {
+  compressed: 1,
+  /** Connect: the last envelope of a response, which holds the error and the trailers as JSON. */
+  endStream: 2,
+  /** Pipit's extension of Connect, for clients that ask for it. Empty, or late response metadata as JSON. */
+  heartbeat: 4,
+  /** gRPC-Web: the last envelope of a response, which holds the trailers as an HTTP/1 header block. */
+  trailers: 0x80,
+} as const;
 
 /** Copies a message into an envelope. @param size of the whole message, if the rest of it follows */
 export function toEnvelope(flags: number, message: Uint8Array, size: number = message.length): Uint8Array<ArrayBuffer> {

@@ -1,15 +1,16 @@
-/* The names of Connect's headers, and of Pipit's additions. */
-
-/** Its value is always `1`. Optional in requests. */
-export const versionHeader = "connect-protocol-version";
-export const timeoutHeader = "connect-timeout-ms";
-/** The compression of a stream's messages. Unary calls use `content-encoding` and `accept-encoding` instead. */
-export const streamEncodingHeader = "connect-content-encoding";
-export const streamAcceptEncodingHeader = "connect-accept-encoding";
-/** The value `contract` selects the contract's JSON if the path is also that of a method in a `.proto` file. */
-export const dialectHeader = "pipit-json";
-/** Marks the response to a call that did not run because the server is shutting down. Its value is always `1`. */
-export const drainingHeader = "pipit-draining";
+/** The names of Connect's headers, and of Pipit's additions. */
+export const ConnectHeader = {
+  /** Its value is always `1`. Optional in requests. */
+  version: "connect-protocol-version",
+  timeout: "connect-timeout-ms",
+  /** The compression of a stream's messages. Unary calls use `content-encoding` and `accept-encoding` instead. */
+  streamEncoding: "connect-content-encoding",
+  streamAcceptEncoding: "connect-accept-encoding",
+  /** The value `contract` selects the contract's JSON if the path is also that of a method in a `.proto` file. */
+  dialect: "pipit-json",
+  /** Marks the response to a call that did not run because the server is shutting down. Its value is always `1`. */
+  draining: "pipit-draining",
+} as const;
 
 /** A unary response carries its trailers as headers with this prefix. */
 export const trailerPrefix = "trailer-";

@@ -4,7 +4,7 @@ import { methodPath, untraced, warn } from "@pipit/core/internal";
 import { CallFields, failureFields, fieldOf, noMethodText, TransportContext } from "@pipit/grpc/internal";
 import { serverFormat } from "../formats/contract-formats.ts";
 import type { Dialect } from "../formats/http-formats.ts";
-import { dialectHeader, drainingHeader, mediaTypeOf, versionHeader } from "../rules/headers.ts";
+import { ConnectHeader, mediaTypeOf } from "../rules/headers.ts";
 import { exposedServices } from "./access/exposed-services.ts";
 import { answerPreflight } from "./access/origins.ts";
 import { HttpCall, isPipitClient, type Route } from "./calls/http-call.ts";
@@ -145,7 +145,7 @@ export class Router {
     const { acceptor, clock } = this.options;
     const { formats, allowsGet, acceptTag } = this.settings;
     const { fields } = exchange;
-    const asksForContract = fieldOf(fields, dialectHeader) === "contract";
+    const asksForContract = fieldOf(fields, ConnectHeader.dialect) === "contract";
     const known = this.#found[protocol.isJson ? (asksForContract ? "contract" : "json") : "proto"];
     let found: Found | Rejection | undefined = known.get(path);
     if (found === undefined) {
@@ -163,8 +163,8 @@ export class Router {
     }
     const mismatch = kindMismatch(method, protocol);
     if (mismatch !== undefined) return unsupported(mismatch);
-    const version = fieldOf(fields, versionHeader) ?? "1";
-    if (version !== "1") throw new RpcError("invalid_argument", `Unsupported ${versionHeader} "${version}"`);
+    const version = fieldOf(fields, ConnectHeader.version) ?? "1";
+    if (version !== "1") throw new RpcError("invalid_argument", `Unsupported ${ConnectHeader.version} "${version}"`);
     const timeoutMs = timeoutOf(protocol, fields);
     if (timeoutMs === undefined) throw new RpcError("invalid_argument", "The timeout header is malformed");
     const named = query === undefined ? fieldOf(fields, protocol.encodingHeader) : query.get("compression");
@@ -223,7 +223,7 @@ function refuse(exchange: Exchange, protocol: CallProtocol, error: RpcError, htt
   const isPipit = isPipitClient(exchange.fields);
   const fields = failureFields(error, undefined, 0, true, isPipit);
   const responder = createResponder(exchange, protocol);
-  if (isPipit && isShutdownRefusal(error)) responder.sendHeaders([drainingHeader, "1"]);
+  if (isPipit && isShutdownRefusal(error)) responder.sendHeaders([ConnectHeader.draining, "1"]);
   responder.end({ code, message, details: [], httpStatus }, fields);
 }
 

@@ -3,7 +3,7 @@ import { type OutgoingCall, RpcError, streamsInput } from "@pipit/core";
 import { declaredError, encodeForLater, fieldOf, noMethodText, type EndFields } from "@pipit/grpc/internal";
 import type { HttpFormat } from "../formats/contract-formats.ts";
 import type { ConnectStatus } from "../rules/errors.ts";
-import { mediaTypeOf, streamAcceptEncodingHeader } from "../rules/headers.ts";
+import { ConnectHeader, mediaTypeOf } from "../rules/headers.ts";
 import { parseTypedParameter, toHttpRequest, typedParameter } from "../rules/typed-json.ts";
 import type { RequestTemplate } from "./exchange.ts";
 import { type CallOwner, HttpClientCall } from "./http-call.ts";
@@ -46,7 +46,7 @@ export class ConnectCall extends HttpClientCall {
 
   override onResponse(status: number, fields: readonly string[]): void {
     super.onResponse(status, fields);
-    const accepted = fieldOf(fields, "accept-encoding") ?? fieldOf(fields, streamAcceptEncodingHeader);
+    const accepted = fieldOf(fields, "accept-encoding") ?? fieldOf(fields, ConnectHeader.streamAcceptEncoding);
     this.owner.acceptsGzip ||= accepted?.includes("gzip") === true;
     const type = mediaTypeOf(fieldOf(fields, "content-type"));
     if (status !== 200 || type === this.method.mediaType) return;

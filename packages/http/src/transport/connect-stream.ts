@@ -13,9 +13,9 @@ import {
   ReplayBuffer,
   secondMessage,
 } from "@pipit/grpc/internal";
-import { endStreamFlag, envelopePrefixBytes, heartbeatFlag, toEnvelope } from "../rules/envelope.ts";
+import { EnvelopeFlag, envelopePrefixBytes, toEnvelope } from "../rules/envelope.ts";
 import { type EndStream, parseEndStream } from "../rules/errors.ts";
-import { streamEncodingHeader } from "../rules/headers.ts";
+import { ConnectHeader } from "../rules/headers.ts";
 import {
   hasParameter,
   heartbeatHeader,
@@ -31,7 +31,7 @@ import { type CallOwner, unsupportedEncoding } from "./http-call.ts";
 
 /** Receives the envelopes of a response, which are gRPC's messages with two more flags. */
 class EnvelopeIntake extends MessageIntake {
-  readonly maxFlags: number = heartbeatFlag;
+  readonly maxFlags: number = EnvelopeFlag.heartbeat;
   /** Whether the message that is delivered now ends the stream. */
   isAtEnd = false;
   /** Whether the message that is delivered now is a heartbeat. Its receiver resets this. */
@@ -39,8 +39,8 @@ class EnvelopeIntake extends MessageIntake {
 
   override onMessage(bytes: Uint8Array, start: number, end: number, isCompressed: boolean): void {
     const flags = bytes[start - envelopePrefixBytes] as number;
-    if (flags === heartbeatFlag) this.afterMessages(() => (this.isAtHeartbeat = true));
-    else if ((flags & endStreamFlag) !== 0) this.afterMessages(() => (this.isAtEnd = true));
+    if (flags === EnvelopeFlag.heartbeat) this.afterMessages(() => (this.isAtHeartbeat = true));
+    else if ((flags & EnvelopeFlag.endStream) !== 0) this.afterMessages(() => (this.isAtEnd = true));
     super.onMessage(bytes, start, end, isCompressed);
   }
 }
@@ -75,7 +75,7 @@ export class ConnectStream extends ConnectCall implements MessageReceiver<Inboun
   override begin(minCompressedBytes: number): this {
     if (minCompressedBytes !== Number.POSITIVE_INFINITY) {
       this.#compression = new CompressionQueue(this.context.compress, () => this.onWritable());
-      this.ownFields.push(streamEncodingHeader, "gzip");
+      this.ownFields.push(ConnectHeader.streamEncoding, "gzip");
     }
     if (streamsInput(this.call.method)) return this.start(undefined);
     this.ownFields.push(heartbeatHeader, "1");
@@ -124,7 +124,7 @@ export class ConnectStream extends ConnectCall implements MessageReceiver<Inboun
   override onResponse(status: number, fields: readonly string[]): void {
     super.onResponse(status, fields);
     if (status !== 200) return;
-    this.encoding = fieldOf(fields, streamEncodingHeader) || "identity";
+    this.encoding = fieldOf(fields, ConnectHeader.streamEncoding) || "identity";
     if (!/^(?:identity|gzip|deflate)$/.test(this.encoding))
       return this.fail(unsupportedEncoding(this.encoding), "maybe");
     const contentType = fieldOf(fields, "content-type") ?? "";

@@ -11,7 +11,7 @@ import {
   requestFields,
 } from "@pipit/grpc/internal";
 import { type ConnectStatus, errorFromJson, parseJson } from "../rules/errors.ts";
-import { formatTimeoutMs, isProtocolHeader, mediaTypeOf, parseRetryAfterMs, timeoutHeader } from "../rules/headers.ts";
+import { ConnectHeader, formatTimeoutMs, isProtocolHeader, mediaTypeOf, parseRetryAfterMs } from "../rules/headers.ts";
 import { splitTrailers } from "../rules/metadata.ts";
 import type { Exchange, ExchangeFailure, ExchangeHandler, HttpConnection, RequestTemplate } from "./exchange.ts";
 
@@ -97,7 +97,7 @@ export abstract class HttpClientCall implements OutgoingStream, ExchangeHandler 
 
   fields(): readonly string[] {
     const timeout = formatTimeoutMs(this.leftMs);
-    return timeout === undefined ? this.ownFields : [timeoutHeader, timeout, ...this.ownFields];
+    return timeout === undefined ? this.ownFields : [ConnectHeader.timeout, timeout, ...this.ownFields];
   }
 
   // Only streaming calls use these five methods.

@@ -19,13 +19,7 @@ import {
   userAgent,
 } from "@pipit/grpc/internal";
 import type { Dialect, HttpFormats } from "../formats/http-formats.ts";
-import {
-  connectMediaType,
-  dialectHeader,
-  isProtocolHeader,
-  streamAcceptEncodingHeader,
-  versionHeader,
-} from "../rules/headers.ts";
+import { ConnectHeader, connectMediaType, isProtocolHeader } from "../rules/headers.ts";
 import { bodyFlow } from "../support/body-window.ts";
 import { ConnectCall, type ConnectMethod } from "./connect-call.ts";
 import { ConnectStream } from "./connect-stream.ts";
@@ -115,11 +109,11 @@ export function createConnectClient(
     const dialect = dialectOf(method);
     const format = formats.of(method, dialect);
     const mediaType = connectMediaType(dialect === "proto" ? "proto" : "json", isStreaming(method));
-    const accept = isStreaming(method) ? streamAcceptEncodingHeader : "accept-encoding";
-    const fields = [versionHeader, "1", accept, "gzip", ...agent];
+    const accept = isStreaming(method) ? ConnectHeader.streamAcceptEncoding : "accept-encoding";
+    const fields = [ConnectHeader.version, "1", accept, "gzip", ...agent];
     // Otherwise each request sets the content type, which depends on its value.
     if (format.typedResponse === undefined) fields.unshift("content-type", mediaType);
-    if (dialect === "contract") fields.push(dialectHeader, "contract");
+    if (dialect === "contract") fields.push(ConnectHeader.dialect, "contract");
     return { path: format.path, fields, format, mediaType };
   }
 

@@ -1,8 +1,8 @@
 import { type Clock, Metadata, type Method } from "@pipit/core";
 import { fieldOf, isPipitAgent } from "@pipit/grpc/internal";
-import { heartbeatFlag, toEnvelope } from "../../rules/envelope.ts";
+import { EnvelopeFlag, toEnvelope } from "../../rules/envelope.ts";
 import { endStreamToJson } from "../../rules/errors.ts";
-import { dialectHeader } from "../../rules/headers.ts";
+import { ConnectHeader } from "../../rules/headers.ts";
 import {
   heartbeatHeader,
   heartbeatIntervalMs,
@@ -22,7 +22,7 @@ export function wantsHeartbeats(method: Method, { name }: CallProtocol, fields: 
   if (/^(?:1|wait)$/.test(fieldOf(fields, heartbeatHeader) ?? "")) return true;
   // `accept` is metadata, which a gateway may have forwarded with a client that knows no heartbeats.
   const isServer = isPipitAgent(fields) || serverAgents.test(fieldOf(fields, "user-agent") ?? "");
-  const isPage = !isServer && fieldOf(fields, dialectHeader) !== undefined;
+  const isPage = !isServer && fieldOf(fields, ConnectHeader.dialect) !== undefined;
   return isPage && fieldOf(fields, "accept")?.includes(heartbeatMediaType) === true;
 }
 
@@ -59,7 +59,7 @@ export class Heartbeats {
         this.#sendHeaders(metadata()?.getAll("set-cookie") ?? []);
       }
       // Under backpressure, the client has other bytes to read.
-      if (this.#exchange.isWritable) this.#exchange.write(toEnvelope(heartbeatFlag, new Uint8Array()));
+      if (this.#exchange.isWritable) this.#exchange.write(toEnvelope(EnvelopeFlag.heartbeat, new Uint8Array()));
     };
     this.#stopTimer = this.#clock.after(heartbeatIntervalMs, beat, { background: true });
   }
@@ -80,7 +80,7 @@ export class Heartbeats {
 
   sendMetadata(fields: readonly string[]): void {
     const json = JSON.stringify(endStreamToJson({ error: undefined, fields }));
-    this.#exchange.write(toEnvelope(heartbeatFlag, Buffer.from(json)));
+    this.#exchange.write(toEnvelope(EnvelopeFlag.heartbeat, Buffer.from(json)));
   }
 
   #sendHeaders(cookies: readonly unknown[]): void {

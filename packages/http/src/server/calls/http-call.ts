@@ -34,7 +34,7 @@ import {
 } from "@pipit/grpc/internal";
 import type { HttpFormat } from "../../formats/contract-formats.ts";
 import type { Dialect, TextFormat } from "../../formats/http-formats.ts";
-import { dialectHeader, isProtocolHeader } from "../../rules/headers.ts";
+import { ConnectHeader, isProtocolHeader } from "../../rules/headers.ts";
 import { heartbeatParameter } from "../../rules/heartbeats.ts";
 import { withoutCookies } from "../../websocket/withhold-cookies.ts";
 import { BodyReader, type MessageSink } from "../exchange/body-reader.ts";
@@ -338,7 +338,7 @@ export function abortReason(method: Method, ...[cause, message]: Parameters<Exch
 
 /** Whether a request comes from one of Pipit's clients. Browsers do not let the fetch client set its `user-agent`. */
 export function isPipitClient(fields: readonly string[]): boolean {
-  return isPipitAgent(fields) || fieldOf(fields, dialectHeader) !== undefined;
+  return isPipitAgent(fields) || fieldOf(fields, ConnectHeader.dialect) !== undefined;
 }
 
 /** Browsers send `origin` with a POST, and `sec-fetch-site` also with a GET. A script cannot remove either. */

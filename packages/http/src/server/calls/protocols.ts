@@ -1,12 +1,6 @@
 import { fieldOf, parseTimeout } from "@pipit/grpc/internal";
 import { filesMediaType } from "../../rules/files.ts";
-import {
-  connectMediaType,
-  parseTimeoutMs,
-  streamAcceptEncodingHeader,
-  streamEncodingHeader,
-  timeoutHeader,
-} from "../../rules/headers.ts";
+import { ConnectHeader, connectMediaType, parseTimeoutMs } from "../../rules/headers.ts";
 import { typedMediaType } from "../../rules/typed-json.ts";
 import type { Framing } from "../exchange/body-reader.ts";
 
@@ -26,8 +20,8 @@ const unary = { name: "connect", framing: "none", encodingHeader: "content-encod
 const streaming = {
   name: "connect",
   framing: "envelopes",
-  encodingHeader: streamEncodingHeader,
-  acceptHeader: streamAcceptEncodingHeader,
+  encodingHeader: ConnectHeader.streamEncoding,
+  acceptHeader: ConnectHeader.streamAcceptEncoding,
 };
 const grpcWeb = { name: "grpc-web", encodingHeader: "grpc-encoding", acceptHeader: "grpc-accept-encoding" };
 
@@ -53,7 +47,7 @@ export const protocols: ReadonlyMap<string, CallProtocol> = new Map(
 
 /** The timeout of a request in milliseconds: Infinity if it has none, undefined if it is malformed. */
 export function timeoutOf({ name }: CallProtocol, fields: readonly string[]): number | undefined {
-  const text = fieldOf(fields, name === "connect" ? timeoutHeader : "grpc-timeout");
+  const text = fieldOf(fields, name === "connect" ? ConnectHeader.timeout : "grpc-timeout");
   if (text === undefined) return Number.POSITIVE_INFINITY;
   return name === "connect" ? parseTimeoutMs(text) : parseTimeout(text);
 }

@@ -2,7 +2,7 @@ import { typedMark } from "@pipit/codec/internal";
 import type { RpcError } from "@pipit/core";
 import { CompressionQueue, encodeStatusDetails, fieldOf, noFields, statusToFields } from "@pipit/grpc/internal";
 import { httpStatusOf } from "../../rules/codes.ts";
-import { compressedFlag, endStreamFlag, toEnvelope, trailersFlag } from "../../rules/envelope.ts";
+import { EnvelopeFlag, toEnvelope } from "../../rules/envelope.ts";
 import { type ConnectStatus, endStreamToJson, errorToJson } from "../../rules/errors.ts";
 import { trailerPrefix } from "../../rules/headers.ts";
 import { typedParameter } from "../../rules/typed-json.ts";
@@ -131,7 +131,7 @@ class StreamResponder implements Responder {
     this.sendHeaders(noFields);
     if (this.#queue === undefined) return this.#exchange.write(this.#frame(0, message));
     this.#queue.send(toBytes(message), (bytes, isCompressed) =>
-      this.#exchange.write(this.#frame(isCompressed ? compressedFlag : 0, bytes)),
+      this.#exchange.write(this.#frame(isCompressed ? EnvelopeFlag.compressed : 0, bytes)),
     );
   }
 
@@ -139,8 +139,8 @@ class StreamResponder implements Responder {
     this.sendHeaders(noFields);
     const last =
       this.#protocol.name === "connect"
-        ? this.#frame(endStreamFlag, JSON.stringify(endStreamToJson({ error, fields })))
-        : this.#frame(trailersFlag, grpcWebTrailers(error, fields));
+        ? this.#frame(EnvelopeFlag.endStream, JSON.stringify(endStreamToJson({ error, fields })))
+        : this.#frame(EnvelopeFlag.trailers, grpcWebTrailers(error, fields));
     if (this.#queue === undefined) this.#exchange.end(last);
     else this.#queue.inOrder(() => this.#exchange.end(last));
   }

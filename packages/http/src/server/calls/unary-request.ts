@@ -9,7 +9,7 @@ import {
   type StreamPeer,
 } from "@pipit/core";
 import { CallFields, fieldOf, metadataToFields, replyFields } from "@pipit/grpc/internal";
-import { parseTimeoutMs, timeoutHeader, trailerPrefix } from "../../rules/headers.ts";
+import { ConnectHeader, parseTimeoutMs, trailerPrefix } from "../../rules/headers.ts";
 import { BodyReader, type MessageSink } from "../exchange/body-reader.ts";
 import type { DelayedCall, Exchange, ExchangeHandler } from "../exchange/exchange.ts";
 import { abortReason, requestMetadata, withoutProtocolHeaders } from "./http-call.ts";
@@ -46,7 +46,7 @@ export abstract class UnaryRequest implements MessageSink, ExchangeHandler {
     this.peer = peer;
     this.source = connection.source;
     this.identity = connection.identity;
-    this.deadlineMs = options.clock.now() + (parseTimeoutMs(fieldOf(fields, timeoutHeader) ?? "") ?? Infinity);
+    this.deadlineMs = options.clock.now() + (parseTimeoutMs(fieldOf(fields, ConnectHeader.timeout) ?? "") ?? Infinity);
     this.acceptor = options.acceptor;
     this.maxSendBytes = connection.messages.maxSendBytes;
     this.#exchange = exchange;
