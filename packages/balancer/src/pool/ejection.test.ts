@@ -38,8 +38,51 @@ test("failure percentage: an endpoint above 85 is ejected, one at 85 is not", ()
   assert.deepEqual(indices(counts(even, even, even, [15, 85], [14, 86]), percentageOnly), [4]);
   assert.deepEqual(indices(counts(even, even, even, even, [0, 49]), percentageOnly), []);
   assert.deepEqual(indices(counts(even, even, even, even, even, [0, 49]), percentageOnly), []);
-  assert.deepEqual(indices(counts(even, even, even, [0, 50]), percentageOnly), []);
   assert.deepEqual(indices(counts([0, 50], [0, 50], even, even, even), percentageOnly), [0, 1]);
+});
+
+test("by default, a dead endpoint is ejected from two, three or four, but not if it is alone", () => {
+  const [even, dead] = [
+    [49, 1],
+    [0, 50],
+  ] as const;
+  assert.deepEqual(indices(counts(dead), ejectionSettings()), []);
+  assert.deepEqual(indices(counts(even, dead), ejectionSettings()), [1]);
+  assert.deepEqual(indices(counts(dead, even, dead), ejectionSettings()), [0, 2]);
+  assert.deepEqual(indices(counts(even, even, even, dead), ejectionSettings()), [3]);
+});
+
+test("by default, a failure that all endpoints share ejects none of them", () => {
+  let seed = 1;
+  const random = (): number => (seed = (seed * 48_271) % 0x7fffffff) / 0x7fffffff;
+  const sample = (failureRate: number): CallCounts => {
+    const calls = 50 + Math.floor(random() * 400);
+    let failures = 0;
+    for (let call = 0; call < calls; call += 1) if (random() < failureRate) failures += 1;
+    return { successes: calls - failures, failures };
+  };
+  for (const length of [2, 3, 5, 20]) {
+    for (const failureRate of [0.001, 0.02, 0.2, 0.5, 0.85, 0.99, 1]) {
+      for (let sweep = 0; sweep < 50; sweep += 1) {
+        const fleet = Array.from({ length }, () => sample(failureRate));
+        assert.deepEqual(indices(fleet, ejectionSettings()), [], JSON.stringify(fleet));
+      }
+    }
+  }
+});
+
+test("an explicit criterion decides alone, as in gRPC", () => {
+  const [even, dead] = [
+    [100, 0],
+    [0, 100],
+  ] as const;
+  const threshold = ejectionSettings({ failurePercentage: { threshold: 50 } });
+  assert.deepEqual(indices(counts(dead, dead, dead, dead, dead), threshold), [0, 1, 2, 3, 4]);
+  assert.deepEqual(indices(counts(even, even, even, dead), threshold), []);
+  assert.deepEqual(indices(counts(dead), ejectionSettings({ failurePercentage: { minEndpoints: 1 } })), [0]);
+  const oneFailure = counts(even, even, even, even, [99, 1]);
+  assert.deepEqual(indices(oneFailure, ejectionSettings({ successRate: { standardDeviations: 1.9 } })), [4]);
+  assert.deepEqual(indices(oneFailure, ejectionSettings()), []);
 });
 
 test("an endpoint found by both rules is named once", () => {

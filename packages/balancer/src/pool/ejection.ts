@@ -1,13 +1,25 @@
 import { assertAtLeast, type Filled, filled } from "./options.ts";
 
 /**
- * Outlier detection as in gRFC A50, with two differences: there is no enforcement percentage, and `maxPercent` is never
- * exceeded (A50 may exceed it by one endpoint), except that one endpoint may always be ejected.
+ * Outlier detection as in gRFC A50, with three differences:
+ * - There is no enforcement percentage.
+ * - `maxPercent` is never exceeded (A50 may exceed it by one endpoint), except that one endpoint may always be ejected.
+ * - By default, an endpoint is ejected only if it is clearly worse than the endpoints that would take its load. A50
+ *   also ejects for a failure that all endpoints share, which only removes capacity. The comparison makes the failure
+ *   percentage rule safe for two endpoints, where A50 needs five.
  */
+
+/** An endpoint is clearly worse than its peers if it fails more than this many times as often. */
+const failureRatio = 2;
+/** Failures within this many standard errors are put down to chance, so fewer than about nine prove nothing. */
+const standardErrors = 3;
 
 /** Ejects endpoints whose success rate is far below the others'. */
 export interface SuccessRateOptions {
-  /** Ejects an endpoint whose success rate is this many standard deviations below the mean. Default 1.9. */
+  /**
+   * Ejects an endpoint whose success rate is this many standard deviations below the mean. Default: 1.9, and the
+   * endpoint must also fail more than twice as often as the others.
+   */
   readonly standardDeviations?: number | undefined;
   /** Minimum number of endpoints with `minCalls` calls for success rate ejection to apply. Default 5. */
   readonly minEndpoints?: number | undefined;
@@ -15,11 +27,14 @@ export interface SuccessRateOptions {
   readonly minCalls?: number | undefined;
 }
 
-/** Ejects endpoints whose failure percentage exceeds a fixed threshold. */
+/**
+ * Ejects endpoints whose failure percentage exceeds a threshold, if they fail more than twice as often as the others.
+ * With an explicit `threshold` or `minEndpoints`, the threshold alone decides, as in gRPC.
+ */
 export interface FailurePercentageOptions {
   /** An endpoint is ejected if more than this percentage of its calls failed. Default 85. */
   readonly threshold?: number | undefined;
-  /** Minimum number of endpoints with `minCalls` calls for failure percentage ejection to apply. Default 5. */
+  /** Minimum number of endpoints with `minCalls` calls for this rule to apply. Default 2, or 5 with a `threshold`. */
   readonly minEndpoints?: number | undefined;
   /** Minimum calls to an endpoint in one detection interval for its failure percentage to be evaluated. Default 50. */
   readonly minCalls?: number | undefined;
@@ -60,14 +75,26 @@ export interface EjectionSettings {
   readonly baseMs: number;
   readonly longestMs: number;
   readonly maxPercent: number;
-  readonly successRate: Filled<SuccessRateOptions> | undefined;
-  readonly failurePercentage: Filled<FailurePercentageOptions> | undefined;
+  readonly successRate: Rule<SuccessRateOptions> | undefined;
+  readonly failurePercentage: Rule<FailurePercentageOptions> | undefined;
 }
+
+/** The settings of one ejection rule. */
+type Rule<Options> = Filled<Options> & {
+  /** Whether an outlier must also be clearly worse than its peers. False if the user set the rule's criterion. */
+  readonly comparesPeers: boolean;
+};
 
 /** Results of the calls to one endpoint in one interval. */
 export interface CallCounts {
   readonly successes: number;
   readonly failures: number;
+}
+
+/** An endpoint with enough calls to be evaluated. */
+interface Candidate extends CallCounts {
+  readonly index: number;
+  readonly calls: number;
 }
 
 /** Validates the outlier ejection options and fills in their defaults. @throws RangeError for values out of range. */
@@ -81,17 +108,21 @@ export function ejectionSettings(options: EjectionOptions = {}): EjectionSetting
     baseMs,
     longestMs,
     maxPercent,
-    successRate: rule<SuccessRateOptions>(options.successRate, {
-      standardDeviations: 1.9,
-      minEndpoints: 5,
-      minCalls: 100,
-    }),
-    failurePercentage: rule<FailurePercentageOptions>(options.failurePercentage, {
-      threshold: 85,
-      minEndpoints: 5,
-      minCalls: 50,
-    }),
+    successRate: successRateRule(options.successRate),
+    failurePercentage: failurePercentageRule(options.failurePercentage),
   };
+}
+
+function successRateRule(given: EjectionOptions["successRate"]): EjectionSettings["successRate"] {
+  if (given === false) return undefined;
+  const comparesPeers = given?.standardDeviations === undefined;
+  return { ...filled(given, { standardDeviations: 1.9, minEndpoints: 5, minCalls: 100 }), comparesPeers };
+}
+
+function failurePercentageRule(given: EjectionOptions["failurePercentage"]): EjectionSettings["failurePercentage"] {
+  if (given === false) return undefined;
+  const comparesPeers = given?.threshold === undefined && given?.minEndpoints === undefined;
+  return { ...filled(given, { threshold: 85, minEndpoints: comparesPeers ? 2 : 5, minCalls: 50 }), comparesPeers };
 }
 
 /** How many of `count` endpoints may be ejected at a time. */
@@ -114,30 +145,49 @@ export function outliers(counts: readonly CallCounts[], settings: EjectionSettin
 
 function bySuccessRate(counts: readonly CallCounts[], rule: EjectionSettings["successRate"]): number[] {
   if (rule === undefined) return [];
-  const rates = candidates(counts, rule).map(({ index, successes, calls }) => ({ index, rate: successes / calls }));
-  const mean = rates.reduce((sum, { rate }) => sum + rate, 0) / rates.length;
-  const variance = rates.reduce((sum, { rate }) => sum + (rate - mean) ** 2, 0) / rates.length;
+  const evaluated = candidates(counts, rule);
+  const rates = evaluated.map(({ successes, calls }) => successes / calls);
+  const mean = rates.reduce((sum, rate) => sum + rate, 0) / rates.length;
+  const variance = rates.reduce((sum, rate) => sum + (rate - mean) ** 2, 0) / rates.length;
   const minRate = mean - Math.sqrt(variance) * rule.standardDeviations;
-  return rates.filter(({ rate }) => rate < minRate).map(({ index }) => index);
+  return select(evaluated, rule, ({ successes, calls }) => successes / calls < minRate);
 }
 
 function byFailures(counts: readonly CallCounts[], rule: EjectionSettings["failurePercentage"]): number[] {
   if (rule === undefined) return [];
-  const failing = candidates(counts, rule).filter(({ failures, calls }) => (100 * failures) / calls > rule.threshold);
-  return failing.map(({ index }) => index);
+  return select(candidates(counts, rule), rule, ({ failures, calls }) => (100 * failures) / calls > rule.threshold);
+}
+
+/** Returns the indices of the outliers, less those that the rule finds to be no worse than their peers. */
+function select(
+  evaluated: readonly Candidate[],
+  { comparesPeers }: { readonly comparesPeers: boolean },
+  isOutlier: (candidate: Candidate) => boolean,
+): number[] {
+  const peerRate = failureRate(evaluated.filter((candidate) => !isOutlier(candidate)));
+  return evaluated
+    .filter((candidate) => isOutlier(candidate) && (!comparesPeers || isClearlyWorse(candidate, peerRate)))
+    .map(({ index }) => index);
+}
+
+/** The fraction of failed calls over all `endpoints`. Without any endpoint, every call would fail. */
+function failureRate(endpoints: readonly Candidate[]): number {
+  const total = endpoints.reduce((sum, { calls }) => sum + calls, 0);
+  return total === 0 ? 1 : endpoints.reduce((sum, { failures }) => sum + failures, 0) / total;
+}
+
+function isClearlyWorse({ successes, failures, calls }: Candidate, peerFailureRate: number): boolean {
+  const byChance = standardErrors * Math.sqrt((failures * successes) / calls);
+  return (failures - byChance) / calls > failureRatio * peerFailureRate;
 }
 
 /** Returns the endpoints with enough calls for outlier detection, or none if fewer than `minEndpoints` qualify. */
 function candidates(
   counts: readonly CallCounts[],
   { minCalls, minEndpoints }: { readonly minCalls: number; readonly minEndpoints: number },
-): (CallCounts & { readonly index: number; readonly calls: number })[] {
+): Candidate[] {
   const found = counts
     .map(({ successes, failures }, index) => ({ index, successes, failures, calls: successes + failures }))
     .filter(({ calls }) => calls >= Math.max(1, minCalls));
   return found.length < minEndpoints ? [] : found;
-}
-
-function rule<T extends object>(given: T | false | undefined, defaults: Filled<T>): Filled<T> | undefined {
-  return given === false ? undefined : filled(given, defaults);
 }
