@@ -36,6 +36,10 @@ export class ChannelLink implements ConnectionHandler {
     if (this.connection !== undefined) this.#channel.linkDraining(this.connection);
   }
 
+  onSilent(): void {
+    if (this.connection !== undefined) this.#channel.linkExpired(this.connection, "silent");
+  }
+
   onClosed(error: RpcError | undefined): void {
     this.#cancelAge?.();
     this.#cancelIdleness?.();
@@ -59,7 +63,8 @@ export class ChannelLink implements ConnectionHandler {
     let seen = this.#channel.callCount;
     let lastReceivedAtMs = connection.receivedAtMs;
     let idleCount = 0;
-    const check = (): void => {
+    const intervalMs = timeoutMs / idleChecks;
+    const check = (sinceMs: number): void => {
       // Calls may have gone to other connections of the endpoint.
       const isUnused =
         this.#channel.callCount === seen ||
@@ -67,12 +72,14 @@ export class ChannelLink implements ConnectionHandler {
       const isIdle = isUnused && connection.openCalls === 0;
       seen = this.#channel.callCount;
       lastReceivedAtMs = connection.receivedAtMs;
-      idleCount = isIdle ? idleCount + 1 : 0;
-      if (idleCount === idleChecks) this.#channel.linkExpired(connection);
+      // In a process that was frozen, one check covers several intervals.
+      idleCount = isIdle ? idleCount + Math.max(1, (clock.now() - sinceMs) / intervalMs) : 0;
+      if (idleCount >= idleChecks) this.#channel.linkExpired(connection);
       else checkLater();
     };
     const checkLater = (): void => {
-      this.#cancelIdleness = clock.after(timeoutMs / idleChecks, check, { background: true });
+      const nowMs = clock.now();
+      this.#cancelIdleness = clock.after(intervalMs, () => check(nowMs), { background: true });
     };
     checkLater();
   }

@@ -89,6 +89,8 @@ export interface ConnectionHandler {
   onRoom?(): void;
   /** Called when the server starts draining: start no more calls. Unaccepted calls fail with `handled: "no"`. */
   onDraining(): void;
+  /** @internal Called when a connection that cannot ping may be dead. Open calls stay, and new calls use another one. */
+  onSilent?(): void;
   /**
    * The connection is closed, and every call on it has ended. Called exactly once, last. `error` is undefined if we
    * closed it.
