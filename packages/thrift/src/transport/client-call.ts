@@ -7,7 +7,11 @@ import type { MethodFormat } from "./formats.ts";
 import type { MessageOwner } from "./write-message.ts";
 import type { ThriftContext } from "./thrift-context.ts";
 
+/** A nested call may be cancelled just before its deadline, by its parent's. This fraction of its time allows for that. */
+const deadlineTolerance = 0.1;
+
 interface CallOwner {
+  readonly traffic: { readonly receivedBytes: number };
   cancel(id: number): void;
   /** The server has refused a call because it is about to close the connection. */
   onServerDraining(): void;
@@ -17,10 +21,20 @@ interface CallOwner {
 export class ThriftClientCall extends UnaryClientCall implements MessageOwner, ReplyTarget {
   declare protected readonly owner: CallOwner;
   readonly format: MethodFormat;
+  readonly #timeoutMs: number;
+  readonly #receivedBytesAtStart: number;
 
   constructor(connection: CallOwner, id: number, call: OutgoingCall, format: MethodFormat) {
     super(connection, id, call);
     this.format = format;
+    this.#timeoutMs = call.leftMs;
+    this.#receivedBytesAtStart = connection.traffic.receivedBytes;
+  }
+
+  /** Whether the call has reached its deadline, and its connection has received nothing since it was sent. */
+  get hasTimedOutSilently(): boolean {
+    const isSilent = this.owner.traffic.receivedBytes === this.#receivedBytesAtStart;
+    return isSilent && this.call.leftMs < this.#timeoutMs * deadlineTolerance;
   }
 
   get name(): Uint8Array {

@@ -30,6 +30,9 @@ import type { ThriftContext } from "./thrift-context.ts";
  */
 const idleMs = 3000;
 
+/** Thrift has no pings, so a connection is replaced after this many successive timeouts without a received byte. */
+const maxSilentTimeouts = 3;
+
 /** The client side of a Thrift connection. Replies are matched to calls by sequence id, so many calls can be open. */
 export class ThriftClientConnection extends UnaryClientConnection<ThriftClientCall> implements MessageSink {
   protected readonly splitter: Splitter;
@@ -37,6 +40,7 @@ export class ThriftClientConnection extends UnaryClientConnection<ThriftClientCa
   readonly #formats = new Map<Method, MethodFormat>();
   readonly #head = new HeadReader();
   #idleSinceMs = 0;
+  #silentTimeouts = 0;
   /** The SASL login, until it has succeeded. */
   #login: SaslLogin | undefined;
   #stopLoginTimer: (() => void) | undefined;
@@ -71,6 +75,12 @@ export class ThriftClientConnection extends UnaryClientConnection<ThriftClientCa
     const body = requestBytes === undefined ? format.request : rawMessages;
     writeMessage(this, this.#context.style, type, started, body, requestBytes ?? request);
     return this.track(started, format.isOneway || method.kind === "oneway");
+  }
+
+  override cancel(id: number): void {
+    const hasTimedOut = this.calls.get(id)?.hasTimedOutSilently === true;
+    super.cancel(id);
+    if (hasTimedOut && ++this.#silentTimeouts === maxSilentTimeouts) this.options.handler.onSilent?.();
   }
 
   onBorrowed(chunk: Uint8Array): void {
@@ -114,6 +124,7 @@ export class ThriftClientConnection extends UnaryClientConnection<ThriftClientCa
   }
 
   protected override receive(chunk: Uint8Array): void {
+    this.#silentTimeouts = 0;
     if (this.#login !== undefined) return this.#receiveLogin(this.#login.read(chunk));
     const name = this.heard ? undefined : detectUnsupported(chunk);
     if (name === undefined || name === "more") super.receive(chunk);
