@@ -2,6 +2,7 @@ import { type ChildProcess, spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import type { MemoryNow } from "./footprint/memory-now.ts";
 import { machineLine } from "./support/machine.ts";
@@ -212,5 +213,5 @@ function memory(child: ChildProcess): Promise<MemoryNow> {
 }
 
 function fileOf(path: string): string {
-  return new URL(path, import.meta.url).pathname;
+  return fileURLToPath(new URL(path, import.meta.url));
 }

@@ -1,5 +1,6 @@
 import type { ChildProcess } from "node:child_process";
 import { setTimeout } from "node:timers/promises";
+import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { machineLine } from "./support/machine.ts";
 import { ask, next } from "./support/messages.ts";
@@ -55,7 +56,7 @@ client.disconnect();
 server.disconnect();
 
 function fileOf(path: string): string {
-  return new URL(path, import.meta.url).pathname;
+  return fileURLToPath(new URL(path, import.meta.url));
 }
 
 async function usage(child: ChildProcess, collect: boolean): Promise<Usage> {

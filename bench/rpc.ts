@@ -1,4 +1,5 @@
 import type { ChildProcess } from "node:child_process";
+import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import type { Job, Outcome } from "./rpc/job.ts";
 import { systems } from "./rpc/systems.ts";
@@ -156,7 +157,7 @@ function print(level: Level, pairs: readonly Pair[], samples: ReadonlyMap<string
 }
 
 async function startPair(key: string, pinned: boolean, nodeFlags: readonly string[]): Promise<Pair> {
-  const here = (file: string): string => new URL(file, import.meta.url).pathname;
+  const here = (file: string): string => fileURLToPath(new URL(file, import.meta.url));
   const server = startPinned(here("rpc/server-process.ts"), [key], { core: 0, nodeFlags, env });
   const { port, name } = await next<{ port: number; name: string }>(server);
   const client = startPinned(here("rpc/client-process.ts"), [key, String(port)], {

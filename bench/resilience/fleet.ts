@@ -1,5 +1,6 @@
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
+import { fileURLToPath } from "node:url";
 import { startPinned } from "../support/pinned-process.ts";
 import type { Fate, Order, Report } from "./contract.ts";
 
@@ -122,7 +123,7 @@ function isAlive({ exitCode, signalCode }: ChildProcess): boolean {
 }
 
 async function load(): Promise<ChildProcess> {
-  const child = startPinned(new URL("server-process.ts", import.meta.url).pathname, []);
+  const child = startPinned(fileURLToPath(new URL("server-process.ts", import.meta.url)), []);
   await next(child, "loaded");
   return child;
 }

@@ -1,4 +1,5 @@
 import type { ChildProcess } from "node:child_process";
+import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { machineLine } from "../support/machine.ts";
 import { ask, next } from "../support/messages.ts";
@@ -122,7 +123,7 @@ server.disconnect();
 function start(file: string, args: readonly string[], core: number): ChildProcess {
   const nodeFlags = values.roomy ? roomyHeap : [];
   const env = { PIPIT_BENCH_HEAP_MB: values.heap };
-  return startPinned(new URL(file, import.meta.url).pathname, args, { core, nodeFlags, env });
+  return startPinned(fileURLToPath(new URL(file, import.meta.url)), args, { core, nodeFlags, env });
 }
 
 async function memoryOf(child: ChildProcess): Promise<Memory & { readonly producedBytes: number }> {

@@ -3,13 +3,14 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { after, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
+import { fileURLToPath } from "node:url";
 import { startGateway } from "../src/supervisor/gateway-process.ts";
 import { startSystem } from "../src/supervisor/start-system.ts";
 
 /* The gateway as a process of its own, in a cluster of which it is the only other member. */
 
 const counts = { stations: 0, inspection: 0, charts: 0, "non-conformance": 0, operators: 0 };
-const system = await startSystem({ planPath: new URL("../data/line.json", import.meta.url).pathname, counts });
+const system = await startSystem({ planPath: fileURLToPath(new URL("../data/line.json", import.meta.url)), counts });
 after(() => system.close());
 
 async function isServed(url: string): Promise<boolean> {

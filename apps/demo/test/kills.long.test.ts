@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
+import { fileURLToPath } from "node:url";
 import { seededRandom } from "pipit/testing";
 import { type Alarm, NonConformance, Stations } from "../src/contracts/index.ts";
 import { audit } from "../src/headless/audit.ts";
@@ -9,7 +10,7 @@ import { startSystem } from "../src/supervisor/start-system.ts";
 
 /* Real processes, killed at moments that nobody chose. What is counted at the end is what the databases hold. */
 
-const planPath = new URL("../data/line.json", import.meta.url).pathname;
+const planPath = fileURLToPath(new URL("../data/line.json", import.meta.url));
 const none = { stations: 0, inspection: 0, charts: 0, "non-conformance": 0, operators: 0 };
 
 function alarm(number: number): Alarm {

@@ -7,6 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
+import { fileURLToPath } from "node:url";
 import { metrics } from "@opentelemetry/api";
 import { PrometheusExporter } from "@opentelemetry/exporter-prometheus";
 import { MeterProvider } from "@opentelemetry/sdk-metrics";
@@ -39,7 +40,7 @@ const jobs = {
   ],
 };
 
-const folder = new URL("../prometheus/", import.meta.url).pathname;
+const folder = fileURLToPath(new URL("../prometheus/", import.meta.url));
 const Shop = service("shop.Shop", { price: unary(string, string, { idempotency: "safe" }) });
 const Queue = service("shop.Queue", { wait: unary(string, string) });
 const isOver = new AbortController();

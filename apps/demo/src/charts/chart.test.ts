@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { fileURLToPath } from "node:url";
 import type { Inspected, Specification } from "../contracts/index.ts";
 import { readMeasurements } from "../measurements/measurements-file.ts";
 import { type ChartEventBody, ChartState, emptyChart, addMeasurement } from "./chart.ts";
@@ -26,7 +27,7 @@ function alarms(events: readonly ChartEventBody[]): string[] {
 }
 
 test("the published hard-bake data give the published limits and no alarm (Montgomery, example 6.1)", () => {
-  const { rows } = readMeasurements({ path: new URL("../../data/measurements.csv", import.meta.url).pathname });
+  const { rows } = readMeasurements({ path: fileURLToPath(new URL("../../data/measurements.csv", import.meta.url)) });
   const values = rows.filter(({ characteristic }) => characteristic === "flow width").map(({ value }) => value);
   const { state, events } = chart(values, specification({ chart: "xbar-r", subgroupSize: 5, baselinePoints: 25 }));
   assert.equal(state.pointCount, 25);

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { fileURLToPath } from "node:url";
 import { UnusableFile } from "../text-file.ts";
 import { parseMeasurements, readMeasurements } from "./measurements-file.ts";
 
@@ -56,7 +57,9 @@ test("an unusable file is refused with a message of one line", () => {
 });
 
 test("the sample holds the published examples: 125 measurements of each, with the book's means and ranges", () => {
-  const { rows, bad } = readMeasurements({ path: new URL("../../data/measurements.csv", import.meta.url).pathname });
+  const { rows, bad } = readMeasurements({
+    path: fileURLToPath(new URL("../../data/measurements.csv", import.meta.url)),
+  });
   assert.deepEqual(bad, []);
   const published = { "flow width": [1.5056, 0.32521], "ring diameter": [74.001, 0.023] } as const;
   for (const [characteristic, [mean, range]] of Object.entries(published)) {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { fileURLToPath } from "node:url";
 import { readControlPlan } from "../control-plan.ts";
 import { mean, standardDeviation } from "../statistics/summary.ts";
 import { normalAt } from "./random.ts";
@@ -35,7 +36,7 @@ test("disturbances begin after one period without any, and end", () => {
 });
 
 test("the line's control plan has a row for all that any instance measures", () => {
-  const plan = readControlPlan(new URL("../../data/line.json", import.meta.url).pathname);
+  const plan = readControlPlan(fileURLToPath(new URL("../../data/line.json", import.meta.url)));
   const measured = [1, 2, 3].flatMap(stationsOf).flatMap(({ characteristics }) => characteristics);
   for (const { characteristic } of measured) assert.ok(plan.has(characteristic), characteristic);
 });

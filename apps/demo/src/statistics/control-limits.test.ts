@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { fileURLToPath } from "node:url";
 import { readMeasurements } from "../measurements/measurements-file.ts";
 import { c4, d2, d3 } from "./constants.ts";
 import { individualsLimits, type Limits, xbarRLimits, xbarSLimits } from "./control-limits.ts";
 import { mean, range, standardDeviation } from "./summary.ts";
 
-const { rows } = readMeasurements({ path: new URL("../../data/measurements.csv", import.meta.url).pathname });
+const { rows } = readMeasurements({ path: fileURLToPath(new URL("../../data/measurements.csv", import.meta.url)) });
 
 /** The published subgroups of one characteristic. */
 function subgroups(characteristic: string): number[][] {

@@ -10,7 +10,7 @@ const tokens = /(\/\/.*|\/\*.*?\*\/)|("[^"\n]*")|\b(?:async|await|const|export|f
 export function codeSample(file: URL, name: string): string {
   const region = new RegExp(`^( *)// #region ${name}\\r?\\n([^]*?)\\s*// #endregion`, "m");
   const [, indent, lines] = region.exec(readFileSync(file, "utf8")) ?? [];
-  if (lines === undefined) throw new Error(`${file.pathname} has no region "${name}"`);
+  if (lines === undefined) throw new Error(`${file.href} has no region "${name}"`);
   return lines
     .replaceAll(new RegExp(`^${indent}`, "gm"), "")
     .replaceAll("&", "&amp;")
