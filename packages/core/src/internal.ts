@@ -5,6 +5,7 @@ export {
   contextEnabled,
   enableContext,
   type CallRetryBudget,
+  callRetryBudget,
   runInContext,
   runsForOther,
 } from "./contract/call-context.ts";

@@ -37,7 +37,7 @@ import { CallScheduler } from "./admission/call-scheduler.ts";
 import { MethodLimiters } from "./admission/method-limiter.ts";
 import { callEnd, callStart, connectionRefused } from "./diagnostics.ts";
 import { DrainSignals } from "./call/drain-signal.ts";
-import { mapHandlerError } from "./call/handler-error.ts";
+import { asPassedOn, mapHandlerError } from "./call/handler-error.ts";
 import { ErrorLog } from "./error-log.ts";
 import { adminName, Health, userServices } from "./built-in.ts";
 import { builtInEntry, type HandlerTable } from "./call/handler-table.ts";
@@ -288,7 +288,9 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
     const { reply, unexpected, id } = mapHandlerError(this.drainSignals.unwrap(call, thrown), () => this.createId());
     // Handlers commonly throw after a cancellation or at the deadline, which a nested call may hit first.
     if (unexpected && call.cancelled === undefined && !isOwnDeadline(call, thrown)) this.reportError(call, thrown, id);
-    return reply;
+    // Handlers often reword the error of a nested call, so that only its code shows where it came from.
+    const isPassedOn = call.hasNestedFailure(reply.code) || (isRpcError(thrown) && thrown.record !== undefined);
+    return isPassedOn ? asPassedOn(reply) : reply;
   }
 
   reportError(call: ServerCall, error: unknown, id: string): void {

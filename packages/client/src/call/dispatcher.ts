@@ -64,6 +64,11 @@ export class Dispatcher implements OutgoingCall, Waiter {
   /** For a hedge, the id of the endpoint that the first attempt went to. */
   #avoid: ReadonlySet<string> | undefined = undefined;
   #retrier: Retrier | undefined = undefined;
+  /**
+   * Whether this is a nested call whose parent had no retries left to share. It may still retry once, unless its server
+   * only passed on the failure of a deeper call. So just the call next to a failure repeats, and retries do not multiply.
+   */
+  #lacksShare = false;
 
   /**
    * @param first the dispatcher that this one hedges
@@ -143,6 +148,8 @@ export class Dispatcher implements OutgoingCall, Waiter {
     if (parent === undefined) return;
     this.retriesLeft = budgetForNestedCall(parent.retries.left);
     parent.retries.left -= this.retriesLeft;
+    this.#lacksShare = this.retriesLeft === 0;
+    if (this.#lacksShare) this.retriesLeft = 1;
   }
 
   /** Spends a retry on a dispatcher for a hedge, which prefers another endpoint and gets half of the retries left. */
@@ -381,6 +388,7 @@ export class Dispatcher implements OutgoingCall, Waiter {
     if (this.#state !== "sent") return;
     const result = resultOf(failure);
     this.#endAttempt(failure.handled === "no" ? undefined : failure.retriesReturned);
+    if (this.#lacksShare && failure.error.raisedBy === "nested call") this.retriesLeft = 0;
     this.call.streams?.onAttemptFailed(failure.sentRequests);
     this.trailers = failure.error.metadata;
     this.#reportOutcome(result);
@@ -395,7 +403,7 @@ export class Dispatcher implements OutgoingCall, Waiter {
   /** Takes back the retries that the server did not spend: as many as it reported, or else all. */
   #endAttempt(retriesReturned: number | undefined): void {
     this.#state = "unsent";
-    this.retriesLeft += Math.min(retriesReturned ?? Infinity, this.retriesLent);
+    this.retriesLeft += Math.max(0, Math.min(retriesReturned ?? Infinity, this.retriesLent));
     this.retriesLent = 0;
   }
 
@@ -448,7 +456,7 @@ export class Dispatcher implements OutgoingCall, Waiter {
     if (this.#state === "over") return;
     const { parent, plan } = this.call;
     this.#state = "over";
-    if (parent !== undefined) parent.retries.left += this.retriesLeft;
+    if (parent !== undefined && !this.#lacksShare) parent.retries.left += this.retriesLeft;
     if (--plan.core.inFlight === 0) plan.core.onIdle?.();
   }
 

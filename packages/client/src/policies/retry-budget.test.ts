@@ -30,6 +30,16 @@ test("calls and retries leave the window after ten seconds, in steps of a second
   assert.equal(spend(budget), 100);
 });
 
+test("calls of a long time without failures do not add up to a larger budget", async () => {
+  const clock = virtualClock();
+  const budget = new RetryBudget(clock);
+  for (let second = 0; second < 600; second++) {
+    await clock.advance(1000);
+    for (let call = 0; call < 100; call++) budget.deposit();
+  }
+  assert.equal(spend(budget), 300);
+});
+
 test("if all calls fail, retries add at most 20 % and 10 per second to the load", async () => {
   const clock = virtualClock();
   const budget = new RetryBudget(clock);

@@ -10,9 +10,6 @@ export interface RetryBudgetOptions {
   readonly windowMs?: number | undefined;
 }
 
-/** Total retries allowed for a top-level call and all the nested calls that servers make to handle it, by default. */
-export const callRetryBudget = 3;
-
 /** Most retries that a nested call takes from its parent: the wire format's limit. A parent may hold Infinity. */
 const maxNestedBudget = 255;
 
@@ -38,10 +35,10 @@ export class RetryBudget {
   readonly #ratio: number;
   readonly #reserve: number;
   readonly #sliceMs: number;
-  /** Calls and retries per time slice of the sliding window. Undefined until {@link left} is first called. */
-  #slices: { readonly calls: number[]; readonly retries: number[] } | undefined = undefined;
-  /** Calls not yet added to the sliding window. Deferred, so that counting a call needs no clock read. */
-  #pending = 0;
+  /** The calls in each time slice of the sliding window. */
+  readonly #calls: number[] = zeros();
+  /** The retries in each time slice of the sliding window. */
+  readonly #retries: number[] = zeros();
   /** Index of the current time slice of the retry budget's sliding window, counted from time 0. */
   #slice: number;
 
@@ -57,17 +54,16 @@ export class RetryBudget {
     this.#slice = Math.floor(clock.now() / this.#sliceMs);
   }
 
-  /** Counts a new call, which adds a fraction of a retry to the budget. */
-  deposit(): void {
-    this.#pending++;
+  /** Counts a new call, which adds a fraction of a retry to the budget. A cached `nowMs` saves a clock read. */
+  deposit(nowMs: number = this.#clock.now()): void {
+    this.#advance(nowMs);
+    this.#count(this.#calls);
   }
 
   /** Takes one retry from the budget. Returns false if the budget is exhausted. */
   withdraw(): boolean {
     if (this.left() < 1) return false;
-    const { retries } = this.#advance();
-    const index = this.#slice % sliceCount;
-    retries[index] = (retries[index] as number) + 1;
+    this.#count(this.#retries);
     return true;
   }
 
@@ -79,26 +75,26 @@ export class RetryBudget {
 
   /** Returns how many retries the retry budget allows now. */
   left(): number {
-    const { calls, retries } = this.#advance();
-    return this.#ratio * sum(calls) + this.#reserve - sum(retries);
+    this.#advance(this.#clock.now());
+    return this.#ratio * sum(this.#calls) + this.#reserve - sum(this.#retries);
   }
 
-  /** Advances the sliding window to the current time, and returns its call and retry counts per time slice. */
-  #advance(): { readonly calls: number[]; readonly retries: number[] } {
-    const slices = (this.#slices ??= { calls: zeros(), retries: zeros() });
-    const { calls, retries } = slices;
-    const now = Math.floor(this.#clock.now() / this.#sliceMs);
-    const passed = Math.min(now - this.#slice, sliceCount);
+  #count(slices: number[]): void {
+    const index = this.#slice % sliceCount;
+    slices[index] = (slices[index] as number) + 1;
+  }
+
+  /** Moves the sliding window forward to `nowMs`. */
+  #advance(nowMs: number): void {
+    const slice = Math.floor(nowMs / this.#sliceMs);
+    if (slice <= this.#slice) return;
+    const passed = Math.min(slice - this.#slice, sliceCount);
     for (let step = 1; step <= passed; step++) {
       const index = (this.#slice + step) % sliceCount;
-      calls[index] = 0;
-      retries[index] = 0;
+      this.#calls[index] = 0;
+      this.#retries[index] = 0;
     }
-    this.#slice = now;
-    // Pending calls are counted as made in the current slice, though some were made before it.
-    calls[now % sliceCount] = (calls[now % sliceCount] as number) + this.#pending;
-    this.#pending = 0;
-    return slices;
+    this.#slice = slice;
   }
 }
 

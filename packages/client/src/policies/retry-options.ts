@@ -1,6 +1,6 @@
 import { type Code, isCode } from "@pipit/core";
-import { checkedInteger } from "@pipit/core/internal";
-import { callRetryBudget, type RetryBudgetOptions } from "./retry-budget.ts";
+import { callRetryBudget, checkedInteger } from "@pipit/core/internal";
+import type { RetryBudgetOptions } from "./retry-budget.ts";
 
 /** How calls are retried. The method's idempotency decides which calls may be; see `docs/resilience.md`. */
 export interface RetryOptions {

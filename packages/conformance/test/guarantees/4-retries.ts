@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import {
-  type CallOptions,
   type CallRecord,
   type Context,
   memoryRegistry,
@@ -289,51 +288,6 @@ export const retryGuarantee: Guarantee = (it) => {
     assert.deepEqual([items.length, error?.code, ran], [1, "unavailable", ["items1"]]);
     await world.run(failure(client.call(Probe.methods.sum, [{ text: "a" }])));
     assert.deepEqual(ran, ["items1", "sum"]);
-  });
-
-  it("three nested calls that each may retry three times do not make 27 calls", async (world) => {
-    const runs = [0, 0, 0];
-    const third = await replica(world, "c", [], () => {
-      runs[2] = (runs[2] ?? 0) + 1;
-      throw new RpcError("unavailable", "down");
-    });
-    const thirdClient = world.client(third);
-    const second = await replica(world, "b", [], () => {
-      runs[1] = (runs[1] ?? 0) + 1;
-      return thirdClient.call(Probe.methods.safe, { text: "" });
-    });
-    const secondClient = world.client(second);
-    const first = await replica(world, "a", [], () => {
-      runs[0] = (runs[0] ?? 0) + 1;
-      return secondClient.call(Probe.methods.safe, { text: "" });
-    });
-    const error = await world.run(failure(world.client(first).call(Probe.methods.safe, { text: "" })));
-    assert.equal(error.code, "unavailable");
-    const [a = 0, b = 0, c = 0] = runs;
-    // Each retry anywhere in the tree repeats at most the three handlers below it.
-    assert.ok(a - 1 + (b - a) + (c - b) <= 3, `retries: ${a - 1} + ${b - a} + ${c - b}`);
-  });
-
-  it("three parallel nested calls share the remaining retries, and return those that they do not use", {
-    needs: ["retries"],
-  }, async (world) => {
-    let tries = 0;
-    const child = await replica(world, "child", [], () => {
-      tries++;
-      throw new RpcError("unavailable", "down");
-    });
-    const childClient = world.client(child);
-    const left = deferred<number>();
-    const parent = await replica(world, "parent", [], async (_, context) => {
-      const options: CallOptions = { context };
-      await Promise.allSettled([1, 2, 3].map(() => childClient.call(Probe.methods.safe, { text: "" }, options)));
-      left.resolve(context.retries.left);
-      return { text: "" };
-    });
-    await world.run(world.client(parent).call(Probe.methods.safe, { text: "" }));
-    const remaining = await world.run(left.promise);
-    // The root lends one of its three.
-    assert.equal(tries - 3 + remaining, 1);
   });
 
   it("a nested call that cannot start takes no retries from its parent", async (world) => {

@@ -8,6 +8,7 @@ import { tagGuarantee } from "./tags.ts";
 import { settlementGuarantee } from "./1-settlement.ts";
 import { deadlineGuarantee } from "./2-deadlines.ts";
 import { cancellationGuarantee } from "./3-cancellation.ts";
+import { nestedRetryGuarantee } from "./4-nested-retries.ts";
 import { retryGuarantee } from "./4-retries.ts";
 import { clientPolicy } from "./4-client-policy.ts";
 import { onceGuarantee } from "./5-once.ts";
@@ -24,6 +25,7 @@ export const guarantees: readonly Guarantee[] = [
   deadlineGuarantee,
   cancellationGuarantee,
   retryGuarantee,
+  nestedRetryGuarantee,
   clientPolicy,
   onceGuarantee,
   onceReplayGuarantee,

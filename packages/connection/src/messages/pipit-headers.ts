@@ -1,4 +1,5 @@
 import { type Handled, type IncomingCall, maxMetadataBytes, type Metadata, RpcError } from "@pipit/core";
+import { callRetryBudget } from "@pipit/core/internal";
 import { isTraceparent } from "./traceparent.ts";
 
 /** Headers that carry Pipit's call fields over gRPC and Dubbo. Third-party peers ignore them. */
@@ -7,6 +8,8 @@ export const PipitHeader = {
   /** Header for the retry budget: how many retries the server's handler may spend on its own outgoing calls. */
   retryBudget: "pipit-retries",
   retriesUsed: "pipit-retries-used",
+  /** Header that is `1` if the handler failed because one of its nested calls did. */
+  nestedFailure: "pipit-nested-failure",
   criticality: "pipit-criticality",
   tag: "pipit-tag",
   /** Header that says whether the handler of a failed call ran: a {@link Handled}, or `refused`. */
@@ -27,9 +30,12 @@ export function parseCount(text: string | undefined, fallback: number): number {
   return text !== undefined && /^\d{1,9}$/.test(text) ? Number(text) : fallback;
 }
 
-/** Parses the `pipit-retries` header: the retries that a handler may spend on its own calls. Default 0. */
+/**
+ * Parses the `pipit-retries` header: the retries that a handler may spend on its own calls. A caller that does not send
+ * it, such as a browser, shares no budget, so its call starts a new one.
+ */
 export function parseRetryBudget(text: string | undefined): number {
-  return Math.min(parseCount(text, 0), maxRetryBudget);
+  return Math.min(parseCount(text, callRetryBudget), maxRetryBudget);
 }
 
 /** Parses the `pipit-criticality` header: the call's priority under load shedding, 0 to 2. Default 1. */

@@ -1,3 +1,4 @@
+import type { Code } from "../errors/code.ts";
 import { asyncHooks, type AsyncStorage } from "../runtime/system-runtime.ts";
 
 /**
@@ -29,6 +30,8 @@ export interface CallContext {
    */
   addDependent?(dependent: CallDependent): void;
   removeDependent?(dependent: CallDependent): void;
+  /** @internal Called when a nested call fails. If the handler fails with the same code, it passes that failure on. */
+  onNestedFailure?(code: Code): void;
 }
 
 /** A nested call: a call made inside the handler of its parent call. */
@@ -41,6 +44,9 @@ export interface CallDependent {
 export interface CallRetryBudget {
   left: number;
 }
+
+/** The retries that a top-level call shares by default with all the nested calls that servers make to handle it. */
+export const callRetryBudget = 3;
 
 interface Slot {
   storage?: AsyncStorage<CallContext | undefined> | undefined;

@@ -35,6 +35,11 @@ export interface RpcErrorOptions {
   readonly record?: CallRecord | undefined;
   /** How long the peer asks to wait before a retry, in milliseconds. */
   readonly retryAfterMs?: number | undefined;
+  /**
+   * @internal Where a server's error came from, if the protocol reports it: from a nested call of its handler, or from
+   * an exception that the contract does not declare, but with which Java or Thrift services report ordinary results.
+   */
+  readonly raisedBy?: "nested call" | "business exception" | undefined;
 }
 
 /** The optional properties of an `RpcError`. Each is set only if it has a value, since loggers print them all. */
@@ -91,6 +96,8 @@ export class RpcError<Name extends string | undefined = string | undefined, Data
   /** The call's history: its attempts, waits and retry decisions. */
   declare readonly record: CallRecord | undefined;
   declare readonly retryAfterMs: number | undefined;
+  /** @internal Not enumerable, since it concerns only the client's retries and circuit breaker. */
+  declare readonly raisedBy?: RpcErrorOptions["raisedBy"];
 
   constructor(code: Code, message: string, options: RpcErrorOptions = {}) {
     super(message, options.cause === undefined ? undefined : { cause: options.cause });
@@ -98,6 +105,7 @@ export class RpcError<Name extends string | undefined = string | undefined, Data
     this.code = code;
     const known = this as { -readonly [N in (typeof optionalNames)[number]]?: unknown };
     for (const name of optionalNames) if (options[name] !== undefined) known[name] = options[name];
+    if (options.raisedBy !== undefined) Object.defineProperty(this, "raisedBy", { value: options.raisedBy });
     Object.defineProperty(this, brand, { value: true });
   }
 
@@ -169,6 +177,7 @@ function kept(error: RpcError, options: RpcErrorOptions): RpcErrorOptions {
     metadata: options.metadata ?? error.metadata,
     handled: options.handled ?? error.handled,
     retryAfterMs: options.retryAfterMs ?? error.retryAfterMs,
+    raisedBy: options.raisedBy ?? error.raisedBy,
     cause: options.cause ?? error.cause,
   };
 }

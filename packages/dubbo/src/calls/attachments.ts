@@ -83,7 +83,7 @@ export function requestAttachments(call: OutgoingCall, maxBytes?: number): Attac
   if (leftMs !== Number.POSITIVE_INFINITY) to.set("timeout", String(Math.max(1, Math.ceil(leftMs))));
   if (attempt > 1) to.set(Attachment.attempt, String(attempt));
   if (idempotencyKey !== undefined) to.set(PipitHeader.idempotencyKey, idempotencyKey);
-  if (retriesLent > 0) to.set(PipitHeader.retryBudget, String(retriesLent));
+  to.set(PipitHeader.retryBudget, String(retriesLent));
   if (criticality !== 1) to.set(PipitHeader.criticality, String(criticality));
   if (call.tag !== undefined) to.set(PipitHeader.tag, call.tag);
   for (const [name, value] of tagAttachments(call)) to.set(name, value);
@@ -152,6 +152,7 @@ export function failureAttachments(
   const handled = formatHandled(failure, isRefused, isPipitClient);
   to.set(Attachment.code, code);
   if (handled !== undefined) to.set(PipitHeader.handled, handled);
+  if (isPipitClient && failure.raisedBy === "nested call") to.set(PipitHeader.nestedFailure, "1");
   if (error !== undefined) to.set(Attachment.error, error);
   const details = isPipitClient ? encodeDetails(detailsOf(failure)) : undefined;
   if (details !== undefined) to.set(Attachment.details, details);
@@ -172,6 +173,7 @@ export interface ReplyAttachments {
   readonly handled: Handled | undefined;
   readonly isRefused: boolean;
   readonly retryAfterMs: number | undefined;
+  readonly raisedBy?: "nested call" | undefined;
 }
 
 export function readReplyAttachments(from: Attachments, maxBytes?: number): ReplyAttachments {
@@ -188,6 +190,7 @@ export function readReplyAttachments(from: Attachments, maxBytes?: number): Repl
     handled: parseHandled(handled),
     isRefused: handled === "refused",
     retryAfterMs: retryAfterMs < 0 ? undefined : retryAfterMs,
+    raisedBy: textOf(from, PipitHeader.nestedFailure) === "1" ? "nested call" : undefined,
   };
 }
 

@@ -96,6 +96,7 @@ export function toRpcError(sent: unknown, facts: ReplyAttachments, types: Method
     details,
     serverMessage: exception.message,
     retryAfterMs,
+    raisedBy: facts.raisedBy,
     handled: facts.isRefused ? ("no" as Handled) : handled,
     cause,
   };
@@ -121,7 +122,8 @@ export function toRpcError(sent: unknown, facts: ReplyAttachments, types: Method
     return new RpcError(codes[exception.number] ?? "unknown", exception.message, options);
   }
   const advice = found === undefined || !exception.isDescribed ? "" : withoutFields;
-  return new RpcError("unknown", `${exception.className}: ${exception.message}${advice}`, { ...options, data });
+  const text = `${exception.className}: ${exception.message}${advice}`;
+  return new RpcError("unknown", text, { ...options, data, raisedBy: "business exception" });
 }
 
 const anyValue = /* @__PURE__ */ new MessageType(undefined);

@@ -118,7 +118,7 @@ function withoutTraceparent(metadata: Metadata | undefined): Metadata | undefine
 /** The request headers that most calls of a method share: the timeout and the retry budget. */
 export function commonFields(timeout: string | undefined, retriesLent: number): readonly string[] {
   const fields = timeout === undefined ? [] : ["grpc-timeout", timeout];
-  if (retriesLent > 0) fields.push(PipitHeader.retryBudget, String(retriesLent));
+  fields.push(PipitHeader.retryBudget, String(retriesLent));
   return fields;
 }
 
@@ -127,7 +127,7 @@ export class CallFields implements CallHeaders {
   attempt = 1;
   traceparent: string | undefined = undefined;
   idempotencyKey: string | undefined = undefined;
-  retriesLent = 0;
+  retriesLent: number = parseRetryBudget(undefined);
   criticality: 0 | 1 | 2 = 1;
   tag: string | undefined = undefined;
   readonly #fields: readonly string[];
@@ -188,6 +188,7 @@ export function failureFields(
   const fields = [...metadataToFields(trailers, true), ...replyFields(undefined, retriesUsed)];
   const handled = formatHandled(error, isRefused, isPipitClient);
   if (handled !== undefined) fields.push(PipitHeader.handled, handled);
+  if (isPipitClient && error.raisedBy === "nested call") fields.push(PipitHeader.nestedFailure, "1");
   const { retryAfterMs } = error;
   if (retryAfterMs !== undefined)
     fields.push(field.pushback, String(retryAfterMs < never ? Math.ceil(retryAfterMs) : -1));
@@ -202,6 +203,7 @@ export interface EndFields {
   readonly isRefused: boolean;
   readonly retryAfterMs: number | undefined;
   readonly errorName: string | undefined;
+  readonly raisedBy?: "nested call" | undefined;
 }
 
 export function readEndFields(fields: readonly string[]): EndFields {
@@ -213,6 +215,7 @@ export function readEndFields(fields: readonly string[]): EndFields {
     handled: parseHandled(handled),
     isRefused: handled === "refused",
     errorName: fieldOf(fields, errorNameField),
+    raisedBy: fieldOf(fields, PipitHeader.nestedFailure) === "1" ? "nested call" : undefined,
     // A negative or malformed pushback forbids retries (gRFC A6), so it becomes longer than any call.
     retryAfterMs: pushback === undefined ? undefined : parseCount(pushback, never),
   };

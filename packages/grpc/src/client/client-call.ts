@@ -325,7 +325,7 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
 
   #failWith({ code = "unknown", message, details: encoded }: GrpcStatus, fields: EndFields, trailers?: Trailers): void {
     const isTrailersOnly = trailers === undefined;
-    const { retryAfterMs } = fields;
+    const { raisedBy, retryAfterMs } = fields;
     const metadata = ownCopy(fields.metadata);
     const isUnknown = code === "unimplemented" && fields.handled === undefined;
     // No status proves that no handler ran (gRFC A6). Pipit's refusals do, and they are always trailers-only.
@@ -346,6 +346,7 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
           details,
           metadata,
           retryAfterMs,
+          raisedBy,
           ...declared,
         });
     this.#fail(error, handled, isRefused, this.#call.retriesLent - fields.retriesUsed);

@@ -94,6 +94,7 @@ export class ConnectCall extends HttpClientCall {
       details,
       metadata: end.metadata,
       retryAfterMs: end.retryAfterMs,
+      raisedBy: end.raisedBy,
       ...declaredError(this.call, format, this.owner.context.reader, details, end.errorName),
     });
     this.fail(error, isRefused ? "no" : (end.handled ?? "maybe"), isRefused, end.retriesUsed);

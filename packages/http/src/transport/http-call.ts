@@ -69,7 +69,7 @@ export abstract class HttpClientCall implements OutgoingStream, ExchangeHandler 
       if (isProtocolHeader(name)) throw unsendable(`Metadata "${name}"`, "the name is reserved by Connect or HTTP");
     }
     this.ownFields = [...requestFields(call, owner.context.maxMetadataBytes, "HTTP")];
-    if (call.retriesLent > 0) this.ownFields.push(PipitHeader.retryBudget, String(call.retriesLent));
+    this.ownFields.push(PipitHeader.retryBudget, String(call.retriesLent));
   }
 
   /** Completes the call with the whole, decompressed response body. May throw an `RpcError` to fail it. */

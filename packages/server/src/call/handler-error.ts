@@ -41,6 +41,11 @@ export function asUnhandled(error: RpcError): RpcError {
   return untraced(() => RpcError.with(error, error.message, { handled: "no" }));
 }
 
+/** Copies an error, and marks it as that of a nested call, so that the services above do not each retry it again. */
+export function asPassedOn(error: RpcError): RpcError {
+  return untraced(() => RpcError.with(error, error.message, { raisedBy: "nested call" }));
+}
+
 /** The error to log when the data of a declared error cannot be encoded, which is a handler bug. */
 export function unsendable({ error }: RpcError, cause: unknown): Error {
   return new Error(`Data of the declared error "${error}" cannot be encoded: ${messageOf(cause)}`, { cause });

@@ -111,6 +111,8 @@ export class ServerCall extends RequestContext implements Context, CallContext, 
   #observed: ServerCallWatch | undefined;
   /** The nested calls and pending validators that are cancelled with this call. */
   #dependents: Set<CallDependent> | undefined;
+  /** The codes with which nested calls have failed. */
+  #nestedFailures: Set<Code> | undefined;
   #whenEnded: (() => void) | undefined;
   #whenWritable: (() => void) | undefined;
 
@@ -240,7 +242,16 @@ export class ServerCall extends RequestContext implements Context, CallContext, 
     this.#dependents?.delete(dependent);
   }
 
+  onNestedFailure(code: Code): void {
+    (this.#nestedFailures ??= new Set()).add(code);
+  }
+
   // The state, for the server.
+
+  /** Whether a nested call of the handler has failed with this code. */
+  hasNestedFailure(code: Code): boolean {
+    return this.#nestedFailures?.has(code) === true;
+  }
 
   /** The call's async context. Once the handler starts, it includes the stores that interceptors have set. */
   get scope(): AsyncScope {

@@ -26,6 +26,8 @@ interface ApplicationError {
   readonly draining?: number;
   /** The encoded {@link RpcError.details}. */
   readonly details?: Uint8Array | undefined;
+  /** 1 if the handler failed because one of its nested calls did. */
+  readonly nestedFailure?: number | undefined;
 }
 
 const field = (id: number, name: keyof ApplicationError, value: ScalarPlan): MemberPlan => {
@@ -46,6 +48,7 @@ const plan: StructPlan = {
     field(1003, "retryAfterMs", number),
     field(1004, "draining", number),
     field(1005, "details", { kind: "scalar", wire: "binary", type: "bytes" }),
+    field(1006, "nestedFailure", number),
   ],
 };
 
@@ -95,7 +98,15 @@ export function toApplicationError(error: RpcError, isRefused: boolean): object 
   const { code, message, retryAfterMs } = error;
   const type = code === "unimplemented" ? unknownMethod : code === "invalid_argument" ? 7 : 6;
   const handled = isRefused ? "refused" : (error.handled ?? "yes");
-  const fields: ApplicationError = { message, type, code, handled, details: encodeDetails(detailsOf(error)) };
+  const nestedFailure = error.raisedBy === "nested call" ? 1 : undefined;
+  const fields: ApplicationError = {
+    message,
+    type,
+    code,
+    handled,
+    nestedFailure,
+    details: encodeDetails(detailsOf(error)),
+  };
   return retryAfterMs === undefined
     ? fields
     : { ...fields, retryAfterMs: Math.min(Math.ceil(retryAfterMs), 2 ** 31 - 1) };
@@ -156,6 +167,7 @@ function toFailure(fields: ApplicationError): ServerFailure {
     details: decodeDetails(fields.details),
     serverMessage: fields.message ?? "",
     retryAfterMs,
+    raisedBy: fields.nestedFailure === 1 ? "nested call" : undefined,
   });
   const { handled } = fields;
   if (handled === "refused") return { error, handled: "no", isRefused: true, isDraining: fields.draining === 1 };

@@ -97,7 +97,7 @@ function failDeclared(
   const [name, declared] = Array.from(target.format.errors).find(([, one]) => one.id === id) ?? [];
   if (declared === undefined) {
     const text = `The server threw an exception that the contract does not declare (result field ${id})`;
-    return target.fail(new RpcError("unknown", text), "yes");
+    return target.fail(new RpcError("unknown", text, { raisedBy: "business exception" }), "yes");
   }
   const data = decodeReply(target.call, reader, declared.format, bytes, start, end);
   const details = readDetails(style.protocol, setReader(reader, bytes, start, end));

@@ -33,8 +33,8 @@ export function errorOf(
   binding: Pick<ClientBinding, "errors" | "types">,
   handled: RpcError["handled"],
 ): RpcError {
-  const { code, message, errorName, errorData, details, trailers, retryAfterMs } = failure;
-  const options = { metadata: trailers, details, serverMessage: message, handled, retryAfterMs };
+  const { code, message, errorName, errorData, details, trailers, retryAfterMs, raisedBy } = failure;
+  const options = { metadata: trailers, details, serverMessage: message, handled, retryAfterMs, raisedBy };
   const decoder = errorName === undefined ? undefined : binding.errors.get(errorName);
   const type = errorName === undefined ? undefined : binding.types.errors.get(errorName);
   if (decoder === undefined || type === undefined) return untraced(() => new RpcError(code, message, options));

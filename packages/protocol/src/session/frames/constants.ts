@@ -123,6 +123,7 @@ export const ReplyField = {
   retryAfterMs: 7,
   denied: 8,
   details: 9,
+  nestedFailure: 10,
 } as const;
 
 /** The default number of retries that a server may spend on a call's nested calls. Omitted from the request. */

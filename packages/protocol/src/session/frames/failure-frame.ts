@@ -53,6 +53,7 @@ export function writeFailure(writer: Writer, failure: FailureFrame): void {
   if (error.retryAfterMs !== undefined) {
     writeNumberField(writer, ReplyField.retryAfterMs, Math.max(0, Math.ceil(error.retryAfterMs)));
   }
+  if (error.raisedBy === "nested call") writeNumberField(writer, ReplyField.nestedFailure, 1);
   endFields(writer);
 }
 
@@ -67,6 +68,7 @@ export interface ReadFailure {
   readonly retriesUsed: number;
   readonly handled: Handled;
   readonly retryAfterMs: number | undefined;
+  readonly raisedBy?: "nested call" | undefined;
 }
 
 /** Reads the payload of an error frame: status code, message and optional fields. @throws ProtocolFault */
@@ -93,6 +95,7 @@ export function readFailure(reader: Reader, maxMetadataBytes?: number): ReadFail
     retriesUsed: number(ReplyField.retriesUsed) ?? 0,
     handled: fields.has(ReplyField.denied) ? "no" : (handledOrder[number(ReplyField.handled) ?? 2] ?? "maybe"),
     retryAfterMs: number(ReplyField.retryAfterMs),
+    raisedBy: fields.has(ReplyField.nestedFailure) ? "nested call" : undefined,
   };
 }
 
