@@ -10,6 +10,8 @@ import { GossipStreams } from "./gossip-streams.ts";
 
 /** With port 0, the maximum number of attempts to find a port that is free for both TCP and UDP. */
 const maxPortTries = 16;
+/** The dynamic port range of RFC 6335, section 6. */
+const dynamicPorts = { first: 49_152, count: 16_384 };
 /** A timer this many ms late indicates an event loop stall, after which sockets may hold many unread packets. */
 const stallMs = 50;
 /** Minimum interval between `onStall` calls. Stalls are frequent on a busy machine. */
@@ -37,6 +39,8 @@ export interface GossipNodeOptions {
   readonly onEvent: (event: GossipEvent) => void;
   /** Reports an event loop stall longer than the ack timeout. Called at most once per second. */
   readonly onStall: (lateMs: number) => void;
+  /** Called once if other members cannot reach this node at the `host:port` that it advertises. */
+  readonly onUnreachable: (address: string) => void;
   /** Called when the gossip protocol has handled an input and delivered its events, so calling it again is safe. */
   readonly onSettled: () => void;
 }
@@ -95,6 +99,7 @@ export class GossipNode {
         this.#wakeAtMs = atMs;
       },
       event: (event) => this.#options.onEvent(this.#withAddress(event)),
+      unreachable: () => this.#options.onUnreachable(config.address),
     });
     this.#core.start(clock.now());
     this.#afterRun();
@@ -125,18 +130,22 @@ export class GossipNode {
   }
 
   async #bind(): Promise<void> {
-    const { host, port } = this.#options;
+    const { host, port, random } = this.#options;
+    let candidate = port;
     for (let tries = 1; ; tries += 1) {
       try {
-        this.#port = await this.#streams.listen(port, host);
+        this.#port = await this.#streams.listen(candidate, host);
         this.#datagrams = await openDatagramSocket(this.#port, host, (from, bytes) => {
           this.#receive((core, nowMs) => core.receive(from, bytes, nowMs));
         });
         return;
       } catch (error) {
         await this.#streams.close();
-        const taken = (error as { readonly code?: string }).code === "EADDRINUSE";
-        if (port !== 0 || !taken || tries === maxPortTries) throw bindError(error, host, port);
+        const { code } = error as { readonly code?: string };
+        const isTaken = code === "EADDRINUSE" || code === "EACCES";
+        if (port !== 0 || !isTaken || tries === maxPortTries) throw bindError(error, host, port);
+        // Windows reserves blocks of a hundred ports, and assigns ports in sequence: its next choice would fail too.
+        candidate = code === "EACCES" ? dynamicPorts.first + (random.u32() % dynamicPorts.count) : 0;
         this.#streams = this.#createStreams();
       }
     }
@@ -213,7 +222,7 @@ export class GossipNode {
 const reasons: Readonly<Record<string, string>> = {
   EADDRINUSE: "the UDP or TCP port is already in use; choose another port, or 0 for any free port",
   EADDRNOTAVAIL: "the address is not local; bind a local address, or 0.0.0.0 with the reachable address in `advertise`",
-  EACCES: "permission denied; choose a port above 1023",
+  EACCES: "permission denied; choose a port above 1023 that the system has not reserved",
 };
 
 /** Adds an explanation to a bind error and keeps its `code`. Returns other errors unchanged. */

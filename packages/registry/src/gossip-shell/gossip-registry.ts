@@ -31,7 +31,7 @@ import { LocalInstances } from "./local-instances.ts";
 import { namedSeeds, SeedResolver } from "./seed-resolver.ts";
 import { ServiceView } from "./service-view.ts";
 import { ViewPublisher } from "./view-publisher.ts";
-import { faultOf, warnOnce } from "./warn-once.ts";
+import { faultOf, unreachableWarning, warnOnce } from "./warn-once.ts";
 import { assertService } from "../instances/instance.ts";
 import { SnapshotHub } from "../instances/snapshot-hub.ts";
 import { systemClock } from "../system/system-clock.ts";
@@ -264,6 +264,7 @@ class SocketGossipRegistry implements GossipRegistry {
         random: this.#random,
         onEvent: (event) => this.#onEvent(event),
         onStall: (lateMs) => this.#emit({ type: "stalled", lateMs }),
+        onUnreachable: (address) => process.emitWarning(unreachableWarning(address)),
         onSettled: () => {
           if (this.#joinWait.isReady) this.#publisher.publish();
         },

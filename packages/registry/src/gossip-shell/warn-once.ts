@@ -42,3 +42,11 @@ export function faultOf(event: GossipRegistryEvent): string | undefined {
       return undefined;
   }
 }
+
+/** The warning for a member that can reach its peers, but that they cannot reach at its advertised `address`. */
+export function unreachableWarning(address: string): string {
+  return (
+    `Gossip: other members cannot reach this process at ${address}, and keep suspecting it. ` +
+    "Set the option advertise to an address that they can reach, and open the port for UDP and TCP"
+  );
+}

@@ -31,6 +31,7 @@ export interface WorldOptions {
   /** After a stall, due timers run before queued packets are read: the mistake the driver must not make. Default false. */
   readonly timersFirst?: boolean;
   readonly onEvent?: (node: SimNode, event: GossipEvent, nowMs: number) => void;
+  readonly onUnreachable?: (node: SimNode) => void;
   /** Sees every datagram as it is sent. */
   readonly onDatagram?: (from: SimNode, to: string, bytes: Uint8Array, nowMs: number) => void;
 }
@@ -162,6 +163,7 @@ export class World {
         this.#arm(node);
       },
       event: (event) => this.options.onEvent?.(node, event, this.nowMs),
+      unreachable: () => this.options.onUnreachable?.(node),
     });
   }
 

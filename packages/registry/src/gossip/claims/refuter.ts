@@ -23,6 +23,11 @@ const refuteIntervalMs = 100;
 const earlierRunsMs = 50;
 /** Upper bound on the time that the cluster takes to detect any dead member, as a multiple of `frozenTimeoutMs`. */
 const deathNoticedFactor = 3;
+/**
+ * After this many refutations without an incoming ping, the node reports its address as unreachable. A node that is only
+ * slow, or on a lossy network, still receives pings between suspicions.
+ */
+const unreachableAfterRefutations = 4;
 
 /** Another process that appears to use this node's member id, and takes precedence if it is still alive. */
 interface ConflictingProcess {
@@ -50,6 +55,9 @@ export class Refuter {
   #earlierGeneration = -1;
   /** Time at which this node first raised its generation to supersede a previous process with the same member id. */
   #supersededMs = Number.POSITIVE_INFINITY;
+  #pingsAtLastRefutation = 0;
+  #refutationsWithoutPing = 0;
+  #hasReportedUnreachable = false;
   #conflicting: ConflictingProcess | undefined;
   #conflictPingMs = Number.NEGATIVE_INFINITY;
   /** Timer for the reply to a ping of another process with this node's id and address. On expiry it counts as dead. */
@@ -110,6 +118,16 @@ export class Refuter {
     node.self.incarnation++;
     node.table.rehash(node.self, nowMs);
     node.gossipMember(node.self);
+    this.#checkReachability();
+  }
+
+  #checkReachability(): void {
+    const { pingsReceived } = this.#pinger;
+    this.#refutationsWithoutPing = pingsReceived === this.#pingsAtLastRefutation ? this.#refutationsWithoutPing + 1 : 0;
+    this.#pingsAtLastRefutation = pingsReceived;
+    if (this.#refutationsWithoutPing < unreachableAfterRefutations || this.#hasReportedUnreachable) return;
+    this.#hasReportedUnreachable = true;
+    this.#node.effects.unreachable?.();
   }
 
   #takeGeneration(generation: number, nowMs: number): void {

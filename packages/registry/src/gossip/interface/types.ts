@@ -26,6 +26,8 @@ export interface GossipEffects {
   wake(atMs: number): void;
   /** Notifies the application of a gossip event: a change of members or of their instances, or a fault. */
   event(event: GossipEvent): void;
+  /** Called once if other members keep suspecting this node while none of their pings arrives at its address. */
+  unreachable?(): void;
 }
 
 /** A member is `dead` if peers declared it failed, and `left` if it left gracefully. */

@@ -32,6 +32,8 @@ export interface PingerEvents {
 }
 
 export class Pinger {
+  /** Number of pings that reached this node. Peers send them to its advertised address, unlike their replies. */
+  pingsReceived = 0;
   readonly #node: Node;
   readonly #events: PingerEvents;
   readonly #awaited = new Map<number, AnswerListener>();
@@ -119,6 +121,7 @@ export class Pinger {
     reader.skip(9); // the sender's view, which is compared only for acks
     if (!reader.ok || node.observer) return true;
     if (tagHigh !== node.self.tagHigh || tagLow !== node.self.tagLow) return false;
+    this.pingsReceived++;
     const writer = byStream ? node.beginStream() : node.beginDatagram();
     // Notify a sender that is suspect or dead in this view, so that it refutes. Stream pings are rare and always get
     // the sender's known state: two processes with the same id and generation differ only in their addresses.
