@@ -27,7 +27,7 @@ const faults = [
   {
     fault: "drain",
     label: "Drain",
-    hint: "SIGTERM: graceful shutdown",
+    hint: "Graceful shutdown, as on SIGTERM",
     from: ["running", "slow", "failing", "offline"],
   },
   {

@@ -1,5 +1,5 @@
 export { type AppCommand, runApp } from "./command-line.ts";
-export { ready } from "./processes/child.ts";
+export { askToStop, ready } from "./processes/child.ts";
 export { NodeProcess, type NodeState, WrongState } from "./processes/node-process.ts";
 export { Nursery } from "./processes/nursery.ts";
 export { type RunningNode, type RunningNodes, startNodes, type StartNodesOptions } from "./start-nodes.ts";

@@ -20,9 +20,18 @@ export function notifyParent(message: ProcessMessage): void {
   process.send?.(message);
 }
 
-/** On SIGTERM, calls `stop` and then ends the process; with exit code 1 and a message that begins with `name` if `stop` fails. */
-export function stopOnSigterm(name: string, stop: () => Promise<void>): void {
-  process.once("SIGTERM", () => {
+/** The message by which a parent asks for a graceful shutdown. It replaces SIGTERM, which kills a process on Windows. */
+export const stopMessage = "stop";
+
+/**
+ * On SIGTERM or the parent's request, calls `stop` and then ends the process; with exit code 1 and a message that begins with `name` if
+ * `stop` fails.
+ */
+export function stopWhenAsked(name: string, stop: () => Promise<void>): void {
+  let isStopping = false;
+  const shutDown = (): void => {
+    if (isStopping) return;
+    isStopping = true;
     void stop().then(
       () => process.exit(0),
       (error: unknown) => {
@@ -30,5 +39,8 @@ export function stopOnSigterm(name: string, stop: () => Promise<void>): void {
         process.exit(1);
       },
     );
+  };
+  process.once("SIGTERM", shutDown).on("message", (message) => {
+    if (message === stopMessage) shutDown();
   });
 }

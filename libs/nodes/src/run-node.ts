@@ -12,7 +12,7 @@ import {
   unary,
 } from "pipit";
 import { Network, type NetworkSettings } from "./network.ts";
-import { followParent, notifyParent, stopOnSigterm } from "./parent.ts";
+import { followParent, notifyParent, stopWhenAsked } from "./parent.ts";
 
 /** A frozen or cut-off node keeps its sockets open, so only missing replies show it. */
 const keepalive = { keepaliveMs: 1000, keepaliveTimeoutMs: 1500 };
@@ -85,7 +85,7 @@ export async function runNode<S extends NodeSettings>(
         return { count: lists.length === 0 ? 0 : Math.min(...lists.map(({ instances }) => instances.length)) };
       },
     });
-    stopOnSigterm(id, async () => {
+    stopWhenAsked(id, async () => {
       await Promise.all([users.close({ graceMs }), peers.close({ graceMs })]);
       await node.stop();
       await client.close({ graceMs: 0 });

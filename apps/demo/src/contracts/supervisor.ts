@@ -31,7 +31,7 @@ export const Supervisor = service("demo.Supervisor", {
   freeze: unary(byId, ProcessInfo, options),
   /** SIGCONT. */
   thaw: unary(byId, ProcessInfo, options),
-  /** SIGTERM: it takes no more calls, completes the running ones, and ends. Replies when that begins. */
+  /** Graceful shutdown: it takes no more calls, completes the running ones, and ends. Replies when that begins. */
   drain: unary(byId, ProcessInfo, options),
   /** Starts it again under the same name, or thaws it. Replies when it listens. */
   revive: unary(byId, ProcessInfo, options),

@@ -1,5 +1,5 @@
 import type { PageServer } from "nodes/page";
-import { followParent, notifyParent, stopOnSigterm } from "nodes/parent";
+import { followParent, notifyParent, stopWhenAsked } from "nodes/parent";
 import { readAdminToken } from "../processes/admin-token.ts";
 import type { GatewaySettings } from "../processes/settings.ts";
 import { pipitFeed } from "./pipit-feed.ts";
@@ -11,7 +11,7 @@ followParent();
 const settings = JSON.parse(process.argv[2] ?? "") as GatewaySettings;
 try {
   const page = await openPage(settings);
-  stopOnSigterm("The gateway", () => page.close());
+  stopWhenAsked("The gateway", () => page.close());
   notifyParent({ type: "ready", url: page.url });
 } catch (error) {
   notifyParent({ type: "failed", reason: reasonOf(error, settings.port) });

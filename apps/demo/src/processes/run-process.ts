@@ -1,4 +1,4 @@
-import { followParent, notifyParent, stopOnSigterm } from "nodes/parent";
+import { followParent, notifyParent, stopWhenAsked } from "nodes/parent";
 import { createServer, gossipRegistry, type PipitClient, type Registry, type ReplyStore, type Server } from "pipit";
 import { serveAdmin } from "pipit/server/admin";
 import { Process } from "../contracts/index.ts";
@@ -36,7 +36,7 @@ export interface ProcessDefinition {
 
 /**
  * The common part of all processes: joins the cluster, serves, reports readiness to the parent, and stops in order. The process ends on
- * SIGTERM, and at once when its parent has ended, so that no process is left behind.
+ * request or on SIGTERM, and at once when its parent has ended, so that no process is left behind.
  */
 export async function runProcess(
   setUp: (context: ProcessContext) => ProcessDefinition | Promise<ProcessDefinition>,
@@ -84,7 +84,7 @@ export async function runProcess(
     });
     definition.serve(server);
 
-    stopOnSigterm(settings.id, stop);
+    stopWhenAsked(settings.id, stop);
     // #region shutdown
     async function stop(): Promise<void> {
       await definition.stop?.();

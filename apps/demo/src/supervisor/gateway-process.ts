@@ -1,6 +1,6 @@
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import { ready } from "nodes";
+import { askToStop, ready } from "nodes";
 import type { GatewaySettings } from "../processes/settings.ts";
 import type { System } from "./start-system.ts";
 
@@ -59,7 +59,7 @@ export async function startGateway(
       closing = true;
       if (child.exitCode !== null || child.signalCode !== null) return;
       const exited = once(child, "exit");
-      child.kill("SIGTERM");
+      askToStop(child);
       const timer = setTimeout(() => child.kill("SIGKILL"), stopMs);
       await exited;
       clearTimeout(timer);

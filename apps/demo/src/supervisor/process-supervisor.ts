@@ -77,7 +77,7 @@ export class ProcessSupervisor {
     return this.#act(id, (node) => node.thaw());
   }
 
-  /** SIGTERM: it drains and ends. */
+  /** Starts a graceful shutdown. */
   drain(id: string): ProcessInfo {
     return this.#act(id, (node) => node.drain());
   }

@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import type { ProcessMessage } from "../parent.ts";
+import { type ProcessMessage, stopMessage } from "../parent.ts";
 
 /** Longest time from start to "ready", in milliseconds. On a busy machine a dozen processes start at once. */
 const readyTimeoutMs = 60_000;
@@ -10,6 +10,12 @@ export function startProgram(file: string, settings: object): ChildProcess {
   return spawn(process.execPath, ["--enable-source-maps", file, JSON.stringify(settings)], {
     stdio: ["ignore", "inherit", "inherit", "ipc"],
   });
+}
+
+/** Asks a program that uses `stopWhenAsked` to shut down gracefully. */
+export function askToStop(child: ChildProcess): void {
+  // Sending fails only if the channel has closed, and then the program ends by itself.
+  child.send(stopMessage, () => {});
 }
 
 /** Resolves with the process's message when it serves. @throws Error that names the instance if it cannot start */

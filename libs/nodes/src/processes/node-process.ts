@@ -1,6 +1,6 @@
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import { ready } from "./child.ts";
+import { askToStop, ready } from "./child.ts";
 import { freezeAtOnce, type Freezer } from "./freezer.ts";
 
 /** How long a process may take to stop before it is killed, in milliseconds. */
@@ -86,9 +86,9 @@ export class NodeProcess {
     this.#become("running", "thaw", () => this.#thaw?.(), ["frozen"]);
   }
 
-  /** SIGTERM: it drains and ends. */
+  /** Starts a graceful shutdown. */
   drain(): void {
-    if (this.#state !== "stopped") this.#become("draining", "drain", (child) => child.kill("SIGTERM"), ["running"]);
+    if (this.#state !== "stopped") this.#become("draining", "drain", askToStop, ["running"]);
   }
 
   /** Starts it again after it has ended, or thaws it; resolves when it serves. */
@@ -106,7 +106,8 @@ export class NodeProcess {
     const child = this.#child;
     if (child === undefined) return;
     const exited = once(child, "exit");
-    child.kill(this.#state === "frozen" || this.#state === "starting" ? "SIGKILL" : "SIGTERM");
+    if (this.#state === "frozen" || this.#state === "starting") child.kill("SIGKILL");
+    else askToStop(child);
     this.#state = "draining";
     const timer = setTimeout(() => child.kill("SIGKILL"), stopMs);
     await exited;
