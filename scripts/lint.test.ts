@@ -208,16 +208,22 @@ function lint(): Map<string, string[]> {
     "scripts/no-byte-slice.d.ts",
   ];
   for (const name of configuration) cpSync(join(root, name), join(folder, name));
-  symlinkSync(join(root, "node_modules"), join(folder, "node_modules"));
+  symlinkSync(join(root, "node_modules"), join(folder, "node_modules"), "junction");
   for (const { path, code } of fixtures) {
     mkdirSync(dirname(join(folder, path)), { recursive: true });
     writeFileSync(join(folder, path), code);
   }
-  const oxlint = join(root, "node_modules/.bin/oxlint");
-  const { stdout, stderr } = spawnSync(oxlint, ["--type-aware", "--format=json"], { cwd: folder, encoding: "utf8" });
+  const oxlint = join(root, "node_modules/oxlint/bin/oxlint");
+  const { stdout, stderr } = spawnSync(process.execPath, [oxlint, "--type-aware", "--format=json"], {
+    cwd: folder,
+    encoding: "utf8",
+  });
   if (!stdout.startsWith("{")) throw new Error(`oxlint gave no report: ${stdout}${stderr}`);
   const { diagnostics } = JSON.parse(stdout) as { diagnostics: { filename: string; code: string }[] };
   const reported = new Map<string, string[]>();
-  for (const { filename, code } of diagnostics) reported.set(filename, [...(reported.get(filename) ?? []), code]);
+  for (const { filename, code } of diagnostics) {
+    const path = filename.replaceAll("\\", "/");
+    reported.set(path, [...(reported.get(path) ?? []), code]);
+  }
   return reported;
 }

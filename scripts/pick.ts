@@ -11,9 +11,10 @@ try {
   const packages = withDependencies(names);
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(folder);
-  await packPackages(folder, packages);
+  const tarballs = await packPackages(folder, packages);
   console.log(`Packed ${packages.map(({ name }) => name).join(", ")}. In your project, run:`);
-  console.log(`npm install ${join(folder, "*.tgz")}`);
+  // The shells of Windows do not expand `*.tgz`.
+  console.log(`npm install ${tarballs.map((path) => `"${path}"`).join(" ")}`);
 } catch (error) {
   console.error((error as Error).message);
   process.exitCode = 1;

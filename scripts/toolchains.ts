@@ -1,6 +1,7 @@
 // `npm run test:toolchains [-- STEP…]` tests `pipit` with the tools of its users, which is too slow for `test:packed`.
 // The git steps install the last commit, not the working tree.
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import {
   emptyProject,
   importsOf,
@@ -53,7 +54,7 @@ const Tree = message({
 export const count: number = Tree.decode(Tree.encode({ parent: {} })).children.length;
 `;
 
-const gitUrl = `git+file://${root}`;
+const gitUrl = `git+${pathToFileURL(root).href}`;
 const folder = temporaryFolder();
 /** yarn caches a tarball by its name and version, and a clone by its URL, so an earlier run's would be used. */
 const yarnEnv = { YARN_CACHE_FOLDER: join(folder, "yarn-cache") };

@@ -1,5 +1,5 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { join, posix } from "node:path";
 import { filesUnder, workspaces, root } from "./repository.ts";
 
 /**
@@ -24,7 +24,9 @@ const tutorial = "docs/tutorial.md";
 /** The documents whose examples are run. */
 export function documentsWithExamples(): string[] {
   const folders = ["", ...workspaces()];
-  const readmes = folders.map((folder) => join(folder, "README.md")).filter((path) => existsSync(join(root, path)));
+  const readmes = folders
+    .map((folder) => posix.join(folder, "README.md"))
+    .filter((path) => existsSync(join(root, path)));
   return [...readmes, ...filesUnder("docs").filter((path) => /^docs\/[^/]+\.md$/.test(path) && path !== tutorial)];
 }
 

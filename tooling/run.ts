@@ -1,5 +1,6 @@
 import { spawn } from "node:child_process";
-import { join, resolve as resolvePath } from "node:path";
+import { delimiter, join, resolve as resolvePath } from "node:path";
+import { isWindows } from "./platform.ts";
 import { root } from "./repository.ts";
 
 /** The result of a command. */
@@ -28,9 +29,13 @@ export interface RunOptions {
 export function run(command: string, args: readonly string[], options: RunOptions = {}): Promise<RunResult> {
   const { cwd = root, env = {}, timeoutMs, show = false } = options;
   const startMs = performance.now();
-  const path = `${join(root, "node_modules/.bin")}:${process.env["PATH"] ?? ""}`;
+  const path = `${join(root, "node_modules/.bin")}${delimiter}${process.env["PATH"] ?? ""}`;
+  const program = command === "node" ? process.execPath : command;
+  // On Windows, npm and the workspace's tools are `.cmd` files, which only a shell can start.
+  const shell = isWindows && program !== process.execPath;
   return new Promise((resolve) => {
-    const child = spawn(command === "node" ? process.execPath : command, args, {
+    const child = spawn(shell ? [program, ...args].map(quoteForCmd).join(" ") : program, shell ? [] : args, {
+      shell,
       cwd: resolvePath(root, cwd),
       env: { ...process.env, TURBO_TELEMETRY_DISABLED: "1", PATH: path, ...env },
       stdio: ["ignore", "pipe", "pipe"],
@@ -54,4 +59,11 @@ export function run(command: string, args: readonly string[], options: RunOption
       end(code === 0);
     });
   });
+}
+
+/** Quotes an argument for cmd.exe, but only if needed: a `.cmd` file started by a quoted name mistakes its own folder. */
+function quoteForCmd(argument: string): string {
+  if (/^[\w@./:=\\-]+$/.test(argument)) return argument;
+  // Backslashes are escapes only before a quote.
+  return `"${argument.replaceAll(/\\+(?="|$)/g, "$&$&").replaceAll('"', '""')}"`;
 }

@@ -43,7 +43,7 @@ export function writeFiles(folder: string, files: Readonly<Record<string, string
 export function linkPackages(project: string, names: readonly string[]): void {
   for (const name of names) {
     mkdirSync(dirname(join(project, "node_modules", name)), { recursive: true });
-    symlinkSync(join(root, "node_modules", name), join(project, "node_modules", name));
+    symlinkSync(join(root, "node_modules", name), join(project, "node_modules", name), "junction");
   }
 }
 

@@ -25,7 +25,7 @@ export async function followTutorial(shell: Shell, parent: string, modules: stri
   await shell.run(setType, folder);
   // A link to the installed tarball replaces the slow installation from git, which `scripts/toolchains.ts` tests.
   assert.equal(install, "npm install git+URL tsx");
-  symlinkSync(modules, join(folder, "node_modules"));
+  symlinkSync(modules, join(folder, "node_modules"), "junction");
 
   const one = shell.start(first, folder);
   await one.prints("one serves on port");
