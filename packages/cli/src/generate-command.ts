@@ -1,41 +1,44 @@
 /** The `pipit generate` command: it writes a TypeScript module from IDL files, or checks that one is up to date. */
-import { existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
 import { decodeText } from "@pipit/idl/internal";
 import { type CommandOptions, UsageError } from "./command-line.ts";
 import type { ImportOptions } from "./idl/contract-writer.ts";
+import { wildcard } from "./idl/java/class-path.ts";
 import { generateJava } from "./idl/java/generate-java.ts";
 import { isClassPath } from "./idl/java/java-services.ts";
 import { generateProto } from "./idl/proto/generate-proto.ts";
 import { generateThrift } from "./idl/thrift/generate-thrift.ts";
 import { readIfThere } from "./node-files.ts";
+import { expandGlob, isFolder, isGlob, pathsBelow } from "./support/paths.ts";
 import type { Terminal } from "./terminal.ts";
 
 /** Returns the source of the module for the given files. */
 export function generateModule(given: readonly string[], options: ImportOptions): string {
-  const inputs = given.flatMap((input) => idlFilesIn(input) ?? input);
+  const inputs = given.flatMap(expandInput);
   if (inputs.some(isClassPath)) return generateJava(inputs, options);
   // Protobuf takes any other file, because descriptor sets have no fixed extension.
   const generate = /\.thrift$/i.test(inputs[0] as string) ? generateThrift : generateProto;
   return generate(inputs, readIfThere, options);
 }
 
+/** Replaces a pattern by its matches, and a folder by its IDL files. Java's `lib/*` is left to the class path. */
+function expandInput(input: string): readonly string[] {
+  if (!isGlob(input)) return idlFilesIn(input) ?? [input];
+  if (wildcard.test(input) && !isGlob(dirname(input))) return idlFilesIn(dirname(input)) ?? [input];
+  const matches = expandGlob(input);
+  if (matches.length === 0) throw new Error(`There is no file that matches ${input}`);
+  return matches.flatMap((path) => idlFilesIn(path) ?? path);
+}
+
 /** The `.proto` files, or else the `.thrift` files, below a folder. Undefined unless it has them and no Java classes. */
 function idlFilesIn(folder: string): readonly string[] | undefined {
-  if (!existsSync(`${folder}/`)) return undefined;
-  const names = filesBelow(folder);
+  if (!isFolder(folder)) return undefined;
+  const names = pathsBelow(folder, "files");
   if (names.some((name) => /\.(?:class|[jw]ar)$/i.test(name))) return undefined;
   return [/\.proto$/i, /\.thrift$/i]
     .map((type) => names.filter((name) => type.test(name)))
     .find(({ length }) => length);
-}
-
-/** The paths of the files in a folder and its subfolders, except hidden ones and `node_modules`. */
-function filesBelow(folder: string): readonly string[] {
-  return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
-    if (entry.name.startsWith(".") || entry.name === "node_modules") return [];
-    return entry.isDirectory() ? filesBelow(join(folder, entry.name)) : join(folder, entry.name);
-  });
 }
 
 /** Writes a module to `--out`, or prints it. With `--check`, only returns whether the file is up to date. */
@@ -44,7 +47,7 @@ export async function writeModule(text: string, { out, check }: CommandOptions, 
     await terminal.print(text);
     return true;
   }
-  if (existsSync(`${out}/`) || /\.(?:proto|thrift|jar)$/i.test(out)) {
+  if (isFolder(out) || /\.(?:proto|thrift|jar)$/i.test(out)) {
     throw new UsageError(`--out takes the TypeScript file to write, such as src/api.gen.ts, got ${out}`);
   }
   const old = readIfThere(out);

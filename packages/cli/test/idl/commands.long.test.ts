@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, sep } from "node:path";
 import { after, test } from "node:test";
 import { runCommand } from "../../src/run-command.ts";
 
@@ -15,8 +15,8 @@ async function pipit(...args: readonly string[]) {
   const code = await runCommand(
     args.map((arg) => (/\.\w+$/.test(arg) ? join(folder, arg) : arg)),
     {
-      print: async (line) => void out.push(line.replaceAll(`${folder}/`, "")),
-      printError: (line) => void errors.push(line.replaceAll(`${folder}/`, "")),
+      print: async (line) => void out.push(line.replaceAll(folder + sep, "")),
+      printError: (line) => void errors.push(line.replaceAll(folder + sep, "")),
       inputText: async () => "",
       async *inputLines() {},
       version: () => "1.2.3",

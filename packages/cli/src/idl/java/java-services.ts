@@ -1,7 +1,7 @@
 /** Reads Java interfaces from jars and class folders, and maps their methods to contract methods. */
-import { existsSync } from "node:fs";
 import { extname } from "node:path";
 import { maxDeclaredErrors } from "@pipit/core/internal";
+import { isFolder } from "../../support/paths.ts";
 import { UsageError } from "../../support/usage-error.ts";
 import { type ImportOptions, int64Codecs } from "../contract-writer.ts";
 import { Access, type Member } from "./class-file.ts";
@@ -39,7 +39,7 @@ const streamObserver = "org.apache.dubbo.common.stream.StreamObserver";
 
 /** Whether a command's argument is a jar, a war, a folder or `lib/*`. */
 export function isClassPath(input: string): boolean {
-  return /^\.[jw]ar$/i.test(extname(input)) || wildcard.test(input) || existsSync(`${input}/`);
+  return /^\.[jw]ar$/i.test(extname(input)) || wildcard.test(input) || isFolder(input);
 }
 
 /**

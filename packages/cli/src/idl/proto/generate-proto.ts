@@ -1,8 +1,9 @@
 /** The Protobuf side of `pipit generate`: it reads the inputs, and chooses the `.proto` text to embed. */
-import { basename, posix, relative, resolve, sep } from "node:path";
+import { basename, isAbsolute, posix, relative, sep } from "node:path";
 import type { ReadFile } from "@pipit/idl/internal";
 import type { Proto, ProtoFile } from "@pipit/protobuf";
 import { builtInFile, isBundled, optionReader, readProtos } from "@pipit/protobuf/internal";
+import { absolutePath } from "../../support/paths.ts";
 import { UsageError } from "../../support/usage-error.ts";
 import type { ImportOptions } from "../contract-writer.ts";
 import { reachable } from "../reachable.ts";
@@ -15,13 +16,16 @@ import { importProto } from "./import-proto.ts";
 export function generateProto(paths: readonly string[], read: ReadFile, options: ImportOptions): string {
   const isSource = paths.every((path) => /\.proto$/i.test(path));
   // With absolute paths, the search for imports does not depend on the working directory.
-  const folders = options.includePaths?.map((folder) => resolve(folder)) ?? [];
-  const locate = (path: string): string => (isBundled(path) && read(path) === undefined ? path : resolve(path));
+  const folders = options.includePaths?.map(absolutePath) ?? [];
+  const locate = (path: string): string => (isBundled(path) && read(path) === undefined ? path : absolutePath(path));
   const sorted = [...new Set(paths.map(locate))].sort();
   const proto = isSource ? readProtos(sorted, read, folders) : readDescriptorSets(paths, read);
   return moduleOfProto(proto, options, ({ path, package: name }) => {
     if (!sorted.includes(path) || isBundled(path)) return path;
-    const inside = folders.map((folder) => relative(folder, path)).find((one) => !one.startsWith(".."));
+    // The path from one drive to another is absolute.
+    const inside = folders
+      .map((folder) => relative(folder, path))
+      .find((one) => !one.startsWith("..") && !isAbsolute(one));
     return inside?.replaceAll(sep, "/") ?? posix.join(...name.split("."), basename(path));
   });
 }

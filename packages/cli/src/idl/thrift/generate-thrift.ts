@@ -1,8 +1,9 @@
 /** The Thrift side of `pipit generate`: the types and services of `import`, plus typedefs, constants and the IDL. */
-import { basename, resolve } from "node:path";
+import { basename } from "node:path";
 import { decodeText, joinPath, type ReadFile } from "@pipit/idl/internal";
 import type { ThriftConstant, ThriftFile, ThriftType } from "@pipit/thrift";
 import { qualifiedName, readThriftFiles } from "@pipit/thrift/internal";
+import { absolutePath } from "../../support/paths.ts";
 import { commented } from "../../text/source-text.ts";
 import type { ImportOptions } from "../contract-writer.ts";
 import { expression } from "./defaults.ts";
@@ -17,12 +18,8 @@ const takenNames = `array bool bytes f64 i8 i16 i32 int int64 int64String map me
 export function generateThrift(paths: readonly string[], read: ReadFile, given: ImportOptions): string {
   const options = { ...given, int64: given.int64 ?? "bigint" };
   // With absolute paths, the search for includes does not depend on the working directory.
-  const sorted = paths.map((path) => joinPath("", resolve(path))).sort();
-  const thrift = readThriftFiles(
-    sorted,
-    read,
-    options.includePaths?.map((folder) => resolve(folder)),
-  );
+  const sorted = paths.map((path) => joinPath("", absolutePath(path))).sort();
+  const thrift = readThriftFiles(sorted, read, options.includePaths?.map(absolutePath));
   const roots = thrift.files.filter(({ path }) => sorted.includes(path));
   assertDistinctServices(roots);
   // The declarations of the given files get their names first.

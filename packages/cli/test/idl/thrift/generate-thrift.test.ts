@@ -46,7 +46,11 @@ const files: Readonly<Record<string, string>> = {
   "/other/other.thrift": "service Orders {}",
   "/other/stock.thrift": 'include "../shop/shared.thrift" service Stock { shared.Money value() }',
 };
-const read = (path: string) => (files[path] === undefined ? undefined : Buffer.from(files[path]));
+const read = (path: string): Uint8Array | undefined => {
+  // On Windows, an absolute path starts with a drive.
+  const text = files[path.replace(/^[A-Z]:/, "")];
+  return text === undefined ? undefined : Buffer.from(text);
+};
 const includePaths = ["/vendor"];
 
 function generate(paths = ["/shop/shop.thrift"], options: Partial<ImportOptions> = {}): string {
