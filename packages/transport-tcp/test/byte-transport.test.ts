@@ -1,9 +1,7 @@
-import { randomUUID } from "node:crypto";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { systemClock } from "@pipit/protocol";
 import { byteTransportSuite } from "@pipit/protocol/testing";
 import { tcpStreams } from "@pipit/transport-tcp";
+import { socketPath } from "../../../tooling/platform.ts";
 
 byteTransportSuite("TCP", () => {
   const transport = tcpStreams();
@@ -18,7 +16,7 @@ byteTransportSuite("TCP", () => {
 
 byteTransportSuite("a Unix socket", () => {
   const transport = tcpStreams();
-  const path = join(tmpdir(), `pipit-${randomUUID()}.sock`);
+  const path = socketPath();
   return Promise.resolve({
     client: transport,
     server: transport,

@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { describe, test } from "node:test";
 import { tcpStreams } from "@pipit/transport-tcp";
 import { TcpStream } from "@pipit/transport-tcp/internal";
+import { noSocketFiles } from "../../../tooling/platform.ts";
 import { patient, Station } from "./fixtures.ts";
 
 const transport = tcpStreams();
@@ -131,7 +132,7 @@ describe("TCP", () => {
   });
 });
 
-describe("a Unix socket", () => {
+describe("a Unix socket", { skip: noSocketFiles }, () => {
   test("both ends are local and secret", async () => {
     await using directory = new Directory();
     await using station = await Station.open(transport, { path: directory.path("a.sock") });

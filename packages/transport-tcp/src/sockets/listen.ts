@@ -10,7 +10,7 @@ import type { SocketOptions } from "./socket-options.ts";
 import { TcpStream } from "./tcp-stream.ts";
 import type { ServerTls } from "../tls/tls-server.ts";
 import { createAcceptor } from "../tls/tls-setup.ts";
-import { checkSocketDirectory, checkSocketPath, removeStaleSocket } from "./unix-socket.ts";
+import { checkPipeName, checkSocketDirectory, checkSocketPath, removeStaleSocket } from "./unix-socket.ts";
 
 const defaultHost = "127.0.0.1";
 
@@ -52,6 +52,13 @@ async function bind(server: Server, bindAddress: BindAddress): Promise<void> {
   try {
     // Without `exclusive`, all `node:cluster` workers would share one "free" port, and one would get all connections.
     if (path === undefined) return await listenOn(server, { host, port, exclusive: port === 0 });
+    if (process.platform === "win32") {
+      // A named pipe has no directory, and leaves no file behind.
+      return await listenOn(server, { path }).catch((error: unknown) => {
+        checkPipeName(path);
+        throw error;
+      });
+    }
     checkSocketPath(path);
     try {
       await listenOn(server, { path });

@@ -18,6 +18,13 @@ export function checkSocketPath(path: string): void {
   }
 }
 
+/** After a failed listen on Windows, throws if the path is not that of a named pipe. libuv reports that as `EACCES`. */
+export function checkPipeName(path: string): void {
+  if (/^[\\/]{2}[.?][\\/]pipe[\\/]./iu.test(path)) return;
+  const reason = "on Windows, the path must be that of a named pipe, such as //./pipe/orders";
+  throw new RpcError("invalid_argument", `Cannot listen on unix:${path}: ${reason}`);
+}
+
 /** After a failed listen, throws `ENOENT` if the socket's directory is missing. libuv reports that as `EACCES`. */
 export async function checkSocketDirectory(path: string): Promise<void> {
   await builtin("node:fs").promises.stat(path.slice(0, path.lastIndexOf("/") + 1) || ".");

@@ -10,6 +10,8 @@ test("host:port, [v6]:port and unix:/path are read", () => {
     ["[::1]:65535", { type: "tcp", host: "::1", port: 65_535 }],
     ["[fe80::1%eth0]:80", { type: "tcp", host: "fe80::1%eth0", port: 80 }],
     ["unix:/run/pipit.sock", { type: "unix", path: "/run/pipit.sock" }],
+    ["unix:////./pipe/shop", { type: "unix", path: "//./pipe/shop" }],
+    ["unix://./pipe/shop", { type: "unix", path: "//./pipe/shop" }],
     ["unix:relative:with:colons", { type: "unix", path: "relative:with:colons" }],
   ] as const) {
     assert.deepEqual(parseAddress(address), parsed);

@@ -15,7 +15,8 @@ export type TcpAddress =
  */
 export function parseAddress(address: string): TcpAddress {
   if (address.startsWith("unix:")) {
-    const path = address.slice("unix:".length);
+    // gRPC writes a named pipe as a URI with an empty authority: `unix:////./pipe/name`.
+    const path = address.replace(/^unix:(?:\/\/(?=\/\/[.?]\/))?/u, "");
     if (path === "") throw malformed(address, "expected a path after unix:");
     return { type: "unix", path };
   }
