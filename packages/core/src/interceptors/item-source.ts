@@ -9,6 +9,11 @@ interface NodeStream extends AsyncIterable<unknown> {
   destroy(): unknown;
 }
 
+/** A web `ReadableStream`, such as `file.stream()`. WebKit's is not async iterable. */
+interface WebStream {
+  getReader(): { read(): Promise<IteratorResult<unknown>>; cancel(): Promise<void> };
+}
+
 /**
  * Adds an `error` listener to a Node stream that is read later or never. Its iterator listens only after the first
  * read, and an unhandled `error` event, as for a missing file, would crash the process.
@@ -19,10 +24,11 @@ export function guardSource(source: unknown, onError: (error: unknown) => void =
   if (isNodeStream(source)) source.on("error", onError);
 }
 
-/** Checks that `source` is a sync or async iterable. @throws TypeError whose message starts with `wanted` */
+/** Checks that `source` is an iterable or a web stream. @throws TypeError whose message starts with `wanted` */
 export function assertIterable(source: unknown, wanted: string): asserts source is Items<unknown> {
   const items = source as Partial<AsyncIterable<unknown> & Iterable<unknown>> | null | undefined;
   if (typeof items?.[Symbol.asyncIterator] === "function" || typeof items?.[Symbol.iterator] === "function") return;
+  if (isWebStream(source)) return;
   throw new TypeError(`${wanted} an Iterable or AsyncIterable, got ${source === null ? "null" : typeof source}`);
 }
 
@@ -31,8 +37,16 @@ export function iterateSource(source: Items<unknown>): AnyIterator {
   // A string is iterable too, but the `in` operator throws for it.
   const items = source as Partial<AsyncIterable<unknown>> & Iterable<unknown>;
   const iterator = syncResult("[Symbol.asyncIterator]()", items[Symbol.asyncIterator]?.());
-  if (iterator === undefined) return syncResult("[Symbol.iterator]()", items[Symbol.iterator]());
-  return isNodeStream(source) ? new ClosingIterator(source, iterator) : iterator;
+  if (iterator !== undefined) return isNodeStream(source) ? new ClosingIterator(source, iterator) : iterator;
+  return isWebStream(source) ? iterateWebStream(source) : syncResult("[Symbol.iterator]()", items[Symbol.iterator]());
+}
+
+function iterateWebStream(stream: WebStream): AsyncIterator<unknown> {
+  const reader = stream.getReader();
+  return {
+    next: () => reader.read(),
+    return: () => reader.cancel().then(() => ({ value: undefined, done: true })),
+  };
 }
 
 /** Wraps a Node stream's iterator so that `return()` destroys the stream, even before the first `next()`. */
@@ -59,6 +73,10 @@ class ClosingIterator implements AsyncIterator<unknown> {
 function isNodeStream(source: unknown): source is NodeStream {
   const stream = source as Partial<NodeStream> | null | undefined;
   return typeof stream?.on === "function" && typeof stream.destroy === "function";
+}
+
+function isWebStream(source: unknown): source is WebStream {
+  return typeof (source as Partial<WebStream> | null | undefined)?.getReader === "function";
 }
 
 function ignore(): void {}
