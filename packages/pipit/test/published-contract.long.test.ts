@@ -43,7 +43,7 @@ export const Store = service("example.Store", { ${methods.join(", ")} });
 }
 
 test("a published contract of 500 structs and 300 methods takes less than half a megabyte", () => {
-  symlinkSync(join(home, "node_modules"), join(folder, "node_modules"));
+  symlinkSync(join(home, "node_modules"), join(folder, "node_modules"), "junction");
   writeFileSync(join(folder, "package.json"), '{ "type": "module" }');
   writeFileSync(join(folder, "contract.ts"), contractSource());
   const compilerOptions = {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { noSignals } from "../../../tooling/platform.ts";
 import { ProcessCluster } from "./process-cluster.ts";
 
 /** Two services of four, so that one death leaves the most of its service. The long run is `npm run processes`. */
@@ -7,6 +8,7 @@ const memberCount = 8;
 const killCount = 3;
 
 test("in eight processes a killed member goes, a leaver goes, and one that stands still for 3 s stays", {
+  skip: noSignals,
   timeout: 180_000,
 }, async () => {
   const cluster = await ProcessCluster.create(["even", "odd"]);

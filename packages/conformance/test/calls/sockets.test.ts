@@ -1,9 +1,7 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { test } from "node:test";
 import { type Context, createClient, createServer, tcp } from "pipit";
+import { socketPath } from "../../../../tooling/platform.ts";
 import { identity, trusting } from "../../../transport-tcp/test/fixtures.ts";
 import { Probe } from "../support/contracts.ts";
 import { deferred, failure } from "../support/outcome.ts";
@@ -48,18 +46,13 @@ test("clients whose certificates have no common name do not get each other's sto
 });
 
 test("a server can listen at the path of a Unix socket, and clients call it there", async () => {
-  const folder = mkdtempSync(join(tmpdir(), "pipit-"));
-  const path = join(folder, "rpc.sock");
-  try {
-    await using server = createServer().handle(Probe, {
-      plain: (_: unknown, { peer }: Context) => ({ text: `${peer.address === `unix:${path}`}, ${peer.secure}` }),
-    } as never);
-    await server.listen({ path });
-    await using client = createClient({ target: `unix:${path}` });
-    assert.deepEqual(await client.call(Probe.methods.plain, { text: "" }), { text: "true, true" });
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
+  const path = socketPath();
+  await using server = createServer().handle(Probe, {
+    plain: (_: unknown, { peer }: Context) => ({ text: `${peer.address === `unix:${path}`}, ${peer.secure}` }),
+  } as never);
+  await server.listen({ path });
+  await using client = createClient({ target: `unix:${path}` });
+  assert.deepEqual(await client.call(Probe.methods.plain, { text: "" }), { text: "true, true" });
 });
 
 test("the port answers HTTP probes until the server shuts down, and tells other HTTP clients what it is", async () => {

@@ -29,7 +29,7 @@ export function functionOptions(packages: readonly string[] = callPackages): str
       /(?<!\.test)\.ts$/.test(file),
     );
     const exported = files
-      .filter((file) => /(^|\/)index\.ts$/.test(file))
+      .filter((file) => /(^|[\\/])index\.ts$/.test(file))
       .map((file) => readFileSync(new URL(file, source), "utf8"))
       .join("\n");
     for (const file of files) {

@@ -2,12 +2,14 @@ import assert from "node:assert/strict";
 import cluster, { type Worker } from "node:cluster";
 import { once } from "node:events";
 import { test } from "node:test";
+import { noSignals } from "../../../../tooling/platform.ts";
 import { bundled } from "../support/bundle.ts";
 import { WorkerCaller } from "./call-workers.ts";
 
 const workerCount = 4;
 
 test("all workers of node:cluster get calls, and end by themselves when they are replaced, without a failed call", {
+  skip: noSignals,
   timeout: 120_000,
 }, async () => {
   await using program = await bundled(new URL("./worker.ts", import.meta.url));

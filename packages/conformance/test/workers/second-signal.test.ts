@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { test } from "node:test";
+import { noSignals } from "../../../../tooling/platform.ts";
 import { bundled } from "../support/bundle.ts";
 
 const timeout = 60_000;
@@ -13,8 +14,8 @@ const asFirst = ["unshare", "--pid", "--fork", "--kill-child"];
 const canUnshare = spawnSync("unshare", ["--pid", "--fork", "true"]).status === 0;
 
 for (const [name, before, argument, ends, skip] of [
-  ["any process", [], "", [null, "SIGTERM"], false],
-  ["one with a listener of its own for it", [], "listens", [143, null], false],
+  ["any process", [], "", [null, "SIGTERM"], noSignals],
+  ["one with a listener of its own for it", [], "listens", [143, null], noSignals],
   [
     "the first one of a container",
     asFirst,
