@@ -2,6 +2,7 @@
 //
 // Each data set has a process of its own, in which all codecs are measured in turns. Ratios are to the fastest peer in any of its modes,
 // including shared records and native add-ons. The goal follows in brackets.
+// Pipit encodes with `{ copy: false }`, into shared memory as calls and the fastest peers do. The columns "with copy" show its default.
 //
 // - `--mixed` measures how much slower Pipit is in a process that uses many types.
 // - `--interpreter` and `--any` measure Pipit without generated code, and without a schema.
@@ -50,7 +51,9 @@ if (wanted.length === 0) {
   process.exit(2);
 }
 
-console.log(`${machineLine()}\n`);
+console.log(
+  `${machineLine()}\nPipit encodes with { copy: false }, except in the columns "with copy", which show its default.\n`,
+);
 if (values.mixed) await mixed();
 else if (values.interpreter) await interpreter();
 else if (values.any) await withoutSchema();
@@ -71,6 +74,8 @@ async function compiled(): Promise<void> {
       title,
       short(ours.encodePerSecond),
       atLeast(ours.encodePerSecond / encode.encodePerSecond, goal.encode),
+      short(ours.encodeCopyPerSecond),
+      (ours.encodeCopyPerSecond / encode.encodePerSecond).toFixed(2),
       encode.name,
       short(ours.decodePerSecond),
       atLeast(ours.decodePerSecond / decode.decodePerSecond, goal.decode),
@@ -82,6 +87,7 @@ async function compiled(): Promise<void> {
     times.push([
       title,
       ours.bytes.toLocaleString("en"),
+      shortTime(1e6 / ours.encodeCopyPerSecond),
       ...[pipitName, ...timedPeers].map((one) => timesOf([ours, ...peers].find((r) => r.name === one))),
     ]);
   }
@@ -90,6 +96,8 @@ async function compiled(): Promise<void> {
       "data set",
       "encode/s",
       "ratio ≥ goal",
+      "with copy/s",
+      "ratio",
       "fastest peer",
       "decode/s",
       "ratio ≥ goal",
@@ -101,7 +109,7 @@ async function compiled(): Promise<void> {
     rows,
   );
   console.log("\nµs to encode / decode one value:\n");
-  printTable(["data set", "bytes", pipitName, ...timedPeers], times);
+  printTable(["data set", "bytes", `${pipitName} with copy`, pipitName, ...timedPeers], times);
 }
 
 function timesOf(result: RowResult | undefined): string {

@@ -5,6 +5,8 @@ export interface Prepared {
   /** The value in the form that this codec needs. Converting it does not count as encoding. */
   readonly input: unknown;
   readonly encode: (input: never) => Uint8Array;
+  /** Pipit only: encodes into a buffer of its own. */
+  readonly encodeCopy?: (input: never) => Uint8Array;
   readonly decode: (bytes: Uint8Array) => unknown;
   /** Converts a decoded value back. Default: not necessary. */
   readonly restore?: (decoded: unknown) => unknown;

@@ -51,7 +51,8 @@ export const pipitAny: Peer = {
 function prepared(value: unknown, codec: Codec<unknown>): Prepared {
   return {
     input: value,
-    encode: (input: unknown) => codec.encode(input),
+    encode: (input: unknown) => codec.encode(input, { copy: false }),
+    encodeCopy: (input: unknown) => codec.encode(input),
     decode: (encoded) => codec.decode(encoded),
   };
 }

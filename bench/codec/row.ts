@@ -25,6 +25,8 @@ export interface RowRequest {
 export interface RowResult {
   readonly name: string;
   readonly encodePerSecond: number;
+  /** Pipit only: with the default `copy: true`. */
+  readonly encodeCopyPerSecond: number;
   readonly decodePerSecond: number;
   readonly bytes: number;
 }
@@ -61,7 +63,10 @@ async function answer(request: RowRequest): Promise<RowAnswer> {
     return [];
   });
   const encode = await interleave(
-    ready.map((one): Contestant => ({ name: one.name, work: one.encode, input: one.input })),
+    ready.flatMap(({ name, encode, encodeCopy, input }): Contestant[] => [
+      { name, work: encode, input },
+      ...(encodeCopy === undefined ? [] : [{ name: `${name} copy`, work: encodeCopy, input }]),
+    ]),
     pace,
   );
   const decode = await interleave(
@@ -71,6 +76,7 @@ async function answer(request: RowRequest): Promise<RowAnswer> {
   const results = ready.map((one) => ({
     name: one.name,
     encodePerSecond: encode.get(one.name) ?? Number.NaN,
+    encodeCopyPerSecond: encode.get(`${one.name} copy`) ?? Number.NaN,
     decodePerSecond: decode.get(one.name) ?? Number.NaN,
     bytes: one.bytes.length,
   }));

@@ -59,8 +59,12 @@ export async function compareGenerated(pace: Pace): Promise<void> {
     assert.deepEqual(Buffer.from(generated.encode(decoded as never)), bytes);
     const rates = await interleave(
       [
-        { name: "hand-written encode", work: (input) => handWritten.encode(input), input: handWritten.decode(bytes) },
-        { name: "generated encode", work: (input) => generated.encode(input), input: decoded },
+        {
+          name: "hand-written encode",
+          work: (input) => handWritten.encode(input, { copy: false }),
+          input: handWritten.decode(bytes),
+        },
+        { name: "generated encode", work: (input) => generated.encode(input, { copy: false }), input: decoded },
         { name: "hand-written decode", work: (input) => handWritten.decode(input), input: bytes },
         { name: "generated decode", work: (input) => generated.decode(input), input: bytes },
       ],

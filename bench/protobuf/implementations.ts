@@ -27,7 +27,7 @@ export function implementationsFor({ name, codec, value, ours: input = value }: 
     {
       name: pipitName,
       input,
-      encode: ours.encode as Implementation["encode"],
+      encode: (message: never) => ours.encode(message, { copy: false }),
       decode: (bytes) => ours.decode(bytes),
     },
     {

@@ -25,10 +25,10 @@ function subjects(set: DataSet): Subject[] {
   const views = { views: set.views === true };
   const interpretedCodec = interpreted(codec);
   const list: Subject[] = [
-    { name: "pipit", encode: (v) => codec.encode(v as never), decode: (b) => codec.decode(b, views) },
+    { name: "pipit", encode: (v) => codec.encode(v as never, { copy: false }), decode: (b) => codec.decode(b, views) },
     {
       name: "interp",
-      encode: (v) => interpretedCodec.encode(v as never),
+      encode: (v) => interpretedCodec.encode(v as never, { copy: false }),
       decode: (b) => interpretedCodec.decode(b, views),
     },
     { name: "v8", encode: (v) => serialize(v), decode: (b) => deserialize(b) },

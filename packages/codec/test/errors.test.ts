@@ -412,14 +412,14 @@ for (const engine of engines) {
   });
 }
 
-test("small messages share a slab that is never written again, and copy gives a buffer of its own", () => {
+test("with copy: false, small messages share a slab, and are never overwritten", () => {
   const codec = struct({ a: u32, b: string });
-  const first = codec.encode({ a: 1, b: "x" });
-  const second = codec.encode({ a: 2, b: "y" });
+  const first = codec.encode({ a: 1, b: "x" }, { copy: false });
+  const second = codec.encode({ a: 2, b: "y" }, { copy: false });
   const own = codec.encode({ a: 1, b: "x" }, { copy: true });
   assert.equal(first.buffer, second.buffer);
   assert.equal(own.buffer.byteLength, own.length);
-  for (let i = 0; i < 20_000; i++) codec.encode({ a: 3, b: "z" });
+  for (let i = 0; i < 20_000; i++) codec.encode({ a: 3, b: "z" }, { copy: i % 2 === 0 });
   assert.deepEqual(first, own);
 });
 
@@ -437,9 +437,9 @@ for (const { name, of } of engines) {
 test("a message keeps at most 64 KiB and 64 times its size alive, whatever was encoded before it", () => {
   for (const long of [30_000, 300_000, 3_000_000]) {
     const codec = struct({ data: bytes });
-    const first = codec.encode({ data: new Uint8Array(long) });
+    const first = codec.encode({ data: new Uint8Array(long) }, { copy: false });
     const sizes = [0, 10, 1000, 10_000, 100_000];
-    const kept = sizes.map((size) => codec.encode({ data: new Uint8Array(size).fill(7) }));
+    const kept = sizes.map((size) => codec.encode({ data: new Uint8Array(size).fill(7) }, { copy: false }));
     for (const message of kept) {
       assert.ok(message.buffer.byteLength <= 65_536 + 64 * message.length, `${message.length} after ${long}`);
     }
@@ -449,6 +449,16 @@ test("a message keeps at most 64 KiB and 64 times its size alive, whatever was e
       [new Uint8Array(long), ...sizes.map((size) => new Uint8Array(size).fill(7))],
     );
   }
+});
+
+test("encode, decode and is work as callbacks", () => {
+  const Row: {
+    encode: (row: never) => Uint8Array;
+    decode: (bytes: Uint8Array) => unknown;
+    is: (row: unknown) => boolean;
+  } = struct({ id: u32 });
+  const rows = [{ id: 1 }, { id: 2 }] as never[];
+  assert.deepEqual(rows.map(Row.encode).map(Row.decode).filter(Row.is), rows);
 });
 
 test("is() wants what decoding gives: defaults present", () => {

@@ -222,7 +222,9 @@ describe("messages that are transferred to another thread", () => {
   it("leave the others as they were", () => {
     const codec = struct({ name: string, data: bytes });
     for (const size of [0, 1000, 30_000, 200_000]) {
-      const messages = ["a", "b", "c"].map((name) => codec.encode({ name, data: new Uint8Array(size) }));
+      const messages = ["a", "b", "c"].map((name) =>
+        codec.encode({ name, data: new Uint8Array(size) }, { copy: false }),
+      );
       const { port1, port2 } = new MessageChannel();
       try {
         port1.postMessage(messages[1], [messages[1]?.buffer as ArrayBuffer]);

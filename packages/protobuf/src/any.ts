@@ -9,7 +9,7 @@ import { boundMessage } from "./protobuf.ts";
  */
 export function packAny<C extends AnyCodec>(type: C, value: InferInput<C>): { typeUrl: string; value: Uint8Array } {
   const { message, binary } = boundMessage(type);
-  return { typeUrl: `type.googleapis.com/${message.name}`, value: binary.encode(value, { copy: true }) };
+  return { typeUrl: `type.googleapis.com/${message.name}`, value: binary.encode(value) };
 }
 
 /**

@@ -62,7 +62,7 @@ export function protoJson(
   const protos = types.map((type) => ("services" in type ? type : protoOf(type)));
   const transcoder = jsonTranscoder(message, [proto, ...protos], ignoreUnknownFields === true ? "unknown" : undefined);
   return {
-    encode: (value) => transcoder.toJson(binary.encode(value)),
+    encode: (value) => transcoder.toJson(binary.encode(value, { copy: false })),
     decode(text) {
       if (typeof text !== "string") throw new CodecError("type", `expected JSON text, got ${describeValue(text)}`);
       if (text.length <= maxLength) return binary.decode(transcoder.toWire(text));

@@ -24,7 +24,7 @@ export function createClientTransport(
   const context = transportContext(compression);
   const confirmed = new ConfirmedMethods();
   return {
-    encodeRequest: (method, request) => encodeMessage(method, "request", request),
+    encodeRequest: (method, request) => encodeMessage(method, "request", request, { copy: false }),
     connect: (address, options) => new SessionClientConnection(streams, address, options, context, confirmed),
   };
 }

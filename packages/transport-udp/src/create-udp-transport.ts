@@ -9,7 +9,7 @@ export function createUdpTransport(sockets: DatagramSockets, settings: Settings)
   return {
     name: "udp",
     protocol: "udp",
-    encodeRequest: (method, request) => encodeMessage(method, "request", request),
+    encodeRequest: (method, request) => encodeMessage(method, "request", request, { copy: false }),
     connect: (address, options) => new UdpConnection(sockets, address, options, settings),
     async listen(where, options) {
       const listener = new UdpListener(options, settings);

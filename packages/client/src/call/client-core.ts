@@ -182,7 +182,9 @@ export class ClientCore {
   /** Encodes a request ahead of sending, in the transport's format. @throws RpcError if encoding fails */
   encodeRequest(method: Method, given: unknown): Uint8Array {
     const request = orEmptyStruct(given, method.request);
-    return this.#transport.encodeRequest?.(method, request) ?? encodeMessage(method, "request", request);
+    return (
+      this.#transport.encodeRequest?.(method, request) ?? encodeMessage(method, "request", request, { copy: false })
+    );
   }
 
   /**

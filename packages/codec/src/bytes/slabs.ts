@@ -2,7 +2,7 @@ import { makeUntransferable } from "./untransferable.ts";
 import { startNewBuffer, Writer } from "./writer.ts";
 
 /**
- * The smallest slab size. Slabs are buffers shared by the messages that `encode` returns, because allocating a buffer
+ * The smallest slab size. Messages encoded with `copy: false` share a buffer, or slab, because allocating a buffer
  * costs as much as writing several kilobytes and adds garbage collection work. Slabs are 64 KiB, 512 KiB or 4 MiB, so
  * that at least three messages fit in each. Larger messages get their own buffer.
  */
@@ -27,8 +27,8 @@ export class Slabs {
   /** The expected size of the next message, estimated from earlier messages. Only selects the output buffer size. */
   #sizeHint = 128;
 
-  /** Encodes a message. With `copy`, the result gets its own buffer. */
-  encode(codec: MessageWriter, value: unknown, copy: boolean): Uint8Array {
+  /** Encodes a message. The result owns its buffer, unless `copy` is `false`. */
+  encode(codec: MessageWriter, value: unknown, copy: boolean | undefined): Uint8Array {
     const hint = this.#sizeHint;
     // The limits are thirds of the slab sizes.
     const tier = hint < 21_846 ? 0 : hint < 174_763 ? 1 : hint < 1_398_102 ? 2 : 3;
@@ -53,6 +53,9 @@ export class Slabs {
     const message = new Uint8Array(writer.buffer, start, size);
     // Also copy a small message out of a large slab, which it would otherwise keep alive.
     const isLarge = writer.bytes.length > smallestSlabBytes + size * 64;
-    return copy || isLarge || (slabBytes > 0 && !canShare) ? new Uint8Array(message) : message;
+    if (copy === false && !isLarge && (slabBytes === 0 || canShare)) return message;
+    // No view refers to this part of the slab, so the next message reuses it.
+    writer.pos = start;
+    return new Uint8Array(message);
   }
 }

@@ -66,7 +66,10 @@ function countInterpreted(engine: Engine, size: number): void {
   }
 }
 
-/** The class behind every codec, except those from `checked()`. Its methods use `this`: do not pass them unbound. */
+/**
+ * The class behind every codec, except those from `checked()`. `encode`, `decode` and `is` are arrow functions, so that
+ * they can be passed as callbacks.
+ */
 class SchemaCodec {
   declare readonly "~def": Declaration;
   readonly #compiling: Compiling;
@@ -95,14 +98,13 @@ class SchemaCodec {
     }
   }
 
-  encode(value: unknown, options?: EncodeOptions): Uint8Array {
-    return this.#slabs.encode(this, value, options?.copy === true);
-  }
+  readonly encode = (value: unknown, options?: EncodeOptions): Uint8Array =>
+    this.#slabs.encode(this, value, options?.copy);
 
-  decode(bytes: Uint8Array, options?: DecodeOptions): unknown {
+  readonly decode = (bytes: Uint8Array, options?: DecodeOptions): unknown => {
     assertBytes(bytes);
     return this.#read(bytes, undefined, 0, bytes.length, options);
-  }
+  };
 
   #read(bytes: Uint8Array, view: DataView | undefined, start: number, end: number, options?: DecodeOptions): unknown {
     const { engine } = this;
@@ -151,9 +153,7 @@ class SchemaCodec {
     return value;
   }
 
-  is(value: unknown): boolean {
-    return this.#tryEncode(value, true) instanceof Writer;
-  }
+  readonly is = (value: unknown): boolean => this.#tryEncode(value, true) instanceof Writer;
 
   /** Validates a value by encoding it. Returns the writer with the bytes, or the error if the value is invalid. */
   #tryEncode(value: unknown, requiresDefaults: boolean): Writer | CodecError {

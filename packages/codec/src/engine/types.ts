@@ -19,8 +19,9 @@ export interface Types {
 /** Options of a codec's `encode` method. */
 export interface EncodeOptions {
   /**
-   * `true` returns bytes with their own buffer. By default messages share a buffer, which is faster. A message is never
-   * overwritten, but retaining it keeps the buffer alive: up to 64 KiB plus 64 times the message size.
+   * Default `true`: the bytes own their buffer. `false` is faster, but may return a view of a buffer that holds other
+   * messages, so never pass the result to code that reads its `buffer`, such as axios or `postMessage`. A view is never
+   * overwritten, and keeps the buffer alive: up to 64 KiB plus 64 times the message size.
    */
   readonly copy?: boolean | undefined;
 }

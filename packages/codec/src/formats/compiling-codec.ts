@@ -77,7 +77,7 @@ export class CompilingCodec<I extends { readonly pos: number }> {
   }
 
   encode(value: unknown, options?: EncodeOptions): ReturnType<Uint8Array["slice"]> {
-    return this.#slabs.encode(this, value, options?.copy === true) as ReturnType<Uint8Array["slice"]>;
+    return this.#slabs.encode(this, value, options?.copy) as ReturnType<Uint8Array["slice"]>;
   }
 
   /** Decodes `bytes` as one message. @throws CodecError if the bytes are not a valid message */

@@ -1,4 +1,4 @@
-import { any, CodecError, Reader } from "@pipit/codec";
+import { any, CodecError, type EncodeOptions, Reader } from "@pipit/codec";
 import { plainCopy, exactAny, unmark } from "@pipit/codec/internal";
 import type { Method } from "./contract.ts";
 import { RpcError } from "../errors/rpc-error.ts";
@@ -8,13 +8,14 @@ import { decodeMessage, type MessageType, typesOf } from "./message-type.ts";
 export type MessagePart = "request" | "response" | { readonly error: string };
 
 /**
- * Encodes a message in the native format, for a request that is sent later or a reply that is stored.
+ * Encodes a message in the native format, for a request that is sent later or a reply that is stored. The bytes own
+ * their buffer, unless `options.copy` is `false`.
  *
  * @throws RpcError `invalid_argument` with the path of the invalid value
  */
-export function encodeMessage(method: Method, part: MessagePart, value: unknown): Uint8Array {
+export function encodeMessage(method: Method, part: MessagePart, value: unknown, options?: EncodeOptions): Uint8Array {
   try {
-    return typeOf(method, part).codec.encode(value);
+    return typeOf(method, part).codec.encode(value, options);
   } catch (error) {
     if (error instanceof CodecError)
       throw new RpcError("invalid_argument", error.message, { cause: error, handled: "no" });
@@ -46,7 +47,7 @@ function decodeUnvalidated(method: Method, part: MessagePart, bytes: Uint8Array)
 export function asReceived(method: Method, part: MessagePart, value: unknown): unknown {
   const { codec } = typeOf(method, part);
   const copy = codec === any || codec === exactAny ? plainCopy(value) : undefined;
-  return copy ?? decodeUnvalidated(method, part, encodeMessage(method, part, value));
+  return copy ?? decodeUnvalidated(method, part, encodeMessage(method, part, value, { copy: false }));
 }
 
 function typeOf(method: Method, part: MessagePart): MessageType {

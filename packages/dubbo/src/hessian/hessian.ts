@@ -1,6 +1,7 @@
 import {
   type AnyCodec,
   CodecError,
+  type EncodeOptions,
   type Infer,
   type InferInput,
   type StandardSchemaV1,
@@ -15,7 +16,7 @@ import { MessageType } from "./message-type.ts";
 /** Encodes and decodes values in Hessian2. */
 export interface HessianCodec<T, I = T> {
   /** Encodes a value. @throws CodecError with the path of a part that violates the contract or has no Java form */
-  encode(value: I): Uint8Array;
+  encode(value: I, options?: EncodeOptions): Uint8Array;
   /** Decodes a value. @throws CodecError for invalid bytes, such as `$.name: expected string, got undefined` */
   decode(bytes: Uint8Array): T;
 }
@@ -42,7 +43,7 @@ export function hessian<C extends AnyCodec | StandardSchemaV1>(codec: C): Hessia
   };
   const slabs = new Slabs();
   return {
-    encode: (value) => slabs.encode(format, value, false),
+    encode: (value, options) => slabs.encode(format, value, options?.copy),
     decode(bytes) {
       const from = new HessianReader(bytes, 0, bytes.length, type().isLossless);
       return type().convert(readWhole(from), bytes.length) as Infer<C>;

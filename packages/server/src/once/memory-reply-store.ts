@@ -246,10 +246,12 @@ class MemoryReplyStore implements ReplyStore {
   }
 }
 
-/** Copies a reply's bytes for storage. The original is a view that would keep a buffer of 64 KiB or more alive. */
+/** Copies a reply's bytes for storage if they are a view, which would keep a larger buffer alive. */
 function ownCopy(reply: StoredReply): StoredReply {
-  if (reply.type === "reply") return { type: "reply", bytes: new Uint8Array(reply.bytes) };
-  return reply.data === undefined ? reply : { ...reply, data: new Uint8Array(reply.data) };
+  const owned = (bytes: Uint8Array): Uint8Array =>
+    bytes.length === bytes.buffer.byteLength ? bytes : new Uint8Array(bytes);
+  if (reply.type === "reply") return { type: "reply", bytes: owned(reply.bytes) };
+  return reply.data === undefined ? reply : { ...reply, data: owned(reply.data) };
 }
 
 function waitFor({ waiting }: Running): ReplyClaim {
