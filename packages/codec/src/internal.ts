@@ -22,6 +22,7 @@ export { getOwn, setOwn } from "./engine/own-properties.ts";
 export { viewOf } from "./bytes/reader.ts";
 export { maxDepth } from "./engine/state.ts";
 export { declaredFields } from "./engine/declared-fields.ts";
+export { type MisspeltField, spellingKey } from "./engine/misspelt-fields.ts";
 export { keyChecker, unknownKey } from "./engine/unknown-keys.ts";
 export { versionsOf } from "./engine/versions.ts";
 export { checkTimestamp, toTimestamp } from "./kinds/message.ts";

@@ -4,6 +4,7 @@ import { assertContract, describeValue, emitWarning, methodPath, withPolicy } fr
 import { type MethodValidators, validatorsOf } from "../validation/method-validators.ts";
 import { isPlainObject } from "../validation/same-value.ts";
 import { checkHandleOptions, type HandleOptions } from "./handle-options.ts";
+import { warnOfMisspeltFields, warnOfMisspeltHandlers } from "./misspelt-names.ts";
 
 /** A handler of any method kind. The contract's types define its argument and result. */
 export type AnyHandler = (input: unknown, context: Context) => unknown;
@@ -49,6 +50,7 @@ export class HandlerTable {
       throw new TypeError(`Cannot handle service "${contract.name}" twice on one server`);
     }
     if (isPlainObject(implementation)) assertNoExtra(contract, implementation);
+    else warnOfMisspeltHandlers(contract, implementation);
     const served = new Map<string, Method>();
     const entries = new Map<Method, HandlerEntry>();
     for (const [name, method] of Object.entries(contract.methods)) {
@@ -125,7 +127,10 @@ function trimmerOf(method: Method): HandlerEntry["trim"] {
   for (const [error, type] of [[undefined, method.response] as const, ...Object.entries(method.errors)]) {
     if (!("~def" in Object(type)))
       throw new TypeError(`ignoreExtraFields needs codecs for the reply and errors of ${methodPath(method)}`);
-    trimmers.set(error, declaredFields(type));
+    trimmers.set(
+      error,
+      declaredFields(type, (found) => warnOfMisspeltFields(method, found)),
+    );
   }
   return (message, error) => trimmers.get(error)?.(message) ?? message;
 }
