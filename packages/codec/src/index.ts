@@ -29,6 +29,7 @@ export { fingerprintOf } from "./schemas/fingerprint.ts";
 export { codecFromSchema } from "./schemas/codec-from-schema.ts";
 export { type JsonSchema, toJsonSchema } from "./schemas/json-schema.ts";
 export { type HasDef, type Readable, readerOf } from "./schemas/reader-of.ts";
+export { type VersionedCodec, type VersionedOptions, versioned } from "./schemas/versioned.ts";
 
 // For libraries that build on this package: buffers, schemas as data, types.
 export type { ArrayCodec, ArrayTypes, SetCodec, SetTypes } from "./kinds/array.ts";

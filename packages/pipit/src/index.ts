@@ -53,6 +53,8 @@ export {
   uint64,
   union,
   uuid,
+  versioned,
+  type VersionedCodec,
 } from "@pipit/codec";
 
 // The types of schemas. A program that depends only on `pipit` needs these names in its declaration files.

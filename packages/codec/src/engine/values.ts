@@ -71,7 +71,9 @@ export function isBytes(value: unknown): value is Uint8Array {
 
 /** Throws a `TypeError` unless the argument of `decode` is a `Uint8Array`. */
 export function assertBytes(value: unknown): void {
-  if (!isBytes(value)) throw new TypeError("decode takes a Uint8Array");
+  if (isBytes(value)) return;
+  const hint = typeof value === "string" ? ", got a string: read the data as binary, as with getBuffer in ioredis" : "";
+  throw new TypeError(`decode takes a Uint8Array${hint}`);
 }
 
 /**
