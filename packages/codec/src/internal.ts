@@ -14,6 +14,8 @@ export {
   propertyWords,
 } from "./bytes/decoded-size.ts";
 export { assertOptions } from "./engine/assert-options.ts";
+export { copyDefault } from "./engine/copy-default.ts";
+export type { UnionDef } from "./kinds/union.ts";
 export { chargedDefault } from "./engine/default-size.ts";
 export { mayCompile } from "./engine/may-compile.ts";
 export { newRecord } from "./engine/fast-objects.ts";

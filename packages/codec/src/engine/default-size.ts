@@ -5,13 +5,14 @@ const maxLevels = 8;
 
 /** Wraps the factory of a field's default value, so that each value counts against the decoder's memory limit. */
 export function chargedDefault(create: () => unknown): () => unknown {
-  let first: unknown;
+  let last: unknown;
   let words: number | undefined;
   return () => {
     const value = create();
-    if (words === undefined) words = estimateWords((first = value), maxLevels, new Set());
+    if (words === undefined) words = estimateWords(value, maxLevels, new Set());
     // A value that is shared by all messages takes no further memory.
-    else if (value !== first) chargeMemory(words);
+    else if (value !== last) chargeMemory(words);
+    last = value;
     return value;
   };
 }

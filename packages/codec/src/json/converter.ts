@@ -11,6 +11,7 @@ import { isNullAbsent, type LeafType, type Schema, type TypeGraph } from "../eng
 import { maxDepth } from "../engine/state.ts";
 import { recordPairs } from "../engine/values.ts";
 import { itemsOf, toContainer, type TypedArrayName } from "../formats/containers.ts";
+import { copyDefault } from "../engine/copy-default.ts";
 import { toTimestamp } from "../kinds/message.ts";
 import type { StructDef } from "../kinds/struct.ts";
 import type { UnionDef } from "../kinds/union.ts";
@@ -134,6 +135,8 @@ export function jsonConverter(graph: TypeGraph, isRead: boolean, typed?: TypedIn
     const words = schema.fields.reduce((sum, { of }) => sum + 1 + wordsOf(of), objectWords);
     const checkKeys = isRead ? typed?.checkKeys : (graph.declarations.get(schema) as StructDef).checkKeys;
     const acceptsDate = !isRead && schema.strict && schema.name === "Timestamp";
+    // A user's own message may also be called Timestamp, and declare its seconds as a string.
+    const parsesSeconds = schema.fields.some(({ name, of }) => name === "seconds" && of === "i64");
     const isSimple = fields.every(({ isInherited, oneof }) => !isInherited && oneof === undefined);
     /** Converts an object that has exactly the fields. `for…in` reads them several times faster than a name does. */
     const convertExact = (value: Members, depth: number): Members => {
@@ -151,7 +154,9 @@ export function jsonConverter(graph: TypeGraph, isRead: boolean, typed?: TypedIn
       return result;
     };
     return (given, depth) => {
-      const value = (acceptsDate ? toTimestamp(given) : given) as Members;
+      const value = (
+        acceptsDate && (parsesSeconds || classNameOf(given) === "Date") ? toTimestamp(given) : given
+      ) as Members;
       if (typeof value !== "object" || value === null || Array.isArray(value)) expected("object", value);
       checkKeys?.(value, names);
       if (isRead) chargeMemory(words);
@@ -190,7 +195,8 @@ export function jsonConverter(graph: TypeGraph, isRead: boolean, typed?: TypedIn
       if (isRead) chargeMemory(objectWords + 2);
       const convert = cases.get(type as string);
       if (convert === undefined) {
-        if (fallback !== undefined && typeof type === "string") return { ...fallback };
+        if (fallback !== undefined && typeof type === "string")
+          return { ...fallback, value: copyDefault(fallback.value) };
         expected(`type to be ${oneOf([...cases.keys()])}`, type, "variant");
       }
       try {

@@ -11,6 +11,7 @@ import type {
   StandardSchemaV1,
   Types,
 } from "../engine/types.ts";
+import { warnOnce } from "../engine/warn-once.ts";
 import { missingFields } from "./missing-fields.ts";
 
 /** The types of a checked codec: the input type of the codec, and the output type of the validator. */
@@ -73,23 +74,14 @@ export function checked<X extends Types, S extends StandardSchemaV1>(codec: Code
   return checkedCodec as unknown as CheckedCodec<X, S>;
 }
 
-interface Host {
-  readonly process?: { emitWarning?(text: string): void };
-  readonly console: { warn(text: string): void };
-}
-
-const warned = /* @__PURE__ */ new Set<string>();
-
 function warnOfMissingFields(codec: Inner, schema: StandardSchemaV1): void {
   // The outer schema of two gets the output of the inner schema, which may have any fields.
   if (codec["~checks"] !== undefined) return;
   const paths = missingFields(codec, schema).join(", ");
-  if (paths === "" || warned.has(paths)) return;
-  warned.add(paths);
-  const text = `checked(): the codec lacks ${paths}, which the schema declares. Such a field is never sent: add it to the codec`;
-  const { process, console } = globalThis as unknown as Host;
-  if (process?.emitWarning === undefined) console.warn(text);
-  else process.emitWarning(text);
+  if (paths === "") return;
+  warnOnce(
+    `checked(): the codec lacks ${paths}, which the schema declares. Such a field is never sent: add it to the codec`,
+  );
 }
 
 /** Returns a decoder that validates the values of `decoder`, and throws as {@link checked} does. */

@@ -7,7 +7,7 @@ import { makeCodec, makeField } from "../engine/codec.ts";
 import { converted } from "../engine/converted.ts";
 import type { ChildCodec, Codec, OptionalField } from "../engine/types.ts";
 import { keyChecker, unknownKey } from "../engine/unknown-keys.ts";
-import { toMs } from "../engine/values.ts";
+import { parseInt64, toMs } from "../engine/values.ts";
 import { addVersion } from "../engine/versions.ts";
 import { int64 } from "./int64.ts";
 import { i32 } from "./numbers.ts";
@@ -51,12 +51,24 @@ export function message<F extends Readonly<Record<string, any>>>(
   return makeCodec<MessageCodec<F>>(Object.assign(def, { idl, typeName }));
 }
 
+let sharedEmptyBytes: Readonly<Uint8Array> | undefined;
+
+/** Returns frozen empty bytes. All messages share them, because even an empty `Uint8Array` takes 200 bytes. */
+function emptyBytes(): Readonly<Uint8Array> {
+  try {
+    sharedEmptyBytes?.at(0);
+  } catch {
+    // A program has transferred the buffer to another thread, which freezing does not prevent.
+    sharedEmptyBytes = undefined;
+  }
+  return (sharedEmptyBytes ??= Object.freeze(new Uint8Array()));
+}
+
 /** The zero value of each kind of type, or a function that creates it. */
 function zeroOf(kind: string): unknown {
   if (/^(?:[uif](?:8|16|32)|f64|u?int)$/.test(kind)) return 0;
   const containers = { array: () => [], record: () => ({}), map: () => new Map(), set: () => new Set() };
-  // Empty bytes cannot be changed, so all messages share one value.
-  return { bool: false, nullable: null, string: "", bytes: new Uint8Array(), i64: 0n, u64: 0n, ...containers }[kind];
+  return { bool: false, nullable: null, string: "", bytes: emptyBytes, i64: 0n, u64: 0n, ...containers }[kind];
 }
 
 /**
@@ -81,9 +93,16 @@ export function checkTimestamp(ms: number): number {
   return ms >= firstMs && ms <= lastMs ? ms : fail("range", "expected a date in the years 1 to 9999");
 }
 
-/** Converts a `Date` to the fields of a `google.protobuf.Timestamp`. Returns any other value unchanged. */
+/**
+ * Converts a `Date`, or an object with `seconds` as a decimal string, to the fields of a `google.protobuf.Timestamp`.
+ * Returns any other value unchanged.
+ */
 export function toTimestamp(value: unknown): unknown {
-  if ((value as { seconds?: unknown } | null)?.seconds !== undefined || classNameOf(value) !== "Date") return value;
+  const given = value as { readonly seconds?: unknown; readonly nanos?: unknown } | null;
+  if (typeof given?.seconds === "string") {
+    return { ...given, seconds: parseInt64(given.seconds) ?? given.seconds, nanos: given.nanos };
+  }
+  if (given?.seconds !== undefined || classNameOf(value) !== "Date") return value;
   const ms = checkTimestamp(toMs(value));
   const seconds = Math.floor(ms / 1000);
   return { seconds, nanos: (ms - seconds * 1000) * 1e6 };

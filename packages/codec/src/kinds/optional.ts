@@ -2,6 +2,7 @@ import { chargedDefault } from "../engine/default-size.ts";
 import { assertOptions } from "../engine/assert-options.ts";
 import { childDef, type OptionalDef } from "../engine/children.ts";
 import { makeField } from "../engine/codec.ts";
+import { copyDefault } from "../engine/copy-default.ts";
 import { syncResult } from "../engine/sync-result.ts";
 import type { ChildCodec, Infer, OptionalField } from "../engine/types.ts";
 
@@ -14,8 +15,9 @@ export interface OptionalOptions<C> {
 /** A field of a struct that may be absent. An absent key and `undefined` are the same. */
 export function optional<C extends ChildCodec>(codec: C): OptionalField<C, true>;
 /**
- * A struct field that may be omitted when encoding, and is always present after decoding. An object or array default is
- * shared by all decoded values; pass a function to create a fresh default each time.
+ * A struct field that may be omitted when encoding, and is always present after decoding. Each decoded value gets its
+ * own deep copy of the default, unless that is deeply frozen. An object with private state, such as `#fields`, cannot be
+ * copied: pass a function that creates it.
  */
 export function optional<C extends ChildCodec>(codec: C, options: OptionalOptions<C>): OptionalField<C, "input">;
 export function optional<C extends ChildCodec>(
@@ -30,7 +32,7 @@ export function optional<C extends ChildCodec>(
     makeDefault =
       typeof value === "function"
         ? chargedDefault(() => syncResult("Option default", (value as () => unknown)()))
-        : Object.assign(() => value, { isConstant: true });
+        : Object.assign(typeof value === "object" ? () => copyDefault(value) : () => value, { isConstant: true });
   }
   const def: OptionalDef = {
     kind: "optional",

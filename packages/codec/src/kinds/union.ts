@@ -22,7 +22,7 @@ export interface UnionCodec<C> extends CodecOf<UnionTypes<C>> {}
 export interface UnionOptions<T> {
   /**
    * The union case that `readerOf` decodes when the sender's schema has a case that this union lacks. Without it, such
-   * schemas are incompatible. All substituted results share one `value`, so do not mutate it.
+   * schemas are incompatible. Each result gets its own deep copy of `value`, unless that is deeply frozen.
    */
   readonly fallback?: T | undefined;
 }

@@ -1,5 +1,6 @@
 /** Schema resolution for each kind of type: decodes data that was written with another version of the schema. */
 import { quotedNames } from "../engine/choices.ts";
+import { copyDefault } from "../engine/copy-default.ts";
 import type { EnumerationNode } from "../kinds/enumeration.ts";
 import type { Node } from "../engine/node.ts";
 import type { Resolution } from "./resolve.ts";
@@ -104,7 +105,7 @@ function resolveUnion(writer: UnionNode, reader: UnionNode, resolution: Resoluti
   const { decode } = node;
   node.decode = (from, head) => {
     const value = decode(from, head);
-    return indexes.has(writer.tags[head] as string) ? value : { ...fallback };
+    return indexes.has(writer.tags[head] as string) ? value : { ...fallback, value: copyDefault(fallback?.value) };
   };
   for (const [i, payload] of writer.children.entries()) {
     const tag = writer.tags[i] as string;

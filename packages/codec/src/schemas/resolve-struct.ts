@@ -7,7 +7,7 @@ import type { StructNode } from "../kinds/struct.ts";
 import type { UnionNode } from "../kinds/union.ts";
 
 /** The decoded value of a union case that the reader does not have. */
-const unknownCase = {};
+const unknownCase = /* @__PURE__ */ Symbol("unknown case");
 
 /** Builds the decoder from the writer's version of a struct to the reader's. Fields match by name, then by alias. */
 export function resolveStruct(writer: StructNode, reader: StructNode, resolution: Resolution, path: string): Node {

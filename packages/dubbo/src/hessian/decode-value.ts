@@ -2,6 +2,7 @@ import type { FieldSchema, LeafType, Schema } from "@pipit/codec";
 import {
   boxedWords,
   chargeMemory,
+  copyDefault,
   entryWords,
   expected,
   fail,
@@ -13,6 +14,8 @@ import {
   setOwn,
   toContainer,
   toUuid,
+  type TypeGraph,
+  type UnionDef,
   unknownKey,
   withSegment,
 } from "@pipit/codec/internal";
@@ -42,9 +45,6 @@ import { declaredFields, findFields } from "./struct-fields.ts";
 const minValues = 65_536;
 const valuesPerByte = 16;
 
-/** Maps optional struct fields to the functions that create their default values. */
-export type Defaults = ReadonlyMap<FieldSchema, () => unknown>;
-
 /** Cache placeholder for a Java object, list or map that is still being converted. Meeting it again means a cycle. */
 const unfinished = { value: undefined, size: 0 };
 
@@ -55,17 +55,17 @@ const makers = new WeakMap<readonly FieldSchema[], ObjectMaker>();
 
 /** Converts parsed Hessian values to contract values. */
 export class ValueDecoder {
-  readonly #defaults: Defaults;
+  readonly #graph: TypeGraph;
   readonly #maxValues: number;
   readonly #isLossless: boolean;
   readonly #generic: GenericPart | undefined;
   #count = 0;
 
   /** Creates a decoder for one message. `messageBytes`, its size, limits how far back-references may expand. */
-  constructor(defaults: Defaults, messageBytes: number, isLossless: boolean, generic?: GenericPart) {
+  constructor(graph: TypeGraph, messageBytes: number, isLossless: boolean, generic?: GenericPart) {
     this.#generic = generic;
     this.#isLossless = isLossless;
-    this.#defaults = defaults;
+    this.#graph = graph;
     this.#maxValues = minValues + valuesPerByte * messageBytes;
   }
 
@@ -269,18 +269,19 @@ export class ValueDecoder {
   #field(field: FieldSchema, sent: unknown): unknown {
     const isNullable = typeof field.of === "object" && field.of.type === "nullable";
     // Java sends null for an absent value. In a generated class, the default is an initializer, which null has replaced.
-    const keepsNull = this.#isLossless && isNullable && this.#defaults.has(field);
+    const keepsNull = this.#isLossless && isNullable && this.#graph.defaults.has(field);
     const isAbsent = sent === undefined || (sent === null && field.optional === true && !keepsNull);
     if (!isAbsent) return this.read(field.of, sent);
     if (field.optional === true) {
-      const makeDefault = this.#defaults.get(field);
+      const makeDefault = this.#graph.defaults.get(field);
       return makeDefault === undefined ? absent : makeDefault();
     }
     return isNullable ? null : this.read(field.of, undefined);
   }
 
   /** Converts a Java object to a tagged union value. The object's class name selects the union case. */
-  #union({ of: cases, fallback }: SchemaOf<"union">, sent: unknown): unknown {
+  #union(schema: SchemaOf<"union">, sent: unknown): unknown {
+    const cases = schema.of;
     const name = sent instanceof JavaObject ? sent.type.name : sent instanceof JavaMap ? sent.get("class") : undefined;
     if (name === undefined) reject("object", sent);
     chargeMemory(objectWords);
@@ -288,7 +289,8 @@ export class ValueDecoder {
     if (found !== undefined) return { type: found.tag, value: this.#inside(".value", found.of, sent) };
     const open = this.#isLossless ? cases.find(({ tag }) => tag === unknownKey) : undefined;
     if (open !== undefined) return { type: open.tag, value: this.#inside(".value", open.of, sent) };
-    if (fallback !== undefined) return { type: fallback, value: undefined };
+    const { fallback } = this.#graph.declarations.get(schema) as UnionDef;
+    if (fallback !== undefined) return { type: fallback.type, value: copyDefault(fallback.value) };
     return fail("variant", `the union has no case for the class ${quoted(name)}`);
   }
 

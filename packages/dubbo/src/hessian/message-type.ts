@@ -95,7 +95,7 @@ export class MessageType {
     const decode = (sent: unknown): unknown => {
       const { value, messageBytes, generic } = sent as Sent;
       try {
-        return new ValueDecoder(this.#graph.defaults, messageBytes, this.isLossless, generic).read(this.schema, value);
+        return new ValueDecoder(this.#graph, messageBytes, this.isLossless, generic).read(this.schema, value);
       } catch (error) {
         throw toCodecError(error);
       }

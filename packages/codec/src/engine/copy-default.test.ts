@@ -1,0 +1,86 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { runInNewContext } from "node:vm";
+import { decodedSize } from "../bytes/decoded-size.ts";
+import { array, bytes, implicit, optional, struct, u32 } from "../index.ts";
+import { copyDefault } from "./copy-default.ts";
+
+const copyOf = <T>(value: T): T => copyDefault(value) as T;
+
+test("a copied default keeps its classes, and shares no object with the original", () => {
+  class Cart {
+    readonly items = ["tea"];
+    get size(): number {
+      return this.items.length;
+    }
+  }
+  class Tags extends Set<string> {}
+  class Rows extends Array<number> {}
+  const values = [
+    new Cart(),
+    new Tags(["a"]),
+    Rows.of(1),
+    Buffer.from("ab"),
+    Int16Array.of(1, 2, 3).subarray(1),
+    new ArrayBuffer(2),
+    Object.create(null),
+    JSON.parse('{ "__proto__": [], "constructor": 1 }'),
+    runInNewContext("new Map([[1, [new Date(5)]]])"),
+  ];
+  const copies = copyOf(values);
+  assert.deepEqual(copies, values);
+  for (const [i, copy] of copies.entries()) assert.notEqual(copy, values[i]);
+  copies[0].items.push("milk");
+  assert.deepEqual([copies[0].size, values[0].size], [2, 1]);
+});
+
+test("a frozen default is shared only if nothing in it can change", () => {
+  const constant = Object.freeze({ list: Object.freeze([1]) });
+  assert.equal(copyOf(constant), constant);
+  assert.equal(copyOf([constant])[0], constant);
+  for (const part of [[], Object.freeze(new Map()), Object.freeze(new Date(0)), Uint8Array.of(1)]) {
+    assert.notEqual(copyOf(Object.freeze({ part })).part, part);
+  }
+});
+
+test("transferring the empty bytes of an omitted field does not affect later messages", () => {
+  const File = struct({ data: implicit(bytes) });
+  const { data } = File.decode(File.encode({}));
+  structuredClone(data, { transfer: [data.buffer as ArrayBuffer] });
+  assert.deepEqual([...File.decode(File.encode({})).data], []);
+});
+
+test("a cyclic default is copied with its cycle", () => {
+  const root = { children: [] as object[] };
+  root.children.push(root);
+  const copy = copyOf(root);
+  assert.ok(copy !== root && copy.children[0] === copy);
+});
+
+test("a default with private state stays usable, and a warning says once that it is shared", (t) => {
+  const warn = t.mock.method(process, "emitWarning", () => {});
+  const sources = [
+    "class Native { #n = 5; read() { return this.#n; } }",
+    "class Derived extends (class { #n = 5; read() { return this.#n; } }) {}",
+    "class Compiled { constructor() { n.set(this, 5); } read() { return n.get(this); } }",
+    "class Minified{constructor(){s(this,n,5)}read(){return g(this,n)}}",
+    "class Arrow { n = 5; read = () => this.n; }",
+  ];
+  const helpers = "const n = new WeakMap(), s = (o, m, v) => m.set(o, v), g = (o, m) => m.get(o);";
+  for (const source of sources) {
+    const value = runInNewContext(`${helpers} new (${source})()`) as { read(): number };
+    assert.deepEqual([copyOf(value).read(), copyOf(value).read()], [5, 5]);
+  }
+  assert.equal(warn.mock.callCount(), sources.length);
+  assert.match(String(warn.mock.calls[0]?.arguments[0]), /class Native cannot be copied.*as a function/);
+  copyOf(runInNewContext("new (class Row { constructor(data) { Object.assign(this, data); } })({ color: '#fff' })"));
+  assert.equal(warn.mock.callCount(), sources.length);
+});
+
+test("copies of a default count against the decoder's memory limit", (t) => {
+  t.after(() => (decodedSize.wordsLeft = Infinity));
+  const Rows = array(struct({ id: u32, cells: optional(array(u32), { default: new Array(1000).fill(0) }) }));
+  const message = Rows.encode(Array.from({ length: 1000 }, (_, id) => ({ id })));
+  decodedSize.wordsLeft = 100_000;
+  assert.throws(() => Rows.decode(message), { code: "limit" });
+});
