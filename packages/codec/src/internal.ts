@@ -48,7 +48,16 @@ export { readerFor } from "./engine/codec.ts";
 export { childrenOf, isNullAbsent, type TypeGraph, typeGraphOf } from "./engine/schema.ts";
 export { AsyncSchemaError, requireSync, runSchema, runSchemas, type Validation } from "./engine/run-schema.ts";
 export { needsBigint } from "./engine/needs-bigint.ts";
-export { exactForm, formsOf, lossOf, lossyForm, markLoss, unmark } from "./engine/value-forms.ts";
+export { type Timing, timingOf } from "./engine/schema-timing.ts";
+export {
+  completeForm,
+  hasBigints,
+  hasForms,
+  keepBigints,
+  markOmittedKeys,
+  recordOmittedKey,
+  unbox,
+} from "./engine/value-forms.ts";
 export { exactAny } from "./kinds/any.ts";
 export { type Checks, issuePath } from "./kinds/checked.ts";
 
@@ -91,7 +100,7 @@ export { fromBase64, toBase64, toUnpaddedBase64 } from "./json/base64.ts";
 export { jsonConverter } from "./json/converter.ts";
 export { type JsonCodec, jsonCodec, parseJson } from "./json/json-codec.ts";
 export { omitted } from "./json/leaves.ts";
-export { jsonVariants, typedMark } from "./json/typed-json.ts";
+export { jsonVariants, keepUndefined, typedMark } from "./json/typed-json.ts";
 export { withFiles } from "./json/typed-values.ts";
 export { compositeJsonSchema, leafJsonSchemas } from "./schemas/json-schema.ts";
 export { shortHash } from "./schemas/fingerprint.ts";

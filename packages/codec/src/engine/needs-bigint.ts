@@ -7,7 +7,7 @@ const maxAlternatives = 256;
 const maxValues = 2000;
 
 /**
- * Whether a value has a small bigint where the schema is known to take no number. Trying the value's lossy form would
+ * Whether a value has a small bigint where the schema is known to take no number. Trying the value with numbers would
  * then only run the schema's refinements one more time.
  */
 export function needsBigint(schemas: readonly unknown[], value: unknown): boolean {

@@ -1,7 +1,7 @@
 import { isSyncZod } from "#compiler";
 import { guardZod } from "./guard-zod.ts";
 import type { StandardIssue, StandardResult, StandardSchemaV1 } from "./types.ts";
-import { concernsLoss, formsOf, lossOf } from "./value-forms.ts";
+import { formsOf, hasForms } from "./value-forms.ts";
 
 /** The result of a validation. If it is asynchronous, it is a native promise, whatever the validator returned. */
 export type Validation = StandardResult<unknown> | Promise<StandardResult<unknown>>;
@@ -25,15 +25,21 @@ export function runSchemas(schemas: readonly StandardSchemaV1[], value: unknown,
   return result;
 }
 
-/** Validates with one schema, as {@link runSchemas} does. Tries both forms of a message that has two. */
+/** Validates with one schema, as {@link runSchemas} does. Tries each form of a message that has several. */
 export function runSchema(schema: StandardSchemaV1, value: unknown, canWait = false): Validation {
   // A server's transports get a placeholder schema of Pipit's, which must leave the choice to the real one.
-  if (lossOf(value) === undefined || schema["~standard"].vendor === "pipit") return runOnce(schema, value, canWait);
-  const [first, second] = formsOf(value);
-  const proceed = (result: StandardResult<unknown>): Validation =>
-    result.issues && concernsLoss(result.issues, value) ? runOnce(schema, second, canWait) : result;
-  const result = runOnce(schema, first, canWait);
-  return result instanceof Promise ? result.then(proceed) : proceed(result);
+  if (!hasForms(value) || schema["~standard"].vendor === "pipit") return runOnce(schema, value, canWait);
+  const forms = formsOf(value);
+  const proceed = (result: StandardResult<unknown>): Validation => {
+    if (result.issues === undefined) return result;
+    const next = forms.next(result.issues);
+    return next.done === true ? result : attempt(next.value);
+  };
+  const attempt = (form: unknown): Validation => {
+    const result = runOnce(schema, form, canWait);
+    return result instanceof Promise ? result.then(proceed) : proceed(result);
+  };
+  return attempt(forms.next().value);
 }
 
 function runOnce(schema: StandardSchemaV1, value: unknown, canWait: boolean): Validation {

@@ -1,54 +1,86 @@
 /*
- * A message of a Standard Schema keeps two things that version 1.0 lost in transit: CBOR made a number of a small
- * bigint, and JSON dropped a property that was `undefined`. Contracts rely on both, as when a bigint is sent to
- * `z.number()`. So a decoder marks a message that has either, and a validator may take it in its exact or lossy form.
+ * A decoded message can have several forms, of which its validator takes the first that it accepts:
+ *
+ * - A small bigint is a number, as CBOR's integers make it, unless the schema needs the bigint.
+ * - Over JSON, an `undefined` property is absent, as `JSON.stringify` makes it, unless the schema needs the key.
+ *   Otherwise `{ ...row, ...patch }` would erase the fields that a form left empty.
+ *
+ * Decoders return bigints and omit such properties, and record here what the other forms need.
  */
 import { classNameOf } from "../bytes/codec-error.ts";
 import { setOwn } from "./own-properties.ts";
 import type { StandardIssue } from "./types.ts";
 
-/** What the lossy form of a message loses. */
-export type Loss = "bigint" | "undefined";
+type Issues = readonly StandardIssue[];
 
-const losses = /* @__PURE__ */ new WeakMap<object, Loss>();
+/** The keys of `undefined` properties, by the decoded object that lacks them. */
+interface KeysByObject {
+  get(object: object): Iterable<string> | undefined;
+}
 
-/** Marks a decoded message that has a lossy form. A lone bigint is boxed for this, until {@link exactForm} unboxes it. */
-export function markLoss(message: unknown, loss: Loss): object {
+const messagesWithBigints = /* @__PURE__ */ new WeakSet<object>();
+const messagesWithOmittedKeys = /* @__PURE__ */ new WeakSet<object>();
+const omittedKeys = /* @__PURE__ */ new WeakMap<object, string[]>();
+
+/** Marks a decoded message that has a small bigint. A lone bigint is boxed for this, until {@link unbox} is called. */
+export function markBigints(message: unknown): object {
   const marked = Object(message) as object;
-  losses.set(marked, loss);
+  messagesWithBigints.add(marked);
   return marked;
 }
 
-/** What the lossy form of a decoded message loses; undefined if the message has only one form. */
-export function lossOf(message: unknown): Loss | undefined {
-  return losses.get(message as object);
+/** Whether a decoded message has a small bigint that its validator may take as a number. */
+export function hasBigints(message: unknown): boolean {
+  return messagesWithBigints.has(message as object);
 }
 
-/** A decoded message as it was sent. */
-export function exactForm(message: unknown): unknown {
-  return lossOf(message) !== undefined && classNameOf(message) === "BigInt" ? (message as object).valueOf() : message;
+/** Returns a decoded message as a plain value: {@link markBigints} boxes a lone bigint. */
+export function unbox(message: unknown): unknown {
+  return hasBigints(message) && classNameOf(message) === "BigInt" ? (message as object).valueOf() : message;
 }
 
-/** Returns the exact form of a decoded message, and makes that its only form. */
-export function unmark(message: unknown): unknown {
-  const exact = exactForm(message);
-  losses.delete(message as object);
-  return exact;
+/** Returns a decoded message whose bigints are no longer offered to a validator as numbers. */
+export function keepBigints(message: unknown): unknown {
+  const value = unbox(message);
+  messagesWithBigints.delete(message as object);
+  return value;
 }
 
-/** A decoded message as version 1.0 decoded it: a copy if it is marked, and else the message itself. */
-export function lossyForm(message: unknown): unknown {
-  const loss = lossOf(message);
-  return loss === undefined ? message : lose(exactForm(message), loss);
+/** Records that a decoded object lacks a property that was sent as `undefined`. */
+export function recordOmittedKey(object: object, key: string): void {
+  if (omittedKeys.get(object)?.push(key) === undefined) omittedKeys.set(object, [key]);
 }
 
-/** The forms of a decoded message, in the order in which a validator tries them. */
-export function formsOf(message: unknown): readonly unknown[] {
-  const loss = lossOf(message);
-  if (loss === undefined) return [message];
-  const forms = [exactForm(message), lossyForm(message)];
-  // The order keeps what `z.unknown()` gets for a bigint, and lets an optional property arrive as `undefined`.
-  return loss === "bigint" ? forms.reverse() : forms;
+/** Marks a decoded message in which {@link recordOmittedKey} may have recorded a property. */
+export function markOmittedKeys(message: object): void {
+  messagesWithOmittedKeys.add(message);
+}
+
+/** Whether a decoded message has more than one form. */
+export function hasForms(message: unknown): boolean {
+  return hasBigints(message) || messagesWithOmittedKeys.has(message as object);
+}
+
+/** Copies a decoded message with all the `undefined` properties that were sent, and its small bigints as given. */
+export function completeForm(message: unknown, bigintsAs: "number" | "bigint"): unknown {
+  return copyForm(unbox(message), omittedKeys, bigintsAs === "number" && hasBigints(message));
+}
+
+/**
+ * Yields the forms of a decoded message in the order in which a validator tries them. `next` takes the issues of the
+ * previous form, and skips the forms that would have the same issues.
+ */
+export function* formsOf(message: unknown): Generator<unknown, void, Issues> {
+  const value = unbox(message);
+  function* withKeys(keys: KeysByObject): Generator<unknown, Issues, Issues> {
+    const issues = yield copyForm(value, keys, hasBigints(message));
+    const mayNeedBigints = hasBigints(message) && valuesConcerned(value, issues).some(isSmallBigint);
+    return mayNeedBigints ? yield copyForm(value, keys, false) : issues;
+  }
+  const needed = new Map<object, Set<string>>();
+  if (!addNeededKeys(needed, value, yield* withKeys(needed))) return;
+  // A validator that stops at its first issue names one key per run, so the last form has them all.
+  if (addNeededKeys(needed, value, yield* withKeys(needed))) yield* withKeys(omittedKeys);
 }
 
 /** Whether a value is a bigint that CBOR's integers do not distinguish from a number. */
@@ -56,33 +88,49 @@ export function isSmallBigint(value: unknown): value is bigint {
   return typeof value === "bigint" && Number.isSafeInteger(Number(value));
 }
 
-/** Whether an issue is about a value that differs between the forms of `message`. If not, both forms are invalid. */
-export function concernsLoss(issues: readonly StandardIssue[], message: unknown): boolean {
-  const isLost = lossOf(message) === "bigint" ? isSmallBigint : (one: unknown): boolean => one === undefined;
-  // Each value is visited once, however many issues lead to it.
-  const values = new Set(issues.map((issue) => valueAt(exactForm(message), issue)));
-  for (const value of values) {
-    if (isLost(value)) return true;
-    for (const child of childrenOf(value)) values.add(child);
-  }
-  return false;
+/** Adds the omitted properties that `issues` may be about to `needed`. Returns whether any of them is new. */
+function addNeededKeys(needed: Map<object, Set<string>>, message: unknown, issues: Issues): boolean {
+  let hasGrown = false;
+  const add = (object: object, key: string): void => {
+    const keys = needed.get(object) ?? new Set();
+    hasGrown ||= !keys.has(key);
+    needed.set(object, keys.add(key));
+  };
+  for (const object of valuesConcerned(message, issues, add) as object[])
+    for (const key of omittedKeys.get(object) ?? []) add(object, key);
+  return hasGrown;
+}
+
+type OnOmittedKey = (object: object, key: string) => void;
+
+/** The values that `issues` are about, and all values inside them. Each is visited once, however many issues it has. */
+function valuesConcerned(message: unknown, issues: Issues, onOmittedKey?: OnOmittedKey): unknown[] {
+  const values = new Set(issues.map((issue) => valueAt(message, issue, onOmittedKey)));
+  for (const value of values) for (const child of childrenOf(value)) values.add(child);
+  return [...values];
 }
 
 /** The value that an issue is about, or else the innermost value on its path. */
-function valueAt(message: unknown, { path = [] }: StandardIssue): unknown {
+function valueAt(message: unknown, { path = [] }: StandardIssue, onOmittedKey?: OnOmittedKey): unknown {
   let value = message;
   for (const part of path) {
     const key = typeof part === "object" ? part?.key : part;
     // Validators differ in how they name the items of a `Map` or `Set`.
-    if (!(Array.isArray(value) || isPlain(value)) || !Object.hasOwn(value, key)) break;
+    if (!Array.isArray(value) && !isPlain(value)) break;
+    if (!Object.hasOwn(value, key)) {
+      if (omittedKeys.get(value)?.includes(key as string) !== true) break;
+      onOmittedKey?.(value, key as string);
+      return undefined;
+    }
     value = (value as Record<PropertyKey, unknown>)[key];
   }
   return value;
 }
 
-function lose(value: unknown, loss: Loss): unknown {
-  if (loss === "bigint" && isSmallBigint(value)) return Number(value);
-  const copy = (child: unknown): unknown => lose(child, loss);
+/** Each form is a copy, since a validator may change or freeze its input. */
+function copyForm(value: unknown, keys: KeysByObject, usesNumbers: boolean): unknown {
+  if (usesNumbers && isSmallBigint(value)) return Number(value);
+  const copy = (child: unknown): unknown => copyForm(child, keys, usesNumbers);
   if (Array.isArray(value)) return value.map(copy);
   if (value instanceof Map || value instanceof Set) {
     const items = [...value].map(copy);
@@ -92,8 +140,8 @@ function lose(value: unknown, loss: Loss): unknown {
   }
   if (!isPlain(value)) return value;
   const result = {};
-  for (const [key, member] of Object.entries(value))
-    if (member !== undefined || loss !== "undefined") setOwn(result, key, copy(member));
+  for (const [key, member] of Object.entries(value)) setOwn(result, key, copy(member));
+  for (const key of keys.get(value) ?? []) setOwn(result, key, undefined);
   return result;
 }
 

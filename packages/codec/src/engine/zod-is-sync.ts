@@ -1,3 +1,5 @@
+import { classNameOf } from "../bytes/codec-error.ts";
+
 /** Zod's kinds of schemas and checks that never wait for a promise, unless one of their parts does. */
 const syncKinds: ReadonlySet<unknown> = /* @__PURE__ */ new Set(
   `string number bigint boolean date null undefined any unknown never literal enum object array tuple record map
@@ -13,13 +15,25 @@ type Fields = Readonly<Record<PropertyKey, unknown>>;
 
 /** Whether a Zod schema certainly validates synchronously: it has no refinement, transform or unknown part. */
 export function isSyncZod(schema: object): boolean {
+  return everyDefinition(schema, (def) => {
+    // Zod 3 has names such as `ZodString`.
+    const zod3Kind = (def["typeName"] as string | undefined)?.replace("Zod", "").toLowerCase();
+    return syncKinds.has(zod3Kind ?? def["check"] ?? def["type"]);
+  });
+}
+
+/** Whether no `refine` or `transform` of a Zod schema is declared `async`. Other functions may still return promises. */
+export function lacksAsyncFunctions(schema: object): boolean {
+  return everyDefinition(schema, (def) => classNameOf(def["fn"] ?? def["transform"]) !== "AsyncFunction");
+}
+
+/** Whether all parts of a Zod schema pass `test`. False if they cannot all be visited. */
+function everyDefinition(schema: object, test: (def: Fields) => boolean): boolean {
   const definitions = new Set([definitionOf(schema) ?? {}]);
   try {
     for (const def of definitions) {
-      // Zod 3 has names such as `ZodString`, and a function that returns the shape.
-      const kind =
-        (def["typeName"] as string | undefined)?.replace("Zod", "").toLowerCase() ?? def["check"] ?? def["type"];
-      if (definitions.size > maxParts || !syncKinds.has(kind)) return false;
+      if (definitions.size > maxParts || !test(def)) return false;
+      // In Zod 3, a function returns the shape.
       const shape = (typeof def["shape"] === "function" ? def["shape"]() : (def["shape"] ?? {})) as Fields;
       // Reading `defaultValue` would call the user's function.
       const members = Object.keys(def).flatMap((key) => (key === "defaultValue" ? [] : def[key]));

@@ -9,6 +9,7 @@ import { rejectLoneSurrogates } from "../bytes/text-encodings.ts";
 import { defineOwn, getOwn, setOwn } from "../engine/own-properties.ts";
 import { isNullAbsent, type LeafType, type Schema, type TypeGraph } from "../engine/schema.ts";
 import { maxDepth } from "../engine/state.ts";
+import { recordOmittedKey } from "../engine/value-forms.ts";
 import { recordPairs } from "../engine/values.ts";
 import { itemsOf, toContainer, type TypedArrayName } from "../formats/containers.ts";
 import { copyDefault } from "../engine/copy-default.ts";
@@ -16,7 +17,7 @@ import { toTimestamp } from "../kinds/message.ts";
 import type { StructDef } from "../kinds/struct.ts";
 import type { UnionDef } from "../kinds/union.ts";
 import { toBase64 } from "./base64.ts";
-import { type Convert, leafConverter, readBytes } from "./leaves.ts";
+import { type Convert, leafConverter, omitted, readBytes } from "./leaves.ts";
 
 type SchemaOf<T> = Extract<Schema, { readonly type: T }>;
 type Members = Record<string, unknown>;
@@ -29,19 +30,26 @@ export interface TypedInput {
   checkKeys(object: object, names: readonly string[]): void;
 }
 
+/** The conversion of values of type `any`. */
+interface AnyValues {
+  readonly convert: Convert;
+  /** Whether the `undefined` values of a `record(any)` are written. By default their keys are omitted. */
+  readonly writesUndefined?: boolean;
+}
+
 /**
  * Creates the converter of a type, from JSON if `isRead` and to JSON otherwise. It throws a `Fault`.
  *
- * @param convertAny converts the values of type `any`. Default: they must be plain JSON
+ * @param anyValues converts the values of type `any`. Default: they must be plain JSON
  */
-export function jsonConverter(graph: TypeGraph, isRead: boolean, typed?: TypedInput, convertAny?: Convert): Convert {
+export function jsonConverter(graph: TypeGraph, isRead: boolean, typed?: TypedInput, anyValues?: AnyValues): Convert {
   /** Whether the JSON may come from another version of the contract. */
   const evolves = isRead && typed === undefined;
   const known = new Map<Schema, Convert>();
   return converterOf(graph.schema);
 
   function converterOf(schema: Schema): Convert {
-    if (schema === "any" && convertAny !== undefined) return convertAny;
+    if (schema === "any" && anyValues !== undefined) return anyValues.convert;
     if (typeof schema === "string") {
       const leaf = leafConverter(schema, isRead, graph.acceptsNumbers);
       return typed?.leaf(schema, leaf) ?? leaf;
@@ -111,7 +119,10 @@ export function jsonConverter(graph: TypeGraph, isRead: boolean, typed?: TypedIn
       keys.forEach((key, i) => {
         try {
           rejectLoneSurrogates(key);
-          setOwn(result, key, convert(values[i], depth));
+          const member = convert(values[i], depth);
+          if (isRead && member === undefined) recordOmittedKey(result, key);
+          else if (values[i] === undefined && anyValues?.writesUndefined !== true) omitted.count++;
+          else setOwn(result, key, member);
         } catch (error) {
           throw withSegment(error, fieldSegment(key));
         }

@@ -1,11 +1,10 @@
 /** The JSON of messages whose type does not say which values are dates, bigints and so on (docs/json.md). */
 import { Fault } from "../bytes/fault.ts";
 import { childrenOf, type TypeGraph } from "../engine/schema.ts";
-import { markLoss } from "../engine/value-forms.ts";
+import { markBigints, markOmittedKeys } from "../engine/value-forms.ts";
 import { jsonConverter } from "./converter.ts";
 import { createJsonCodec, graphOf, type JsonCodec, type JsonText, parseJson, strictText } from "./json-codec.ts";
-import { omitted } from "./leaves.ts";
-import { type Found, readTyped, writeValue } from "./typed-values.ts";
+import { type Found, readTyped, type Tagging, writeValue } from "./typed-values.ts";
 
 /** Starts a text that has tags. It is the record separator of RFC 7464, which no JSON parser accepts. */
 export const typedMark = "\x1e";
@@ -16,15 +15,25 @@ export interface JsonVariants {
   readonly isUntyped: boolean;
   /** Writes dates, bigints and so on as strings and arrays, without tags. */
   readonly plain: JsonCodec;
-  /** Writes {@link typedMark} and tags if the value needs them, and reads text with or without the mark. */
+  /**
+   * Writes {@link typedMark} and tags if the value needs them, and reads text with or without the mark. Omits
+   * `undefined` properties, except in a message that was passed to {@link keepUndefined}.
+   */
   readonly typed: JsonCodec;
-  /** Like `typed`, but omits `undefined` properties if nothing else needs a tag, so that earlier servers can read it. */
+  /** Like `typed`, but a text that has tags anyway also tags `undefined` properties, which the server's schema may need. */
   readonly request: JsonCodec;
   /** Reads text that has tags, but lacks the mark. */
   readonly unmarked: JsonCodec;
 }
 
 const known = /* @__PURE__ */ new WeakMap<object, JsonVariants>();
+const messagesKeepingUndefined = /* @__PURE__ */ new WeakSet<object>();
+
+/** Makes typed JSON tag the `undefined` properties of a reply, because its schema requires the keys. Returns `message`. */
+export function keepUndefined(message: unknown): unknown {
+  if (typeof message === "object" && message !== null) messagesKeepingUndefined.add(message);
+  return message;
+}
 
 /** Returns the JSON codecs of a message type: a codec, a Standard Schema, or `undefined` for any value. Cached. */
 export function jsonVariants(source: unknown): JsonVariants {
@@ -43,25 +52,33 @@ function createVariants(source: object | undefined): JsonVariants {
     return { isUntyped, plain: codec, typed: codec, request: codec, unmarked: codec };
   }
   const readTags = tagReader(graph, source !== undefined && !("~def" in source));
-  const writer = (isTyped: boolean, keepsUndefined: boolean): JsonText["write"] => {
-    const convert = jsonConverter(graph, false, undefined, (value) => writeValue(value, isTyped));
-    return (value) => {
+  const converting = (tagging: Tagging): JsonText["write"] => {
+    const convert = jsonConverter(graph, false, undefined, {
+      convert: (value) => writeValue(value, tagging),
+      writesUndefined: tagging === "all",
+    });
+    return (value) => (tagging === "none" ? "" : typedMark) + (JSON.stringify(convert(value, 0)) ?? "");
+  };
+  const strictOr =
+    (fallback: JsonText["write"]): JsonText["write"] =>
+    (value) => {
       try {
-        const before = omitted.count;
-        const text = strict.write(value);
-        if (!keepsUndefined || omitted.count === before) return text;
+        return strict.write(value);
       } catch (error) {
         if (!(error instanceof Fault)) throw error;
+        return fallback(value);
       }
-      return (isTyped ? typedMark : "") + (JSON.stringify(convert(value, 0)) ?? "");
     };
-  };
+  const writeAll = converting("all");
+  const writeTypes = strictOr(converting("types"));
+  const write = (value: unknown): string =>
+    messagesKeepingUndefined.has(value as object) ? writeAll(value) : writeTypes(value);
   const read = (text: string): unknown => (text[0] === typedMark ? readTags(text.slice(1)) : strict.read(text));
   return {
     isUntyped,
-    plain: createJsonCodec(source, { ...strict, write: writer(false, false) }),
-    typed: createJsonCodec(source, { ...strict, read, write: writer(true, true) }),
-    request: createJsonCodec(source, { ...strict, read, write: writer(true, false) }),
+    plain: createJsonCodec(source, { ...strict, write: strictOr(converting("none")) }),
+    typed: createJsonCodec(source, { ...strict, read, write }),
+    request: createJsonCodec(source, { ...strict, read, write: strictOr(writeAll) }),
     unmarked: createJsonCodec(source, { ...strict, read: readTags }),
   };
 }
@@ -69,17 +86,11 @@ function createVariants(source: object | undefined): JsonVariants {
 /** @param isValidated whether the type is a Standard Schema, whose validator chooses between the forms of a message */
 function tagReader(graph: TypeGraph, isValidated: boolean): JsonText["read"] {
   let found: Found;
-  const convert = jsonConverter(graph, true, undefined, (json) => readTyped(json, found));
+  const convert = jsonConverter(graph, true, undefined, { convert: (json) => readTyped(json, found) });
   return (text) => {
-    const own = (found = {
-      keepsBigints: isValidated,
-      hasSmallBigint: false,
-      hasUndefined: false,
-      hasOtherType: false,
-    });
+    const own = (found = { keepsBigints: isValidated, hasSmallBigint: false, hasUndefined: false });
     const value = convert(parseJson(text), 0);
-    if (own.hasSmallBigint) return markLoss(value, "bigint");
-    const isLossy = own.hasUndefined && !own.hasOtherType && typeof value === "object";
-    return isLossy ? markLoss(value, "undefined") : value;
+    if (own.hasUndefined) markOmittedKeys(Object(value) as object);
+    return own.hasSmallBigint ? markBigints(value) : value;
   };
 }

@@ -11,10 +11,10 @@ import {
 import { expected, fail, withSegment } from "../bytes/fault.ts";
 import { cborMaxBignumBytes } from "../cbor/cbor-tags.ts";
 import { setOwn } from "../engine/own-properties.ts";
-import { isSmallBigint } from "../engine/value-forms.ts";
+import { isSmallBigint, recordOmittedKey } from "../engine/value-forms.ts";
 import { isBytes, toMs } from "../engine/values.ts";
 import { toBase64 } from "./base64.ts";
-import { checkNesting, nonFinite, readBytes, readDate } from "./leaves.ts";
+import { checkNesting, nonFinite, omitted, readBytes, readDate } from "./leaves.ts";
 
 type Members = Record<string, unknown>;
 
@@ -36,12 +36,15 @@ export function withFiles<T>(list: unknown[], convert: () => T): T {
 }
 
 /**
- * Converts a value to data that `JSON.stringify` writes. A type that JSON lacks gets the form that its codec gives it.
- *
- * @param isTyped whether that form is wrapped in a tag, as in `{ "$date": "2030-01-31T12:00:00.000Z" }`
+ * Which values are wrapped in a tag, as in `{ "$date": "2030-01-31T12:00:00.000Z" }`: none, those of the types that JSON
+ * lacks, or also `undefined` properties, which are otherwise omitted.
  */
-export function writeValue(value: unknown, isTyped: boolean, depth = 0, outer?: unknown): unknown {
+export type Tagging = "none" | "types" | "all";
+
+/** Converts a value to data that `JSON.stringify` writes. A type that JSON lacks gets the form that its codec gives it. */
+export function writeValue(value: unknown, tagging: Tagging, depth = 0, outer?: unknown): unknown {
   if (typeof value === "string" || typeof value === "boolean" || value === null || Number.isFinite(value)) return value;
+  const isTyped = tagging !== "none";
   const tag = (name: string, json: unknown): unknown => (isTyped ? { [name]: json } : json);
   if (value === undefined) return tag("$undefined", isTyped || undefined);
   if (typeof value === "number") return tag("$number", String(value));
@@ -50,7 +53,7 @@ export function writeValue(value: unknown, isTyped: boolean, depth = 0, outer?: 
   const kind = classNameOf(value);
   if (kind === "Date") return tag("$date", new Date(toMs(value)).toISOString());
   const landmark = checkNesting(value, depth, outer);
-  const write = (child: unknown): unknown => writeValue(child, isTyped, depth + 1, landmark);
+  const write = (child: unknown): unknown => writeValue(child, tagging, depth + 1, landmark);
   if (Array.isArray(value)) return mapItems(value, write);
   if (kind === "Set") return tag("$set", mapItems([...(value as Set<unknown>)], write));
   if (kind === "Map") {
@@ -65,7 +68,9 @@ export function writeValue(value: unknown, isTyped: boolean, depth = 0, outer?: 
       ? tag("$file", files.push(value) - 1)
       : fail("type", `only a fetch client's request can hold a ${kind}`);
   if (kind !== "Object") fail("type", `JSON cannot represent ${describeValue(value)} without a schema`);
-  const members = mapMembers(value as Members, write);
+  const writeMember = (member: unknown): unknown =>
+    member === undefined && tagging !== "all" ? undefined : write(member);
+  const members = mapMembers(value as Members, writeMember, () => omitted.count++);
   return tagOf(members) === undefined ? members : tag("$object", members);
 }
 
@@ -75,8 +80,6 @@ export interface Found {
   readonly keepsBigints: boolean;
   hasSmallBigint: boolean;
   hasUndefined: boolean;
-  /** Whether the message has a tag other than `$undefined` and `$object`. */
-  hasOtherType: boolean;
 }
 
 /** Converts parsed JSON with tags to a value. Obeys the limits on depth and decoded size. */
@@ -85,7 +88,6 @@ export function readTyped(json: unknown, found: Found, depth = 0): unknown {
   const tag = Array.isArray(json) ? undefined : tagOf(json);
   const content = tag === undefined ? json : (json as Members)[tag];
   if (tag === "$undefined") return void (found.hasUndefined = true);
-  if (tag !== undefined && tag !== "$object") found.hasOtherType = true;
   chargeMemory(objectWords);
   if (tag === "$date") return readDate(content);
   if (tag === "$bytes") return readBytes(content);
@@ -98,7 +100,8 @@ export function readTyped(json: unknown, found: Found, depth = 0): unknown {
   if (tag === "$set" || tag === "$map") return readCollection(content, tag === "$map", read);
   if (tag !== undefined && tag !== "$object") expected("a known type", tag);
   if (classNameOf(content) !== "Object") expected("object", content);
-  return mapMembers(content as Members, (member) => (chargeMemory(propertyWords), read(member)));
+  const readMember = (member: unknown): unknown => (chargeMemory(propertyWords), read(member));
+  return mapMembers(content as Members, readMember, recordOmittedKey);
 }
 
 /** Each file is read once. Otherwise a small message could make a handler read one large file thousands of times. */
@@ -149,11 +152,20 @@ function mapItems(items: readonly unknown[], convert: (item: unknown) => unknown
   return result;
 }
 
-function mapMembers(object: Members, convert: (member: unknown) => unknown): Members {
+/** Converts each property of an object. A property that converts to `undefined` is omitted, and passed to `onOmitted`. */
+function mapMembers(
+  object: Members,
+  convert: (member: unknown) => unknown,
+  onOmitted: (result: Members, key: string) => void,
+): Members {
   const result = {};
   let key = "";
   try {
-    for (key of Object.keys(object)) setOwn(result, key, convert(object[key]));
+    for (key of Object.keys(object)) {
+      const member = convert(object[key]);
+      if (member === undefined) onOmitted(result, key);
+      else setOwn(result, key, member);
+    }
   } catch (error) {
     throw withSegment(error, fieldSegment(key));
   }

@@ -8,7 +8,7 @@ import { fail } from "../bytes/fault.ts";
 import type { Node } from "../engine/node.ts";
 import { type DecodeState, type EncodeState, writeVarint } from "../engine/state.ts";
 import type { CodecFor } from "../engine/types.ts";
-import { markLoss } from "../engine/value-forms.ts";
+import { markBigints } from "../engine/value-forms.ts";
 import type { Writer } from "../bytes/writer.ts";
 
 /** Options of {@link cbor}. */
@@ -107,7 +107,7 @@ export const any: CodecFor<unknown> = /* @__PURE__ */ makeCodec<CodecFor<unknown
 
 /**
  * {@link any} for a whole message of a Standard Schema. A small bigint is sent as a bignum, and decodes to a bigint;
- * `any` reads the same bytes as a number. Decoded messages are for `runSchema` or `exactForm`.
+ * `any` reads the same bytes as a number. Decoded messages are for `runSchema` or `unbox`.
  */
 export const exactAny: CodecFor<unknown> = /* @__PURE__ */ makeCodec<CodecFor<unknown>>({
   kind: "any",
@@ -124,7 +124,7 @@ function decodeExact(from: DecodeState): unknown {
   smallBignums.areKept = true;
   try {
     const value = decodeAny(from, from.end, from.views);
-    return smallBignums.count === before ? value : markLoss(value, "bigint");
+    return smallBignums.count === before ? value : markBigints(value);
   } finally {
     smallBignums.areKept = false;
   }

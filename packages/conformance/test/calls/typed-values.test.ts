@@ -24,7 +24,7 @@ import { failure } from "../support/outcome.ts";
 import type { Untyped } from "../support/random-schemas.ts";
 
 const at = new Date("2030-01-31T12:00:00.000Z");
-const rich = { at, id: 2n ** 60n, map: new Map([[1, at]]), set: new Set(["a"]), data: Uint8Array.of(1), no: undefined };
+const rich = { at, id: 2n ** 60n, map: new Map([[1, at]]), set: new Set(["a"]), data: Uint8Array.of(1) };
 const plain = { at: at.toJSON(), id: String(rich.id), map: [[1, at.toJSON()]], set: ["a"], data: "AQ==" };
 const typed = { "content-type": "application/vnd.pipit+json; type=pipit" };
 
@@ -56,7 +56,7 @@ function withCurl(method: Untyped, use: (post: Post) => Promise<void>, handler?:
 test("an untyped method gives on every transport what CBOR gives", () =>
   withMethod(unary(), async (call, transport) => {
     const url = new URL("https://app.example/");
-    for (const value of [rich, at, 7n, [undefined, NaN, -Infinity], { a: { b: undefined } }, { $date: "x" }, { url }]) {
+    for (const value of [rich, at, 7n, [undefined, NaN, -Infinity], { $date: "x" }, { url }]) {
       assert.deepEqual(await call(value), any.decode(any.encode(value)), transport);
     }
     const named = Object.defineProperty({ at }, "__proto__", { value: { $set: [] }, enumerable: true });
@@ -79,11 +79,6 @@ test("a small bigint stays a number for schemas that took it as one", () => {
     assert.equal((await failure(call({ n: 1, u: 2, c: 3n, big: 4 }))).code, "invalid_argument");
   });
 });
-
-test("an undefined property that a schema rejects is absent over JSON, as in version 1.0", () =>
-  withMethod(unary(v.strictObject({ a: v.exactOptional(v.string()) }), z.unknown()), async (call, transport) => {
-    if (/http|fetch/.test(transport)) assert.deepEqual(await call({ a: undefined, b: undefined }), {});
-  }));
 
 test("a bigint does not make a refinement run twice", async () => {
   let runs = 0;
@@ -182,7 +177,7 @@ test("tags create only the listed types, within the limits", () =>
     const listed = {
       "content-type": 'application/json; type="pipit:/a,/__proto__/b,/constructor/prototype/b,/a/0,/c"',
     };
-    assert.deepEqual((await post('{"a":[1]}', listed)).json, { a: [1], c: { $undefined: true } });
+    assert.deepEqual((await post('{"a":[1]}', listed)).json, { a: [1] });
     assert.ok(!("b" in {}));
   }));
 

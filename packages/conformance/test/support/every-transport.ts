@@ -17,6 +17,21 @@ export interface Setup {
 /** The methods of a contract that is made at run time. */
 export type Caller = Readonly<Record<string, (request?: unknown, options?: object) => never>>;
 
+/** Whether a transport of {@link overEveryTransport} sends JSON. */
+export function isJson(transport: string): boolean {
+  return transport === "http()" || transport === "fetch";
+}
+
+/** Copies a value without its `undefined` properties, at any depth. */
+export function withoutUndefined(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(withoutUndefined);
+  if (value instanceof Set) return new Set([...value].map(withoutUndefined));
+  if (value instanceof Map) return new Map([...value].map(withoutUndefined) as [unknown, unknown][]);
+  if (Object.prototype.toString.call(value) !== "[object Object]") return value;
+  const entries = Object.entries(value as object).filter(([, member]) => member !== undefined);
+  return Object.fromEntries(entries.map(([key, member]) => [key, withoutUndefined(member)]));
+}
+
 const host = "127.0.0.1";
 
 /** Serves a contract on real sockets, and runs `use` with each of Pipit's clients that carry JavaScript values. */

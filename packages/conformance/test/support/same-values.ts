@@ -3,7 +3,7 @@ import { inspect } from "node:util";
 import * as fc from "fast-check";
 import { clientStream, issuesOf, serverStream, service, unary } from "pipit";
 import { z } from "zod";
-import { overEveryTransport } from "./every-transport.ts";
+import { isJson, overEveryTransport, withoutUndefined } from "./every-transport.ts";
 import { collect, failure } from "./outcome.ts";
 import { type Type, typesWithValues, type Untyped } from "./random-schemas.ts";
 
@@ -12,7 +12,8 @@ const count = Number(process.env["RUNS"] ?? 60);
 
 /**
  * Sends random values of random schemas over every transport, as a request, a reply, a stream item and an error's data.
- * Each must arrive as the validator parses it locally, or be rejected with the validator's issues.
+ * Each must arrive as the validator parses it locally, or be rejected with the validator's issues. Over JSON, that
+ * is the value without its `undefined` properties, if the validator accepts it so.
  */
 export async function assertSameValues(schemaOf: (type: Type) => Untyped): Promise<void> {
   const samples = fc.sample(typesWithValues, { seed, numRuns: count });
@@ -32,13 +33,20 @@ export async function assertSameValues(schemaOf: (type: Type) => Untyped): Promi
     methods[`upload${i}`] = clientStream(schema, z.void());
     handlers[`upload${i}`] = async (items: AsyncIterable<unknown>) =>
       void received.push(...(await collect(items)).items);
-    return { type, value, local: schema["~standard"].validate(structuredClone(value)) };
+    const parse = (given: unknown): Untyped => schema["~standard"].validate(structuredClone(given));
+    return { type, value, local: parse(value), absent: parse(withoutUndefined(value)) };
   });
   const invalidCount = cases.filter(({ local }) => local.issues !== undefined).length;
   assert.ok(invalidCount > 0 && invalidCount < count / 2, `${invalidCount} of ${count} values are invalid`);
 
   await overEveryTransport({ contract: service("values.Random", methods), handlers }, async (client, transport) => {
-    async function check(call: (name: string, request?: unknown) => Untyped, value: unknown, local: Untyped) {
+    async function check(call: (name: string, request?: unknown) => Untyped, { value, ...parsed }: Untyped) {
+      const needsKeys = isJson(transport) && parsed.absent.issues !== undefined;
+      const local = isJson(transport) && !needsKeys ? parsed.absent : parsed.local;
+      // The receiver's validator has checked the keys that it needs. Other `undefined` properties may be absent.
+      const comparable = needsKeys ? withoutUndefined : (one: unknown): unknown => one;
+      const assertSame = (actual: unknown, wanted: unknown): void =>
+        assert.deepEqual(comparable(actual), comparable(wanted));
       received = [];
       if (local.issues !== undefined) {
         const error = await failure(call("send", value));
@@ -53,19 +61,20 @@ export async function assertSameValues(schemaOf: (type: Type) => Untyped): Promi
       }
       const expected: unknown = local.value;
       await call("send", value);
-      assert.deepEqual(received, [expected]);
-      assert.deepEqual(await call("get"), expected);
-      assert.deepEqual((await failure(call("fail"))).data, expected);
+      assertSame(received, [expected]);
+      assertSame(await call("get"), expected);
+      assertSame((await failure(call("fail"))).data, expected);
       if (transport === "UDP") return;
-      assert.deepEqual(await collect(call("watch", value)), { items: [expected, expected], error: undefined });
-      assert.deepEqual(received, [expected, expected]);
+      assertSame(await collect(call("watch", value)), { items: [expected, expected], error: undefined });
+      assertSame(received, [expected, expected]);
       // fetch cannot stream requests, and http() may drop an `undefined` property from a streamed request.
       if (transport === "fetch" || (transport === "http()" && /: undefined/.test(show(value)))) return;
       await call("upload", [value]);
-      assert.deepEqual(received, [expected, expected, expected]);
+      assertSame(received, [expected, expected, expected]);
     }
-    for (const [i, { type, value, local }] of cases.entries()) {
-      await check((name, request) => (client[name + i] as Untyped)(request), value, local).catch((cause: unknown) => {
+    for (const [i, one] of cases.entries()) {
+      const { type, value } = one;
+      await check((name, request) => (client[name + i] as Untyped)(request), one).catch((cause: unknown) => {
         throw new Error(`${transport}, SEED=${seed}: ${show(value)} as ${JSON.stringify(type)}`, { cause });
       });
     }

@@ -1,5 +1,5 @@
 import { any, CodecError, type EncodeOptions, Reader } from "@pipit/codec";
-import { plainCopy, exactAny, unmark } from "@pipit/codec/internal";
+import { plainCopy, exactAny, keepBigints } from "@pipit/codec/internal";
 import type { Method } from "./contract.ts";
 import { RpcError } from "../errors/rpc-error.ts";
 import { decodeMessage, type MessageType, typesOf } from "./message-type.ts";
@@ -29,7 +29,7 @@ export function encodeMessage(method: Method, part: MessagePart, value: unknown,
  * @throws RpcError `internal` if the bytes are not a valid message of this method
  */
 export function decodeMessageBytes(method: Method, part: MessagePart, bytes: Uint8Array): unknown {
-  return unmark(decodeUnvalidated(method, part, bytes));
+  return keepBigints(decodeUnvalidated(method, part, bytes));
 }
 
 function decodeUnvalidated(method: Method, part: MessagePart, bytes: Uint8Array): unknown {

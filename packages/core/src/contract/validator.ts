@@ -4,10 +4,12 @@ import {
   issuePath,
   runSchemas,
   type Validation,
-  exactForm,
-  lossOf,
+  hasBigints,
+  keepBigints,
   needsBigint,
-  unmark,
+  type Timing,
+  timingOf,
+  unbox,
 } from "@pipit/codec/internal";
 import type { MessageSource } from "./contract.ts";
 import { maxIssues } from "../errors/validation-issues.ts";
@@ -23,6 +25,11 @@ export interface Validator {
    * @throws what the schema throws
    */
   validate(value: unknown, canWait?: boolean): Validation;
+  /**
+   * Whether the schema is known to be synchronous. If its definition does not say, as with Zod's transforms, it must
+   * have accepted a value, and never have returned a promise.
+   */
+  isSynchronous(): boolean;
 }
 
 const acceptsAll: StandardSchemaV1 = {
@@ -37,12 +44,22 @@ export function validatorOf(source: unknown): Validator | undefined {
     : { codec: acceptsAll, schemas: [source as StandardSchemaV1] };
   if (checks === undefined) return undefined;
   const { codec, schemas } = checks;
+  let hasAccepted = false;
+  let hasWaited = false;
   function validate(value: unknown, canWait?: boolean): Validation {
     // Only the schemas of requests may have side effects.
-    const isExact = canWait === true && lossOf(value) === "bigint" && needsBigint(schemas, exactForm(value));
-    return runSchemas(schemas, isExact ? unmark(value) : value, canWait);
+    const isExact = canWait === true && hasBigints(value) && needsBigint(schemas, unbox(value));
+    const result = runSchemas(schemas, isExact ? keepBigints(value) : value, canWait);
+    if (result instanceof Promise) hasWaited = true;
+    else hasAccepted ||= result.issues === undefined;
+    return result;
   }
-  return { unvalidated: codec as MessageSource, validate };
+  let timings: readonly Timing[] | undefined;
+  function isSynchronous(): boolean {
+    timings ??= schemas.map(timingOf);
+    return !hasWaited && timings.every((timing) => timing === "sync" || (timing === "unknown" && hasAccepted));
+  }
+  return { unvalidated: codec as MessageSource, validate, isSynchronous };
 }
 
 /** Whether a message type is a codec with its own encoding, rather than a Standard Schema, which is sent as CBOR. */

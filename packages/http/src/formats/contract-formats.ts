@@ -9,7 +9,7 @@ import { mediaTypeOf } from "../rules/headers.ts";
 import {
   hasUntypedMessages,
   parseTypedParameter,
-  restoreUndefined,
+  recordUndefined,
   stringifyRequest,
   typedMediaType,
 } from "../rules/typed-json.ts";
@@ -60,7 +60,7 @@ export function serverFormat(method: Method, contentType: string | undefined, is
   if (!list || streamsInput(method) || "~def" in Object(method.request)) return format;
   const request: MessageFormat = {
     encodeTo: (writer, value) => typed.request.encodeTo(writer, value),
-    decodeFrom: (reader) => restoreUndefined(plain.request.decodeFrom(reader), list),
+    decodeFrom: (reader) => recordUndefined(plain.request.decodeFrom(reader), list),
   };
   return { ...typed, request };
 }

@@ -1,5 +1,12 @@
 /* How Pipit's clients and servers negotiate JSON with type tags: docs/json.md, "Typed JSON". */
-import { classNameOf, jsonVariants, markLoss, omitted, setOwn, typedMark } from "@pipit/codec/internal";
+import {
+  classNameOf,
+  jsonVariants,
+  markOmittedKeys,
+  omitted,
+  recordOmittedKey,
+  typedMark,
+} from "@pipit/codec/internal";
 import type { Method } from "@pipit/core";
 
 /** The media type of a unary request that has tags. Servers that cannot read tags reject it. */
@@ -64,8 +71,11 @@ function escapeKey(key: string): string {
   return key.replace(/[^\w-]/g, (unit) => `.${unit.charCodeAt(0).toString(16).padStart(4, "0")}`);
 }
 
-/** Adds the listed `undefined` properties to a decoded request. Never replaces a value, and ignores invalid paths. */
-export function restoreUndefined(request: unknown, list: string): unknown {
+/**
+ * Records the listed `undefined` properties of a decoded request, which stay absent unless its schema needs them.
+ * Ignores invalid paths, and paths that have a value.
+ */
+export function recordUndefined(request: unknown, list: string): unknown {
   if (typeof request !== "object" || request === null || list.length > maxListLength) return request;
   for (const path of list.split(",")) {
     const [, ...keys] = path
@@ -76,7 +86,8 @@ export function restoreUndefined(request: unknown, list: string): unknown {
     for (const key of keys)
       parent = Object.hasOwn(Object(parent) as object, key) ? (parent as Members)[key] : undefined;
     if (last !== undefined && classNameOf(parent) === "Object" && !Object.hasOwn(parent as object, last))
-      setOwn(parent as Members, last, undefined);
+      recordOmittedKey(parent as object, last);
   }
-  return markLoss(request, "undefined");
+  markOmittedKeys(request);
+  return request;
 }

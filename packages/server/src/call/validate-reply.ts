@@ -1,8 +1,8 @@
 import { type IncomingCall, type Method, RpcError } from "@pipit/core";
 import { asReceived, describeIssues, messageOf, type Validator } from "@pipit/core/internal";
-import { requireSync } from "@pipit/codec/internal";
+import { keepUndefined, omitted, requireSync } from "@pipit/codec/internal";
 import type { HandlerEntry } from "./handler-table.ts";
-import { stripFields } from "../validation/strip-fields.ts";
+import { type Receiver, stripFields } from "../validation/strip-fields.ts";
 
 /** The call that sends a message. `ServerCall` imports this file, so it cannot be named here. */
 interface Sender {
@@ -57,8 +57,20 @@ function messageToSend(
     return result.value;
   };
   try {
-    return call.run(() => stripFields(message, { receive, validate }));
+    return call.run(() => strippedMessage(message, { receive, validate }));
   } catch (cause) {
     throw new InvalidReplyError(`Reply failed validation: ${messageOf(cause)}`, { cause });
+  }
+}
+
+/** Strips a message. JSON omits its `undefined` properties, unless the schema then rejects the message. */
+function strippedMessage(message: unknown, receiver: Receiver): unknown {
+  const omittedBefore = omitted.count;
+  try {
+    return stripFields(message, receiver);
+  } catch (error) {
+    if (omitted.count === omittedBefore) throw error;
+    const receive = (value: unknown): unknown => receiver.receive(keepUndefined(value));
+    return keepUndefined(stripFields(message, { ...receiver, receive }));
   }
 }

@@ -1,5 +1,5 @@
 import { any } from "@pipit/codec";
-import { lossOf, lossyForm } from "@pipit/codec/internal";
+import { completeForm, hasBigints } from "@pipit/codec/internal";
 import { encodeMessage, isRpcError, RpcError } from "@pipit/core";
 import { assertIdempotencyKey, describeValue, isThenable, methodPath } from "@pipit/core/internal";
 import { decodeAndCharge } from "../call/request-memory.ts";
@@ -84,10 +84,10 @@ function decode(call: ServerCall): DecodedRequest {
     // Without a key there is no retry to compare with, and a protocol with its own digest defines equality itself.
     const needsDigest = incoming.idempotencyKey !== undefined && incoming.requestDigest === undefined;
     if (!needsDigest) return { take: () => value, digest: undefined };
-    // Digests are stored, so they are those of the request as version 1.0 decoded it.
-    const lossy = lossyForm(value);
-    const lossyBytesDigest = lossOf(value) === "bigint" ? bytesDigest(lossy) : undefined;
-    return { take: () => value, digest: valueDigest(lossy), lossyBytesDigest };
+    if (!hasBigints(value)) return { take: () => value, digest: valueDigest(value) };
+    // Digests are stored, so they are those of the request as version 1.0 decoded it from CBOR.
+    const lossy = completeForm(value, "number");
+    return { take: () => value, digest: valueDigest(lossy), lossyBytesDigest: bytesDigest(lossy) };
   } catch (error) {
     const take = (): never => {
       throw error;

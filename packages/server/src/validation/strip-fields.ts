@@ -1,4 +1,4 @@
-import { formsOf, lossOf, unmark } from "@pipit/codec/internal";
+import { completeForm, hasForms } from "@pipit/codec/internal";
 import { contentOf, type Fields, isObject, isPlainObject, isSameValue } from "./same-value.ts";
 import { fieldsReadBy, plainGraph } from "./sendable-part.ts";
 import { isSentAsFields, type Part, readAll, TrackedMessage, without } from "./tracked-message.ts";
@@ -117,16 +117,15 @@ function searchFields(message: unknown, output: unknown, receiver: Receiver): un
   return stripped;
 }
 
-/** The receiver's copy of a message. If that has two forms, the one that the schema accepts. */
+/** The receiver's copy of a message. If that has several forms, one that the schema accepts. */
 function acceptedForm(message: unknown, receiver: Receiver): unknown {
   const received = receiver.receive(message);
-  if (lossOf(received) === undefined) return received;
-  const [first, second] = formsOf(received).map(unmark);
+  if (!hasForms(received)) return received;
   try {
-    receiver.validate(first);
-    return formsOf(receiver.receive(message))[0];
+    receiver.validate(completeForm(received, "number"));
+    return completeForm(received, "number");
   } catch {
-    return second;
+    return completeForm(received, "bigint");
   }
 }
 

@@ -1,0 +1,89 @@
+// Over JSON, an `undefined` property is absent unless its schema needs the key. Other transports carry it.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { any, checked, record, serverStream, service, struct, unary } from "pipit";
+import * as v from "valibot";
+import { z } from "zod";
+import { isJson, overEveryTransport, withoutUndefined } from "../support/every-transport.ts";
+import type { Untyped } from "../support/random-schemas.ts";
+
+const at = new Date(0);
+
+/** Sends a value as a request and as a reply. Over JSON, both must arrive as `overJson`. */
+function assertArrives(schema: Untyped, sent: unknown, overJson: unknown = withoutUndefined(sent)): Promise<void> {
+  const contract = service("values.Patch", { call: schema === undefined ? unary() : unary(schema, schema) });
+  let received: unknown;
+  const handlers = { call: (request: unknown) => ((received = request), sent) };
+  return overEveryTransport({ contract, handlers }, async (client: Untyped, transport) => {
+    const expected = isJson(transport) ? overJson : sent;
+    assert.deepEqual([await client.call(sent), received], [expected, expected], transport);
+  });
+}
+
+test("a partial update has no undefined property over JSON, whatever else it holds", async () => {
+  const Patch = z.object({ name: z.string(), email: z.string(), at: z.date(), id: z.bigint() }).partial();
+  for (const schema of [undefined, any, record(any), Patch, checked(any, Patch), v.record(v.string(), v.unknown())])
+    for (const more of [{ name: "Ada" }, { at }]) await assertArrives(schema, { ...more, email: undefined });
+  for (const schema of [Patch, Patch.or(z.string())]) await assertArrives(schema, { id: 7n, email: undefined });
+  await assertArrives(struct({ patch: any }), { patch: { at, email: undefined } });
+});
+
+test("undefined stays in arrays, Maps and Sets, and as a whole message", async () => {
+  const items = [undefined, { a: undefined }];
+  for (const schema of [undefined, z.unknown()]) {
+    await assertArrives(schema, { items, set: new Set(items), map: new Map(items.entries()) });
+    await assertArrives(schema, undefined);
+  }
+});
+
+test("an object does not become a tag by losing a property", () =>
+  assertArrives(undefined, [at, { $date: "soon", note: undefined }]));
+
+test("a schema gets the undefined properties that it requires, and no others", async () => {
+  const schemas = [
+    z.looseObject({ key: z.undefined(), email: z.string().optional(), id: z.bigint().optional() }),
+    v.looseObject({ key: v.undefined(), email: v.optional(v.string()), id: v.optional(v.bigint()) }),
+  ];
+  for (const schema of schemas)
+    for (const more of [{}, { at }, { id: 7n }])
+      await assertArrives(schema, { ...more, key: undefined, email: undefined }, { ...more, key: undefined });
+  const sent = { at, key: undefined };
+  for (const codec of [any, record(any)]) await assertArrives(checked(codec, schemas[0] as Untyped), sent, sent);
+  const rows = Array.from({ length: 400 }, () => sent);
+  await assertArrives(z.array(schemas[0] as Untyped), rows, rows);
+});
+
+test("an optional undefined property does not make a refinement run twice", () => {
+  let runs = 0;
+  const Form = z.strictObject({ name: z.string().refine(async (name) => (runs++, name !== "taken")) });
+  const setup = { contract: service("values.Form", { save: unary(Form, z.void()) }), handlers: { save() {} } };
+  return overEveryTransport(setup, async (client: Untyped, transport) => {
+    if (!isJson(transport)) return;
+    runs = 0;
+    await client.save({ name: "Ada", note: undefined });
+    await assert.rejects(client.save({ name: "taken", note: undefined }), { code: "invalid_argument" });
+    assert.equal(runs, 2);
+  });
+});
+
+test("replies and stream items do not tag the undefined properties that no schema needs", async () => {
+  const Row = z.object({ at: z.date(), a: z.string().optional(), b: z.string().default("") });
+  const row = { at, a: undefined, b: undefined };
+  for (const schema of [any, record(any), z.unknown(), Row] as Untyped[]) {
+    const contract = service("values.Rows", { get: unary(any, schema), watch: serverStream(any, schema) });
+    await overEveryTransport(
+      { contract, handlers: { get: () => row, watch: () => [row] } },
+      async (_, transport, url) => {
+        if (transport !== "fetch") return;
+        for (const [name, type, body] of [
+          ["get", "json", "1"],
+          ["watch", "connect+json", "\x00\x00\x00\x00\x011"],
+        ] as const) {
+          const headers = { "content-type": `application/${type}; type=pipit` };
+          const response = await fetch(`${url}/values.Rows/${name}`, { method: "POST", headers, body });
+          assert.match(await response.text(), /\{"at":\{"\$date":"[^"]+"\}\}/);
+        }
+      },
+    );
+  }
+});
