@@ -1,5 +1,16 @@
 import assert from "node:assert/strict";
-import { checked, type Interceptor, RpcError, type Server, service, string, struct, unary } from "pipit";
+import {
+  checked,
+  type Interceptor,
+  memoryReplyStore,
+  RpcError,
+  type Server,
+  service,
+  string,
+  struct,
+  unary,
+} from "pipit";
+import * as v from "valibot";
 import { z } from "zod";
 import { Probe } from "../support/contracts.ts";
 import { deferred, failure, outcome } from "../support/outcome.ts";
@@ -101,7 +112,7 @@ export const onceReplayGuarantee: Guarantee = (it) => {
     assert.deepEqual([code, handled], ["permission_denied", "maybe"]);
   });
 
-  it("a replay is not validated again, and an invalid request is never replayed", needs, async (world) => {
+  it("a refinement never rejects a replay, and an invalid request is never replayed", needs, async (world) => {
     const taken = new Set(["root"]);
     const seen: unknown[] = [];
     const Text = struct({ text: string });
@@ -117,6 +128,51 @@ export const onceReplayGuarantee: Guarantee = (it) => {
       assert.equal((await world.run(failure(take("root")))).code, "invalid_argument");
     }
     assert.deepEqual(seen, [{ text: "ada" }, { text: "ada" }]);
+  });
+
+  it("interceptors get a replay's message as a synchronous schema converts it", needs, async (world) => {
+    const schemas = [
+      z.object({ text: z.string().toUpperCase() }),
+      z.object({ text: z.string().transform((text) => text.toUpperCase()) }),
+      v.object({ text: v.pipe(v.string(), v.toUpperCase()) }),
+    ];
+    for (const schema of schemas) {
+      const { send, seen } = await serveChecked(world, schema);
+      assert.deepEqual([await send("a"), await send("a"), seen], ["A", "A", [{ text: "A" }, { text: "A" }]]);
+    }
+  });
+
+  it("a replay is validated once if interceptors read its message, and else not at all", needs, async (world) => {
+    for (const reads of [0, 2]) {
+      let runs = 0;
+      const { send } = await serveChecked(world, z.object({ text: z.string().refine(() => ++runs) }), { reads });
+      assert.deepEqual([await send("a"), await send("a"), runs], ["a", "a", reads === 0 ? 1 : 2]);
+    }
+  });
+
+  it("a replay runs no async refinement, and survives a schema that throws", needs, async (world) => {
+    let runs = 0;
+    const count = (): Promise<boolean> => Promise.resolve(++runs > 0);
+    const schemas = [
+      z.object({ text: z.string().toUpperCase().refine(count) }),
+      v.objectAsync({ text: v.pipeAsync(v.string(), v.toUpperCase(), v.checkAsync(count)) }),
+      z.object({ text: z.string().transform(() => (runs > 0 ? assert.fail("Used up") : (runs++, "A"))) }),
+    ];
+    for (const schema of schemas) {
+      runs = 0;
+      const { send, seen } = await serveChecked(world, schema);
+      assert.deepEqual([await send("a"), await send("a"), seen[1], runs], ["A", "A", { text: "a" }, 1]);
+    }
+  });
+
+  it("a replay on another server runs no async refinement that its calls have skipped", needs, async (world) => {
+    let runs = 0;
+    const schema = z.object({ text: z.literal("skip").or(z.string().refine(async () => ++runs)) });
+    const replyStore = memoryReplyStore();
+    const first = await serveChecked(world, schema, { replyStore });
+    const second = await serveChecked(world, schema, { replyStore });
+    await second.send("skip");
+    assert.deepEqual([await first.send("a"), await second.send("a"), runs], ["a", "a", 1]);
   });
 
   it("a replay carries the trailers that an interceptor sets", { needs: ["once", "metadata"] }, async (world) => {
@@ -158,6 +214,25 @@ const requireKey: Interceptor = (request, next) => {
   if (request.metadata.text("x-key") !== "right") throw new RpcError("unauthenticated", "No key");
   return next(request);
 };
+
+/** Serves a `once` method that echoes its validated text, behind `reads` interceptors that record the message. */
+async function serveChecked(
+  world: World,
+  schema: Parameters<typeof checked>[1],
+  { reads = 1, replyStore = memoryReplyStore() } = {},
+): Promise<{ readonly send: (text: string) => Promise<string>; readonly seen: unknown[] }> {
+  const seen: unknown[] = [];
+  const Text = struct({ text: string });
+  const Echo = service(Probe.name, { once: unary(checked(Text, schema), Text, { idempotency: "once" }) });
+  const server = world.server({ replyStore }).handle(Echo, { once: (request) => request as { text: string } });
+  server.use((request, next) => next(request));
+  for (let i = 0; i < reads; i++)
+    server.use((request, next) => (seen.push(!request.streaming && request.message), next({ ...request })));
+  const client = world.client(await world.listen(server));
+  const send = async (text: string): Promise<string> =>
+    (await world.run(client.call(Probe.methods.once, { text }, { idempotencyKey: text }))).text;
+  return { send, seen };
+}
 
 interface Served {
   readonly server: Server;

@@ -15,7 +15,8 @@ interface RequestBase {
   readonly user?: unknown;
   /**
    * On a server: true for a duplicate of a `once` call. `next` then yields the stored reply or error instead of running
-   * the handler, and changes to that result are ignored. The request's `message` is decoded, but not validated.
+   * the handler, and changes to that result are ignored. `message` is validated when it is first read. It is only
+   * decoded if the schema may be asynchronous, or now rejects it.
    */
   readonly replay?: boolean | undefined;
 }

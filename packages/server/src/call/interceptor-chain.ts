@@ -30,13 +30,24 @@ export function intercept(call: ServerCall, input: unknown): Promise<Interceptor
   return runInterceptors(call.core.interceptors, request as InterceptorRequest, next, streams);
 }
 
-/** Runs a duplicate of a `once` call through the interceptors, with `answer` in place of the handler. */
+/**
+ * Runs a duplicate of a `once` call through the interceptors, with `answer` in place of the handler.
+ *
+ * @param readMessage called when an interceptor first reads `request.message`
+ */
 export function interceptReplay(
   call: ServerCall,
-  input: unknown,
+  readMessage: () => unknown,
   answer: () => Promise<unknown>,
 ): Promise<InterceptorReply> {
-  const request = Object.assign(new CallRequest(call, input, () => call.signal), { replay: true });
+  const request = Object.assign(new CallRequest(call, undefined, () => call.signal), { replay: true });
+  let message: { readonly value: unknown } | undefined;
+  Object.defineProperty(request, "message", {
+    get: () => (message ??= { value: readMessage() }).value,
+    set(value: unknown) {
+      message = { value };
+    },
+  });
   const next: Next = async (passed) => {
     assertInterceptor("request", passed);
     return replyOf(call, await answer());

@@ -1,3 +1,4 @@
+import { requireSync, unbox } from "@pipit/codec/internal";
 import {
   type Awaitable,
   decodeMessageBytes,
@@ -15,7 +16,7 @@ import { encodedMethod } from "../call/validate-reply.ts";
 import type { StoredReply } from "./reply-store.ts";
 
 /**
- * Answers a duplicate of a `once` call with the stored reply or error, without running validators or the handler.
+ * Answers a duplicate of a `once` call with the stored reply or error, without running the handler.
  *
  * @param stored a promise while the first attempt is still running. The duplicate holds a concurrency slot meanwhile
  * @param takeRequest returns the decoded request, or throws the decoding error
@@ -49,7 +50,7 @@ async function replayIntercepted(
   };
   let reply: InterceptorReply;
   try {
-    reply = await call.run(() => interceptReplay(call, decodedRequest(takeRequest), answer));
+    reply = await call.run(() => interceptReplay(call, messageReader(call, takeRequest), answer));
   } catch (thrown) {
     if (passed?.type !== "error" || isDenial(thrown, passed.code)) throw thrown;
     return endWithStored(call, passed);
@@ -59,13 +60,31 @@ async function replayIntercepted(
   endWithReply(call, ownReply);
 }
 
-/** The request for the interceptors; undefined if its codec rejects it, which must not cost a retry its reply. */
-function decodedRequest(takeRequest: () => unknown): unknown {
+/** Returns a function that gives interceptors the request: undefined if its codec rejects it, which is no error here. */
+function messageReader(call: ServerCall, takeRequest: () => unknown): () => unknown {
   try {
-    return takeRequest();
+    const decoded = takeRequest();
+    return () => validatedOrDecoded(call, decoded);
   } catch (error) {
     if (isRpcError(error) && isTemporary(error.code)) throw error;
-    return undefined;
+    return () => undefined;
+  }
+}
+
+/**
+ * Validates a duplicate, so that interceptors get the defaults and conversions that they got in the first attempt.
+ * Returns the decoded request if the schema may be asynchronous, or now fails, as a check for a free name would.
+ */
+function validatedOrDecoded(call: ServerCall, decoded: unknown): unknown {
+  const validator = call.entry.validators?.request;
+  const message = unbox(decoded);
+  if (validator?.isSynchronous() !== true) return message;
+  try {
+    const result = requireSync(call.run(() => validator.validate(decoded, true)));
+    return result.issues === undefined ? result.value : message;
+  } catch {
+    // A schema that throws must not cost a retry its reply either.
+    return message;
   }
 }
 
