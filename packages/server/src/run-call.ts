@@ -2,6 +2,7 @@ import { type InterceptorReply, RpcError, streamsOutput } from "@pipit/core";
 import { contextEnabled, isThenable, orEmptyStruct, runInContext, type Validator } from "@pipit/core/internal";
 import { decodeAndCharge, mustWaitToDecode, waitToDecode } from "./call/request-memory.ts";
 import { endStream, endWithReply, endWith } from "./call/end-call.ts";
+import { flushAtFirstWait } from "./call/flush-headers.ts";
 import { hasInterceptors, intercept, resultOf } from "./call/interceptor-chain.ts";
 import { ReplyPump } from "./call/reply-pump.ts";
 import { asUnhandled } from "./call/handler-error.ts";
@@ -148,7 +149,7 @@ function invokeInContext(call: ServerCall, input: unknown): unknown {
 }
 
 function invoke(call: ServerCall, input: unknown): unknown {
-  return hasInterceptors(call) ? intercept(call, input) : call.callHandler(input);
+  return hasInterceptors(call) ? intercept(call, input) : flushAtFirstWait(call, call.callHandler(input));
 }
 
 function pump(call: ServerCall, items: unknown): void {

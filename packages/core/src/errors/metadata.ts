@@ -134,7 +134,7 @@ export class Metadata implements Iterable<[string, string | Uint8Array]> {
   #own(name: string): Map<string, Value> {
     if (this.#state === "sealed") {
       throw new Error(
-        `Cannot change metadata "${name}": it was already sent with the first reply or by sendMetadata()`,
+        `Cannot change metadata "${name}": it was already sent with the first reply or by sendMetadata(). With the option flushHeaders, a stream sends it at the handler's first await`,
       );
     }
     if (this.#state === "shared") {

@@ -452,6 +452,8 @@ export interface IncomingCall {
   accept(): void;
   /** Sends the response headers. They are empty only if the handler asked to send them early. */
   sendMetadata(metadata: Metadata): void;
+  /** Whether the server sends the headers of this reply stream when its handler first waits. Default false. */
+  readonly flushesHeaders?: boolean | undefined;
   /** Whether flow control allows another reply item. If not, `onWritable` follows. */
   readonly writable: boolean;
   /** Sends a reply item. @throws RpcError `internal` if it cannot be encoded */

@@ -36,6 +36,11 @@ export interface HttpHandlerOptions {
   readonly trustedProxies?: readonly string[] | undefined;
   /** Server: lets callers choose the routing tag of their call, and so of its nested calls. Default false. */
   readonly acceptTag?: boolean | undefined;
+  /**
+   * Server: sends a stream's response headers when its handler first waits, instead of with its first item. Heartbeats
+   * then start, and the host can report a client that leaves. Set cookies before the first `await`. Default false.
+   */
+  readonly flushHeaders?: boolean | undefined;
   /** Server: also serves Thrift over HTTP, given as `thriftHttp({ idl })`, under the options above. Default: none. */
   readonly thrift?: Transport | undefined;
 }
@@ -50,6 +55,7 @@ export const handlerOptionNames: OptionNames<HttpHandlerOptions> = {
   basePath: 1,
   trustedProxies: 1,
   acceptTag: 1,
+  flushHeaders: 1,
   thrift: 1,
 };
 
@@ -80,6 +86,7 @@ export interface HttpSettings {
   /** Without a trailing slash. Undefined to accept any. */
   readonly basePath: string | undefined;
   readonly acceptTag: boolean;
+  readonly flushHeaders: boolean;
   readonly zlib: Pick<TransportContext["options"], "compress" | "decompress">;
   /** Serves WebSockets. Created with the settings, so that its code is not loaded during a request. */
   readonly nativeWire: Wire;
@@ -122,6 +129,7 @@ export function resolveSettings(where: string, options: HttpHandlerOptions, only
     allowsGet: (method) => isSafe(method) && (get === true || getPaths.has(methodPath(method))),
     basePath: basePath?.replace(/\/$/, ""),
     acceptTag: options.acceptTag === true,
+    flushHeaders: options.flushHeaders === true,
     zlib: {},
     nativeWire: createWire(),
     other,

@@ -143,7 +143,7 @@ export class Router {
   /** Finds the method of a request, and validates its headers. @throws RpcError that the protocol can report */
   #route(exchange: Exchange, protocol: CallProtocol, path: string, query?: URLSearchParams): Route | Rejection {
     const { acceptor, clock } = this.options;
-    const { formats, allowsGet, acceptTag } = this.settings;
+    const { formats, allowsGet, acceptTag, flushHeaders } = this.settings;
     const { fields } = exchange;
     const asksForContract = fieldOf(fields, ConnectHeader.dialect) === "contract";
     const known = this.#found[protocol.isJson ? (asksForContract ? "contract" : "json") : "proto"];
@@ -181,7 +181,8 @@ export class Router {
       const contentType = query === undefined ? fieldOf(fields, "content-type") : undefined;
       format = serverFormat(method, contentType, isPipitClient(fields));
     }
-    return { acceptor, method, dialect, format, protocol, encoding, deadlineMs: clock.now() + timeoutMs, acceptTag };
+    const deadlineMs = clock.now() + timeoutMs;
+    return { acceptor, method, dialect, format, protocol, encoding, deadlineMs, acceptTag, flushHeaders };
   }
 
   /**

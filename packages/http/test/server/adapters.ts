@@ -141,7 +141,7 @@ export function describeAdapters(
 }
 
 /** A server with {@link Shop} and {@link Greeter}, which is closed after the test. */
-export function createShop(t: TestContext, { server: options, handlers }: Setup = {}): Server {
+export function createShop(t: Pick<TestContext, "after">, { server: options, handlers }: Setup = {}): Server {
   const server = createServer({ overloadProtection: false, ...options });
   t.after(() => server.close({ graceMs: 0 }));
   return server.handle(Shop, { ...defaults, ...handlers }).handle(Greeter, { sayHello: echo, ping: echo });

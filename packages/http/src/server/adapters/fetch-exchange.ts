@@ -1,8 +1,9 @@
 import type { Method, RpcError, StreamPeer } from "@pipit/core";
-import { type CallEnvironment, extendRequest, isWorkerd, warn } from "@pipit/core/internal";
+import { type CallEnvironment, emitWarning, extendRequest, isWorkerd, methodPath, warn } from "@pipit/core/internal";
 import { bodyFlow, BodyWindow } from "../../support/body-window.ts";
 import { type BodyHandler, bodyWasRead, type Chunk, Exchange } from "../exchange/exchange.ts";
 import type { Router } from "../router.ts";
+import { errorOfFailedBody } from "./host-errors.ts";
 import type { Abortable, ConnectionOwner } from "./node-connection.ts";
 
 /** A `Request` does not say where it came from. */
@@ -10,6 +11,12 @@ const unknownPeer: StreamPeer = { address: "unknown", secure: false, local: fals
 
 /** Unread bytes of a streamed response at which backpressure starts. Also the largest body that is read in one step. */
 const bufferBytes = 64 * 1024;
+
+/** A stream that has sent no headers for this long causes a warning, in milliseconds. */
+const missingHeadersMs = 60_000;
+
+/** The handlers that have warned about missing headers. */
+const warned = new WeakSet<Router>();
 
 const noTraffic = { sentBytes: 0 };
 
@@ -31,6 +38,7 @@ export function serveFetch(
 /** Uses `request.body` and `request.signal` only when needed: Hono builds them lazily, at the cost of a small call. */
 class FetchExchange extends Exchange implements Abortable {
   readonly stream: BodyWindow = new BodyWindow(this);
+  readonly #router: Router;
   readonly #owner: ConnectionOwner;
   readonly #request: Request;
   readonly #resolve: (response: Response) => void;
@@ -40,6 +48,7 @@ class FetchExchange extends Exchange implements Abortable {
   /** Settles when a paused body may be read again. */
   #resumed: Promise<void> | undefined = undefined;
   #resume: (() => void) | undefined = undefined;
+  #stopHeadersTimer: (() => void) | undefined = undefined;
   #isReadingWhole = false;
   #isOpen = true;
 
@@ -57,6 +66,7 @@ class FetchExchange extends Exchange implements Abortable {
     for (const [name, value] of request.headers) fields.push(name, value);
     const head = { method: request.method, url, authority: request.headers.get("host") ?? authority, fields };
     super({ peer: unknownPeer, identity: undefined, source, messages }, head, environment);
+    this.#router = router;
     this.#owner = owner;
     this.#request = request;
     this.#resolve = resolve;
@@ -68,6 +78,21 @@ class FetchExchange extends Exchange implements Abortable {
 
   override refusal(method: Method | undefined): RpcError | undefined {
     return this.#owner.admit(this, method);
+  }
+
+  /** Some hosts report that a client has left only by cancelling the response, which does not exist yet. */
+  override onHeadersDeferred(method: Method): void {
+    const router = this.#router;
+    if (!this.#isOpen || this.#controller !== undefined || warned.has(router)) return;
+    const warnOnce = (): void => {
+      if (warned.has(router)) return;
+      warned.add(router);
+      emitWarning(
+        `The stream ${methodPath(method)} has sent no response headers for a minute. Until it does, it sends no ` +
+          "heartbeats, and may outlive its client. Pass flushHeaders: true to httpHandler",
+      );
+    };
+    this.#stopHeadersTimer = router.options.clock.after(missingHeadersMs, warnOnce, { background: true });
   }
 
   /** Cancels the call when the client disconnects, unless it has ended or is about to start. */
@@ -103,6 +128,7 @@ class FetchExchange extends Exchange implements Abortable {
   }
 
   protected send(status: number, fields: string[], body: Chunk | undefined): void {
+    this.#stopHeadersTimer?.();
     const pairs: [string, string][] = [];
     for (let i = 0; i < fields.length; i += 2) pairs.push([fields[i] as string, fields[i + 1] as string]);
     // Hono's adapter writes a plain object as it is, but builds `Headers` from pairs, which only repeated names need.
@@ -135,7 +161,8 @@ class FetchExchange extends Exchange implements Abortable {
   }
 
   async #readWhole(handler: BodyHandler): Promise<void> {
-    const buffer = await this.#request.arrayBuffer().catch(() => this.#onReadError(handler));
+    if (this.#request.bodyUsed) return handler.onUnreadable(bodyWasRead());
+    const buffer = await this.#request.arrayBuffer().catch((error: unknown) => this.#onReadError(handler, error));
     if (buffer === undefined) return;
     handler.onData(new Uint8Array(buffer), 0, buffer.byteLength, true);
     handler.onEnd();
@@ -148,7 +175,7 @@ class FetchExchange extends Exchange implements Abortable {
     const reader = (this.#request.body as ReadableStream<Uint8Array> | null)?.getReader();
     if (reader === undefined) return handler.onEnd();
     while (this.#isOpen) {
-      const next = await reader.read().catch(() => this.#onDisconnect());
+      const next = await reader.read().catch((error: unknown) => this.#onReadError(handler, error));
       if (next === undefined || !this.#isOpen) break;
       if (next.done) return handler.onEnd();
       this.stream.take(next.value.length);
@@ -159,10 +186,10 @@ class FetchExchange extends Exchange implements Abortable {
     reader.releaseLock();
   }
 
-  /** Reading a used body fails with a TypeError, and so does reading a body whose client has disconnected. */
-  #onReadError(handler: BodyHandler): undefined {
-    if (this.#request.signal.aborted) this.#onDisconnect();
-    else handler.onUnreadable(bodyWasRead());
+  #onReadError(handler: BodyHandler, cause: unknown): undefined {
+    const error = !this.#isOpen || this.#request.signal.aborted ? undefined : errorOfFailedBody(cause);
+    if (error === undefined) this.#onDisconnect();
+    else handler.onUnreadable(error);
   }
 
   #onDisconnect(): undefined {
@@ -182,6 +209,7 @@ class FetchExchange extends Exchange implements Abortable {
   #close(): boolean {
     if (!this.#isOpen) return false;
     this.#isOpen = false;
+    this.#stopHeadersTimer?.();
     this.#resume?.();
     this.connection.messages.memory.close();
     this.connection.messages.stalled.stop();

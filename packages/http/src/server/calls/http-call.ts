@@ -29,6 +29,7 @@ import {
   fieldOf,
   fieldsToMetadata,
   isPipitAgent,
+  metadataToFields,
   noFields,
   replyFields,
 } from "@pipit/grpc/internal";
@@ -55,6 +56,7 @@ export interface Route {
   readonly deadlineMs: number;
   /** Whether the caller may choose the call's routing tag. */
   readonly acceptTag: boolean;
+  readonly flushHeaders: boolean;
 }
 
 const noBytes = new Uint8Array(0);
@@ -137,6 +139,10 @@ export class HttpCall implements IncomingCall, ExchangeHandler, MessageSink {
     return this.#metadata && new Metadata(this.#metadata);
   }
 
+  get flushesHeaders(): boolean {
+    return this.#route.flushHeaders && streamsOutput(this.method);
+  }
+
   get writable(): boolean {
     return this.open && this.#responder.isWritable;
   }
@@ -200,7 +206,9 @@ export class HttpCall implements IncomingCall, ExchangeHandler, MessageSink {
   }
 
   /** HTTP has no such signal. Response headers would be too early, since the handler may still add metadata. */
-  accept(): void {}
+  accept(): void {
+    if (this.method.kind === "server_stream" && !this.flushesHeaders) this.#exchange.onHeadersDeferred(this.method);
+  }
 
   demand(): void {
     this.#reader.demand();
@@ -321,7 +329,8 @@ function headerFields(metadata: Metadata): readonly string[] {
 
 function responseFields(metadata: Metadata | undefined, retriesUsed: number): readonly string[] {
   try {
-    return replyFields(metadata, retriesUsed);
+    const own = replyFields(undefined, retriesUsed);
+    return metadata === undefined ? own : [...metadataToFields(metadata, false, "HTTP"), ...own];
   } catch (error) {
     // Reply metadata that HTTP cannot carry is not the client's fault, so it must not get status 400.
     throw new RpcError("internal", RpcError.from(error).message);

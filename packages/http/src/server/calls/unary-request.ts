@@ -82,12 +82,14 @@ export abstract class UnaryRequest implements MessageSink, ExchangeHandler {
 
   /** @throws RpcError if headers cannot carry the metadata */
   setMetadata(metadata: Metadata): void {
-    if (this.#headers.length === 0) this.#headers = withoutProtocolHeaders(metadataToFields(metadata));
+    if (this.#headers.length === 0) this.#headers = withoutProtocolHeaders(metadataToFields(metadata, false, "HTTP"));
   }
 
   /** @param isLenient skips the values that headers cannot carry, instead of throwing an `RpcError` */
   setTrailers(trailers: Metadata | undefined, retriesUsed: number, isLenient: boolean): void {
-    const fields = metadataToFields(trailers, isLenient).map((text, i) => (i % 2 === 0 ? trailerPrefix + text : text));
+    const fields = metadataToFields(trailers, isLenient, "HTTP").map((text, i) =>
+      i % 2 === 0 ? trailerPrefix + text : text,
+    );
     this.#trailers = [...fields, ...replyFields(undefined, retriesUsed)];
   }
 

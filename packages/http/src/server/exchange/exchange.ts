@@ -96,6 +96,9 @@ export abstract class Exchange implements RequestHead {
     return undefined;
   }
 
+  /** Called when a server stream starts whose response headers may wait for its first item. */
+  onHeadersDeferred(_method: Method): void {}
+
   /** Starts reading the request body. A body that is never read is discarded. */
   abstract read(handler: BodyHandler): void;
   /** Whether more of the response may be written now. If not, the handler's `onWritable` is called later. */
