@@ -14,6 +14,12 @@ interface TypedError<Err> {
 /** TanStack Query rejects `undefined` as data, so such a reply becomes `null`. */
 type Data<Res> = Res extends void ? null : Res;
 
+/** The argument `Given`, if it may be TanStack Query's `skipToken`. */
+type Skippable<Given> = Given & ([Extract<Given, symbol>] extends [never] ? never : unknown);
+
+/** The type of an optional request when it is present. */
+type Present<Req> = Exclude<Req, void | null>;
+
 /** Options for `useQuery`, `useSuspenseQuery` and `prefetchQuery`. */
 export interface QueryOptions<Res, Err, Skip = never> extends TypedError<Err> {
   queryKey: QueryKey;
@@ -34,9 +40,9 @@ export interface Paging<Req, Res, Field extends keyof Req> {
 }
 
 /** Options for `useInfiniteQuery`, `useSuspenseInfiniteQuery` and `prefetchInfiniteQuery`. */
-export interface InfiniteQueryOptions<Res, Err, Cursor> extends TypedError<Err> {
+export interface InfiniteQueryOptions<Res, Err, Cursor, Skip = never> extends TypedError<Err> {
   queryKey: QueryKey;
-  queryFn: (context: { signal: AbortSignal; pageParam: Cursor }) => Promise<Res>;
+  queryFn: ((context: { signal: AbortSignal; pageParam: Cursor }) => Promise<Res>) | Skip;
   initialPageParam: Cursor;
   getNextPageParam: (lastPage: Res, pages: Res[], lastCursor: Cursor, cursors: Cursor[]) => Cursor | undefined | null;
 }
@@ -55,10 +61,22 @@ export interface MethodQueries<Req, Res, Err, Options> {
   queryOptions(request: Req, options?: Options): QueryOptions<Res, Err>;
   /** Options of a query that is disabled while the request is TanStack Query's `skipToken`. */
   queryOptions<Given extends Req | symbol>(
-    request: Given & ([Extract<Given, symbol>] extends [never] ? never : unknown),
+    request: Skippable<Given>,
     options?: Options,
   ): QueryOptions<Res, Err, Extract<Given, symbol>>;
-  /** Options of an infinite query, which makes one call for each page. */
+  /** Options of an infinite query, which makes one call for each page. An optional request may be `undefined`. */
+  infiniteQueryOptions<Field extends keyof Present<Req>>(
+    request: Req,
+    paging: Paging<Present<Req>, Res, Field>,
+    options?: Options,
+  ): InfiniteQueryOptions<Res, Err, Present<Req>[Field]>;
+  /** Options of an infinite query that is disabled while the request is TanStack Query's `skipToken`. */
+  infiniteQueryOptions<Given extends Req | symbol, Field extends keyof Present<Req>>(
+    request: Skippable<Given>,
+    paging: Paging<Present<Req>, Res, Field>,
+    options?: Options,
+  ): InfiniteQueryOptions<Res, Err, Present<Req>[Field], Extract<Given, symbol>>;
+  /** Options of an infinite query, in code whose request type is generic. */
   infiniteQueryOptions<Field extends keyof Req>(
     request: Req,
     paging: Paging<Req, Res, Field>,
@@ -92,11 +110,20 @@ export function methodQueries(
             queryFn: async ({ signal }: { signal: AbortSignal }) =>
               (await call(request, { ...options, signal })) ?? null,
           },
-    infiniteQueryOptions(request, paging, options) {
+    infiniteQueryOptions(
+      given: unknown,
+      paging: Paging<Fields, unknown, string>,
+      options?: object,
+    ): InfiniteQueryOptions<unknown, unknown, unknown> {
       checkOptions("infiniteQueryOptions", paging, { cursor: 1, getNextPageParam: 1 });
       const { cursor, getNextPageParam } = paging;
       if (typeof cursor !== "string")
         throw new TypeError(`Option cursor: expected the name of a field of the request, got ${describeValue(cursor)}`);
+      if (typeof given === "symbol") {
+        const queryKey = [...methodKey, "$skipped", "infinite", cursor];
+        return { queryKey, queryFn: given as never, initialPageParam: undefined, getNextPageParam };
+      }
+      const request = (given ?? {}) as Fields;
       return {
         queryKey: [...methodKey, requestKey(request), "infinite", cursor],
         queryFn: ({ signal, pageParam }) => call({ ...request, [cursor]: pageParam }, { ...options, signal }),
