@@ -118,6 +118,7 @@ export async function checkApp(
     await page.locator("li", { hasText: /Wren.*bob/ }).waitFor();
     assert.deepEqual(await page.locator("h3").allTextContents(), firstPage);
   }
+  await checkOptimisticUpdate(bob);
   await screenshot(bob, "phone");
   await ada.getByRole("button", { name: "Load more" }).click();
   await ada.getByRole("button", { name: "Load more" }).waitFor({ state: "detached" });
@@ -136,17 +137,31 @@ export async function checkApp(
   const body = JSON.stringify({ species: "Dodo", place: "Mauritius", count: 1 });
   assert.equal((await fetch(`${origin}/rpc/birds.Board/add`, { method: "POST", headers, body })).status, 401);
 
-  // Chromium reports the wrong password and the invalid form.
+  // Chromium reports the wrong password, the invalid form and the failed star.
   const complaints = windows
     .flatMap((each) => each.complaints)
     .map((text) => /status of (\d+)/.exec(text)?.[1] ?? text);
-  assert.deepEqual(complaints, ["401", "400"]);
+  assert.deepEqual(complaints, ["401", "400", "503"]);
 
   // The visitor's stream resumes after Next.js has crashed, and repeats nothing.
   await restart();
   await submit(bob, "Report", { Species: "Swift", Place: "Market square" });
   await visitor.getByText("Swift").waitFor();
   assert.deepEqual(await visitor.locator("h3").allTextContents(), ["Swift", ...firstPage]);
+}
+
+/** Asserts that a star shows while its call is pending, goes if the call fails, and stays if it succeeds. */
+async function checkOptimisticUpdate(page: Page): Promise<void> {
+  const star = (pressed: boolean) => page.getByRole("button", { name: "Star Curlew", pressed });
+  const failOnceShown: Parameters<Page["route"]>[1] = async (route) => {
+    await star(true).waitFor();
+    await route.fulfill({ status: 503 });
+  };
+  await page.route("**/setStar", failOnceShown, { times: 1 });
+  await Promise.all([page.waitForResponse("**/setStar"), star(false).click()]);
+  await Promise.all([page.waitForResponse("**/setStar"), star(false).click()]);
+  await page.reload();
+  await star(true).waitFor();
 }
 
 async function submit(page: Page, button: string, fields: Readonly<Record<string, string>>): Promise<void> {

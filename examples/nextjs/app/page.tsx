@@ -24,7 +24,7 @@ export default async function Home() {
       <main>
         {user ? <SightingForm /> : <LoginForm />}
         <HydrationBoundary state={dehydrate(queryClient)}>
-          <SightingList />
+          <SightingList canStar={user !== null} />
         </HydrationBoundary>
       </main>
     </>

@@ -30,6 +30,9 @@ export const Sightings = service("birds.Sightings", {
   add: unary(struct({ ...details, photo: optional(Photo) }), Sighting, { idempotency: "once" }),
   getPhoto: unary(u32, nullable(Photo), { idempotency: "safe" }),
   watch: serverStream(struct({ after: u32 }), Sighting),
+  /** Returns the ids of the sightings that a user has starred. */
+  getStars: unary(string, array(u32), { idempotency: "safe" }),
+  setStar: unary(struct({ user: string, id: u32, isStarred: bool }), struct({}), { idempotency: "idempotent" }),
 });
 
 export const Sessions = service("birds.Sessions", {

@@ -1,5 +1,5 @@
 import { EventEmitter, once } from "node:events";
-import type { Implementation } from "pipit";
+import { type Implementation, RpcError } from "pipit";
 import type { Photo, Sighting, Sightings } from "./contract";
 
 const samples = [
@@ -19,6 +19,7 @@ const rows: Sighting[] = samples.map(([species, place, count, observer], i) => {
   return { id: i + 1, species, place, count, observer, seenAt, hasPhoto: false };
 });
 const photos = new Map<number, Photo>();
+const stars = new Map<string, number[]>();
 const events = new EventEmitter().setMaxListeners(0);
 
 export const sightings: Implementation<typeof Sightings> = {
@@ -36,6 +37,15 @@ export const sightings: Implementation<typeof Sightings> = {
   },
 
   getPhoto: (id) => photos.get(id) ?? null,
+
+  getStars: (user) => stars.get(user) ?? [],
+
+  setStar({ user, id, isStarred }) {
+    if (!rows[id - 1]) throw new RpcError("not_found", `No sighting ${id}`);
+    const others = (stars.get(user) ?? []).filter((other) => other !== id);
+    stars.set(user, isStarred ? [...others, id] : others);
+    return {};
+  },
 
   // Starts with the sightings that the caller has missed, so a stream can resume without a gap.
   async *watch({ after }, { signal }) {

@@ -1,6 +1,6 @@
 // The API for pages. Its requests come from browsers, so Zod validates them.
-import { nullable, serverStream, service, string, struct, unary } from "pipit";
-import { z } from "zod";
+import { array, nullable, serverStream, service, string, struct, u32, unary } from "pipit";
+import * as z from "zod";
 import { Page, Sighting } from "@/backend/contract";
 
 const Empty = struct({});
@@ -29,4 +29,6 @@ export const Board = service("birds.Board", {
   list: unary(z.object({ before: Id.optional() }), Page),
   watch: serverStream(z.object({ after: Id }), Sighting),
   add: unary(NewSighting, Sighting),
+  getStars: unary(Empty, array(u32)),
+  setStar: unary(z.object({ id: Id, isStarred: z.boolean() }), Empty),
 });

@@ -47,11 +47,9 @@ const server = createServer({
 
   // Calls to the backend inherit the deadline, and are cancelled when the browser leaves.
   list: ({ before }) => sightings.list({ before, limit: 5 }),
-  watch({ after }, { sendMetadata }) {
-    // Starts the heartbeats, since the next sighting may take hours.
-    sendMetadata();
-    return sightings.watch({ after });
-  },
+  watch: ({ after }) => sightings.watch({ after }),
+  getStars: (_, { user }) => sightings.getStars(user),
+  setStar: (star, { user }) => sightings.setStar({ ...star, user }),
 
   async add({ photo, ...details }, { user }) {
     const stored = photo && { type: photo.type, data: new Uint8Array(await photo.arrayBuffer()) };
@@ -59,7 +57,8 @@ const server = createServer({
   },
 });
 
-export const rpc = httpHandler(server);
+// The next sighting may take hours, so streams send their headers early. Set their cookies before the first `await`.
+export const rpc = httpHandler(server, { flushHeaders: true });
 
 /** The client for server components. It calls the handlers in this process, as the user who requested the page. */
 export const board = createLocalClient(Board, rpc, { headers });
