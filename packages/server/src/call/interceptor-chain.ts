@@ -14,6 +14,7 @@ import {
   runsForOther,
   ScopedItems,
 } from "@pipit/core/internal";
+import { flushAtFirstWait } from "./flush-headers.ts";
 import { iteratorOf } from "./reply-pump.ts";
 import type { ServerCall } from "./server-call.ts";
 
@@ -64,7 +65,9 @@ export function resultOf(call: ServerCall, reply: InterceptorReply): unknown {
   assertInterceptor("reply", reply);
   if (reply.metadata !== call.replyMetadata) call.replyMetadata.setAll(reply.metadata);
   if (reply.trailers !== call.trailers) call.trailers.setAll(reply.trailers);
-  return reply.streaming ? reply.messages : reply.message;
+  if (!reply.streaming) return reply.message;
+  // An interceptor that answers without the handler takes its place.
+  return call.handlerStarted ? reply.messages : flushAtFirstWait(call, reply.messages);
 }
 
 const signalOf: unique symbol = Symbol("signal");
@@ -119,7 +122,7 @@ function callHandler(call: ServerCall, request: InterceptorRequest): Promise<Int
     assertInterceptor("request", request);
     if (request.metadata !== call.metadata) call.metadata = request.metadata;
     call.captureScope();
-    const result = call.callHandler(request.streaming ? request.messages : request.message);
+    const result = flushAtFirstWait(call, call.callHandler(request.streaming ? request.messages : request.message));
     if (isThenable(result)) return Promise.resolve(result).then((given) => replyOf(call, given));
     return Promise.resolve(replyOf(call, result));
   } catch (error) {
