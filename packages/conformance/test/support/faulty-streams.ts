@@ -45,7 +45,12 @@ export class FaultyStreams implements ByteTransport, Faults {
   async connect(address: string, options: ByteConnectOptions): Promise<ByteStream> {
     if (this.#refused.has(address))
       throw new RpcError("unavailable", `Cannot connect to ${address}: refused by the test`);
-    const stream = new FaultyStream(await this.#inner.connect(address, options), address, this.passedBytes);
+    return this.adopt(await this.#inner.connect(address, options), address);
+  }
+
+  /** Subjects an open stream to the faults. */
+  adopt(inner: ByteStream, address: string): ByteStream {
+    const stream = new FaultyStream(inner, address, this.passedBytes);
     this.connectCount++;
     stream.budget = this.#next;
     this.#next = undefined;
