@@ -33,6 +33,8 @@ export class SessionServerConnection
   #foreign: Uint8Array | undefined;
   #grantTimeout: GrantTimeout | undefined;
   #isDraining = false;
+  /** Set while the go-away waits for the requests that the client holds back. */
+  #cancelGoAwayTimer: (() => void) | undefined;
   /** Whether a call was accepted before draining began, so that the client may have replies to read. */
   #hasServed = false;
 
@@ -68,7 +70,22 @@ export class SessionServerConnection
 
   /** Sends a go-away, and closes when the client has acknowledged it and the running calls have ended. */
   drain(why?: RpcError): void {
-    if (this.#isDraining || this.isEnded) return;
+    if (this.#isDraining || this.isEnded || this.#cancelGoAwayTimer !== undefined) return;
+    if (why !== undefined || !this.session.mayHoldRequests) return this.#goAway(why);
+    // These calls began before the shutdown, and only flow control has kept them from arriving.
+    const { clock, limits } = this.options;
+    this.#cancelGoAwayTimer = clock.after(limits.keepaliveTimeoutMs, () => this.#goAway());
+    this.session.releaseHeldRequests();
+  }
+
+  onHeldRequests(): void {
+    if (this.#cancelGoAwayTimer !== undefined) this.#goAway();
+  }
+
+  #goAway(why?: RpcError): void {
+    this.#cancelGoAwayTimer?.();
+    this.#cancelGoAwayTimer = undefined;
+    if (this.isEnded) return;
     this.#isDraining = true;
     this.#hasServed = this.session.acceptedCalls > 0;
     this.session.goAway(why);
@@ -161,10 +178,12 @@ export class SessionServerConnection
 
   protected endCalls(reason: RpcError): void {
     this.#grantTimeout?.stop();
+    this.#cancelGoAwayTimer?.();
     this.session.end(reason);
   }
 
   protected override shutDown(reason: RpcError): void {
+    this.onHeldRequests();
     // Otherwise the end of the last call would wait for the client to read its replies.
     this.#isDraining = false;
     this.session.abandon(reason);

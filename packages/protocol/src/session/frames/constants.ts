@@ -68,6 +68,7 @@ export const pingBytes = 8;
 /** The first payload byte of a keepalive ping. It lets the sender tell the pong from those of its other pings. */
 export const keepalivePing = 0x4b;
 export const measuringPing = 0x4d;
+export const drainPing = 0x44;
 export const paceMark = 0x50;
 
 /** The lowest frame type that a receiver may skip if unknown. An unknown lower type is a protocol error. */
