@@ -25,6 +25,9 @@ const prefetchFraction = 3 / 4;
  */
 const reservableFraction = 1 / 16;
 
+/** A connection raises its initial HTTP/2 window by at most this fraction of the budget. */
+const raisedWindowFraction = 1 / 32;
+
 /** Requests are refused once they have waited this many milliseconds for calls that may never end by themselves. */
 export const deadlockMs = 5000;
 
@@ -78,6 +81,8 @@ class Pool extends Usage {
   /** The calls whose requests are charged. Not a Map, whose constant rehashing would cause full garbage collections. */
   readonly calls: { readonly call: ChargedCall; readonly account: MemoryAccount; readonly sequence: number }[] = [];
   nextSequence = 0;
+  /** The total of {@link MemoryAccount.raiseWindow}. */
+  raisedWindowBytes = 0;
   isWakeScheduled = false;
 }
 
@@ -113,6 +118,7 @@ export class MemoryAccount {
   #waiting: Map<Purpose, Set<Request>> | undefined;
   #cancelDeadlockCheck: (() => void) | undefined;
   #wasDeadlocked = false;
+  #raisedWindowBytes = 0;
   #closed = false;
 
   constructor({ limits, clock }: { readonly limits: SessionLimits; readonly clock: Clock }, side: "client" | "server") {
@@ -256,6 +262,20 @@ export class MemoryAccount {
   }
 
   /**
+   * Records that the connection's initial HTTP/2 window is `bytes` above the configured one, or returns false. Messages
+   * within that window arrive without a reservation, so all connections together raise theirs by at most the budget.
+   */
+  raiseWindow(bytes: number): boolean {
+    const moreBytes = bytes - this.#raisedWindowBytes;
+    const totalBytes = this.#pool.raisedWindowBytes + moreBytes;
+    const isAllowed = !this.#closed && bytes <= this.limitBytes * raisedWindowFraction && totalBytes <= this.limitBytes;
+    if (moreBytes > 0 && !isAllowed) return false;
+    this.#raisedWindowBytes = bytes;
+    this.#pool.raisedWindowBytes = totalBytes;
+    return true;
+  }
+
+  /**
    * Reserves `bytes` of the memory budget, now or once they are free. The holder of a granted reservation must be able
    * to finish without waiting for another one.
    * @param onGranted runs later if the reservation is not granted at once
@@ -284,6 +304,7 @@ export class MemoryAccount {
     for (const name of ["bufferedBytes", "reservedBytes", "lentBytes", "granted"] as const) {
       this.#add(name, -this.#own[name]);
     }
+    this.raiseWindow(0);
     this.#closed = true;
     this.#pool.waiting.delete(this);
     this.#waiting = undefined;

@@ -69,6 +69,7 @@ export class Http2ClientSession extends Http2Session {
 
   /** Opens a stream. Its request headers must be sent next. */
   begin(handler: StreamHandler): Http2Stream {
+    if (handler.isStream === true) this.window.expectStream();
     const stream = this.openStream(this.#nextId);
     this.#nextId += 2;
     this.flood.countWork(1);

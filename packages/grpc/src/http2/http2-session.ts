@@ -150,6 +150,7 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
     this.closed = true;
     for (const stream of this.streams.all()) this.#abandon(stream, code, reason);
     this.sender.close();
+    this.window.pressure.raiseWindow?.(0);
   }
 
   /** Sends a PING with an 8-byte payload. */

@@ -4,6 +4,8 @@ import type { HeaderFields } from "./hpack-decoder.ts";
 
 /** Events of one stream. No event follows `onReset`, or the end of the stream in both directions. */
 export interface StreamHandler {
+  /** Whether this side receives a stream of messages, whose reader may pause for any time. */
+  readonly isStream?: boolean;
   /**
    * Receives the body bytes `bytes[start … end)`. Call the session's `consume`, now or later, to return their credit.
    *

@@ -68,6 +68,7 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
   constructor(connection: GrpcServerConnection, stream: Http2Stream, route: Route, nowMs: number) {
     this.context = connection.messages;
     this.isStream = streamsInput(route.found.method);
+    if (this.isStream) connection.session.window.expectStream();
     this.stream = stream;
     stream.isPausable = streamsOutput(route.found.method);
     this.#connection = connection;

@@ -16,6 +16,8 @@ export type ExchangeFailure = Omit<CallFailure, "retriesReturned">;
 /** A request, and the receiver of its exchange's events. The last event is `onEnd` or `onError`. */
 export interface ExchangeHandler {
   readonly template: RequestTemplate;
+  /** Whether the response is a stream of messages. */
+  readonly isStream?: boolean;
   /** The request's own headers. Called when they are sent, so that a timeout excludes the wait for a socket. */
   fields(): readonly string[];
   /** Milliseconds until the deadline; Infinity if there is none. */

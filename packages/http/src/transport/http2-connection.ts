@@ -105,6 +105,10 @@ class Http2Exchange implements Exchange, StreamHandler {
     connection.openCalls++;
   }
 
+  get isStream(): boolean {
+    return this.handler?.isStream === true;
+  }
+
   get writable(): boolean {
     return this.#connection.session.sender.isWritable(this.stream);
   }
