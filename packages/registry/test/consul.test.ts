@@ -4,8 +4,10 @@ import { once } from "node:events";
 import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import { type TestContext, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Registry } from "@pipit/core";
 import { consulRegistry } from "../src/consul/index.ts";
+import { listServices } from "../src/remote/remote-registry.ts";
 
 const timeout = 120_000;
 
@@ -45,4 +47,36 @@ test("a Consul index that goes backwards is reset, and the index 0 is not reused
   await registry.watch("orders")[Symbol.asyncIterator]().next();
   await finished;
   assert.deepEqual(asked, ["0", "7", "0", "1", "9"]);
+});
+
+test("without a leader, a new client finds instances, and a running one reads no stale list", {
+  timeout,
+}, async (t) => {
+  const instance = { Node: { Node: "n", Address: "127.0.0.1" }, Service: { ID: "a", Address: "", Port: 1 } };
+  const wasStale: boolean[] = [];
+  const registry = await connect(t, ({ url = "" }, response) => {
+    wasStale.push(url.includes("stale"));
+    if (!url.includes("stale")) response.writeHead(500).end("No cluster leader");
+    else response.end(JSON.stringify(url.includes("catalog") ? { orders: [] } : [instance]));
+  });
+  assert.deepEqual(await listServices(registry), ["orders"]);
+  await registry.watch("orders")[Symbol.asyncIterator]().next();
+  while (wasStale.length < 4) await sleep(10);
+  assert.deepEqual(wasStale.slice(0, 4), [true, true, false, false]);
+  assert.equal((await registry.list("orders")).instances.length, 1);
+});
+
+test("a registry reads and watches 100 services over 8 connections", { timeout }, async (t) => {
+  const sockets = new Set<{ readonly destroyed: boolean }>();
+  const watched = new Set<string>();
+  const registry = await connect(t, ({ url = "", socket }, response) => {
+    sockets.add(socket);
+    if (/wait|cached/.test(url)) watched.add(url);
+    if (!url.includes("wait")) response.end("[]");
+  });
+  await Promise.all(
+    Array.from({ length: 100 }, (_, index) => registry.watch(`s${index}`)[Symbol.asyncIterator]().next()),
+  );
+  while (watched.size < 100) await sleep(10);
+  assert.ok([...sockets].filter(({ destroyed }) => !destroyed).length <= 8);
 });

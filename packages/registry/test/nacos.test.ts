@@ -98,6 +98,13 @@ test("a Nacos token is reused, renewed before it expires, and replaced if reject
   await assert.rejects(open({ password: "wrong" }).register(registration("b")), /Login of user "ada" failed .* 403$/);
 });
 
+test("the login skips a server that is down, and a wrong user is not retried", { timeout }, async (t) => {
+  const [, open, { servers = [] }] = await start(t);
+  await open({ loginUrls: [`http://127.0.0.1:${await freePort()}`, `http://${servers[0]}/nacos/`] }).list(suiteService);
+  const clock = fakeClock(); // a retry would wait forever
+  await assert.rejects(open({ user: "bob", clock }).register(registration("a")), /500: wrong user or password$/);
+});
+
 test("an unreachable Nacos server is skipped, and a request to reconnect is obeyed", { timeout }, async (t) => {
   const [nacos, open, { servers = [], grpcPortOffset = 0 }] = await start(t);
   const grpcPort = Number(servers[0]?.split(":")[1]) + grpcPortOffset;
@@ -140,6 +147,15 @@ test("with tls, Nacos's certificate is checked", { timeout }, async (t) => {
   const [, open] = await start(t, { cert, key });
   await open({ tls: { ...clientTls, serverName: "localhost" } }).register(registration("a"));
   await assert.rejects(open({ tls: {} }).list(suiteService), /certificate/);
+});
+
+test("if TLS covers only Nacos's gRPC port, the login has a URL of its own", { timeout }, async (t) => {
+  const [cert, key] = ["server.pem", "server.key"].map((name) => readFileSync(certificateFile(name)));
+  const [, open, { servers = [] }] = await start(t, { cert, key, onlyGrpc: true });
+  const tls = { ...clientTls, serverName: "localhost" };
+  await assert.rejects(open({ tls }).list(suiteService), /see the option loginUrls/);
+  await open({ tls, loginUrls: [`http://${servers[0]}`] }).register(registration("a"));
+  assert.throws(() => open({ tls, loginUrls: ["http://nacos.invalid"] }), /password is not sent over plaintext/);
 });
 
 test("a truncated Nacos payload is an error, and unknown fields are skipped", () => {

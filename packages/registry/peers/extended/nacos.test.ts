@@ -4,6 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Registry } from "@pipit/core";
 import { type NacosRegistryOptions, nacosRegistry } from "../../src/nacos/index.ts";
 import { openWritable, registrySuite, suiteService } from "../../test/registry-suite.ts";
+import { leaseScene, removalSuite } from "../../test/removal-suite.ts";
 import { outageSuite } from "../../test/remote/outage-suite.ts";
 import { readerSuite, untilListed } from "../../test/remote/reader-suite.ts";
 import { openProxy } from "../servers/proxy.ts";
@@ -37,6 +38,11 @@ registrySuite("nacosRegistry", { open: () => openWritable(connect({ namespace: `
 readerSuite("Nacos", () => {
   const nacosGroup = `reader${++count}`;
   return () => connect({ nacosGroup });
+});
+
+removalSuite("setServing through r-nacos", (t) => {
+  const namespace = `removal${++count}`;
+  return leaseScene(t, (options) => connect({ ...options, namespace }));
 });
 
 outageSuite(

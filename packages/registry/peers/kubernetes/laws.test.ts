@@ -10,6 +10,7 @@ import { freePort } from "../../../../tooling/free-port.ts";
 import { type KubernetesRegistryOptions, kubernetesRegistry } from "../../src/kubernetes/index.ts";
 import { fakeClock } from "../../test/fake-clock.ts";
 import { firstOf, registrySuite, suiteService } from "../../test/registry-suite.ts";
+import { removalSuite, stoppedClock } from "../../test/removal-suite.ts";
 import { type EtcdServer, startEtcd } from "../servers/etcd-server.ts";
 import { openProxy } from "../servers/proxy.ts";
 import type { ServerProcess } from "../servers/server-process.ts";
@@ -127,6 +128,33 @@ registrySuite("kubernetesRegistry", {
     };
   },
 });
+
+removalSuite(
+  "a failing readiness probe",
+  (t) => {
+    const service = new Service();
+    const reader = service.connect(port, { clock: stoppedClock });
+    t.after(() => reader.close());
+    const pods = new Map<number, { readonly name: string; isOut: boolean }>();
+    let writing = Promise.resolve();
+    const write = (): Promise<void> =>
+      (writing = writing.then(() =>
+        service.write(Array.from(pods.values(), ({ name, isOut }) => (isOut ? unready : ready)(name))),
+      ));
+    return {
+      reader,
+      start(number) {
+        pods.set(number, { name: `${number}-${++count}`, isOut: false });
+        return write();
+      },
+      setOut(number, isOut) {
+        pods.set(number, { name: pods.get(number)?.name ?? "", isOut });
+        return write();
+      },
+    };
+  },
+  { portOf: ({ id }) => Number.parseInt(id, 10) },
+);
 
 test("readers keep the last known pods while the API server is away, cut off or forgetful", { timeout }, async () => {
   const service = new Service();

@@ -5,8 +5,9 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { inspect } from "node:util";
 import type { InstanceView, Registry } from "@pipit/core";
 import { type ConsulRegistryOptions, consulRegistry } from "../../src/consul/index.ts";
-import { systemClock } from "../../src/system/system-clock.ts";
+import { fakeClock } from "../../test/fake-clock.ts";
 import { openWritable, registration, registrySuite, suiteService } from "../../test/registry-suite.ts";
+import { leaseScene, removalSuite, stoppedClock } from "../../test/removal-suite.ts";
 import { assertExits } from "../../test/remote/exits.ts";
 import { assertSharedName, readerSuite, untilListed } from "../../test/remote/reader-suite.ts";
 import { clientTls } from "./certificates.ts";
@@ -56,6 +57,66 @@ readerSuite("Consul", () => {
   return () => connect(prefix);
 });
 
+removalSuite("setServing through Consul", (t) => {
+  const prefix = `removal${++count}-`;
+  return leaseScene(t, (options) => connect(prefix, options));
+});
+
+removalSuite("Consul's maintenance mode", (t) => {
+  const prefix = `removal${++count}-`;
+  return {
+    ...leaseScene(t, (options) => connect(prefix, options)),
+    async setOut(port, isOut) {
+      const all = await consul.call<Record<string, { Service: string; Port: number }>>("GET", "/v1/agent/services");
+      const [id] = Object.entries(all).find(([, one]) => one.Service.startsWith(prefix) && one.Port === port) ?? [];
+      await consul.call("PUT", `/v1/agent/service/maintenance/${id}?enable=${isOut}`);
+    },
+  };
+});
+
+removalSuite("removing a required Consul tag", (t) => {
+  const Name = `removal${++count}`;
+  const setOut = (Port: number, isOut: boolean): Promise<void> =>
+    consul.call("PUT", "/v1/agent/service/register", {
+      ID: `${Name}-${Port}`,
+      Name,
+      Port,
+      Tags: isOut ? [] : ["active"],
+    });
+  const reader = open(t, Name, { requiredTags: ["active"], clock: stoppedClock });
+  return { reader, setOut, start: (port) => setOut(port, false) };
+});
+
+test("16 workers that watch 15 services each fit into the agent's connection limit", { timeout }, async (t) => {
+  const services = Array.from({ length: 15 }, (_, index) => `s${index}`);
+  const workers = Array.from({ length: 16 }, () => connect("crowd-", { ttlMs: 60_000 }));
+  t.after(() => Promise.all(workers.map((worker) => worker.close())));
+  for (const worker of workers) {
+    await Promise.all(services.map((service) => worker.watch(service)[Symbol.asyncIterator]().next()));
+  }
+  for (const [index, service] of services.entries()) await workers[index]?.register({ ...registration("a"), service });
+  for (const worker of workers) for (const service of services) await untilListed(worker, "a up", undefined, service);
+});
+
+test("after a token is renewed and the old one revoked, the catalog still learns of a failure", {
+  timeout,
+}, async (t) => {
+  const old = await consul.createToken();
+  let current = old.SecretID;
+  const clock = fakeClock();
+  await open(t, "renewed", { token: () => current, ttlMs: 60_000, clock }).register(registration("a"));
+  const [{ ID } = {}] = await untilPassing("renewed", 1);
+  current = token;
+  await clock.advance(20_000);
+  await consul.call("DELETE", `/v1/acl/token/${old.AccessorID}`);
+  // The new registration may still be under way, and passes the check.
+  for (let tries = 0; (await consul.call<[]>("GET", "/v1/health/service/renewed?passing")).length > 0; tries++) {
+    assert.ok(tries < 300, "the catalog still lists the instance as passing");
+    await consul.call("PUT", `/v1/agent/check/fail/pipit-alive:${String(ID)}`);
+    await sleep(100);
+  }
+});
+
 test("other frameworks see tags, weight and metadata, but no instance that wants no calls", { timeout }, async (t) => {
   const registry = open(t, "seen", { tags: ["public"] });
   const lease = await registry.register({ ...registration("a"), weight: 3, tag: "canary", metadata: { role: "x" } });
@@ -102,15 +163,13 @@ test("services with one name in Consul are serving independently", { timeout }, 
 );
 
 test("a sole instance is removed at once if its probe fails, but not if its heartbeat does", { timeout }, async (t) => {
-  // Time stands still, so a missing instance is never dropped later.
-  const clock = { ...systemClock, now: () => 0 };
   for (const [Type, expected] of Object.entries({ http: "http/b up", ttl: "ttl/a up, ttl/b up" })) {
     const register = (ID: string, Status: string): Promise<unknown> => {
       const Service = { ID, Service: Type, Port: 80 };
       const Check = { CheckID: ID, Name: ID, ServiceID: ID, Type, Status };
       return consul.call("PUT", "/v1/catalog/register", { Node: Type, Address: "127.0.0.1", Service, Check });
     };
-    const registry = open(t, Type, { clock });
+    const registry = open(t, Type, { clock: stoppedClock });
     await register("a", "passing");
     await untilListed(registry, `${Type}/a up`);
     await register("a", "critical");
@@ -170,6 +229,8 @@ test("a wrong token or metadata key fails at once, and the error has no secret",
   }
   const registering = open(t, "denied").register({ ...registration("a"), metadata: { "a.b": "c" } });
   await assert.rejects(registering, /400: Invalid Service Meta/);
+  const tooLong = open(t, "denied").register({ ...registration("a"), metadata: { note: "x".repeat(600) } });
+  await assert.rejects(tooLong, /'note'.*Value is too long/);
 });
 
 test("certificates of both sides are checked", { timeout }, async (t) => {

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { type Registry, systemRandom } from "@pipit/core";
 import { etcdRegistry } from "../../src/etcd/index.ts";
 import { openWritable, registration, registrySuite, suiteService } from "../../test/registry-suite.ts";
+import { leaseScene, removalSuite } from "../../test/removal-suite.ts";
 import { outageSuite } from "../../test/remote/outage-suite.ts";
 import { type EtcdServer, startEtcd } from "./etcd-server.ts";
 import { openProxy } from "./proxy.ts";
@@ -17,11 +18,16 @@ before(async () => {
 after(() => etcd.process.close());
 
 /** A registry in a part of the server that no other test uses. */
-function connect(port: number, prefix: string): Registry {
-  return etcdRegistry({ endpoints: [`http://127.0.0.1:${port}`], prefix, ttlMs: 2_000, onEvent: () => {} });
+function connect(port: number, prefix: string, options: object = {}): Registry {
+  return etcdRegistry({ endpoints: [`http://127.0.0.1:${port}`], prefix, ttlMs: 2_000, onEvent: () => {}, ...options });
 }
 
 registrySuite("etcdRegistry", { open: () => openWritable(connect(etcd.port, `suite-${++count}/`)) });
+
+removalSuite("setServing through etcd", (t) => {
+  const prefix = `removal-${++count}/`;
+  return leaseScene(t, (options) => connect(etcd.port, prefix, { ...options, ttlMs: 30_000 }));
+});
 
 outageSuite("etcdRegistry", async () => {
   const proxy = await openProxy(etcd.port);

@@ -5,6 +5,7 @@ import type { Registry } from "@pipit/core";
 import { zookeeperRegistry } from "../../src/zookeeper/index.ts";
 import { openZooKeeper } from "../../src/zookeeper/open-client.ts";
 import { openWritable, registrySuite, suiteService } from "../../test/registry-suite.ts";
+import { leaseScene, removalSuite } from "../../test/removal-suite.ts";
 import { outageSuite } from "../../test/remote/outage-suite.ts";
 import { openProxy } from "./proxy.ts";
 import { startZooKeeper, type ZooKeeperServer } from "./zookeeper-server.ts";
@@ -18,11 +19,16 @@ before(async () => {
 after(() => zooKeeper.process.close());
 
 /** A registry in a part of the server that no other test uses. */
-function connect(port: number, root: string): Registry {
-  return zookeeperRegistry({ servers: [`127.0.0.1:${port}`], root, ttlMs: 1_000, onEvent: () => {} });
+function connect(port: number, root: string, options: object = {}): Registry {
+  return zookeeperRegistry({ servers: [`127.0.0.1:${port}`], root, ttlMs: 1_000, onEvent: () => {}, ...options });
 }
 
 registrySuite("zookeeperRegistry", { open: () => openWritable(connect(zooKeeper.port, `/suite-${++count}`)) });
+
+removalSuite("setServing through ZooKeeper", (t) => {
+  const root = `/removal-${++count}`;
+  return leaseScene(t, (options) => connect(zooKeeper.port, root, { ...options, ttlMs: 30_000 }));
+});
 
 outageSuite("zookeeperRegistry", async () => {
   const proxy = await openProxy(zooKeeper.port);

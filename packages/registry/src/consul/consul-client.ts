@@ -2,9 +2,12 @@ import { RegistryRefusal } from "../driver/index.ts";
 import { HttpClient, type HttpRequest, type HttpResponse } from "../remote/http-client.ts";
 import type { RegistryTlsOptions } from "../remote/tls.ts";
 import type { Clock } from "../system/clock.ts";
+import { RequestQueue } from "./request-queue.ts";
 
-/** Maximum characters of a response quoted in an error. */
-const maxShownChars = 200;
+/** Characters quoted in an error from each end of a long response. Consul gives its reason last. */
+const shownChars = 200;
+/** Connections for reads that do not block, and again for writes, so that heartbeats never wait for a slow read. */
+const queueConnections = 2;
 
 /** Options of {@link ConsulClient}. */
 export interface ConsulClientOptions {
@@ -12,6 +15,12 @@ export interface ConsulClientOptions {
   readonly token: (() => Promise<string>) | undefined;
   readonly tls: RegistryTlsOptions | undefined;
   readonly clock: Clock;
+}
+
+/** A list, and the index at which it last changed. */
+export interface IndexedList<T> {
+  readonly result: T[];
+  readonly index: number;
 }
 
 interface BlockingQuery {
@@ -24,52 +33,78 @@ interface BlockingQuery {
 export class ConsulClient {
   readonly #http: HttpClient;
   readonly #token: ConsulClientOptions["token"];
+  readonly #reads = new RequestQueue(queueConnections);
+  readonly #writes = new RequestQueue(queueConnections);
 
   constructor({ agent, token, tls, clock }: ConsulClientOptions) {
     this.#http = new HttpClient({ endpoints: [agent], tls, clock });
     this.#token = token;
   }
 
+  /** The ACL token that the next request would carry. */
+  async token(): Promise<string | undefined> {
+    return this.#token?.();
+  }
+
+  /** Reads from any Consul server, as Consul's DNS does, so it works without a leader. */
   async get<T>(path: string): Promise<T> {
-    return JSON.parse(checked(await this.#send({ method: "GET", path })).text) as T;
+    return JSON.parse(checked(await this.#send({ method: "GET", path: `${path}?stale` }, this.#reads)).text) as T;
   }
 
   async put(path: string, body: object): Promise<void> {
-    checked(await this.#send({ method: "PUT", path, body: JSON.stringify(body) }));
+    checked(await this.#send({ method: "PUT", path, body: JSON.stringify(body) }, this.#writes));
   }
 
   /** Updates or deregisters a service or check. Returns false if the agent does not know it. */
   async update(path: string, id: string): Promise<boolean> {
-    const response = await this.#send({ method: "PUT", path: `${path}/${encodeURIComponent(id)}` });
+    const response = await this.#send({ method: "PUT", path: `${path}/${encodeURIComponent(id)}` }, this.#writes);
     if (isUnknown(response)) return false;
     checked(response);
     return true;
   }
 
+  /** Like {@link get}, for a list of instances. */
+  async list<T>(path: string, signal?: AbortSignal): Promise<IndexedList<T>> {
+    return listOf(await this.#send({ method: "GET", path: `${path}?index=0&stale`, signal }, this.#reads));
+  }
+
+  /** Reads a list from the agent's cache, which the agent keeps current. Repeating it puts no load on the servers. */
+  async poll<T>(path: string, signal: AbortSignal): Promise<IndexedList<T>> {
+    const request = { method: "GET", path: `${path}?stale&cached`, signal, isBackground: true } as const;
+    return listOf(await this.#send(request, this.#reads));
+  }
+
   /**
-   * Runs a blocking query for a list, which returns once its index differs from `index`, or after `waitMs`.
-   * @throws RegistryRefusal if the list is empty because of ACLs, which Consul reports since 1.11
+   * Runs a blocking query for a list, which returns once its index differs from `index`, or after `waitMs`. It needs a
+   * leader, and a connection of its own.
    */
-  async query<T>(path: string, { index, waitMs, signal }: BlockingQuery): Promise<{ result: T[]; index: number }> {
+  async query<T>(path: string, { index, waitMs, signal }: BlockingQuery): Promise<IndexedList<T>> {
     // Consul adds up to a sixteenth as jitter.
-    const poll = { signal, waitMs: index === 0 ? 0 : Math.ceil(waitMs + waitMs / 16) };
-    const request = { method: "GET", path: `${path}?index=${index}&wait=${waitMs}ms`, poll } as const;
-    const { text, headers } = checked(await this.#send(request));
-    const result = JSON.parse(text) as T[];
-    if (result.length === 0 && headers["x-consul-results-filtered-by-acls"] === "true") {
-      throw new RegistryRefusal("ACLs hide all instances: the token needs service:read and node:read");
-    }
-    return { result, index: Number(headers["x-consul-index"]) };
+    const blocking = index === 0 ? {} : { waitMs: Math.ceil(waitMs + waitMs / 16), isBackground: true };
+    const query = `index=${index}&wait=${waitMs}ms`;
+    return listOf(await this.#send({ method: "GET", path: `${path}?${query}`, signal, ...blocking }));
   }
 
   close(): void {
     this.#http.close();
   }
 
-  async #send(request: HttpRequest): Promise<HttpResponse> {
-    const token = await this.#token?.();
-    return this.#http.request({ ...request, headers: token === undefined ? {} : { "x-consul-token": token } });
+  async #send(request: HttpRequest, queue?: RequestQueue): Promise<HttpResponse> {
+    const token = await this.token();
+    const send = (): Promise<HttpResponse> =>
+      this.#http.request({ ...request, headers: token === undefined ? {} : { "x-consul-token": token } });
+    return queue === undefined ? send() : queue.run(send, request.signal);
   }
+}
+
+/** @throws RegistryRefusal if the list is empty because of ACLs, which Consul reports since 1.11 */
+function listOf<T>(response: HttpResponse): IndexedList<T> {
+  const { text, headers } = checked(response);
+  const result = JSON.parse(text) as T[];
+  if (result.length === 0 && headers["x-consul-results-filtered-by-acls"] === "true") {
+    throw new RegistryRefusal("ACLs hide all instances: the token needs service:read and node:read");
+  }
+  return { result, index: Number(headers["x-consul-index"]) };
 }
 
 /** Older agents report an unknown service or check with the status 500, so only the text identifies it. */
@@ -80,6 +115,7 @@ function isUnknown({ status, text }: HttpResponse): boolean {
 function checked(response: HttpResponse): HttpResponse {
   const { status, text } = response;
   if (status === 200) return response;
-  const message = `HTTP status ${status}: ${text.slice(0, maxShownChars).trim()}`;
+  const shown = text.length > 2 * shownChars ? `${text.slice(0, shownChars)}…${text.slice(-shownChars)}` : text;
+  const message = `HTTP status ${status}: ${shown.trim()}`;
   throw status === 400 || status === 403 ? new RegistryRefusal(message) : new Error(message);
 }

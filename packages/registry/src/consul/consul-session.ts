@@ -26,6 +26,7 @@ export interface ConsulSessionOptions {
 /**
  * Returns a driver's `openSession`. Consul's registrations belong to no session, so a session here is a set of TTL
  * checks with one heartbeat. It ends when a heartbeat fails, which makes `remoteRegistry` register everything again.
+ * It also ends when the token changes, because the agent updates the catalog with the token of the registration.
  */
 export function consulSessions(options: ConsulSessionOptions): () => Promise<EntrySession> {
   const { client, ttlMs, clock } = options;
@@ -38,6 +39,7 @@ export function consulSessions(options: ConsulSessionOptions): () => Promise<Ent
   const pass = (id: string): Promise<boolean> => client.update("/v1/agent/check/pass", aliveCheck + id);
 
   return async () => {
+    const token = await client.token();
     const alive = new Set<string>();
     let end = (): void => {};
     const ended = new Promise<void>((resolve) => (end = resolve));
@@ -45,7 +47,8 @@ export function consulSessions(options: ConsulSessionOptions): () => Promise<Ent
     const beat = async (): Promise<void> => {
       if (isClosed) return;
       const renew = async (id: string): Promise<boolean> => (await pass(id).catch(() => false)) || !alive.has(id);
-      if ((await Promise.all(Array.from(alive, renew))).includes(false)) end();
+      const hasFailed = (await Promise.all(Array.from(alive, renew))).includes(false);
+      if (hasFailed || (await client.token()) !== token) end();
       else clock.after(ttlMs / 3, () => void beat());
     };
     clock.after(ttlMs / 3, () => void beat());

@@ -1,8 +1,9 @@
 /// <reference types="node" preserve="true" />
 import type { Registry } from "@pipit/core";
 import { describeValue } from "@pipit/core/internal";
-import { type RegistryDriver, remoteRegistry, type RemoteRegistryOptions } from "../driver/index.ts";
+import { remoteRegistry, type RemoteRegistryOptions } from "../driver/index.ts";
 import { nameIn, type ServiceNames } from "../instances/service-names.ts";
+import type { RenamingDriver } from "../remote/driver.ts";
 import { parseEndpoint } from "../remote/http-client.ts";
 import { checkRemoteOptions } from "../remote/options.ts";
 import { assertProtected } from "../remote/plaintext.ts";
@@ -12,6 +13,7 @@ import { bindContext } from "../support/bind-context.ts";
 import { systemClock } from "../system/system-clock.ts";
 import { ConsulClient } from "./consul-client.ts";
 import { consulSessions } from "./consul-session.ts";
+import { entriesUnder, healthPath, type ServiceHealth } from "./service-health.ts";
 import { watchHealth } from "./watch-health.ts";
 
 export type { RemoteRegistryEvent, RemoteRegistryOptions } from "../remote/options.ts";
@@ -38,6 +40,11 @@ export interface ConsulRegistryOptions extends RemoteRegistryOptions {
   readonly requiredTags?: readonly string[] | undefined;
   /** TTL of the health check: how long a crashed process stays healthy, in ms. At least 1,000. Default 10,000. */
   readonly ttlMs?: number | undefined;
+  /**
+   * How many services are watched by blocking queries, which take a connection each. Further services are polled once
+   * a second. Default 6; `Infinity` for all.
+   */
+  readonly maxBlockingQueries?: number | undefined;
 }
 
 const ownOptionNames: Readonly<Record<Exclude<keyof ConsulRegistryOptions, keyof RemoteRegistryOptions>, 1>> = {
@@ -49,6 +56,7 @@ const ownOptionNames: Readonly<Record<Exclude<keyof ConsulRegistryOptions, keyof
   tags: 1,
   requiredTags: 1,
   ttlMs: 1,
+  maxBlockingQueries: 1,
 };
 
 /**
@@ -62,8 +70,11 @@ const ownOptionNames: Readonly<Record<Exclude<keyof ConsulRegistryOptions, keyof
  */
 export function consulRegistry(options: ConsulRegistryOptions = {}): Registry {
   const shared = checkRemoteOptions("consulRegistry", options, ownOptionNames);
-  const { tls, ttlMs = 10_000, clock = systemClock } = options;
+  const { tls, ttlMs = 10_000, maxBlockingQueries = 6, clock = systemClock } = options;
   if (!(ttlMs >= minTtlMs)) throw new RangeError(`Option ttlMs is ${ttlMs}, expected at least ${minTtlMs}`);
+  if (!(maxBlockingQueries >= 0)) {
+    throw new RangeError(`Option maxBlockingQueries is ${describeValue(maxBlockingQueries)}, expected 0 or more`);
+  }
   const agent = parseEndpoint("agent", options.agent ?? "http://127.0.0.1:8500");
   if (tls !== undefined && agent.protocol !== "https:") throw new TypeError("Option tls needs an https: URL as agent");
   const token = options.token === undefined ? undefined : renewing(options.token, checkSecret("token"), clock);
@@ -72,15 +83,16 @@ export function consulRegistry(options: ConsulRegistryOptions = {}): Registry {
   const names = bindContext(options.names);
   const nameOf = (service: string): string => nameIn(names, service);
   const requiredTags = checkedTags("requiredTags", options.requiredTags);
-  const watching = { client, nameOf, requiredTags, waitMs: ttlMs, clock };
-  const driver: RegistryDriver = {
+  const driver: RenamingDriver = {
     server: `Consul at ${agent.origin}`,
     ttlMs,
     assertService: nameOf,
     openSession: consulSessions({ client, nameOf, tags: checkedTags("tags", options.tags), ttlMs, clock }),
     services: async () =>
       Object.keys(await client.get<object>("/v1/catalog/services")).filter((name) => name !== "consul"),
-    watch: (service, listener, signal) => watchHealth(watching, service, listener, signal),
+    readUnder: async (name, listener) =>
+      entriesUnder(name, (await client.list<ServiceHealth>(healthPath(name))).result, listener),
+    watch: watchHealth({ client, nameOf, requiredTags, waitMs: ttlMs, maxBlockingQueries, clock }),
     close: () => client.close(),
   };
   return remoteRegistry(driver, shared);

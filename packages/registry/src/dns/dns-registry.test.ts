@@ -5,6 +5,7 @@ import type { Registry, Snapshot } from "@pipit/core";
 import { type FakeClock, fakeClock, settled } from "../../test/fake-clock.ts";
 import { type FakeResolver, fakeResolver } from "../../test/fake-resolver.ts";
 import { registrySuite, suiteService, take } from "../../test/registry-suite.ts";
+import { removalSuite } from "../../test/removal-suite.ts";
 import { openDnsServer } from "../../test/dns-server.ts";
 import { type DnsEvent, dnsRegistry } from "./dns-registry.ts";
 
@@ -29,6 +30,23 @@ registrySuite("dnsRegistry", {
     return { registry, serve };
   },
 });
+
+removalSuite(
+  "removing a DNS record",
+  (t) => {
+    const { registry: reader, resolver, clock } = open({ names: (service) => `${service}:1` });
+    t.after(() => reader.close());
+    const hosts = new Set<string>();
+    let passing = Promise.resolve();
+    const setOut = (number: number, isOut: boolean): Promise<void> => {
+      hosts[isOut ? "delete" : "add"](`10.0.0.${number}`);
+      resolver.v4.set(suiteService, [...hosts]);
+      return (passing = passing.then(() => clock.advance(10_000)));
+    };
+    return { reader, setOut, start: (number) => setOut(number, false) };
+  },
+  { keepsLast: true, portOf: ({ host }) => Number(host.split(".")[3]) },
+);
 
 test("A and AAAA records become one set of instances, with the address as id and the host name in metadata", async () => {
   const { registry, resolver } = open();

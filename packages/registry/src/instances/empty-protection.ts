@@ -52,6 +52,11 @@ export class EmptyProtection<T> {
     this.#holdMs = options.holdMs ?? defaultHoldMs;
   }
 
+  /** False if `share` is 1, so that no failed instance is ever kept. */
+  get isEnabled(): boolean {
+    return this.#share < 1;
+  }
+
   /** Adds or updates a live service instance, which then no longer counts as failed. */
   put(id: string, value: T, draining: boolean, nowMs: number): void {
     this.#dropLive(id);

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { openWritable, registration, registrySuite, suiteService } from "../../test/registry-suite.ts";
+import { leaseScene, removalSuite } from "../../test/removal-suite.ts";
 import { memoryRegistry } from "./memory-registry.ts";
 
 registrySuite("memoryRegistry", { open: () => openWritable(memoryRegistry()) });
@@ -33,4 +34,9 @@ test("registering many instances builds one snapshot, for the first reader", asy
     assert.deepEqual([watched.instances.length, watched.revision], [200, 2]);
     break;
   }
+});
+
+removalSuite("setServing in memoryRegistry", (t) => {
+  const registry = memoryRegistry();
+  return leaseScene(t, () => registry);
 });

@@ -1,30 +1,46 @@
-import type { EntrySession, RegistryDriver, RemoteEntry } from "../driver/index.ts";
+import { getOrInsert, printWarning } from "@pipit/core/internal";
+import type { EntrySession, RemoteEntry, RenamingDriver } from "../remote/driver.ts";
 import { entryName } from "../remote/entry-format.ts";
-import { decodeMetadata, encodeMetadata, recordsFor } from "../remote/entry-metadata.ts";
+import { decodeMetadata, encodeMetadata, fieldIn, recordsFor } from "../remote/entry-metadata.ts";
 import { RecordList } from "../remote/record-list.ts";
+import type { Clock } from "../system/clock.ts";
+import { maxMetadataChars, withCurrentMetadata, withRevision } from "./metadata-revisions.ts";
 import { addressOf, type NacosInstance, type NacosPublisher } from "./naming.ts";
 import type { OpenedNacos } from "./open-client.ts";
+import { Removals } from "./removals.ts";
 
 /** Stores each entry as an ephemeral instance of the Nacos service that `nameOf` returns. */
-export function nacosDriver(opened: OpenedNacos, nameOf: (service: string) => string): RegistryDriver {
-  const { client, naming, server, ttlMs } = opened;
+export function nacosDriver(opened: OpenedNacos, nameOf: (service: string) => string): RenamingDriver {
+  const { client, naming, server, ttlMs, clock } = opened;
+  const instanceOf = instanceEncoder(clock);
   return {
     server,
     ttlMs,
     assertService: nameOf,
-    openSession: async () => sessionOf(await naming.openPublisher(), nameOf),
+    openSession: async () => sessionOf(await naming.openPublisher(), nameOf, instanceOf),
     services: () => naming.services(),
+    async readUnder(name, listener) {
+      const parse = (found: NacosInstance): RemoteEntry => entryOf(found, fieldIn(found.metadata, "service") ?? name);
+      return new RecordList(listener, addressOf, parse).parse(withCurrentMetadata(await naming.list(name), name));
+    },
     watch(service, listener, signal) {
       const list = new RecordList(listener, addressOf, (found: NacosInstance) => entryOf(found, service));
-      const onInstances = (all: readonly NacosInstance[]): void =>
-        listener.onEntries(list.parse(recordsFor(service, all, ({ metadata }) => metadata)));
+      const removals = new Removals();
+      const onInstances = (all: readonly NacosInstance[]): void => {
+        const entries = list.parse(recordsFor(service, withCurrentMetadata(all, service), ({ metadata }) => metadata));
+        listener.onEntries(entries, removals.next(entries));
+      };
       return naming.watch(nameOf(service), onInstances, signal);
     },
     close: () => client.close(),
   };
 }
 
-function sessionOf(publisher: NacosPublisher, nameOf: (service: string) => string): EntrySession {
+function sessionOf(
+  publisher: NacosPublisher,
+  nameOf: (service: string) => string,
+  instanceOf: (entry: RemoteEntry) => NacosInstance,
+): EntrySession {
   /** This session's instances, by the service's name in Nacos and the entry's name. */
   const services = new Map<string, ReadonlyMap<string, NacosInstance>>();
   const write = async (entry: RemoteEntry, instance: NacosInstance | undefined): Promise<void> => {
@@ -45,11 +61,30 @@ function sessionOf(publisher: NacosPublisher, nameOf: (service: string) => strin
   };
 }
 
-/** A draining instance has weight 0, which Nacos's clients skip. Disabling it would hide it from Pipit's clients too. */
-function instanceOf(entry: RemoteEntry): NacosInstance {
-  const { host, port, weight } = entry.instance;
-  const metadata = encodeMetadata(entry, entry.draining ? weight : undefined);
-  return { ip: host, port, weight: entry.draining ? 0 : weight, metadata };
+/**
+ * Returns a function that converts entries to Nacos's instances. A draining instance has weight 0, which Nacos's clients
+ * skip. Disabling it would hide it from Pipit's clients too.
+ */
+function instanceEncoder(clock: Clock): (entry: RemoteEntry) => NacosInstance {
+  // An entry that is written again keeps its revision, or the console would save one more copy of the same metadata.
+  const revisions = new WeakMap<RemoteEntry, number>();
+  let lastRevision = 0;
+  const nextRevision = (): number => (lastRevision = Math.max(Math.floor(clock.now()), lastRevision + 1));
+  let hasWarned = false;
+  return (entry) => {
+    const { service, host, port, weight } = entry.instance;
+    const plain = encodeMetadata(entry, entry.draining ? weight : undefined);
+    const metadata = withRevision(plain, getOrInsert(revisions, entry, nextRevision));
+    if (metadata === undefined && !hasWarned) {
+      hasWarned = true;
+      printWarning(
+        `The metadata of ${service} does not fit twice into Nacos's limit of ${maxMetadataChars} characters. After a ` +
+          "change in the Nacos console, clients may keep seeing this instance's old state and tag. Shorten the metadata",
+        "PipitWarning",
+      );
+    }
+    return { ip: host, port, weight: entry.draining ? 0 : weight, metadata: metadata ?? plain };
+  };
 }
 
 function entryOf(found: NacosInstance, service: string): RemoteEntry {

@@ -52,7 +52,7 @@ export class NacosNaming {
       // A push can overtake the response to the subscription.
       if (lastRefTime < newestMs || signal.aborted) return;
       newestMs = lastRefTime;
-      onInstances((hosts ?? []).filter(({ healthy, enabled }) => healthy && enabled));
+      onInstances(usable(hosts));
     };
     return this.#client.subscribe(
       {
@@ -70,6 +70,11 @@ export class NacosNaming {
       },
       signal,
     );
+  }
+
+  /** Reads the healthy and enabled instances once. */
+  async list(serviceName: string): Promise<readonly NacosInstance[]> {
+    return usable(await this.#query(await this.#client.session(), serviceName));
   }
 
   /** Lists the names of all services. */
@@ -100,14 +105,21 @@ export class NacosNaming {
         else published.delete(serviceName);
       },
       has: async (serviceName) => {
-        const fields = { ...this.#scope, serviceName, cluster: "", healthyOnly: false };
-        const { serviceInfo } = await session.request<WithInfo>("ServiceQueryRequest", fields);
-        const listed = new Set(serviceInfo.hosts?.map(addressOf));
+        const listed = new Set((await this.#query(session, serviceName))?.map(addressOf));
         return (published.get(serviceName) ?? []).every((instance) => listed.has(addressOf(instance)));
       },
       close: async () => session.close(),
     };
   }
+
+  async #query(session: NacosSession, serviceName: string): Promise<ServiceInfo["hosts"]> {
+    const fields = { ...this.#scope, serviceName, cluster: "", healthyOnly: false };
+    return (await session.request<WithInfo>("ServiceQueryRequest", fields)).serviceInfo.hosts;
+  }
+}
+
+function usable(hosts: ServiceInfo["hosts"]): readonly NacosInstance[] {
+  return (hosts ?? []).filter(({ healthy, enabled }) => healthy && enabled);
 }
 
 interface WithInfo {

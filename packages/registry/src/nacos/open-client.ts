@@ -1,12 +1,13 @@
 import { systemRandom } from "@pipit/core";
 import { describeValue, formatAddress } from "@pipit/core/internal";
-import { HttpClient } from "../remote/http-client.ts";
+import { parseEndpoint } from "../remote/http-client.ts";
 import type { RemoteRegistryOptions } from "../remote/options.ts";
 import { assertProtected } from "../remote/plaintext.ts";
 import { inRandomOrder } from "../remote/random-order.ts";
 import { credentialsOf, type Renewable } from "../remote/secrets.ts";
 import { type RegistryTlsOptions, tlsSettings } from "../remote/tls.ts";
 import { parseAddress } from "../support/address.ts";
+import type { Clock } from "../system/clock.ts";
 import { systemClock } from "../system/system-clock.ts";
 import { NacosClient } from "./client.ts";
 import { heartbeatMs } from "./connection.ts";
@@ -27,7 +28,12 @@ export interface NacosServerOptions {
   readonly user?: string | undefined;
   /** Password of `user`: a string, or a function that is called for each login. */
   readonly password?: Renewable<string> | undefined;
-  /** TLS settings for both the gRPC port and the login. `{}` trusts Node's bundled CAs. Default: no TLS. */
+  /**
+   * Where to log in, such as `["https://nacos.example.com"]`, since Nacos's own TLS covers only the gRPC port.
+   * Default: `servers`, over HTTPS if `tls` is set.
+   */
+  readonly loginUrls?: readonly string[] | undefined;
+  /** TLS settings for the gRPC port and an HTTPS login. `{}` trusts Node's bundled CAs. Default: no TLS. */
   readonly tls?: RegistryTlsOptions | undefined;
   /** Sends `password` to other machines without TLS. Default false. */
   readonly allowPlaintext?: boolean | undefined;
@@ -41,6 +47,7 @@ export const nacosServerOptionNames: Readonly<Record<keyof NacosServerOptions, 1
   nacosGroup: 1,
   user: 1,
   password: 1,
+  loginUrls: 1,
   tls: 1,
   allowPlaintext: 1,
 };
@@ -53,6 +60,7 @@ export interface OpenedNacos {
   /** Describes the servers in error messages. */
   readonly server: string;
   readonly ttlMs: number;
+  readonly clock: Clock;
 }
 
 /**
@@ -75,15 +83,30 @@ export function openNacos(options: NacosServerOptions & Pick<RemoteRegistryOptio
     throw new RangeError(`Option grpcPortOffset is ${describeValue(grpcPortOffset)}, which gives no valid port`);
   }
   const scheme = tls === undefined ? "http" : "https";
-  const endpoints = addresses.map(({ host, port }) => new URL(`${scheme}://${formatAddress(host, port)}`));
+  const endpoints =
+    parseLoginUrls(options.loginUrls) ??
+    addresses.map(({ host, port }) => new URL(`${scheme}://${formatAddress(host, port)}`));
   const credentials = credentialsOf(options, clock);
   if (credentials !== undefined) assertProtected("password", endpoints, options.allowPlaintext);
   const client = new NacosClient({
     servers: grpcAddresses,
     tls: tls && tlsSettings(tls, clock),
-    login: credentials && new NacosLogin(new HttpClient({ endpoints, tls, clock }), credentials, clock),
+    login: credentials && new NacosLogin({ endpoints, tls, clock }, credentials),
     clock,
   });
   const naming = new NacosNaming(client, { namespace, groupName: nacosGroup });
-  return { client, naming, namespace, server: `Nacos at ${servers.join(", ")}`, ttlMs: heartbeatMs };
+  return { client, naming, namespace, server: `Nacos at ${servers.join(", ")}`, ttlMs: heartbeatMs, clock };
+}
+
+function parseLoginUrls(urls: readonly string[] | undefined): URL[] | undefined {
+  if (urls === undefined) return undefined;
+  if (!Array.isArray(urls) || urls.length === 0) {
+    throw new TypeError('Option loginUrls: expected a list of URLs, such as ["https://nacos.example.com"]');
+  }
+  // The login adds its path, which a URL that was copied from the console or a manual already begins.
+  return urls.map((text) => {
+    const url = parseEndpoint("loginUrls", text);
+    url.pathname = url.pathname.replace(/\/nacos(?:\/v1\/auth(?:\/users)?\/login)?\/?$/, "");
+    return url;
+  });
 }

@@ -46,6 +46,12 @@ export interface RegistryDriver {
   close(): void | Promise<void>;
 }
 
+/** A driver that may store a service under another name, by the option `names`. */
+export interface RenamingDriver extends RegistryDriver {
+  /** Reads the entries under one of the server's names, each with the service that registered it. */
+  readUnder(name: string, listener: Pick<WatchListener, "onIgnored">): Promise<readonly RemoteEntry[]>;
+}
+
 /** Receives a driver's updates for a watched service. */
 export interface WatchListener {
   /**

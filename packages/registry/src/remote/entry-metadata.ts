@@ -6,7 +6,7 @@ import { RegistryRefusal, type RemoteEntry } from "./driver.ts";
  * Consul and Nacos have their own records of instances, with an address, a weight and a map of strings. An instance's
  * metadata is stored in that map as it is, where other frameworks can read it. Pipit's other fields get a prefix.
  */
-const prefix = "pipit-";
+export const prefix = "pipit-";
 
 type MetadataMap = Readonly<Record<string, string>> | null | undefined;
 
@@ -27,13 +27,18 @@ export function encodeMetadata({ instance, draining, owner }: RemoteEntry, weigh
   return { ...metadata, ...Object.fromEntries(own) };
 }
 
+/** Reads one of Pipit's own fields from a record's map. Undefined if another framework registered the record. */
+export function fieldIn(map: MetadataMap, name: string): string | undefined {
+  return map?.[prefix + name];
+}
+
 /**
  * Selects the records for a service. If `names` gives several services one name, a server has a record for each of
  * them, and only the record of `service` says whether that service is serving.
  */
 export function recordsFor<R>(service: string, records: readonly R[], mapOf: (record: R) => MetadataMap): R[] {
-  const isOwn = (record: R): boolean => mapOf(record)?.[`${prefix}service`] === service;
-  const idOf = (record: R): string | undefined => mapOf(record)?.[`${prefix}id`];
+  const isOwn = (record: R): boolean => fieldIn(mapOf(record), "service") === service;
+  const idOf = (record: R): string | undefined => fieldIn(mapOf(record), "id");
   const ids = new Set(records.filter(isOwn).map(idOf));
   return records.filter((record) => isOwn(record) || !ids.has(idOf(record)));
 }
@@ -48,7 +53,7 @@ export function decodeMetadata(
   record: Pick<Instance, "id" | "service" | "host" | "port" | "weight">,
   map: MetadataMap,
 ): RemoteEntry {
-  const field = (name: string): string | undefined => map?.[prefix + name];
+  const field = (name: string): string | undefined => fieldIn(map, name);
   const instance = createInstance({
     ...record,
     id: field("id") ?? record.id,

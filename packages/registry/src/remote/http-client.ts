@@ -32,8 +32,11 @@ export interface HttpRequest {
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>> | undefined;
   readonly body?: string | undefined;
-  /** Marks a long poll, which the server may hold for `waitMs`. Unless that is 0, it does not keep the process alive. */
-  readonly poll?: { readonly waitMs: number; readonly signal: AbortSignal } | undefined;
+  readonly signal?: AbortSignal | undefined;
+  /** For a long poll, how long the server may hold the request, in milliseconds. Extends the timeout. */
+  readonly waitMs?: number | undefined;
+  /** Whether the process may exit while the request is open. */
+  readonly isBackground?: boolean | undefined;
 }
 
 /** A response with its complete body. */
@@ -161,9 +164,8 @@ export class HttpClient {
   }
 
   async #sendTo(endpoint: URL, message: HttpRequest): Promise<Answer> {
-    const { method, path, headers, body, poll } = message;
+    const { method, path, headers, body, signal, waitMs = 0, isBackground } = message;
     const { clock } = this.#options;
-    const waitMs = poll?.waitMs ?? 0;
     const timeoutMs = (this.#options.timeoutMs ?? defaultTimeoutMs) + waitMs;
     const isSecure = endpoint.protocol === "https:";
     const tls = isSecure ? await this.#tls() : undefined;
@@ -171,7 +173,7 @@ export class HttpClient {
     const agent = this.#agents.get(endpoint.protocol) ?? new module.Agent({ keepAlive: true });
     this.#agents.set(endpoint.protocol, agent);
     return new Promise((resolve, reject) => {
-      const options = { method, headers, lookup: sharedLookup, agent, signal: poll?.signal, ...tls };
+      const options = { method, headers, lookup: sharedLookup, agent, signal, ...tls };
       const request = module.request(new URL(endpoint.pathname.replace(/\/$/, "") + path, endpoint), options);
       const cancel = startPeerTimeout(clock, timeoutMs, () =>
         request.destroy(new Error(`No answer from ${endpoint.host} within ${timeoutMs / 1000} s`)),
@@ -182,7 +184,7 @@ export class HttpClient {
       });
       request.on("socket", (socket) => {
         socket.setKeepAlive(true, checkPeriodMs);
-        if (waitMs > 0) socket.unref();
+        if (isBackground === true) socket.unref();
       });
       request.on("error", (error: NodeJS.ErrnoException) => {
         cancel();

@@ -68,7 +68,8 @@ export class InstanceCache {
     const vanished = Array.from(known.values()).filter(
       ({ id, state }) => state !== "draining" && !this.#missing.has(id),
     );
-    if (vanished.length > knownCount / 2) this.#settledAtMs = Math.max(this.#settledAtMs, nowMs + this.#settleMs);
+    const isMassRemoval = this.#protection.isEnabled && vanished.length > knownCount / 2;
+    if (isMassRemoval) this.#settledAtMs = Math.max(this.#settledAtMs, nowMs + this.#settleMs);
     for (const [id, { state }] of known) {
       if (state !== "draining" && nowMs < this.#settledAtMs) this.#missing.add(id);
       else this.#protection.fail(id, nowMs);

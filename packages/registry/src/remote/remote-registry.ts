@@ -8,7 +8,7 @@ import {
   systemRandom,
   type WatchOptions,
 } from "@pipit/core";
-import { describeValue, messageOf } from "@pipit/core/internal";
+import { describeValue, getOrInsert, messageOf } from "@pipit/core/internal";
 import { withDebugLog } from "../support/debug-log.ts";
 import { guardListener } from "../support/user-function.ts";
 import type { Clock } from "../system/clock.ts";
@@ -17,10 +17,10 @@ import { assertNewer, createLease, type LeaseEntry, type LeasePort, lostLeaseErr
 import { SnapshotHub } from "../instances/snapshot-hub.ts";
 import { systemClock } from "../system/system-clock.ts";
 import { holdProcess } from "../system/system-hold.ts";
-import type { RegistryDriver, RemoteEntry } from "./driver.ts";
+import type { RegistryDriver, RemoteEntry, RenamingDriver } from "./driver.ts";
 import { checkRemoteOptions, type RemoteRegistryEvent, type RemoteRegistryOptions } from "./options.ts";
 import { EntryReconciler } from "./entry-reconciler.ts";
-import { ServiceWatcher } from "./service-watcher.ts";
+import { newestById, ServiceWatcher } from "./service-watcher.ts";
 
 /** Timeout of `register`, in milliseconds. Below the Pipit server's 30 s, so that the error includes the cause. */
 const registerTimeoutMs = 20_000;
@@ -50,6 +50,14 @@ export function remoteRegistry(driver: RegistryDriver, options: RemoteRegistryOp
 /** Lists the services of a registry that {@link remoteRegistry} created. Some may have no instances. */
 export function listServices(registry: Registry): Promise<readonly string[]> {
   return (registry as RemoteRegistry).services();
+}
+
+/**
+ * Lists the instances under one of the names in Consul or Nacos. Unlike in `list`, each has the service that registered
+ * it, which the command line cannot derive without the server's option `names`.
+ */
+export function listUnder(registry: Registry, name: string): Promise<readonly InstanceView[]> {
+  return (registry as RemoteRegistry).listUnder(name);
 }
 
 class RemoteRegistry implements Registry {
@@ -132,11 +140,8 @@ class RemoteRegistry implements Registry {
   }
 
   list(service: string): Promise<Snapshot> {
-    const { server } = this.#driver;
     const snapshot = this.#hub.list(service, (fail) =>
-      this.#watchers.get(service)?.onceFailed((cause) => {
-        fail(new Error(`Cannot list service "${service}" in ${server}: ${messageOf(cause)}`, { cause }));
-      }),
+      this.#watchers.get(service)?.onceFailed((cause) => fail(listError(service, this.#driver, cause))),
     );
     return holdProcess(snapshot);
   }
@@ -150,6 +155,19 @@ class RemoteRegistry implements Registry {
     } catch (cause) {
       throw new Error(`Cannot list the services in ${server}: ${messageOf(cause)}`, { cause });
     }
+  }
+
+  /** Implements {@link listUnder}. */
+  async listUnder(service: string): Promise<readonly InstanceView[]> {
+    const driver = this.#driver as RenamingDriver;
+    const onIgnored = (name: string, error: unknown): void =>
+      this.#onEvent({ type: "entryIgnored", service, name, error });
+    const entries = await holdProcess(driver.readUnder(service, { onIgnored })).catch((cause: unknown) => {
+      throw listError(service, driver, cause);
+    });
+    const byService = new Map<string, RemoteEntry[]>();
+    for (const entry of entries) getOrInsert(byService, entry.instance.service, () => []).push(entry);
+    return [...byService.values()].flatMap((group) => newestById(group, this.#owner));
   }
 
   unavailableReason(service: string): string | undefined {
@@ -252,6 +270,10 @@ class RemoteRegistry implements Registry {
   #record({ instance, draining }: LeaseEntry): RemoteEntry {
     return { instance, draining, owner: this.#owner };
   }
+}
+
+function listError(service: string, { server }: RegistryDriver, cause: unknown): Error {
+  return new Error(`Cannot list service "${service}" in ${server}: ${messageOf(cause)}`, { cause });
 }
 
 function keyOf({ service, id }: LeaseEntry["instance"]): string {

@@ -144,7 +144,7 @@ export class ServiceWatcher {
 }
 
 /** Returns other processes' instances. After a restart the old entry may remain, so the newest generation wins. */
-function newestById(entries: readonly RemoteEntry[], owner: string): InstanceView[] {
+export function newestById(entries: readonly RemoteEntry[], owner: string): InstanceView[] {
   const newest = new Map<string, RemoteEntry>();
   for (const entry of entries) {
     if (entry.owner === owner) continue;

@@ -12,14 +12,23 @@ import type { AddressInfo, Server } from "node:net";
 import { decodePayload, encodePayload, prefixBytes } from "../../src/nacos/payload.ts";
 import { FrameReader } from "../../src/support/frame-reader.ts";
 
+/** An instance, as the console shows it. */
+interface Row {
+  readonly ip: string;
+  readonly port: number;
+  readonly weight: number;
+  readonly enabled: boolean;
+  readonly metadata: Readonly<Record<string, string>>;
+}
+
 /** The fields of all requests together. */
 interface Fields {
   readonly type: string;
   readonly namespace: string;
   readonly groupName: string;
   readonly serviceName: string;
-  readonly instance: object;
-  readonly instances: readonly object[];
+  readonly instance: Row;
+  readonly instances: readonly Row[];
   readonly subscribe: boolean;
   readonly tenant: string;
   readonly dataId: string;
@@ -33,13 +42,15 @@ interface Fields {
 
 interface Client {
   push?: (type: string, body: object) => void;
-  readonly instances: Map<string, readonly object[]>;
+  readonly instances: Map<string, readonly Row[]>;
   readonly subscriptions: Set<string>;
 }
 
 /**
  * A Nacos server in this process, for CI, which cannot afford to build r-nacos. Where the two differ, it follows
  * Alibaba's server: a request replaces all of a connection's instances of a service, and `casMd5` is compared.
+ * Disabled instances are hidden, changes are merged into one push, and metadata is limited to 1,024 characters. What the
+ * console saves overrides later registrations of the address.
  */
 export class FakeNacos {
   /** While false, connections are closed. */
@@ -50,21 +61,30 @@ export class FakeNacos {
   lockedReads = 0;
   password = "secret";
   logins = 0;
+  /** How long changes are collected for one push. Alibaba's server takes 500 ms. */
+  pushDelayMs = 50;
+  /** Requests for the services and documents that match are forbidden. */
+  forbidden: RegExp | undefined;
   readonly tokens = new Set<string>();
   readonly #clients = new Map<Http2Session, Client>();
   readonly #documents = new Map<string, string>();
+  /** The rows that the console has saved, by service and address. */
+  readonly #saved = new Map<string, Row>();
   readonly #servers: Server[] = [];
   readonly #pushes = new Map<string, NodeJS.Timeout>();
   #time = 0;
 
   /** Listens on loopback, and returns the options that lead a registry there. */
   async listen(
-    tls?: SecureServerOptions,
+    tls?: SecureServerOptions & { readonly onlyGrpc?: boolean },
   ): Promise<{ servers: string[]; grpcPortOffset: number; user: string; password: string }> {
     const logIn = (request: IncomingMessage, response: ServerResponse): void => void this.#logIn(request, response);
     const grpc = tls === undefined ? createServer() : createSecureServer(tls);
     grpc.on("session", (session: Http2Session) => this.#accept(session));
-    this.#servers.push(tls === undefined ? createHttpServer(logIn) : createHttpsServer(tls, logIn), grpc);
+    this.#servers.push(
+      tls === undefined || tls.onlyGrpc ? createHttpServer(logIn) : createHttpsServer(tls, logIn),
+      grpc,
+    );
     for (const server of this.#servers) await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
     const [port = 0, grpcPort = 0] = this.#servers.map((server) => (server.address() as AddressInfo).port);
     return { servers: [`127.0.0.1:${port}`], grpcPortOffset: grpcPort - port, user: "ada", password: this.password };
@@ -91,10 +111,22 @@ export class FakeNacos {
     return count;
   }
 
-  /** Forgets tokens and documents. */
+  /** Changes an instance of the default namespace and group as the console does, which saves its whole row. */
+  editInConsole(serviceName: string, port: number, change: Partial<Row>): void {
+    const service = `public DEFAULT_GROUP ${serviceName}`;
+    const row = this.#rowsOf(service).find((one) => one.port === port);
+    if (row === undefined) throw new Error(`${serviceName} has no instance on port ${port}`);
+    const saved = { ...row, ...change, metadata: { ...row.metadata, ...change.metadata } };
+    if (isTooLong(saved)) throw new Error("The metadata exceeds 1,024 characters");
+    this.#saved.set(`${service} ${row.ip}:${port}`, saved);
+    this.#pushSoon(service);
+  }
+
+  /** Forgets tokens, documents and the console's changes. */
   wipe(): void {
     this.tokens.clear();
     this.#documents.clear();
+    this.#saved.clear();
   }
 
   /** Writes a document of the default namespace. */
@@ -111,6 +143,8 @@ export class FakeNacos {
 
   async #logIn(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const form = new URLSearchParams((await request.toArray()).join(""));
+    const user = form.get("username");
+    if (user !== "ada") return void response.writeHead(500).end(`caused: User ${user} not found;`);
     if (form.get("password") !== this.password) return void response.writeHead(403).end("unknown user!");
     const accessToken = `token-${++this.logins}.`;
     this.tokens.add(accessToken);
@@ -152,7 +186,7 @@ export class FakeNacos {
     if (type === "ServerCheckRequest") return {};
     if (client.push === undefined) return 301;
     if (type === "HealthCheckRequest") return {};
-    if (!hasToken) return 403;
+    if (!hasToken || this.forbidden?.test(JSON.stringify(fields))) return 403;
     const service = `${fields.namespace} ${fields.groupName} ${fields.serviceName}`;
     const keyOf = ({ tenant, group, dataId }: Fields): string => `${tenant} ${group} ${dataId}`;
     const subscribe = (key: string, isOn: boolean): unknown => client.subscriptions[isOn ? "add" : "delete"](key);
@@ -192,23 +226,39 @@ export class FakeNacos {
     }
   }
 
-  #publish(client: Client, service: string, instances: readonly object[]): object {
+  #publish(client: Client, service: string, instances: readonly Row[]): object | number {
+    if (instances.some(isTooLong)) return 400;
     client.instances.set(service, instances);
-    // Nacos merges changes in quick succession into one push.
-    clearTimeout(this.#pushes.get(service));
-    const push = (): void => this.#notify(service, "NotifySubscriberRequest", this.#describe(service));
-    this.#pushes.set(service, setTimeout(push, 50));
+    this.#pushSoon(service);
     return {};
   }
 
+  #pushSoon(service: string): void {
+    clearTimeout(this.#pushes.get(service));
+    const push = (): void => this.#notify(service, "NotifySubscriberRequest", this.#describe(service));
+    this.#pushes.set(service, setTimeout(push, this.pushDelayMs));
+  }
+
+  #rowsOf(service: string): Row[] {
+    const registered = [...this.#clients.values()].flatMap(({ instances }) => instances.get(service) ?? []);
+    return registered.map((row) => {
+      const saved = this.#saved.get(`${service} ${row.ip}:${row.port}`);
+      return { ...row, ...saved, metadata: { ...row.metadata, ...saved?.metadata } };
+    });
+  }
+
   #describe(service: string): object {
-    const hosts = [...this.#clients.values()].flatMap(({ instances }) => instances.get(service) ?? []);
+    const hosts = this.#rowsOf(service).filter(({ enabled }) => enabled);
     return { serviceInfo: { name: service.split(" ")[2], lastRefTime: ++this.#time, hosts } };
   }
 
   #notify(key: string, type: string, body: object): void {
     for (const { subscriptions, push } of this.#clients.values()) if (subscriptions.has(key)) push?.(type, body);
   }
+}
+
+function isTooLong({ metadata }: Row): boolean {
+  return Object.entries(metadata).reduce((sum, [key, value]) => sum + key.length + value.length, 0) > 1_024;
 }
 
 function md5Of(content: string | undefined): string {
