@@ -6,6 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { openZooKeeper } from "@pipit/registry/internal";
 import { JavaPeer } from "./java-peer.ts";
 import { host } from "./own-network.ts";
+import { leaseScene, removalSuite } from "../../registry/test/removal-suite.ts";
 
 const timeout = 300_000;
 const zooKeeper = new TestRegistry();
@@ -65,4 +66,11 @@ test("an instance that registers anew keeps its entries", { timeout }, async () 
   await registry.close();
   assert.deepEqual([await entries(), await reader.children("/services/twice")], [[], []]);
   reader.close();
+});
+
+let roots = 0;
+
+removalSuite("setServing of a Dubbo provider in ZooKeeper", (t) => {
+  const root = `/removal-${++roots}`;
+  return leaseScene(t, (options) => zooKeeper.open({ ...options, root, ttlMs: 30_000 }), { protocols: ["tri"] });
 });

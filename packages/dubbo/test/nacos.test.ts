@@ -5,8 +5,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { type DubboNacosRegistryOptions, dubboNacosRegistry } from "@pipit/dubbo/nacos";
 import type { InstanceView, Registration, Registry } from "@pipit/registry";
 import { nacosRegistry } from "@pipit/registry/nacos";
+import { suiteService } from "../../registry/test/registry-suite.ts";
 import { FakeNacos } from "../../registry/test/remote/fake-nacos.ts";
 import { untilListed } from "../../registry/test/remote/reader-suite.ts";
+import { leaseScene, removalSuite, untilCalled } from "../../registry/test/removal-suite.ts";
 
 const timeout = 120_000;
 const [users, orders] = ["org.acme.Users", "org.acme.Shop$Orders"];
@@ -87,4 +89,53 @@ test("enabled rules in Nacos are reported, also those that appear later", { time
   nacos.write("dubbo", `${users}::.configurators`, "configs: []");
   while (ignored.length < 2) await sleep(5);
   assert.deepEqual(ignored, ["users.tag-router", `${users}::.configurators`]);
+});
+
+async function openScene(t: TestContext) {
+  const { nacos, open } = await start(t);
+  nacos.pushDelayMs = 5;
+  const scene = leaseScene(t, (options) => open({ ...options, application: "shop" }), { protocols: ["tri"] });
+  const disable = (port: number, isOut: boolean): void => nacos.editInConsole("shop", port, { enabled: !isOut });
+  return { ...scene, nacos, open, disable };
+}
+
+removalSuite("setServing of a Dubbo provider in Nacos", openScene);
+
+removalSuite(
+  "disabling a Dubbo provider under its application",
+  (t) => openScene(t).then((scene) => ({ ...scene, setOut: scene.disable })),
+  { keepsLast: true },
+);
+
+test("a new client skips a disabled provider, but not one that registers only by interface", { timeout }, async (t) => {
+  const scene = await openScene(t);
+  for (const port of [1, 2]) await scene.start(port);
+  await scene.open({ application: "shop", registerMode: "interface" }).register(provider("z", suiteService, 3));
+  scene.disable(1, true);
+  const reader = scene.open();
+  assert.ok((await reader.list(suiteService)).instances.every(({ port }) => port !== 1));
+  await untilCalled(reader, [2, 3]);
+});
+
+test("a sole provider leaves, although the console has saved the id of its predecessor", { timeout }, async (t) => {
+  const scene = await openScene(t);
+  await scene.start(1);
+  scene.disable(1, false);
+  await scene.start(1);
+  await untilListed(scene.reader, "process-1 up, process-2 up");
+  await scene.setOut(1, true);
+  await untilCalled(scene.reader, []);
+});
+
+test("discovery needs no permission for Pipit's list of draining providers, or for applications", {
+  timeout,
+}, async (t) => {
+  const scene = await openScene(t);
+  scene.nacos.forbidden = /pipit-draining/;
+  for (const port of [1, 2]) await scene.start(port);
+  await untilCalled(scene.reader, [1, 2]);
+  await scene.setOut(1, true);
+  await untilCalled(scene.reader, [2]);
+  scene.nacos.forbidden = /"group":"mapping"/;
+  await untilCalled(scene.open(), [2]);
 });

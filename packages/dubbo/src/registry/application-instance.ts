@@ -13,6 +13,8 @@ export interface ApplicationInstance {
   readonly application: string;
   readonly host: string;
   readonly port: number;
+  /** The ports of all its protocols. */
+  readonly ports: readonly number[];
   /** Metadata revision. Instances with the same revision export the same services. */
   readonly revision: string;
   /** The instance's `MetadataService` endpoint, if it has one. */
@@ -68,10 +70,20 @@ export function readInstance(application: string, record: Record<keyof InstanceR
     application,
     host,
     port,
+    ports: [port, ...endpointPorts(metadata[names.endpoints])],
     revision,
     metadataService: typeof scheme === "string" && isPort(askedPort) ? { scheme, port: askedPort } : undefined,
     own: new Map(textsOf(metadata).filter((pair) => isOwn(pair) || pair[0] === tagName || pair[0] === "timestamp")),
   };
+}
+
+/** The ports in an instance's `dubbo.endpoints`. An instance is usable without them, so malformed JSON gives none. */
+function endpointPorts(json: unknown): number[] {
+  try {
+    return (JSON.parse(json as string) as unknown[]).map((endpoint) => fieldsOf(endpoint)["port"]).filter(isPort);
+  } catch {
+    return [];
+  }
 }
 
 /** Parses an application's metadata, from the registry server or from `MetadataService`. */

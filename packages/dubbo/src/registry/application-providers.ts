@@ -14,7 +14,7 @@ export interface ApplicationProvidersOptions {
   readonly application: string;
   readonly service: string;
   /** Receives the provider URLs of the service. `isComplete` is false while metadata is still loading. */
-  readonly onUrls: (urls: readonly string[], isComplete: boolean) => void;
+  readonly onUrls: (urls: readonly string[], isComplete: boolean, instances: readonly ApplicationInstance[]) => void;
   readonly watch: StoreWatch;
 }
 
@@ -58,7 +58,7 @@ export class ApplicationProviders {
     for (const revision of revisions) if (!this.#services.has(revision)) void this.#load(revision);
     const { service, onUrls } = this.#options;
     const urls = instances.flatMap((one) => urlsOf(one, this.#services.get(one.revision) ?? [], service));
-    onUrls(urls.map(encodeUrl), this.#loading.size === 0);
+    onUrls(urls.map(encodeUrl), this.#loading.size === 0, instances);
   }
 
   async #load(revision: string): Promise<void> {

@@ -12,6 +12,9 @@ export class ProviderList {
   /** Cached registry entries of providers that have several URLs (one per protocol, say), keyed by the joined URLs. */
   #merged = new Map<string, RemoteEntry>();
   #entries: readonly RemoteEntry[] = [];
+  /** The last entries that were not empty. */
+  #lastListed: readonly RemoteEntry[] = [];
+  #draining: readonly RemoteEntry[] = [];
   /** Whether the registry listener was already notified that no provider has the requested version and group. */
   #hasExplained = false;
 
@@ -26,6 +29,11 @@ export class ProviderList {
     this.#reading = { ...this.#reading, overrides };
     this.#known.clear();
     this.#merged.clear();
+  }
+
+  /** Sets the URLs of the providers that are not serving, which take effect at the next {@link update}. */
+  setDraining(names: readonly string[]): void {
+    this.#draining = names.flatMap((name) => this.#read(name) ?? []);
   }
 
   /** Parses the encoded provider URLs and sends the resulting entries to the listener. */
@@ -53,8 +61,17 @@ export class ProviderList {
     });
     this.#merged = merged;
     this.#explain(entries.length === 0 ? names.find((name) => known.get(name) === null) : undefined);
-    this.#listener.onEntries(entries, stoppedProvider(this.#entries, entries));
+    this.#listener.onEntries(entries, new Set([...stoppedProvider(this.#entries, entries), ...this.#drainingIds()]));
     this.#entries = entries;
+    if (entries.length > 0) this.#lastListed = entries;
+  }
+
+  /** The ids of the providers that are not serving. The Nacos console may have saved an earlier id for their address. */
+  #drainingIds(): string[] {
+    const addressOf = ({ instance }: RemoteEntry): string => `${instance.host}:${instance.port}`;
+    const addresses = new Set(this.#draining.map(addressOf));
+    const listed = this.#lastListed.filter((entry) => addresses.has(addressOf(entry)));
+    return [...this.#draining, ...listed].map(({ instance }) => instance.id);
   }
 
   /** Notifies the listener once that providers have another version or group, to explain why calls find none. */
@@ -81,12 +98,12 @@ export class ProviderList {
  * The ids of the ports of a single Java provider that has left, if they outnumber the remaining instances. That would
  * otherwise look like an outage, in which missing instances stay in use.
  */
-function stoppedProvider(before: readonly RemoteEntry[], now: readonly RemoteEntry[]): ReadonlySet<string> | undefined {
+function stoppedProvider(before: readonly RemoteEntry[], now: readonly RemoteEntry[]): string[] {
   const listed = new Set(now.map(({ instance }) => instance.id));
   const gone = before.flatMap(({ instance, owner }) => (owner === "" && !listed.has(instance.id) ? instance : []));
   const protocols = gone.flatMap((instance) => instance.protocols ?? []);
   const isOne = gone.every(({ host }) => host === gone[0]?.host) && new Set(protocols).size === protocols.length;
-  return isOne && now.length > 0 && gone.length > now.length ? new Set(gone.map(({ id }) => id)) : undefined;
+  return isOne && now.length > 0 && gone.length > now.length ? gone.map(({ id }) => id) : [];
 }
 
 /** Merges the protocols of one port's entries. The newest supplies the rest, since a crashed process leaves its own. */

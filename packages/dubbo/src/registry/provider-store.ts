@@ -7,8 +7,12 @@ import type { Override } from "./override.ts";
  * change until `signal` aborts, and rejects if the connection breaks.
  */
 export interface ProviderStore {
+  /** Whether operators can disable an instance, which the server then omits from that one list, as Nacos does. */
+  readonly hidesDisabled: boolean;
   /** Watches the encoded provider URLs that are registered by interface. */
   watchInterface(service: string, onUrls: (urls: readonly string[]) => void, watch: StoreWatch): Promise<void>;
+  /** Watches the encoded URLs of Pipit providers that are not serving. Reports none without the right to read them. */
+  watchDraining(service: string, onUrls: (urls: readonly string[]) => void, watch: StoreWatch): Promise<void>;
   /** Watches the comma-separated names of the applications that export the service. */
   watchMapping(service: string, onMapping: (mapping: string) => void, watch: StoreWatch): Promise<void>;
   /** Watches the instances of an application. */

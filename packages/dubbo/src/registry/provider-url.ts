@@ -36,6 +36,17 @@ export function providerUrls(entry: RemoteEntry, settings: ServiceSettings): Dub
   return entry.draining ? [] : urls;
 }
 
+/**
+ * The category under which Pipit lists its providers that are not serving. Java needs their URLs removed from
+ * `providers`, but to a Pipit client the removal of the last provider looks like an outage of the registry.
+ */
+export const drainingCategory = "pipit-draining";
+
+/** Returns the URL to list under {@link drainingCategory}; undefined unless the instance is draining. */
+export function drainingUrl(entry: RemoteEntry, settings: ServiceSettings): DubboUrl | undefined {
+  return entry.draining ? providerUrls({ ...entry, draining: false }, settings)[0] : undefined;
+}
+
 /** Returns the parameters of an instance's provider URL. */
 export function providerParameters(
   { instance, owner }: RemoteEntry,

@@ -1,7 +1,9 @@
 import { setMaxListeners } from "node:events";
-import type { WatchListener } from "@pipit/registry/driver";
-import { applicationsIn } from "./application-instance.ts";
+import { RegistryRefusal, type WatchListener } from "@pipit/registry/driver";
+import { Removals } from "@pipit/registry/internal";
+import { type ApplicationInstance, applicationsIn } from "./application-instance.ts";
 import { ApplicationProviders } from "./application-providers.ts";
+import { DisabledProviders } from "./disabled-providers.ts";
 import type { MetadataReader } from "./metadata-reader.ts";
 import type { Override } from "./override.ts";
 import { ProviderList } from "./provider-list.ts";
@@ -21,7 +23,7 @@ export interface WatchProvidersOptions {
  * @throws Error if the connection breaks
  */
 export async function watchProviders(
-  { store, metadata, settings }: WatchProvidersOptions,
+  options: WatchProvidersOptions,
   service: string,
   listener: WatchListener,
   signal: AbortSignal,
@@ -46,45 +48,89 @@ export async function watchProviders(
     },
   };
 
-  const consumer = { ...settings, overrides: [] };
-  const list = new ProviderList(service, consumer, {
-    onIgnored: watch.onIgnored,
-    onEntries(entries, leaving) {
-      listener.onEntries(entries, leaving);
-      rules.addApplications(entries.flatMap(({ instance }) => instance.metadata["application"] ?? []));
-    },
-  });
-  /** The service's provider URLs, grouped by source: its interface-level registrations, or one Dubbo 3 application. */
-  const urls = new Map<string, readonly string[]>();
-  const waiting = new Set(["providers", "configurators", "mapping"]);
-  const notify = (source: string, found: readonly string[], isComplete = true): void => {
-    if (end.signal.aborted) return;
-    urls.set(source, found);
-    if (isComplete) waiting.delete(source);
-    else waiting.add(source);
-    const all = [...urls.values()].flat();
-    // Publish an empty list only once all sources have loaded, and no list before the override rules.
-    if (!waiting.has("configurators") && (waiting.size === 0 || all.length > 0)) list.update(all);
-  };
-  const onOverrides = (overrides: readonly Override[]): void => {
-    list.override(overrides);
-    notify("configurators", []);
-  };
-  const onMapping = (mapping: string): void => {
-    for (const application of applicationsIn(mapping)) {
-      const source = `application ${application}`;
-      if (urls.has(source)) continue;
-      notify(source, [], false);
-      const onUrls = (found: readonly string[], isComplete: boolean): void => notify(source, found, isComplete);
-      watch.run(new ApplicationProviders({ store, metadata, application, service, onUrls, watch }).run());
-    }
-    notify("mapping", []);
-  };
-
-  const rules = store.watchRules(service, onOverrides, watch);
-  watch.run(store.watchInterface(service, (found) => notify("providers", found), watch));
-  watch.run(store.watchMapping(service, onMapping, watch));
+  followSources(options, service, listener, watch);
   for (const task of running) await task;
   signal.removeEventListener("abort", stop);
   if (failure !== undefined) throw failure.error;
+}
+
+/** Starts a watch of each place that lists the service's providers, and reports their union. */
+function followSources(
+  { store, metadata, settings }: WatchProvidersOptions,
+  service: string,
+  listener: WatchListener,
+  watch: StoreWatch,
+): void {
+  let byInterface: readonly string[] = [];
+  /** The service's provider URLs under each Dubbo 3 application. */
+  const byApplication = new Map<string, readonly string[]>();
+  /** The sources that have not loaded. */
+  const waiting = new Set(["providers", "configurators", "mapping"]);
+  let isRefused = false;
+  const [disabled, removals] = store.hidesDisabled ? [new DisabledProviders(), new Removals()] : [];
+  const consumer = { ...settings, overrides: [] };
+  const list = new ProviderList(service, consumer, {
+    onIgnored: watch.onIgnored,
+    onEntries(entries, leaving = new Set()) {
+      // A provider whose metadata is still loading was not removed.
+      const removed = waiting.size === 0 ? removals?.next(entries) : undefined;
+      listener.onEntries(entries, new Set([...leaving, ...(removed ?? [])]));
+      rules.addApplications(entries.flatMap(({ instance }) => instance.metadata["application"] ?? []));
+    },
+  });
+
+  const notify = (source: string, isComplete = true): void => {
+    if (isComplete) waiting.delete(source);
+    else waiting.add(source);
+    // Publish no list before it is known which providers are disabled, by an override rule or under their application.
+    if (watch.signal.aborted || waiting.has("configurators")) return;
+    if (disabled !== undefined && !isRefused && (waiting.has("mapping") || !disabled.isLoaded)) return;
+    const all = [disabled?.filter(byInterface) ?? byInterface, ...byApplication.values()].flat();
+    if (all.length > 0) list.update(all);
+    // If no application has a usable provider, Java also falls back to those that are listed by interface.
+    else if (waiting.size === 0) list.update(byInterface);
+  };
+  /** Runs a watch of applications. If it is refused, the providers that are listed by interface are still reported. */
+  const runForApplications = (task: Promise<void>): void => {
+    const onError = (error: unknown): never => {
+      isRefused = error instanceof RegistryRefusal;
+      if (isRefused) notify("mapping", false);
+      throw error;
+    };
+    watch.run(task.catch(onError));
+  };
+  const onOverrides = (overrides: readonly Override[]): void => {
+    list.override(overrides);
+    notify("configurators");
+  };
+  const onProviders = (urls: readonly string[]): void => {
+    byInterface = urls;
+    notify("providers");
+  };
+  const onDraining = (urls: readonly string[]): void => {
+    list.setDraining(urls);
+    notify("draining");
+  };
+  const onMapping = (mapping: string): void => {
+    for (const application of applicationsIn(mapping)) {
+      if (byApplication.has(application)) continue;
+      const onUrls = (
+        urls: readonly string[],
+        isComplete: boolean,
+        instances?: readonly ApplicationInstance[],
+      ): void => {
+        byApplication.set(application, urls);
+        disabled?.setInstances(application, instances);
+        notify(`application ${application}`, isComplete);
+      };
+      onUrls([], false);
+      runForApplications(new ApplicationProviders({ store, metadata, application, service, onUrls, watch }).run());
+    }
+    notify("mapping");
+  };
+
+  const rules = store.watchRules(service, onOverrides, watch);
+  watch.run(store.watchInterface(service, onProviders, watch));
+  watch.run(store.watchDraining(service, onDraining, watch));
+  runForApplications(store.watchMapping(service, onMapping, watch));
 }

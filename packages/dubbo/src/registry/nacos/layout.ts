@@ -1,6 +1,8 @@
+import { RegistryRefusal } from "@pipit/registry/driver";
 import type { ConfigKey, NacosConfiguration, NacosNaming } from "@pipit/registry/internal";
 import type { ServiceSelector } from "../dubbo-url.ts";
 import type { ServiceSettings } from "../provider-options.ts";
+import { drainingCategory } from "../provider-url.ts";
 
 /*
  * Where Dubbo stores its records in Nacos. The naming service has the providers of an interface, with their URL's
@@ -21,6 +23,16 @@ export function serviceKey(service: string, { version = "", group = "" }: Servic
 /** The Nacos service whose instances are the providers of an interface. */
 export function providersName(service: string, selector: ServiceSelector): string {
   return nacosName(`providers:${serviceKey(service, selector)}`);
+}
+
+/** The Nacos service whose instances are the Pipit providers of an interface that are not serving. */
+export function drainingName(service: string): string {
+  return nacosName(`${drainingCategory}:${service}`);
+}
+
+/** Rethrows any error but a refusal, since a user's permissions may cover only Dubbo's own names. */
+export function ignoreRefusal(error: unknown): void {
+  if (!(error instanceof RegistryRefusal)) throw error;
 }
 
 /** Replaces the `$` of a nested Java class, which Nacos forbids, as Java does. */

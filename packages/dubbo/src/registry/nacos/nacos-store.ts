@@ -5,7 +5,17 @@ import { readInstance } from "../application-instance.ts";
 import { encodeUrl } from "../dubbo-url.ts";
 import { isActiveRule, unappliedRuleError } from "../override.ts";
 import type { ProviderStore, RuleWatch, StoreWatch } from "../provider-store.ts";
-import { mappingKey, metadataKey, type NacosLayout, nacosName, providersName, ruleKey, serviceKey } from "./layout.ts";
+import {
+  drainingName,
+  ignoreRefusal,
+  mappingKey,
+  metadataKey,
+  type NacosLayout,
+  nacosName,
+  providersName,
+  ruleKey,
+  serviceKey,
+} from "./layout.ts";
 
 /** The kinds of rules that Java looks up by service, and by application. Nacos cannot list documents over gRPC. */
 const serviceRules = ["condition-router", "configurators"];
@@ -16,12 +26,17 @@ export function nacosStore(layout: NacosLayout): ProviderStore {
   const { naming, configuration } = layout;
   const hasWildcard = layout.version === wildcard || layout.group === wildcard;
   return {
+    hidesDisabled: true,
     async watchInterface(service, onUrls, { signal }) {
       // The Nacos service is named after the version and group, so a wildcard finds providers only by application.
       if (hasWildcard) return onUrls([]);
       const onInstances = (all: readonly NacosInstance[]): void => onUrls(all.map((one) => urlOf(one, service)));
       await naming.watch(providersName(service, layout), onInstances, signal);
     },
+    watchDraining: (service, onUrls, { signal }) =>
+      naming
+        .watch(drainingName(service), (all) => onUrls(all.map((one) => urlOf(one, service))), signal)
+        .catch(ignoreRefusal),
     watchMapping: (service, onMapping, { signal }) => configuration.watch(mappingKey(service), onMapping, signal),
     watchApplication(application, onInstances, watch) {
       const list = new RecordList(watch, addressOf, ({ ip, port, metadata }: NacosInstance) =>

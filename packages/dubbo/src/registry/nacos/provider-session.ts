@@ -1,9 +1,18 @@
 import type { EntrySession, RemoteEntry } from "@pipit/registry/driver";
 import type { NacosInstance } from "@pipit/registry/internal";
 import { describeInstance, mappingWith } from "../application-instance.ts";
+import { mappedParameter } from "../disabled-providers.ts";
 import type { DubboUrl } from "../dubbo-url.ts";
-import { providerUrls } from "../provider-url.ts";
-import { mappingKey, metadataKey, type NacosLayout, nacosName, providersName } from "./layout.ts";
+import { drainingUrl, providerUrls } from "../provider-url.ts";
+import {
+  drainingName,
+  ignoreRefusal,
+  mappingKey,
+  metadataKey,
+  type NacosLayout,
+  nacosName,
+  providersName,
+} from "./layout.ts";
 
 /** Opens a session that registers providers as ephemeral instances: by interface, by application, or both. */
 export async function openProviderSession(layout: NacosLayout): Promise<EntrySession> {
@@ -12,7 +21,17 @@ export async function openProviderSession(layout: NacosLayout): Promise<EntrySes
   const [byInterface, byApplication] = [registerMode !== "instance", registerMode !== "interface"];
   /** The provider URLs of each entry that was written. */
   let written: ReadonlyMap<string, readonly DubboUrl[]> = new Map();
+  /** The URL of each entry that is not serving. */
+  const draining = new Map<string, DubboUrl>();
+  const instancesOf = (service: string, urls: readonly DubboUrl[]): NacosInstance[] =>
+    urls.filter((url) => url.service === service).map((url) => providerOf(url, byApplication));
 
+  const writeDraining = async (entry: RemoteEntry, url: DubboUrl | undefined): Promise<void> => {
+    const { service } = entry.instance;
+    if (url === undefined) draining.delete(keyOf(entry));
+    else draining.set(keyOf(entry), url);
+    await publisher.publish(drainingName(service), instancesOf(service, [...draining.values()])).catch(ignoreRefusal);
+  };
   const write = async (entry: RemoteEntry, urls: readonly DubboUrl[]): Promise<void> => {
     const { service } = entry.instance;
     const next = new Map(written).set(keyOf(entry), urls);
@@ -21,15 +40,20 @@ export async function openProviderSession(layout: NacosLayout): Promise<EntrySes
     // The documents come first: if Nacos denies them, no consumer must find the provider.
     const instances = byApplication ? await prepareInstances(all, layout) : undefined;
     if (byApplication && urls.length > 0) await addToMapping(service, layout);
-    const providers = all.filter((url) => url.service === service).map(providerOf);
-    if (byInterface) await publisher.publish(providersName(service, layout), providers);
+    if (byInterface) await publisher.publish(providersName(service, layout), instancesOf(service, all));
     if (instances !== undefined) await publisher.publish(nacosName(application), instances);
     written = next;
   };
   return {
     ended: publisher.ended,
-    put: async (entry) => write(entry, providerUrls(entry, layout)),
-    remove: (entry) => write(entry, []),
+    async put(entry) {
+      await write(entry, providerUrls(entry, layout));
+      await writeDraining(entry, drainingUrl(entry, layout));
+    },
+    async remove(entry) {
+      await write(entry, []);
+      await writeDraining(entry, undefined);
+    },
     async has(entry) {
       if (!written.has(keyOf(entry))) return true;
       const { service } = entry.instance;
@@ -46,9 +70,9 @@ function keyOf({ instance: { service, id, generation } }: RemoteEntry): string {
   return JSON.stringify([service, id, generation]);
 }
 
-function providerOf({ scheme, host, port, service, parameters }: DubboUrl): NacosInstance {
+function providerOf({ scheme, host, port, service, parameters }: DubboUrl, isMapped: boolean): NacosInstance {
   const metadata = { ...Object.fromEntries(parameters), category: "providers", protocol: scheme, path: service };
-  return { ip: host, port, weight: 1, metadata };
+  return { ip: host, port, weight: 1, metadata: isMapped ? { ...metadata, [mappedParameter]: "true" } : metadata };
 }
 
 /** Stores the service metadata of each port, and returns their instances. Nacos identifies an instance by its address. */

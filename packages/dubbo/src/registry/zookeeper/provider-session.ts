@@ -2,7 +2,7 @@ import type { EntrySession, RemoteEntry } from "@pipit/registry/driver";
 import { hasCode, type ZooKeeperClient, zooKeeperCodes } from "@pipit/registry/internal";
 import { describeInstance, mappingWith } from "../application-instance.ts";
 import { type DubboUrl, encodeUrl } from "../dubbo-url.ts";
-import { providerUrls } from "../provider-url.ts";
+import { drainingCategory, drainingUrl, providerUrls } from "../provider-url.ts";
 import { encodeInstance } from "./instance-node.ts";
 import type { ZooKeeperLayout } from "./zookeeper-store.ts";
 
@@ -30,17 +30,23 @@ export async function openProviderSession(options: ZooKeeperLayout): Promise<Ent
     async put(entry) {
       const urls = providerUrls(entry, options);
       const nodes = new Map<string, string>();
-      if (registerMode !== "instance") {
-        const folder = `${root}/${encodeURIComponent(entry.instance.service)}/providers`;
-        for (const url of urls) nodes.set(`${folder}/${encodeUrl(url)}`, "");
-      }
+      const folder = `${root}/${encodeURIComponent(entry.instance.service)}`;
+      if (registerMode !== "instance") for (const url of urls) nodes.set(`${folder}/providers/${encodeUrl(url)}`, "");
+      const draining = drainingUrl(entry, options);
+      if (draining !== undefined) nodes.set(`${folder}/${drainingCategory}/${encodeUrl(draining)}`, "");
       const [first, ...others] = urls;
       const byApplication = registerMode !== "interface" && first !== undefined;
       if (byApplication) nodes.set(...(await prepareInstance([first, ...others], entry.instance.generation, options)));
       const before = written.get(keyOf(entry)) ?? new Map<string, string>();
       // Record the paths first, so that they are cleaned up even if a write fails.
       written.set(keyOf(entry), new Map([...before, ...nodes]));
-      for (const [path, data] of nodes) await client.putEphemeral(path, data);
+      for (const [path, data] of nodes) {
+        await client.putEphemeral(path, data).catch((error: unknown) => {
+          // A provider must be able to leave even if ACLs allow only Dubbo's own categories.
+          if (!entry.draining || !hasCode(error, zooKeeperCodes.noAuth)) throw error;
+          nodes.delete(path);
+        });
+      }
       if (byApplication) await addToMapping(client, mappingOf(entry), application);
       written.set(keyOf(entry), nodes);
       await removeUnused(before.keys());

@@ -1,8 +1,9 @@
-import type { ZooKeeperClient } from "@pipit/registry/internal";
+import { hasCode, type ZooKeeperClient, zooKeeperCodes } from "@pipit/registry/internal";
 import type { ApplicationInstance } from "../application-instance.ts";
 import { type Override, readOverrides } from "../override.ts";
 import type { ServiceSettings } from "../provider-options.ts";
 import type { ProviderStore, RuleWatch, StoreWatch } from "../provider-store.ts";
+import { drainingCategory } from "../provider-url.ts";
 import { decodeInstance } from "./instance-node.ts";
 import { UnappliedRules } from "./unapplied-rules.ts";
 
@@ -21,11 +22,16 @@ export interface ZooKeeperLayout extends ServiceSettings {
 /** Reads Dubbo's records from ZooKeeper. */
 export function zooKeeperStore(layout: ZooKeeperLayout): ProviderStore {
   const { client, root, applicationRoot } = layout;
-  return {
-    async watchInterface(service, onUrls, { signal }) {
-      const folder = `${root}/${encodeURIComponent(service)}/providers`;
+  const watchCategory =
+    (category: string): ProviderStore["watchInterface"] =>
+    async (service, onUrls, { signal }) => {
+      const folder = `${root}/${encodeURIComponent(service)}/${category}`;
       for await (const _ of client.changes(folder, signal)) onUrls(await client.children(folder));
-    },
+    };
+  return {
+    hidesDisabled: false,
+    watchInterface: watchCategory("providers"),
+    watchDraining: (...args) => watchCategory(drainingCategory)(...args).catch(ignoreDenied),
     async watchMapping(service, onMapping, { signal }) {
       const path = `${root}/mapping/${service}`;
       for await (const changed of client.changes(`${root}/mapping`, signal)) {
@@ -57,6 +63,11 @@ export function zooKeeperStore(layout: ZooKeeperLayout): ProviderStore {
     readMetadata: async (application, revision) =>
       (await client.read(`${root}/metadata/${application}/${revision}`))?.data,
   };
+}
+
+/** Rethrows any error but a denial by ACLs, which may allow only Dubbo's own categories. */
+function ignoreDenied(error: unknown): void {
+  if (!hasCode(error, zooKeeperCodes.noAuth)) throw error;
 }
 
 function watchRules(
