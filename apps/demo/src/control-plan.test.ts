@@ -74,16 +74,17 @@ test("a plan is read as editors save it and people type it; what is no JSON is n
   assert.throws(() => readControlPlan(file("[1]")), /expected an object with a row for each characteristic$/);
 });
 
-function rowsOf(characteristic: string, count: number, unit?: string): [string, MeasurementRow[]] {
+function rowsOf(characteristic: string, count: number, unit?: string): MeasurementRow[] {
   const row = { line: 7, time: new Date(0), station: "a", characteristic, value: 1, unit };
-  return [characteristic, Array.from({ length: count }, () => row)];
+  return Array.from({ length: count }, () => row);
 }
 
 test("a plan is fitted to a file: fewer points for the baseline, and single values for characteristics that are not in it", () => {
   const given = readControlPlan(plan({ width: { unit: "µm", lower: 1, upper: 2 } }));
-  const fitted = planForFile(given, new Map([rowsOf("Width", 52, "um"), rowsOf("colour", 9, "nm")]), "m.csv");
+  const fit = (rows: MeasurementRow[]) => planForFile(given, { rows, missing: [], isWide: false }, "m.csv");
+  const fitted = fit([...rowsOf("Width", 52, "um"), ...rowsOf("colour", 9, "nm")]);
   assert.deepEqual(
-    [...fitted.values()].map(({ characteristic, chart, baselinePoints, unit }) => [
+    fitted.map(({ specification: { characteristic, chart, baselinePoints, unit } }) => [
       characteristic,
       chart,
       baselinePoints,
@@ -94,7 +95,7 @@ test("a plan is fitted to a file: fewer points for the baseline, and single valu
       ["colour", "i-mr", 9, "nm"],
     ],
   );
-  assert.throws(() => planForFile(given, new Map([rowsOf("width", 1, "mm")]), "m.csv"), {
+  assert.throws(() => fit(rowsOf("width", 1, "mm")), {
     message: 'm.csv line 7: "width" is in mm here, and in µm in the control plan',
   });
 });

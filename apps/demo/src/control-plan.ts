@@ -1,6 +1,6 @@
 import JSON5 from "json5";
 import { Specification } from "./contracts/index.ts";
-import { maxRangeSubgroup } from "./statistics/constants.ts";
+import { maxRangeSubgroup, maxSubgroup } from "./statistics/constants.ts";
 import { quote, readTextFile, UnusableFile } from "./text-file.ts";
 
 /** Defaults of a row in the plan: five measurements per subgroup and a baseline of 25 subgroups, after Montgomery. */
@@ -64,7 +64,7 @@ function readRow(path: string, characteristic: string, row: unknown): Specificat
   const { chart, lower, upper, baselinePoints } = specification;
   const subgroupSize = chart === "i-mr" ? 1 : specification.subgroupSize;
   if (lower !== undefined && upper !== undefined && !(lower < upper)) throw wrong("expected lower < upper");
-  const maxPerGroup = chart === "xbar-r" ? maxRangeSubgroup : 25;
+  const maxPerGroup = chart === "xbar-r" ? maxRangeSubgroup : maxSubgroup;
   if (chart !== "i-mr" && !(subgroupSize >= 2 && subgroupSize <= maxPerGroup)) {
     throw wrong(`expected a subgroupSize from 2 to ${maxPerGroup}`);
   }

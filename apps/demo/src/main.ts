@@ -11,7 +11,8 @@ const usage = `Usage: npm run demo -- [options]
   --headless     no page: cause some faults, end them, and print the results
   --seconds N    length of a headless run (default 20)
   --seed N       seed of the simulated measurements (default 1)
-  --csv FILE     reads measurements from a file: timestamp,station,characteristic,value
+  --csv FILE     charts a file with columns such as timestamp,station,characteristic,value
+                 or date,sample,value or sample,x1,x2,x3
   --dates ORDER  dmy, mdy or ymd: how to read its dates such as 03/02/26, where the file leaves it open
   --decimal MARK point or comma: how to read its numbers such as 1.234, likewise
   --plan FILE    control plan as JSON (default: the simulated line's; with --csv the sample's)

@@ -8,7 +8,7 @@ import {
   type Specification,
 } from "../contracts/index.ts";
 import { individualsLimits, type PairOfLimits, xbarRLimits, xbarSLimits } from "../statistics/control-limits.ts";
-import { longestPattern, ruleDescriptions, violatedRules } from "../statistics/nelson-rules.ts";
+import { describeRule, longestPattern, violatedRules } from "../statistics/nelson-rules.ts";
 import { mean, range, standardDeviation } from "../statistics/summary.ts";
 
 /** A new event on a chart, before the store gives it a number. */
@@ -87,7 +87,7 @@ export function addMeasurement(
   return events;
 }
 
-/** The point that a measurement completes, if it does. */
+/** The point that a measurement completes, if it does. Senders send whole subgroups, one after the other. */
 function plot(state: ChartState, { chart, subgroupSize }: Specification, measurement: Inspected): Point | undefined {
   const { station, sequence, time, value } = measurement;
   const ofThis = { station, sequence, time };
@@ -148,7 +148,7 @@ function alarmsOf(
         station,
         sequence,
         time,
-        description: `${chart === "spread" ? "Spread: " : ""}${ruleDescriptions[rule] ?? ""}`,
+        description: describeRule(rule, chart),
       };
       events.push({ type: "alarm", value });
     }

@@ -21,9 +21,10 @@ test("every row is either read or reported with its line number", () => {
     ].join("\r\n"),
     "m.csv",
   );
+  const common = { station: "bake-1", characteristic: "flow width", sample: undefined, unit: undefined };
   assert.deepEqual(rows, [
-    { line: 2, time: new Date("2026-03-02T06:00:00Z"), station: "bake-1", characteristic: "flow width", value: 1.3235 },
-    { line: 9, time: new Date("2026-03-02T06:00:10Z"), station: "bake-1", characteristic: "flow width", value: -0.2 },
+    { line: 2, time: new Date("2026-03-02T06:00:00Z"), ...common, value: 1.3235 },
+    { line: 9, time: new Date("2026-03-02T06:00:10Z"), ...common, value: -0.2 },
   ]);
   assert.deepEqual(bad, [
     { line: 3, reason: "expected 4 fields, got 3" },

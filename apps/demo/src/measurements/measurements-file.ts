@@ -1,18 +1,23 @@
 import { quote, readTextFile, UnusableFile } from "../text-file.ts";
-import { columnNames } from "./columns.ts";
+import { type Header, usualHeader } from "./columns.ts";
 import { type DecimalMark, type NumberFormat, numberFormatOf, readNumber } from "./numbers.ts";
 import { type BadRow, collectRows, type RawRow } from "./raw-rows.ts";
 import type { Refuse } from "./refuse.ts";
 import { findTable } from "./table.ts";
 import { type DateOrder, dateOrderOf, readTime } from "./times.ts";
 
-/** A row of the file. */
+/** One reading of the file. */
 export interface MeasurementRow {
   /** From 1, as editors count. */
   readonly line: number;
-  readonly time: Date;
+  /** Undefined if the file only numbers its samples. */
+  readonly time: Date | undefined;
+  /** Empty if the file names no station. */
   readonly station: string;
+  /** Empty if the file names no characteristic. */
   readonly characteristic: string;
+  /** The label in the column `sample` or `subgroup`. */
+  readonly sample?: string | undefined;
   readonly value: number;
   /** Unit of the value; undefined if the file does not say it. */
   readonly unit?: string | undefined;
@@ -21,7 +26,11 @@ export interface MeasurementRow {
 /** The contents of a file, with the rows that could not be read. */
 export interface ReadMeasurements {
   readonly rows: readonly MeasurementRow[];
+  /** Readings whose value is empty or unreadable, as NaN. They keep their position in a subgroup. */
+  readonly missing: readonly MeasurementRow[];
   readonly bad: readonly BadRow[];
+  /** Whether each line is a subgroup, with a column for each reading. */
+  readonly isWide: boolean;
   /** What was assumed of the file and may be wrong. */
   readonly warnings: readonly string[];
 }
@@ -33,12 +42,12 @@ export interface FileFormat {
 }
 
 /** A file of measurements. */
-export interface MeasurementsFile {
+interface MeasurementsFile {
   readonly path: string;
   readonly format?: FileFormat;
 }
 
-/** Largest file, in bytes: about a million measurements. */
+/** Largest file, in bytes: about a million rows. */
 const maxFileBytes = 50e6;
 
 /** @throws UnusableFile if the file is missing, too large, empty or ambiguous, or has no measurement */
@@ -53,17 +62,18 @@ export function readMeasurements({ path, format }: MeasurementsFile): ReadMeasur
 /** @throws UnusableFile as {@link readMeasurements} */
 export function parseMeasurements(text: string, path: string, format: FileFormat = {}): ReadMeasurements {
   if (text.trim() === "") {
-    throw new UnusableFile(
-      `${path} is empty: expected the header "${columnNames.join(",")}" and one measurement a line`,
-    );
+    throw new UnusableFile(`${path} is empty: expected the header "${usualHeader}" and one measurement a line`);
   }
   const table = findTable(text, path);
+  const { header } = table;
+  const perRow = header.cells.value.length;
   const { found, bad } = collectRows(text, table, path);
 
   // How dates and numbers are written shows only in all of them together.
   const describe = (column: "timestamp" | "value", index: number, what: string): string => {
-    const row = found[index] as RawRow;
-    return `${path} line ${row.line}: ${column} ${quote(row[column])} ${what}`;
+    const row = found[column === "value" ? Math.floor(index / perRow) : index] as RawRow;
+    const cell = column === "value" ? row.values[index % perRow] : row.timestamp;
+    return `${path} line ${row.line}: ${column} ${quote(cell ?? "")} ${what}`;
   };
   const refuse =
     (column: "timestamp" | "value"): Refuse =>
@@ -73,25 +83,31 @@ export function parseMeasurements(text: string, path: string, format: FileFormat
   const dates =
     format.dates ??
     dateOrderOf(
-      found.map(({ timestamp }) => timestamp),
+      found.map(({ timestamp }) => timestamp ?? ""),
       refuse("timestamp"),
     );
   const numbers: NumberFormat =
     format.decimal === undefined
       ? numberFormatOf(
-          found.map(({ value }) => value),
+          found.flatMap(({ values }) => values),
           table.separator,
           refuse("value"),
         )
       : { decimal: format.decimal, hasThousands: true };
   const { assumption } = numbers;
   const warnings = assumption === undefined ? [] : [describe("value", assumption.index, assumption.why)];
+  if (header.cells.characteristic.length === 0 && header.ignored.length > 0) {
+    const ignored = header.ignored.slice(0, 10).map(quote).join(", ");
+    warnings.push(
+      `${path} has no column "characteristic", so all rows are charted together. Ignored columns: ${ignored}`,
+    );
+  }
 
-  const rows: MeasurementRow[] = [];
+  const [rows, missing]: [MeasurementRow[], MeasurementRow[]] = [[], []];
   for (const raw of found) {
-    const row = readRow(raw, dates, numbers, table.header.unit);
-    if (typeof row === "string") bad.push({ line: raw.line, reason: row });
-    else rows.push(row);
+    const { readings, problem } = readRow(raw, header, dates, numbers);
+    if (problem !== undefined) bad.push({ line: raw.line, reason: problem });
+    for (const reading of readings) (Number.isNaN(reading.value) ? missing : rows).push(reading);
   }
   bad.sort((a, b) => a.line - b.line);
   if (rows.length === 0) {
@@ -100,24 +116,30 @@ export function parseMeasurements(text: string, path: string, format: FileFormat
       `${path} has no measurement${first === undefined ? "" : `; line ${first.line}: ${first.reason}`}`,
     );
   }
-  return { rows, bad, warnings };
+  return { rows, missing, bad, isWide: perRow > 1, warnings };
 }
 
-/** The measurement, or why it is none. */
+/** The readings of a row, and its first problem. */
 function readRow(
   raw: RawRow,
+  { units }: Header,
   dates: DateOrder,
   numbers: NumberFormat,
-  commonUnit: string | undefined,
-): MeasurementRow | string {
-  for (const name of columnNames) if (raw[name] === "") return `${name} is empty`;
-  const { line, timestamp, station, characteristic } = raw;
-  const time = new Date(readTime(timestamp, dates));
-  if (Number.isNaN(time.getTime())) return `timestamp ${quote(timestamp)} is no time`;
-  const number = readNumber(raw.value, numbers);
-  if ("reason" in number) return `value ${quote(raw.value)} ${number.reason}`;
-  const { value, unit = commonUnit } = number;
-  return unit === undefined
-    ? { line, time, station, characteristic, value }
-    : { line, time, station, characteristic, value, unit };
+): { readings: MeasurementRow[]; problem: string | undefined } {
+  const { line, timestamp, station = "", characteristic = "", values } = raw;
+  for (const name of [timestamp === undefined ? "sample" : "timestamp", "station", "characteristic"] as const) {
+    if (raw[name] === "") return { readings: [], problem: `${name} is empty` };
+  }
+  const time = timestamp === undefined ? undefined : new Date(readTime(timestamp, dates));
+  if (Number.isNaN(time?.getTime())) return { readings: [], problem: `timestamp ${quote(timestamp ?? "")} is no time` };
+  const sample = raw.sample === "" ? undefined : raw.sample;
+  // An empty cell among a subgroup's columns is reported later, as a short subgroup.
+  let problem = values.every((text) => text === "") ? "value is empty" : undefined;
+  const readings = values.map((text, index): MeasurementRow => {
+    const number = readNumber(text, numbers);
+    if ("reason" in number && text !== "") problem ??= `value ${quote(text)} ${number.reason}`;
+    const { value, unit = units[index] } = "reason" in number ? { value: Number.NaN } : number;
+    return { line, time, station, characteristic, sample, value, unit };
+  });
+  return { readings, problem };
 }

@@ -3,8 +3,19 @@ import type { ColumnName, Header } from "./columns.ts";
 import { widthOf } from "./columns.ts";
 import { eachRow, type Table } from "./table.ts";
 
-/** The text of a measurement, with its line from 1. */
-export type RawRow = Readonly<Record<ColumnName, string>> & { readonly line: number };
+/** The text of a row. A column that the file does not have is undefined. */
+export interface RawRow {
+  /** From 1, as editors count. */
+  readonly line: number;
+  readonly timestamp: string | undefined;
+  readonly station: string | undefined;
+  readonly characteristic: string | undefined;
+  readonly sample: string | undefined;
+  readonly values: readonly string[];
+}
+
+/** Labels of the rows that spreadsheets have below their data. */
+const summaryLabel = /^(?:grand |overall )?(?:totals?|sum|mean|average|avg|min|max|range|std ?dev|[ul][cs]l):?$/i;
 
 /** A row that cannot be read. */
 export interface BadRow {
@@ -17,9 +28,12 @@ export interface BadRow {
 export function collectRows(text: string, table: Table, path: string): { found: RawRow[]; bad: BadRow[] } {
   const [found, bad]: [RawRow[], BadRow[]] = [[], []];
   const { header } = table;
-  const needed = Math.max(...Object.values(header.cells).flat()) + 1;
+  const { value: valueCells, ...labelCells } = header.cells;
+  // A subgroup's row may end after its last reading.
+  const needed = Math.max(Math.min(...valueCells), ...Object.values(labelCells).flat()) + 1;
   const names = new Map<string, string>();
-  const nameIn = (cell: string): string => {
+  const nameIn = (cell: string | undefined): string | undefined => {
+    if (cell === undefined) return undefined;
     const known = names.get(cell);
     if (known !== undefined) return known;
     const name = cleanName(cell);
@@ -39,20 +53,34 @@ export function collectRows(text: string, table: Table, path: string): { found: 
     } else if (row.length < needed) {
       bad.push({ line, reason: `expected ${header.width} fields, got ${row.length}` });
     } else {
-      found.push({
+      const raw: RawRow = {
         line,
         timestamp: textOf(row, header, "timestamp"),
         station: nameIn(textOf(row, header, "station")),
-        characteristic: nameIn(textOf(row, header, "characteristic")),
-        value: textOf(row, header, "value"),
-      });
+        characteristic: nameIn(textOf(row, header, "characteristic") ?? header.characteristic),
+        sample: textOf(row, header, "sample"),
+        values: valueCells.map((cell) => cleanCell(row[cell] ?? "")),
+      };
+      if (summaryLabel.test(raw.sample ?? "")) bad.push({ line, reason: `"${raw.sample}" is a summary, not a sample` });
+      else found.push(filledDown(raw, found.at(-1)));
     }
   });
   return { found, bad };
 }
 
-function textOf(row: readonly string[], { cells }: Header, column: ColumnName): string {
-  const [cell = -1, second] = cells[column];
+/** Completes a row below merged cells, which are saved with the sample and its time only in the first row. */
+function filledDown(row: RawRow, above: RawRow | undefined): RawRow {
+  if (row.sample !== "" || row.values.length > 1 || above?.line !== row.line - 1 || above.sample === "") return row;
+  const filled = (name: Exclude<ColumnName, "value">): string | undefined =>
+    row[name] === "" ? above[name] : row[name];
+  const [station, characteristic] = [filled("station"), filled("characteristic")];
+  if (station !== above.station || characteristic !== above.characteristic) return row;
+  return { ...row, timestamp: filled("timestamp"), station, characteristic, sample: above.sample };
+}
+
+function textOf(row: readonly string[], { cells }: Header, column: ColumnName): string | undefined {
+  const [cell, second] = cells[column];
+  if (cell === undefined) return undefined;
   const text = cleanCell(row[cell] ?? "");
   return second === undefined ? text : `${text} ${cleanCell(row[second] ?? "")}`.trim();
 }

@@ -22,7 +22,7 @@ function read(content: string | Buffer, format: FileFormat = {}): unknown[] {
   writeFileSync(path, content);
   const { rows, bad } = readMeasurements({ path, format });
   assert.deepEqual(bad, []);
-  return rows.map(({ time, station, characteristic, value }) => [time.toISOString(), station, characteristic, value]);
+  return rows.map(({ time, station, characteristic, value }) => [time?.toISOString(), station, characteristic, value]);
 }
 
 const german = `Timestamp;Station;Characteristic;Value
@@ -135,7 +135,7 @@ test("a file that is no table of measurements is refused with its cause", () => 
     [Buffer.from("d0cf11e0a1b11ae1", "hex"), /is an old Excel workbook/],
     [Buffer.alloc(100), /is no text: it begins with zero bytes$/],
     [Buffer.from([...Buffer.from(plain), 0x93, 0x90]), /is neither UTF-8 nor Windows-1252: save it as "CSV UTF-8"$/],
-    ["time,station,value\n1,2,3", /no column is named "characteristic" in line 1/],
+    ["station,value\n2,3", /no column is named "timestamp", "date" or "sample" in line 1/],
     ["time,station,characteristic,value,Value (mm)", /2 columns are named "value" in line 1/],
     [plain.replace(",1074", ',"1074'), /line 4: a field begins with a quote \("\), and nothing ends it$/],
     [

@@ -1,6 +1,6 @@
 import Papa from "papaparse";
 import { quote, UnusableFile } from "../text-file.ts";
-import { columnNames, type Header, readHeader } from "./columns.ts";
+import { type Header, readHeader, usualHeader } from "./columns.ts";
 
 /** Separators in the order in which they are tried. */
 const separators = [",", ";", "\t", "|"] as const;
@@ -32,9 +32,11 @@ export function findTable(text: string, path: string): Table {
   );
   const columnsOf = ({ header }: Table): number =>
     Object.values(header.cells).filter(({ length }) => length > 0).length;
-  const best = tables.reduce((a, b) => (columnsOf(b) > columnsOf(a) ? b : a));
+  // A title such as "Date:,2 March" resembles a header, but its value column has no known name.
+  const scoreOf = (table: Table): number => columnsOf(table) - (table.header.characteristic === undefined ? 0 : 0.5);
+  const best = tables.reduce((a, b) => (scoreOf(b) > scoreOf(a) ? b : a));
   if (best.header.problem === undefined) return best;
-  const wanted = `expected the header "${columnNames.join(",")}"`;
+  const wanted = `expected the header "${usualHeader}"`;
   if (columnsOf(best) === 0) {
     const first = text.split("\n").find((line) => line.trim() !== "") ?? "";
     throw new UnusableFile(`${path}: ${wanted} above the measurements, got ${quote(first)}`);

@@ -1,5 +1,4 @@
 import type { ProcessKind } from "../contracts/index.ts";
-import type { MeasurementsFile } from "../measurements/measurements-file.ts";
 
 /** Settings that the supervisor passes to a process, as JSON in its first argument. */
 export interface ProcessSettings {
@@ -20,8 +19,8 @@ export interface ProcessSettings {
   readonly seed: number;
   /** Simulated measurements per second and characteristic. */
   readonly measurementsPerSecond: number;
-  /** File of measurements to send instead of simulated ones. */
-  readonly file?: MeasurementsFile | undefined;
+  /** File of measurements to send instead of simulated ones; see `writeSpool`. */
+  readonly file?: string | undefined;
 }
 
 /** Settings of the gateway, passed in the same way. */

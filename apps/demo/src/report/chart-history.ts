@@ -3,14 +3,17 @@ import type { Alarm, ChartLimits, ChartSummary, Charts, Point } from "../contrac
 
 /** All events of a characteristic's charts. */
 export interface ChartHistory {
-  readonly summary: ChartSummary;
   readonly limits: ChartLimits | undefined;
   readonly points: readonly Point[];
   readonly alarms: readonly Alarm[];
 }
 
-/** Reads all events of a characteristic's charts, up to the latest one. */
-export async function readChartHistory(charts: Client<typeof Charts>, summary: ChartSummary): Promise<ChartHistory> {
+/** Reads all events of a characteristic's charts, up to the latest one. Without a `summary`, nothing was charted. */
+export async function readChartHistory(
+  charts: Client<typeof Charts>,
+  summary: ChartSummary | undefined,
+): Promise<ChartHistory> {
+  if (summary === undefined) return { limits: undefined, points: [], alarms: [] };
   const { characteristic, lastEvent } = summary;
   const points: Point[] = [];
   const alarms: Alarm[] = [];
@@ -26,5 +29,5 @@ export async function readChartHistory(charts: Client<typeof Charts>, summary: C
       if (number >= lastEvent) break;
     }
   }
-  return { summary, limits, points, alarms };
+  return { limits, points, alarms };
 }

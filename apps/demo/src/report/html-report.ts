@@ -1,21 +1,20 @@
-import type { Specification } from "../contracts/index.ts";
+import { countOf } from "../count-of.ts";
 import { capabilityIndices } from "../statistics/capability.ts";
 import { histogram } from "../statistics/histogram.ts";
 import { mean, standardDeviation } from "../statistics/summary.ts";
 import type { BadRow } from "../measurements/raw-rows.ts";
 import type { ChartHistory } from "./chart-history.ts";
+import type { PlannedChart } from "./plan-for-file.ts";
 import { controlChart, escapeHtml, histogramChart, type Mark, formatNumber } from "./svg.ts";
-import type { Violation } from "./violations.ts";
+import type { Signal, Violation } from "./violations.ts";
 
 /** Most rows of a table on the page. The CSV file has all of them. */
 const maxRows = 200;
 
 /** A characteristic with everything the report says about it. */
-export interface ReportedCharacteristic {
-  readonly specification: Specification;
+export interface ReportedCharacteristic extends PlannedChart {
   readonly history: ChartHistory;
-  /** All its values, in the order of the file. */
-  readonly values: readonly number[];
+  readonly signals: readonly Signal[];
 }
 
 /** The data of a report. */
@@ -31,7 +30,7 @@ const chartNames = { "xbar-r": ["X̄", "R"], "xbar-s": ["X̄", "s"], "i-mr": ["I
 
 /** A self-contained page, without scripts, fonts or pictures. */
 export function htmlReport({ file, characteristics, violations, bad }: ReportData): string {
-  const count = characteristics.reduce((sum, { values }) => sum + values.length, 0);
+  const count = characteristics.reduce((sum, { rows }) => sum + rows.length, 0);
   return `<!doctype html>
 <html lang="en">
 <meta charset="utf-8">
@@ -40,20 +39,25 @@ export function htmlReport({ file, characteristics, violations, bad }: ReportDat
 <style>${style}</style>
 <main>
 <h1>Control charts of ${escapeHtml(file)}</h1>
-<p>${count} measurements of ${characteristics.length} characteristics, ${violations.length} violations, ${bad.length} rows that could not be read.</p>
+<p>${countOf(count, "measurement")} of ${countOf(characteristics.length, "characteristic")}, ${countOf(violations.length, "violation")}, ${countOf(bad.length, "row")} that could not be read.</p>
 ${characteristics.map(section).join("\n")}
 <h2>Violations</h2>
 ${table(
   ["line", "time", "station", "characteristic", "value", "what", "why"],
   violations.map(({ line, time, station, characteristic, value, kind, detail }) => [
     String(line),
-    time.toISOString(),
+    time?.toISOString() ?? "",
     station,
     characteristic,
     formatNumber(value),
     kind,
     detail,
   ]),
+)}
+<h2>Subgroups that are not charted</h2>
+${table(
+  ["line", "reason"],
+  characteristics.flatMap(({ leftOut }) => leftOut).map(({ line, reason }) => [String(line), reason]),
 )}
 <h2>Rows that could not be read</h2>
 ${table(
@@ -65,13 +69,14 @@ ${table(
 `;
 }
 
-function section({ specification, history, values }: ReportedCharacteristic): string {
+function section({ specification, history, rows, signals, leftOut, notes }: ReportedCharacteristic): string {
   const { characteristic, unit, chart, subgroupSize, lower, upper } = specification;
-  const { limits, points, alarms } = history;
+  const { limits, points } = history;
+  const values = rows.map(({ value }) => value);
   const [locationName, spreadName] = chartNames[chart];
   const marks = (which: "location" | "spread"): Mark[] =>
-    alarms
-      .filter((alarm) => alarm.chart === which)
+    signals
+      .filter((signal) => signal.chart === which)
       .map(({ point, rule, description }) => ({
         index: point - 1,
         title: `Point ${point}, rule ${rule}: ${description}`,
@@ -100,11 +105,16 @@ function section({ specification, history, values }: ReportedCharacteristic): st
     ["σ within", spread.sigmaWithin],
     ["σ overall", spread.sigmaOverall],
   ];
-  const leftOver = values.length % subgroupSize;
+  const omitted = leftOut.length === 0 ? "" : `; ${countOf(leftOut.length, "subgroup")} of another size left out`;
+  const basis =
+    cpk === undefined
+      ? ""
+      : `<p><small>Cp and Cpk use σ within, from the baseline of ${limits?.basedOn} points. Pp and Ppk use σ overall, from all measurements. Both Cpk and Ppk use the mean of all measurements.</small></p>`;
   return `<section>
 <h2>${escapeHtml(characteristic)}${unit === "" ? "" : ` <small>${escapeHtml(unit)}</small>`}</h2>
-<p>${values.length} measurements, ${points.length} points${subgroupSize > 1 ? ` of ${subgroupSize}` : ""}${leftOver > 0 ? `; the last ${leftOver} make no whole subgroup and are not drawn` : ""}. ${limits === undefined ? "Too few points for control limits." : `Limits from the first ${limits.basedOn}.`}</p>
-<dl>${figures.map(([name, value]) => `<div><dt>${name}</dt><dd>${value === undefined ? "–" : formatNumber(value)}</dd></div>`).join("")}</dl>
+<p>${countOf(values.length, "measurement")}, ${countOf(points.length, "point")}${subgroupSize > 1 ? ` of ${subgroupSize}` : ""}${omitted}. ${limits === undefined ? "Too few points for control limits." : `Limits from the first ${limits.basedOn}.`}</p>
+${notes.map((note) => `<p>${escapeHtml(note)}.</p>`).join("")}
+<dl>${figures.map(([name, value]) => `<div><dt>${name}</dt><dd>${value === undefined ? "–" : formatNumber(value)}</dd></div>`).join("")}</dl>${basis}
 <h3>${locationName}</h3>${controlChart(
     `${locationName} chart of ${characteristic}`,
     points.map(({ location }) => location),
@@ -135,5 +145,6 @@ svg { width: 100%; height: auto; } svg text { fill: var(--soft); font-size: 11px
 .values { fill: none; stroke: var(--values); stroke-width: 1.3; } .value, .bin { fill: var(--values); } .mark { fill: var(--bad); }
 .centre { stroke: var(--ink); } .limit { stroke: var(--bad); stroke-dasharray: 6 3; } .zone { stroke: var(--line); }
 dl { display: flex; flex-wrap: wrap; gap: .5rem 1.5rem; } dt { color: var(--soft); font-size: .85rem; } dd { margin: 0; font-variant-numeric: tabular-nums; }
+td:not(:last-child) { white-space: nowrap; }
 .table { overflow-x: auto; } table { border-collapse: collapse; width: 100%; } th, td { text-align: left; padding: .2rem .6rem .2rem 0; border-bottom: 1px solid var(--line); }
 `;

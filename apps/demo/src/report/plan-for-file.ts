@@ -1,40 +1,118 @@
 import type { Specification } from "../contracts/index.ts";
 import type { ControlPlan } from "../control-plan.ts";
-import type { MeasurementRow } from "../measurements/measurements-file.ts";
-import { UnusableFile } from "../text-file.ts";
+import { countOf } from "../count-of.ts";
+import type { ReadMeasurements } from "../measurements/measurements-file.ts";
+import { maxRangeSubgroup } from "../statistics/constants.ts";
+import { formSubgroups, type Subgroups } from "../subgroups/form-subgroups.ts";
+import { type Group, groupBy } from "../subgroups/groups.ts";
+import { quote, UnusableFile } from "../text-file.ts";
 
 /** Fewest points from which limits are computed. */
 const minBaselinePoints = 2;
-/** For characteristics that are not in the plan. They get charts of single values, because nothing says how to form subgroups. */
-const unknown = { unit: "", chart: "i-mr", subgroupSize: 1, baselinePoints: 25 } as const;
+/** Points of the baseline of a characteristic that is not in the plan. */
+const defaultBaselinePoints = 25;
+
+/** A characteristic of a file, ready to be charted. */
+export interface PlannedChart {
+  readonly specification: Specification;
+  /** All its readings, in the order of the file. */
+  readonly rows: Group;
+  /** The readings of its complete subgroups, in the order of the chart. */
+  readonly charted: Group;
+  /** The subgroups that are not charted, each with its first line. */
+  readonly leftOut: readonly { readonly line: number; readonly reason: string }[];
+  /** What was assumed about the characteristic, in whole sentences. */
+  readonly notes: readonly string[];
+}
 
 /**
- * The rows of `plan` for the characteristics of a file, with baselines that fit the number of measurements. A characteristic that is not in
- * the plan still gets charts, but no specification limits. Names may differ in letter case.
+ * Fits `plan` to the characteristics of a file, and forms their subgroups. A characteristic that is not in the plan still gets charts, but no
+ * specification limits. Names may differ in letter case. A file that names no characteristic gets the only one of the plan.
  *
- * @throws UnusableFile if a measurement has another unit than its limits
+ * @throws UnusableFile if a measurement has another unit than its limits, or if the subgroups are ambiguous
  */
 export function planForFile(
   plan: ControlPlan,
-  rowsByCharacteristic: ReadonlyMap<string, readonly MeasurementRow[]>,
+  file: Pick<ReadMeasurements, "rows" | "missing" | "isWide">,
   path: string,
-): ControlPlan {
-  const planned = new Map([...plan].map(([name, row]) => [caseless(name), row]));
-  return new Map(
-    [...rowsByCharacteristic].map(([characteristic, rows]): [string, Specification] => {
-      const row = plan.get(characteristic) ?? planned.get(caseless(characteristic)) ?? unknown;
-      const unit = row.unit === "" ? (rows.find((each) => each.unit !== undefined)?.unit ?? "") : row.unit;
-      for (const { line, unit: own } of rows) {
-        if (own === undefined || plainUnit(own) === plainUnit(unit)) continue;
-        throw new UnusableFile(
-          `${path} line ${line}: "${characteristic}" is in ${own} here, and in ${unit} ${row.unit === "" ? "above" : "in the control plan"}`,
-        );
-      }
-      const points = Math.floor(rows.length / row.subgroupSize);
-      const baselinePoints = Math.max(minBaselinePoints, Math.min(row.baselinePoints, points));
-      return [characteristic, { ...row, characteristic, unit, baselinePoints }];
-    }),
-  );
+): PlannedChart[] {
+  const byCaselessName = new Map([...plan].map(([name, row]) => [caseless(name), row]));
+  const [defaultName = "value"] = plan.size === 1 ? plan.keys() : [];
+  const missing = groupBy(file.missing, ({ characteristic }) => characteristic);
+  return [...groupBy(file.rows, ({ characteristic }) => characteristic)].map(([name, rows]) => {
+    const characteristic = name === "" ? defaultName : name;
+    const planned = plan.get(characteristic) ?? byCaselessName.get(caseless(characteristic));
+    const unit = unitOf(rows, { characteristic, unit: planned?.unit ?? "" }, path);
+    const inFile = rows.concat(missing.get(name) ?? []).sort((a, b) => a.line - b.line);
+    const subgroups = formSubgroups(inFile, {
+      plannedSize: planned?.subgroupSize,
+      isWide: file.isWide,
+      refuse(why) {
+        throw new UnusableFile(`${path}: "${characteristic}" ${why}`);
+      },
+    });
+    const { size, charted } = subgroups;
+    const points = Math.min(planned?.baselinePoints ?? defaultBaselinePoints, charted.length / size);
+    const baselinePoints = Math.max(minBaselinePoints, points);
+    return {
+      specification: {
+        ...planned,
+        characteristic,
+        unit,
+        chart: chartFor(size, planned),
+        subgroupSize: size,
+        baselinePoints,
+      },
+      rows,
+      charted,
+      leftOut: subgroups.leftOut.map((group) => describeLeftOut(group, characteristic, size)),
+      notes: notesOf(subgroups, planned).map((note) => `"${characteristic}" ${note}`),
+    };
+  });
+}
+
+function chartFor(size: number, planned: Specification | undefined): Specification["chart"] {
+  if (size === 1) return "i-mr";
+  return size > maxRangeSubgroup ? "xbar-s" : (planned?.chart ?? "xbar-r");
+}
+
+function notesOf({ size, isCounted }: Subgroups, planned: Specification | undefined): string[] {
+  const charted = `charted as ${size === 1 ? "single values" : `subgroups of ${size}`}`;
+  if (planned === undefined) return [`has no row in the plan: ${charted}, not judged`];
+  const notes: string[] = [];
+  if (planned.lower === undefined && planned.upper === undefined)
+    notes.push(`has no specification limits: ${charted}, not judged`);
+  if (size !== planned.subgroupSize)
+    notes.push(`is ${charted}, as in the file; the plan's subgroupSize is ${planned.subgroupSize}`);
+  if (isCounted) {
+    notes.push(
+      `is ${charted} consecutive readings, since the file does not show where a sample ends. ` +
+        'If that is wrong, add a column "subgroup", or set "chart": "i-mr" in the plan',
+    );
+  }
+  return notes;
+}
+
+function describeLeftOut(group: Group, characteristic: string, size: number): PlannedChart["leftOut"][number] {
+  const { line = 0, sample, time } = group[0] ?? {};
+  const which = sample === undefined ? (time?.toISOString() ?? "without a number") : quote(sample);
+  const count = countOf(group.length, "reading");
+  return {
+    line,
+    reason: `subgroup ${which} of "${characteristic}" has ${count} instead of ${size}, and is not charted`,
+  };
+}
+
+/** The planned unit, or else the file's. @throws UnusableFile if a reading has another unit */
+function unitOf(rows: Group, planned: Pick<Specification, "characteristic" | "unit">, path: string): string {
+  const unit = planned.unit === "" ? (rows.find((each) => each.unit !== undefined)?.unit ?? "") : planned.unit;
+  for (const { line, unit: own } of rows) {
+    if (own === undefined || own === unit || plainUnit(own) === plainUnit(unit)) continue;
+    throw new UnusableFile(
+      `${path} line ${line}: "${planned.characteristic}" is in ${own} here, and in ${unit} ${planned.unit === "" ? "above" : "in the control plan"}`,
+    );
+  }
+  return unit;
 }
 
 function caseless(name: string): string {

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Specification } from "../contracts/index.ts";
 import { htmlReport } from "./html-report.ts";
-import { controlChart, escapeHtml } from "./svg.ts";
-import { outOfSpecification, ruleViolation, violationsCsv } from "./violations.ts";
+import { controlChart, escapeHtml, histogramChart } from "./svg.ts";
+import { outOfSpecification, ruleViolation, signalsOf, violationsCsv } from "./violations.ts";
 
 const time = new Date("2026-03-02T06:00:00Z");
 const specification: Specification = {
@@ -22,19 +22,8 @@ test("violations are written with their line, quoted where they have a comma, a 
   assert.ok(outside);
   assert.equal(outOfSpecification({ ...row, value: 2 }, specification), undefined);
   const alarm = ruleViolation(
-    {
-      id: "x",
-      characteristic: '=HYPERLINK("a")',
-      chart: "location",
-      rule: 1,
-      point: 3,
-      value: -1.5,
-      station: "b, left",
-      sequence: 9,
-      time,
-      description: "one point beyond three sigma",
-    },
-    12,
+    { chart: "location", rule: 1, point: 3, value: -1.5, description: "one point beyond three sigma" },
+    { ...row, line: 12, station: "b, left", characteristic: '=HYPERLINK("a")' },
   );
   assert.equal(
     violationsCsv([outside, alarm]),
@@ -49,25 +38,17 @@ test("violations are written with their line, quoted where they have a comma, a 
 
 test("text from the file cannot become markup", () => {
   const hostile = "<script>alert('x')</script>";
-  const summary = {
-    characteristic: hostile,
-    chart: "i-mr",
-    unit: "",
-    owner: "",
-    version: 1,
-    lastEvent: 0,
-    pointCount: 0,
-    alarmCount: 0,
-    measurementCount: 1,
-    outOfSpecification: 0,
-  } as const;
   const html = htmlReport({
     file: hostile,
     characteristics: [
       {
         specification: { ...specification, characteristic: hostile },
-        history: { summary, limits: undefined, points: [], alarms: [] },
-        values: [1],
+        history: { limits: undefined, points: [], alarms: [] },
+        rows: [row],
+        charted: [row],
+        signals: [],
+        notes: [hostile],
+        leftOut: [{ line: 3, reason: hostile }],
       },
     ],
     violations: [{ ...row, station: hostile, kind: "specification", detail: hostile }],
@@ -75,6 +56,7 @@ test("text from the file cannot become markup", () => {
   });
   assert.ok(!html.includes("<script"));
   assert.ok(html.includes(escapeHtml(hostile)));
+  assert.match(html, /1 measurement of 1 characteristic, 1 violation, 1 row that/);
 });
 
 test("a chart has its limits, a mark per violation, and a bounded number of points", () => {
@@ -85,4 +67,27 @@ test("a chart has its limits, a mark per violation, and a bounded number of poin
   assert.ok((svg.match(/points="([^"]*)"/)?.[1]?.split(" ").length ?? 0) <= 1600);
   // The outlier is still drawn: thinning keeps the lowest and highest value of each part.
   assert.ok(svg.includes(`,${(12).toFixed(1)}`));
+});
+
+test("consecutive points beyond the limits are all listed once, although only the first raises an alarm", () => {
+  const origin = { station: "a", sequence: 1, time };
+  const points = [0, 4, 9, -4, 0].map((location, i) => ({ ...origin, number: i + 1, location, spread: i + 1 }));
+  const limits = { lower: -3, centre: 0, upper: 3 };
+  const alarm = { ...origin, id: "", characteristic: "", chart: "location", value: 4, description: "" } as const;
+  const signals = signalsOf({
+    points,
+    limits: { location: limits, spread: limits, sigmaWithin: 1, basedOn: 2 },
+    alarms: [
+      { ...alarm, rule: 1, point: 2 },
+      { ...alarm, rule: 5, point: 3 },
+    ],
+  });
+  assert.deepEqual(
+    signals.map(({ point, chart, rule }) => `${point} ${chart} ${rule}`),
+    ["2 location 1", "3 location 1", "3 location 5", "4 location 1", "4 spread 1", "5 spread 1"],
+  );
+});
+
+test("the label of a specification limit at the left edge extends to the right", () => {
+  assert.match(histogramChart("", { from: 74, to: 75, counts: [1] }, 73.9705, 76), /text-anchor="start">LSL 73.9705/);
 });

@@ -2,18 +2,20 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Stations } from "../contracts/index.ts";
+import { type Specification, Stations } from "../contracts/index.ts";
 import { formatControlPlan, readControlPlan } from "../control-plan.ts";
+import { countOf } from "../count-of.ts";
 import { chartsOf } from "../processes/connect.ts";
 import { Progress } from "../progress.ts";
-import { numberRows } from "../stations/file-source.ts";
+import { writeSpool } from "../stations/measurement-spool.ts";
 import { type FileFormat, type MeasurementRow, readMeasurements } from "../measurements/measurements-file.ts";
+import type { BadRow } from "../measurements/raw-rows.ts";
 import { startSystem, type System } from "../supervisor/start-system.ts";
 import { textTable } from "../text-table.ts";
 import { readChartHistory } from "./chart-history.ts";
 import { htmlReport, type ReportedCharacteristic } from "./html-report.ts";
 import { planForFile } from "./plan-for-file.ts";
-import { outOfSpecification, ruleViolation, type Violation, violationsCsv } from "./violations.ts";
+import { outOfSpecification, ruleViolation, signalsOf, type Violation, violationsCsv } from "./violations.ts";
 
 /** Options of {@link runFile}. */
 export interface FileOptions {
@@ -28,69 +30,68 @@ export interface FileOptions {
 /** How often the station's progress is requested, in milliseconds. */
 const pollMs = 100;
 
-/** Most bad rows that are printed. The report has more. */
+/** Most bad rows, and most incomplete subgroups, that are printed. The report has more. */
 const maxListed = 50;
 
 /**
  * Sends a file's measurements through the system and writes a report.
  *
- * @returns whether every measurement of the file was recorded
+ * @returns whether every charted measurement was recorded
  * @throws UnusableFile if there is nothing to read; Error if the plan is wrong
  */
 export async function runFile({ csvPath, format, planPath, out, signal }: FileOptions): Promise<boolean> {
-  const file = { path: csvPath, format };
-  const { rows, bad, warnings } = readMeasurements(file);
+  const file = readMeasurements({ path: csvPath, format });
+  const { rows, bad, warnings } = file;
+  const [measurements, badRows] = [countOf(rows.length, "measurement"), countOf(bad.length, "bad row")];
   for (const warning of warnings) console.log(warning);
-  for (const { line, reason } of bad.slice(0, maxListed)) console.log(`${csvPath}:${line}: ${reason}`);
-  if (bad.length > maxListed) console.log(`… and ${bad.length - maxListed} more, in the report`);
-  if (bad.length > 0) console.log(`${bad.length} bad rows left out, ${rows.length} measurements read`);
+  printByLine(csvPath, bad);
+  if (bad.length > 0) console.log(`${badRows} left out, ${measurements} read`);
 
-  const groups = byCharacteristic(rows);
-  const plan = planForFile(readControlPlan(planPath), groups, csvPath);
-  for (const { characteristic, lower, upper } of plan.values()) {
-    if (lower === undefined && upper === undefined) {
-      console.log(`"${characteristic}" has no row in the plan: charted as single values, not judged`);
-    }
-  }
+  const planned = planForFile(readControlPlan(planPath), file, csvPath);
+  for (const note of planned.flatMap(({ notes }) => notes)) console.log(note);
+  printByLine(
+    csvPath,
+    planned.flatMap(({ leftOut }) => leftOut),
+  );
 
   const folder = mkdtempSync(join(tmpdir(), "pipit-demo-plan-"));
-  const fittedPlan = join(folder, "plan.json");
-  writeFileSync(fittedPlan, formatControlPlan(plan));
+  const [fittedPlan, spool] = [join(folder, "plan.json"), join(folder, "measurements")];
   let system: System | undefined;
   try {
+    const plan = new Map(planned.map(({ specification }) => [specification.characteristic, specification]));
+    writeFileSync(fittedPlan, formatControlPlan(plan));
+    writeSpool(spool, new Map(planned.map(({ specification, charted }) => [specification.characteristic, charted])));
     system = await startSystem({
       planPath: fittedPlan,
-      file,
+      file: spool,
       counts: { stations: 1, inspection: 2, charts: 2, "non-conformance": 2, operators: 0 },
       signal,
       onStep: (step) => console.log(`${step} …`),
     });
-    await follow(system, rows.length, signal);
+    const total = planned.reduce((sum, { charted }) => sum + charted.length, 0);
+    if (total > 0) await follow(system, total, signal);
     const charts = chartsOf(system.client);
     const summaries = new Map((await charts.list({})).charts.map((summary) => [summary.characteristic, summary]));
 
     const reported: ReportedCharacteristic[] = [];
-    const found: Violation[][] = [];
-    const lines = linesOf(rows);
     let complete = true;
-    for (const [characteristic, ofIt] of groups) {
-      const [specification, summary] = [plan.get(characteristic), summaries.get(characteristic)];
-      if (specification === undefined || summary === undefined) throw new Error(`Nobody knows "${characteristic}"`);
+    for (const chart of planned) {
+      const { specification, charted } = chart;
+      const summary = summaries.get(specification.characteristic);
       const history = await readChartHistory(charts, summary);
-      const outside = ofIt.flatMap((row) => outOfSpecification(row, specification) ?? []);
-      const alarms = history.alarms.map((alarm) => ruleViolation(alarm, lines(alarm.station, alarm.sequence)));
-      found.push(outside, alarms);
-      reported.push({ specification, history, values: ofIt.map(({ value }) => value) });
-      complete &&= summary.measurementCount === ofIt.length && summary.outOfSpecification === outside.length;
+      reported.push({ ...chart, history, signals: signalsOf(history) });
+      complete &&=
+        (summary?.measurementCount ?? 0) === charted.length &&
+        (summary?.outOfSpecification ?? 0) === outside(charted, specification).length;
     }
-    const violations = found.flat().sort((a, b) => a.line - b.line);
+    const violations = reported.flatMap(violationsOf).sort((a, b) => a.line - b.line);
 
     mkdirSync(out, { recursive: true });
     const [page, table] = [join(out, "report.html"), join(out, "violations.csv")];
     writeFileSync(page, htmlReport({ file: basename(csvPath), characteristics: reported, violations, bad }));
     writeFileSync(table, violationsCsv(violations));
     console.log(`\n${summaryTable(reported)}\n`);
-    console.log(`${rows.length} measurements, ${violations.length} violations, ${bad.length} bad rows`);
+    console.log(`${measurements}, ${countOf(violations.length, "violation")}, ${badRows}`);
     if (!complete) console.error("The charts' counts are not those of the file");
     console.log(`Report: ${page}\nViolations: ${table}`);
     return complete;
@@ -117,35 +118,34 @@ async function follow({ client }: System, total: number, signal: AbortSignal): P
   progress.end();
 }
 
-/** The rows of each characteristic, in the order of the file. */
-function byCharacteristic(rows: readonly MeasurementRow[]): Map<string, MeasurementRow[]> {
-  const groups = new Map<string, MeasurementRow[]>();
-  for (const row of rows) {
-    const group = groups.get(row.characteristic);
-    if (group === undefined) groups.set(row.characteristic, [row]);
-    else group.push(row);
-  }
-  return groups;
+function printByLine(path: string, problems: readonly BadRow[]): void {
+  for (const { line, reason } of problems.slice(0, maxListed)) console.log(`${path}:${line}: ${reason}`);
+  if (problems.length > maxListed) console.log(`… and ${problems.length - maxListed} more, in the report`);
 }
 
-/** Returns a function that finds the line of a measurement. */
-function linesOf(rows: readonly MeasurementRow[]): (station: string, sequence: number) => number {
-  const key = (station: string, sequence: number): string => JSON.stringify([station, sequence]);
-  const lines = new Map(
-    numberRows(rows).map(({ station, sequence }, i) => [key(station, sequence), rows[i]?.line ?? 0]),
-  );
-  return (station, sequence) => lines.get(key(station, sequence)) ?? 0;
+function outside(rows: readonly MeasurementRow[], specification: Specification): Violation[] {
+  return rows.flatMap((row) => outOfSpecification(row, specification) ?? []);
+}
+
+/** Every reading is compared with the specification, also if its subgroup is not charted. */
+function violationsOf({ specification, rows, charted, signals }: ReportedCharacteristic): Violation[] {
+  const { characteristic, subgroupSize } = specification;
+  const lastReadingOf = (point: number): MeasurementRow => ({
+    ...(charted[point * subgroupSize - 1] as MeasurementRow),
+    characteristic,
+  });
+  return outside(rows, specification).concat(signals.map((each) => ruleViolation(each, lastReadingOf(each.point))));
 }
 
 function summaryTable(reported: readonly ReportedCharacteristic[]): string {
   return textTable(
     ["characteristic", "measurements", "out of specification", "points", "alarms"],
-    reported.map(({ specification, history: { summary, points, alarms } }) => [
+    reported.map(({ specification, rows, signals, history: { points } }) => [
       specification.characteristic,
-      String(summary.measurementCount),
-      String(summary.outOfSpecification),
+      String(rows.length),
+      String(outside(rows, specification).length),
       String(points.length),
-      String(alarms.length),
+      String(signals.length),
     ]),
   );
 }

@@ -1,11 +1,15 @@
 import type { Limits } from "../statistics/control-limits.ts";
 import type { Histogram } from "../statistics/histogram.ts";
+import { groupBy } from "../subgroups/groups.ts";
 
 /** Size of a plot in SVG units. It scales with the page. */
 const size = { width: 900, height: 220, left: 24, right: 100, top: 12, bottom: 24 };
 
 /** More points than this cannot be distinguished at that width, so only the lowest and highest value of each part is drawn. */
 const maxPoints = 1500;
+
+/** Half the width of the longest label of a specification limit. Nearer to the edge, a centred label would be clipped. */
+const halfLabelWidth = 60;
 
 /** A point that violates a rule. */
 export interface Mark {
@@ -56,9 +60,12 @@ export function controlChart(
   if (values.length <= 200) {
     for (const [index, value] of values.entries()) parts.push(dot("value", x(index), y(value), 2, ""));
   }
-  for (const { index, title: why } of marks) {
-    const value = values[index];
-    if (value !== undefined) parts.push(dot("mark", x(index), y(value), 4.5, why));
+  // Marks that would cover each other are drawn once, which bounds the size of the page.
+  const spots = groupBy(marks, ({ index }) => `${Math.round(x(index) / 2)} ${Math.round(y(values[index] ?? 0) / 2)}`);
+  for (const spot of spots.values()) {
+    const { index } = spot[0] as Mark;
+    const titles = spot.filter((mark) => mark.index === index).map((mark) => mark.title);
+    parts.push(dot("mark", x(index), y(values[index] ?? 0), 4.5, titles.join("\n")));
   }
   parts.push(text(size.left, size.height - 6, "1", "start"));
   parts.push(text(size.width - size.right, size.height - 6, String(values.length), "end"));
@@ -82,8 +89,9 @@ export function histogramChart(title: string, { from, to, counts }: Histogram, l
   ] as const) {
     if (value === undefined) continue;
     const at = x(value).toFixed(1);
+    const anchor = x(value) < halfLabelWidth ? "start" : "middle";
     parts.push(`<line class="limit" x1="${at}" x2="${at}" y1="${size.top}" y2="${size.height - size.bottom}"/>`);
-    parts.push(text(x(value), size.height - 6, `${name} ${formatNumber(value)}`, "middle"));
+    parts.push(text(x(value), size.height - 6, `${name} ${formatNumber(value)}`, anchor));
   }
   return svg(title, parts);
 }

@@ -3,9 +3,9 @@ import { type Charts, Inspection, type Source, type StationProgress, Stations } 
 import { chartsOf } from "../processes/connect.ts";
 import { runProcess } from "../processes/run-process.ts";
 import { numberOf } from "../processes/settings.ts";
-import { fileSource, numberRows, recordedPrefix } from "./file-source.ts";
+import { fileSource, recordedPrefix } from "./file-source.ts";
 import { Gauge } from "./gauge.ts";
-import { type MeasurementsFile, readMeasurements } from "../measurements/measurements-file.ts";
+import { readSpool } from "./measurement-spool.ts";
 import { type SimulatedStation, stationsOf } from "./simulated-line.ts";
 import { type MeasurementSource, streamStation } from "./stream-station.ts";
 import { reportTemperature } from "./thermometer.ts";
@@ -84,12 +84,11 @@ function simulated(station: SimulatedStation, seed: number, measurementsPerSecon
   };
 }
 
-function fromFile(file: MeasurementsFile): StationFeed {
-  const measurements = numberRows(readMeasurements(file).rows);
-  const characteristics = [...new Set(measurements.map(({ characteristic }) => characteristic))];
+function fromFile(path: string): StationFeed {
+  const { measurements, characteristics } = readSpool(path);
   return {
     source: fileSource(measurements),
-    progress: { ...progressOf(file.path, characteristics), total: measurements.length },
+    progress: { ...progressOf(path, characteristics), total: measurements.length },
     recorded: (sources) => recordedPrefix(measurements, sources),
   };
 }

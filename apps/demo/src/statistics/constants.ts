@@ -13,6 +13,9 @@ const d3Table = [0.852502, 0.888368, 0.879808, 0.864082, 0.84804, 0.833205, 0.81
 /** Largest subgroup for a range chart. For more than 10 values the range uses too little of their information: use standard deviations. */
 export const maxRangeSubgroup = 10;
 
+/** Largest subgroup of any chart. */
+export const maxSubgroup = 25;
+
 /** Mean range of `n` values in standard deviations. @throws RangeError unless n is 2 to 10 */
 export function d2(n: number): number {
   return lookUp(d2Table, n);

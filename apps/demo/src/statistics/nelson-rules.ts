@@ -18,6 +18,11 @@ export const ruleDescriptions: Readonly<Record<number, string>> = {
   8: "eight points in a row beyond one sigma, on both sides",
 };
 
+/** A rule in words, for an alarm on the given chart. */
+export function describeRule(rule: number, chart: "location" | "spread"): string {
+  return `${chart === "spread" ? "Spread: " : ""}${ruleDescriptions[rule] ?? ""}`;
+}
+
 /** Number of points in the longest pattern: as many must be stored. */
 export const longestPattern = 15;
 

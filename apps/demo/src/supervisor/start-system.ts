@@ -5,7 +5,6 @@ import { fileURLToPath } from "node:url";
 import { buildPrograms } from "nodes";
 import { gossipRegistry, type GossipRegistry, type PipitClient } from "pipit";
 import type { ProcessInfo, ProcessKind } from "../contracts/index.ts";
-import type { MeasurementsFile } from "../measurements/measurements-file.ts";
 import { createAdminToken } from "../processes/admin-token.ts";
 import { connect } from "../processes/connect.ts";
 import { programNames, ProcessSupervisor } from "./process-supervisor.ts";
@@ -21,8 +20,8 @@ export interface SystemOptions {
   readonly seed?: number | undefined;
   /** Simulated measurements per second and characteristic. Default 5, slow enough to watch. */
   readonly measurementsPerSecond?: number | undefined;
-  /** File of measurements to send instead of simulated ones. */
-  readonly file?: MeasurementsFile | undefined;
+  /** File of measurements to send instead of simulated ones; see `writeSpool`. */
+  readonly file?: string | undefined;
   /** Called before each step of the start, with what it does. */
   readonly onStep?: ((step: string) => void) | undefined;
   /** Called when an instance serves. */

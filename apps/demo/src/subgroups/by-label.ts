@@ -1,0 +1,49 @@
+import { maxSubgroup } from "../statistics/constants.ts";
+import { byStation, type Group, groupBy, splitBefore, timeOf, usualSize } from "./groups.ts";
+
+const dayMs = 86_400_000;
+
+/**
+ * Forms subgroups by the column `sample`. Stations count their samples separately, and numbers may start again, for example each day.
+ *
+ * @param rows in the order of time
+ * @param plannedSize the subgroup size in the control plan, if there is one
+ * @returns undefined if the column does not name subgroups, but numbers the parts
+ */
+export function groupByLabel(rows: Group, plannedSize: number | undefined): Group[] | undefined {
+  if (rows.every(({ sample }) => sample === undefined)) return undefined;
+  const stations = byStation(rows);
+  const labelled = stations.flatMap(sameLabel);
+  if (usualSize(labelled) !== plannedSize) {
+    // A sample may also span stations, such as the cavities of a mould.
+    const shared = sameLabel(rows);
+    if (usualSize(labelled) === 1 || usualSize(shared) === plannedSize) return ifSubgroups(shared);
+  }
+
+  const runs = stations.flatMap((own) => splitBefore(own, ({ sample }, index) => sample !== own[index - 1]?.sample));
+  if (runs.length === labelled.length) return ifSubgroups(labelled);
+
+  // Some label returns after another: the rows are shuffled or stacked, or the label is used again.
+  const daily = labelled.flatMap((group) => [...groupBy(group, (row) => Math.floor(timeOf(row) / dayMs)).values()]);
+  const candidates = [labelled, daily, runs].filter(ifSubgroups).map((groups) => {
+    const size = usualSize(groups);
+    return { groups, isPlanned: size === plannedSize, complete: groups.filter(({ length }) => length === size).length };
+  });
+  const [best] = candidates.sort((a, b) => Number(b.isPlanned) - Number(a.isPlanned) || b.complete - a.complete);
+  if (best === undefined || usualSize(runs) > 1) return best?.groups;
+
+  // The label changes with every reading, so it may count the pieces of each subgroup, from 1 to n.
+  const neverSharesTime = labelled.every((group) => new Set(group.map(timeOf)).size === group.length);
+  const countsToSize = new Set(labelled.map(([first]) => first?.sample)).size === plannedSize;
+  const isPieceNumber = best.isPlanned ? neverSharesTime && countsToSize : neverSharesTime || countsToSize;
+  return isPieceNumber ? undefined : best.groups;
+}
+
+function sameLabel(rows: Group): Group[] {
+  return [...groupBy(rows, ({ sample, line }) => sample ?? line).values()];
+}
+
+function ifSubgroups(groups: Group[]): Group[] | undefined {
+  const size = usualSize(groups);
+  return size >= 2 && size <= maxSubgroup ? groups : undefined;
+}

@@ -1,0 +1,97 @@
+import { maxSubgroup } from "../statistics/constants.ts";
+import { byStation, type Group, splitBefore, timeOf, usualSize } from "./groups.ts";
+
+/** Intervals between readings that differ by less than this factor count as equal. This bounds the search to about a hundred steps. */
+const intervalResolution = 1.25;
+/** A pause this many times as long as the median interval ends a sample, whatever the control plan says. */
+const pauseFactor = 5;
+/** Readings are on a fixed schedule if more than this fraction of their intervals is the same. */
+const scheduledFraction = 0.9;
+
+/** Subgroups found without a column `sample`. */
+export interface TimedGroups {
+  readonly groups: Group[];
+  /** Whether the times did not suffice, so that consecutive readings were counted. */
+  readonly isCounted: boolean;
+}
+
+/**
+ * Forms subgroups of `size` readings that were taken together at one station. If the times show no samples, counts consecutive readings.
+ *
+ * @param rows in the order of time
+ * @returns the size of the samples instead, if the times show samples of another size
+ */
+export function groupByTime(rows: Group, size: number): TimedGroups | number {
+  const stations = byStation(rows);
+  const samples = samplesOfSize(stations, size) ?? (stations.length > 1 ? samplesOfSize([rows], size) : undefined);
+  const bursts = samples ?? burstsOf(stations);
+  if (bursts === undefined) return { groups: stations.flatMap((own) => countOff(own, size)), isCounted: true };
+  if (samples === undefined && usualSize(bursts) % size !== 0) return usualSize(bursts);
+  // Several samples may share a date. With a reading too few, nothing shows where each ends, so they stay one oversized group.
+  const groups = bursts.flatMap((burst) =>
+    burst.length > size && burst.length % size === 0 ? countOff(burst, size) : [burst],
+  );
+  return { groups, isCounted: groups.length > bursts.length };
+}
+
+/** Splits at the pause that yields the most groups of `size`, provided that these have most of the readings. */
+function samplesOfSize(series: readonly Group[], size: number): Group[] | undefined {
+  const intervals = series.map(intervalsOf);
+  const longestOfClass = new Map<number, number>();
+  for (const ms of intervals.flat()) {
+    const lengthClass = Math.floor(Math.log(ms) / Math.log(intervalResolution));
+    longestOfClass.set(lengthClass, Math.max(ms, longestOfClass.get(lengthClass) ?? 0));
+  }
+  const [best] = [...longestOfClass.values()]
+    .map((withinMs) => ({
+      withinMs,
+      complete: intervals.reduce((sum, own) => sum + countComplete(own, withinMs, size), 0),
+    }))
+    .sort((a, b) => b.complete - a.complete || b.withinMs - a.withinMs);
+  const total = series.reduce((sum, { length }) => sum + length, 0);
+  return best !== undefined && best.complete * size > total / 2 ? splitAtPauses(series, best.withinMs) : undefined;
+}
+
+/** How many groups have exactly `size` readings, if intervals longer than `withinMs` separate them. */
+function countComplete(intervals: readonly number[], withinMs: number, size: number): number {
+  let [complete, length] = [0, 1];
+  for (const ms of intervals) {
+    if (ms > withinMs && length === size) complete++;
+    length = ms > withinMs ? 1 : length + 1;
+  }
+  return length === size ? complete + 1 : complete;
+}
+
+/** The readings between long pauses, unless they are continuous production, of which a whole shift would be one group. */
+function burstsOf(series: readonly Group[]): Group[] | undefined {
+  const medianMs = median(series.flatMap(intervalsOf));
+  const bursts = splitAtPauses(series, pauseFactor * medianMs);
+  const size = usualSize(bursts);
+  return bursts.length > 2 * series.length && size > 1 && (size <= maxSubgroup || medianMs === 0) ? bursts : undefined;
+}
+
+/** Takes `size` consecutive readings at a time. If the count does not work out, a skipped time of a fixed schedule is a missing reading. */
+function countOff(rows: Group, size: number): Group[] {
+  const intervals = rows.length % size === 0 ? [] : intervalsOf(rows);
+  const stepMs = median(intervals);
+  const isScheduled =
+    stepMs > 0 && intervals.filter((ms) => ms === stepMs).length > scheduledFraction * intervals.length;
+  let position = 0;
+  return splitBefore(rows, (_, index) => {
+    const subgroup = Math.floor(position / size);
+    position += isScheduled && intervals[index - 1] === 2 * stepMs ? 2 : 1;
+    return Math.floor(position / size) > subgroup;
+  });
+}
+
+function splitAtPauses(series: readonly Group[], withinMs: number): Group[] {
+  return series.flatMap((rows) => splitBefore(rows, (row, index) => timeOf(row) - timeOf(rows[index - 1]) > withinMs));
+}
+
+function intervalsOf(rows: Group): number[] {
+  return rows.slice(1).map((row, index) => timeOf(row) - timeOf(rows[index]));
+}
+
+function median(values: readonly number[]): number {
+  return Float64Array.from(values).sort()[(values.length - 1) >> 1] ?? 0;
+}
