@@ -1,6 +1,6 @@
 /** Compares the contracts of `pipit generate` with hand-written ones, which have numbers for bigints and check no property names. */
 import assert from "node:assert/strict";
-import { type AnyCodec, array, date, i32, optional, record, string, struct } from "@pipit/codec";
+import { type AnyCodec, array, date, type EncodeOptions, i32, optional, record, string, struct } from "@pipit/codec";
 import type { EmbeddedIdl } from "@pipit/core";
 import { parseProto, protobuf } from "@pipit/protobuf";
 import { loadThrift, parseThrift, thriftCodec } from "@pipit/thrift";
@@ -12,7 +12,7 @@ import { printTable } from "../support/table.ts";
 import { generatedOrder, Order, order, proto } from "./messages.ts";
 
 interface Encoding {
-  encode(value: never): Uint8Array;
+  encode(value: never, options?: EncodeOptions): Uint8Array;
   decode(bytes: Uint8Array): unknown;
 }
 

@@ -21,7 +21,7 @@ const order = { id: 7, customer: "Zoë", status: "sent" } as const;
 /** Starts a Redis server for one test, and returns its port. */
 async function startRedis(t: TestContext): Promise<number> {
   const port = await freePort();
-  const server = spawn("redis-server", ["--bind", host, "--port", String(port), "--save", ""]);
+  const server = spawn(process.env["REDIS_SERVER"] as string, ["--bind", host, "--port", String(port), "--save", ""]);
   t.after(() => server.kill());
   for await (const line of createInterface(server.stdout)) if (line.includes("Ready to accept")) return port;
   throw new Error("Redis ended before it was ready");
