@@ -54,7 +54,9 @@ export const sidebar: readonly Section[] = [
     title: "Serve the web",
     pages: [
       ["HTTP, curl and Connect", "docs/http.md"],
+      ["Web frameworks", "docs/frameworks.md"],
       ["Browsers", "docs/browser.md"],
+      ["React Query", "docs/react-query.md"],
       ["OpenAPI", "docs/openapi.md"],
     ],
   },
