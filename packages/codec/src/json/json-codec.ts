@@ -1,7 +1,8 @@
+import { readUtf8 } from "#binary";
 import { chargeMemory, decodedSize, objectWords, propertyWords } from "../bytes/decoded-size.ts";
 import { fail, toCodecError } from "../bytes/fault.ts";
 import type { Reader } from "../bytes/reader.ts";
-import { readUtf8, writeUtf8 } from "../bytes/text-encodings.ts";
+import { writeUtf8 } from "../bytes/text-encodings.ts";
 import type { Writer } from "../bytes/writer.ts";
 import { type TypeGraph, typeGraphOf } from "../engine/schema.ts";
 import { validatingDecoder } from "../formats/with-validation.ts";
