@@ -39,7 +39,8 @@ function isSameAt(key: string | number, a: unknown, b: unknown, rerun: Rerun | u
   return typeof key === "string" && rerun.defaults.has(key) && isScalar(a) && !isSameValue(a, again);
 }
 
-function isDate(value: object): value is Date {
+/** Whether an object is a `Date`. */
+export function isDate(value: object): value is Date {
   // oxlint-disable-next-line no-restricted-globals -- does not read the time
   return value instanceof Date;
 }

@@ -3,12 +3,14 @@ import { contentOf, type Fields, isObject, isPlainObject, isSameValue } from "./
 import { fieldsReadBy, plainGraph } from "./sendable-part.ts";
 import { isSentAsFields, type Part, readAll, TrackedMessage, without } from "./tracked-message.ts";
 
-/** Simulates the receiver of a message. Both functions throw if the message is invalid. */
+/** Simulates the receiver of a message. `receive` and `validate` throw if the message is invalid. */
 export interface Receiver {
   /** Returns a new copy of `message` as the receiver would see it, by encoding and then decoding it. */
   receive(message: unknown): unknown;
   /** Validates a decoded message with the receiver's schema, and returns the schema's output. */
   validate(received: unknown): unknown;
+  /** Called with the stripped message and the schema's output, if the schema may do more than omit fields. */
+  onTransformed?(sent: unknown, output: unknown): void;
 }
 
 /** Minimum budget of trial validations for finding the fields that a schema ignores. Small messages get more. */
@@ -31,7 +33,7 @@ export function stripFields(given: unknown, receiver: Receiver): unknown {
     [message, received] = sendablePart(given, receiver, error);
   }
   const output = receiver.validate(received);
-  if (!isObject(message) || isSameValue(message, output)) return message;
+  if (isSameValue(message, output)) return message;
   // Most schemas only omit fields, and then their output shows which.
   const projected = project(message, output);
   try {
@@ -39,7 +41,9 @@ export function stripFields(given: unknown, receiver: Receiver): unknown {
   } catch {
     // The schema or the format requires one of the omitted fields.
   }
-  return searchFields(message, output, receiver);
+  const sent = isObject(message) ? searchFields(message, output, receiver) : message;
+  receiver.onTransformed?.(sent, output);
+  return sent;
 }
 
 /**

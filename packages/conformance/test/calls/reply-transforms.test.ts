@@ -1,0 +1,96 @@
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { createServer, serverStream, service, unary } from "pipit";
+import { createLocalClient, httpHandler } from "pipit/http";
+import * as v from "valibot";
+import { z } from "zod";
+import { overEveryTransport } from "../support/every-transport.ts";
+import { collect, failure } from "../support/outcome.ts";
+import type { Untyped } from "../support/random-schemas.ts";
+
+const secret = "s3cret-hash";
+const user = { name: "Ada", hash: secret };
+const User = z.object({ name: z.string(), hash: z.string() });
+const PublicUser = User.transform(({ name, hash }) => ({ name, hasPassword: hash !== "" }));
+const mask = (text: string): string => `…${text.slice(-4)}`;
+
+function recordWarnings(t: TestContext): string[] {
+  const warnings: string[] = [];
+  t.mock.method(process, "emitWarning", (text: string) => void warnings.push(text));
+  return warnings;
+}
+
+/** Sends a value twice as a reply, as a stream item and as an error's data, each from its own method. */
+async function send(schema: Untyped, value: unknown): Promise<void> {
+  const Account = service("transforms.Account", {
+    get: unary(z.void(), schema),
+    watch: serverStream(z.void(), schema),
+    fail: unary(z.void(), z.void(), { errors: { taken: schema } }),
+  });
+  const fail = (_: unknown, { error }: Untyped): Promise<never> => Promise.reject(error("taken", value));
+  await using server = createServer().handle(Account, { get: () => value, watch: () => [value], fail });
+  const client: Untyped = createLocalClient(Account, httpHandler(server));
+  for (let i = 0; i < 2; i++) await Promise.all([client.get(), collect(client.watch()), failure(client.fail())]);
+}
+
+const hiding: Record<string, [schema: unknown, value: unknown]> = {
+  "replaces a field": [PublicUser, user],
+  "replaces a field of nested rows": [z.object({ rows: z.array(PublicUser) }), { rows: [user] }],
+  "replaces a field in a Map": [z.map(z.string(), PublicUser), new Map([["a", user]])],
+  "replaces bytes": [z.object({ key: z.instanceof(Uint8Array) }).transform(() => ({})), { key: Uint8Array.of(1) }],
+  "omits a required field": [User.transform(({ name }) => name), user],
+  "filters rows": [z.array(User).transform((rows) => rows.slice(1)), [user]],
+  "masks a field": [v.object({ hash: v.pipe(v.string(), v.transform(mask)) }), user],
+  "masks the whole reply": [z.string().transform(mask), secret],
+  "masks a record": [z.record(z.string(), z.string().transform(mask)), { "s3cret-key": secret }],
+};
+for (const [name, [schema, value]] of Object.entries(hiding)) {
+  test(`a schema that ${name} gives one warning per method, without the value`, async (t) => {
+    const warnings = recordWarnings(t);
+    await send(schema, value);
+    assert.equal(warnings.length, 3);
+    assert.doesNotMatch(warnings.join(), /s3cret/);
+  });
+}
+
+const texts = z.array(z.string());
+const harmless: Record<string, [schema: unknown, value: unknown]> = {
+  "strips a field and adds a default": [z.object({ name: z.string(), role: z.string().default("guest") }), user],
+  "parses text": [
+    z.object({ at: z.coerce.date(), n: z.coerce.number() }),
+    { at: "2030-01-31", n: "1.50", hash: secret },
+  ],
+  "formats a Date": [z.date().transform((at) => at.toISOString()), new Date(5)],
+  "makes a Date of an object": [z.object({ ms: z.number() }).transform(({ ms }) => new Date(ms + 1)), { ms: 5 }],
+  "trims text": [z.string().trim().toLowerCase(), " Ada "],
+  "drops empty values": [
+    z.array(
+      z
+        .string()
+        .nullable()
+        .transform((text) => text || undefined),
+    ),
+    ["", null],
+  ],
+  "renames fields": [User.transform(({ name, hash }) => ({ user: { name }, digest: hash })), user],
+  "sorts a list": [texts.transform((list) => list.toSorted()), ["long", "a"]],
+  "joins a list": [texts.transform((list) => list.join()), ["a", "b"]],
+  "makes a Map of a record": [User.transform((row) => new Map(Object.entries(row))), user],
+};
+for (const [name, [schema, value]] of Object.entries(harmless)) {
+  test(`a schema that ${name} gives no warning`, async (t) => {
+    const warnings = recordWarnings(t);
+    await send(schema, value);
+    assert.deepEqual(warnings, []);
+  });
+}
+
+test("the warning names the method and the field, and the reply stays as it was", async (t) => {
+  const warnings = recordWarnings(t);
+  const contractOf = (reply: Untyped): Untyped => service("transforms.Account", { get: unary(z.void(), reply) });
+  const setup = { contract: contractOf(PublicUser), clientContract: contractOf(User), handlers: { get: () => user } };
+  await overEveryTransport(setup, async (client: Untyped) => {
+    assert.deepEqual([await client.get(), warnings.length], [user, 1]);
+  });
+  assert.match(warnings.join(), /transforms.Account\/get removes or shortens the field "hash"/);
+});
