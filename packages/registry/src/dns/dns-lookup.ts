@@ -1,4 +1,4 @@
-import { formatAddress, startPeerTimeout, syncResult } from "@pipit/core/internal";
+import { formatAddress, startPeerTimeout, syncResult, emitWarning } from "@pipit/core/internal";
 import { ipVersion, parseAddress } from "../support/address.ts";
 import type { Clock } from "../system/clock.ts";
 import { type CachedAnswer, type DnsOutcome, nothingCached, updateCachedAnswer } from "./dns-cached-answer.ts";
@@ -98,6 +98,7 @@ export class DnsLookup {
   #knownSrv = new Map<string, CachedAnswer<SrvRecord>>();
   /** Cached address answers, keyed by `4` or `6`, a space and the fully qualified host name. */
   #knownAddresses = new Map<string, CachedAnswer<AddressRecord>>();
+  #hasWarnedOfLimit = false;
 
   /** Creates the lookup. `options.timeoutMs` is the timeout per DNS query; later answers are ignored. */
   constructor(query: DnsQuery, options: { resolver: DnsResolver; clock: Clock; timeoutMs: number }) {
@@ -204,7 +205,16 @@ export class DnsLookup {
     if (query.type === "host") return [{ name: fullName, port: query.port, priority: 0, weight: 1 }];
     const records = this.#knownSrv.get(fullName)?.records ?? [];
     // The target "." means that the service is not available at this domain (RFC 2782).
-    return records.filter(({ name }) => name !== "" && name !== ".").slice(0, maxSrvTargets);
+    const targets = records.filter(({ name }) => name !== "" && name !== ".");
+    if (targets.length <= maxSrvTargets) return targets;
+    if (!this.#hasWarnedOfLimit) {
+      this.#hasWarnedOfLimit = true;
+      emitWarning(
+        `DNS name "${query.name}" has ${targets.length} SRV targets, of which only ${maxSrvTargets} are used. ` +
+          "To reach more instances, use a host:port name with A or AAAA records",
+      );
+    }
+    return targets.sort((a, b) => a.priority - b.priority).slice(0, maxSrvTargets);
   }
 
   #endpoints(targets: readonly SrvRecord[]): DnsEndpoint[] | undefined {

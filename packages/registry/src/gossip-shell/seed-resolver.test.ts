@@ -45,6 +45,20 @@ test("a function that fails is reported, and called again", async () => {
   assert.deepEqual(found, [["127.0.0.1:1"]]);
 });
 
+test("seeds above the limit are omitted with one warning, also if one name resolves to them", async (t) => {
+  const warn = t.mock.method(process, "emitWarning", () => undefined);
+  const addresses = Array.from({ length: 257 }, (_, i) => `127.0.${i >> 8}.${i & 255}`);
+  await find(["h:1"], { h: addresses.slice(1) });
+  assert.equal(warn.mock.callCount(), 0);
+  for (const seeds of [["h:1"], () => addresses.map((address) => `${address}:1`)]) {
+    warn.mock.resetCalls();
+    const { found, clock } = await find(seeds, { h: addresses });
+    await clock.advance(10_000);
+    assert.deepEqual([found[0]?.length, warn.mock.callCount()], [256, 1]);
+    assert.match(String(warn.mock.calls[0]?.arguments[0]), /first 256 of 257 seeds/);
+  }
+});
+
 test("a stopped finder makes no more look-ups", async () => {
   const { finder, clock } = await find(["h:1"], { h: ["10.0.0.1"] });
   finder.stop();

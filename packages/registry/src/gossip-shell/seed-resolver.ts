@@ -1,4 +1,4 @@
-import { formatAddress } from "@pipit/core/internal";
+import { emitWarning, formatAddress } from "@pipit/core/internal";
 import { ipVersion, parseAddress } from "../support/address.ts";
 import { callWithTimeout } from "../support/user-function.ts";
 import type { Clock } from "../system/clock.ts";
@@ -32,6 +32,7 @@ export class SeedResolver {
   readonly #options: SeedResolverOptions;
   #cancelTimer: (() => void) | undefined;
   #stopped = false;
+  #hasWarnedOfLimit = false;
   readonly #failing = new Set<string>();
 
   constructor(options: SeedResolverOptions) {
@@ -65,10 +66,14 @@ export class SeedResolver {
       return [];
     }
     for (const seed of this.#failing) if (!texts.includes(seed)) this.#failing.delete(seed);
-    const found = new Set<string>();
     const resolved = await Promise.all(texts.slice(0, maxSeeds).map((text) => this.#resolve(text)));
-    for (const address of resolved.flat()) if (found.size < maxSeeds) found.add(address);
-    return [...found];
+    const found = [...new Set(resolved.flat())];
+    const count = Math.max(texts.length, found.length);
+    if (count > maxSeeds && !this.#hasWarnedOfLimit) {
+      this.#hasWarnedOfLimit = true;
+      emitWarning(`Gossip: using only the first ${maxSeeds} of ${count} seeds. One reachable seed is enough to join`);
+    }
+    return found.slice(0, maxSeeds);
   }
 
   async #resolve(text: string): Promise<string[]> {
