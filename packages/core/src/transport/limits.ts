@@ -1,4 +1,5 @@
 import { maxMetadataBytes } from "../errors/metadata.ts";
+import { emitWarning } from "../errors/user-function.ts";
 import { checkOptions, describeValue } from "../support/check-options.ts";
 
 /** Connection limits that every protocol has. */
@@ -33,8 +34,9 @@ export interface ConnectionLimits {
  */
 export interface SessionLimits extends ConnectionLimits {
   /**
-   * Most bytes of messages that a peer may have begun on one connection. Beyond it, gRPC waits and the native protocol
-   * fails the call with `resource_exhausted`. The default, 16 MiB, is raised to the size of the memory budget.
+   * Most bytes of partly received messages on one connection. Beyond it, further messages wait, but a native message
+   * that is already arriving in chunks fails with `resource_exhausted`. A message that has waited may be larger: use
+   * `maxMessageBytes` to limit sizes. The default, 16 MiB, is raised to the size of the memory budget.
    */
   readonly maxReassemblyBytes: number;
   /**
@@ -120,6 +122,11 @@ export function resolveLimits(where: string, given: Partial<SessionLimits> | und
   if (!Number.isInteger(metadataBytes) || metadataBytes < maxMetadataBytes || metadataBytes > 128 * 1024) {
     throw new RangeError(
       `Option limits.maxMetadataBytes: expected an integer from 8192 to 131072, got ${metadataBytes}`,
+    );
+  }
+  if (given.maxStreams === 0) {
+    emitWarning(
+      `${where}: maxStreams is 0, which allows no calls. It does not mean "unlimited"; omit it for the default`,
     );
   }
   if (given.keepaliveMs !== undefined) withExplicitKeepalive.add(limits);
