@@ -191,6 +191,54 @@ declare const protectedBlog: Implementation<typeof Blog, { user: Account }>;
 mixed.handle(Blog, protectedBlog);
 // @ts-expect-error nor can any method of a public contract
 createServer({ identify: () => accounts.get(""), publicMethods: [Blog] }).handle(Blog, blogHandlers);
+// @ts-expect-error a misspelt name
+createServer({ identify: () => accounts.get(""), publicMethods: [Greeter, [Blog, "read", "wirte"]] });
+// @ts-expect-error the name of another entry's method
+createServer({
+  identify: () => accounts.get(""),
+  publicMethods: [
+    [Blog, "read"],
+    [Greeter, "read"],
+  ],
+});
+type PublicEntry = Contract | readonly [Contract, ...string[]];
+// Names that the compiler cannot know are checked at run time.
+export function openAny<
+  S extends Contract,
+  B extends typeof Blog,
+  N extends string,
+  K extends keyof S["methods"] & string,
+  P extends PublicEntry,
+>([contract, blog, name, key, entries]: [S, B, N, K, P[]], names: string[], options: ServerOptions<Account, P>): void {
+  createServer({ publicMethods: [[Blog], [Blog, ...names], [Blog as Contract, "read"]] });
+  createServer({ publicMethods: [[Blog, name as `re${string}`]] });
+  createServer({ publicMethods: [contract] });
+  createServer({ publicMethods: [[contract, "read"]] });
+  createServer({ publicMethods: [[contract, key]] });
+  createServer({ publicMethods: [[contract, ...(names as (keyof S["methods"] & string)[])]] });
+  createServer({ publicMethods: [[blog, "read"]] });
+  createServer({ publicMethods: [[Blog, name]] });
+  createServer({ publicMethods: entries });
+  createServer({ publicMethods: Array.from<PublicEntry>(entries) });
+  createServer({ publicMethods: names.length > 0 ? [[Blog, "read"]] : undefined });
+  const pairs = [
+    [Blog, "read"],
+    [Greeter, "hello"],
+  ] as const;
+  createServer({ publicMethods: pairs });
+  createServer({ publicMethods: pairs.map(([one, method]) => [one, method] as const) });
+  createServer({ publicMethods: [[blog, name as keyof B["methods"] & string]] });
+  createServer({ publicMethods: [[blog, ...names]] });
+  createServer({ publicMethods: [[contract, name]] });
+  createServer({ publicMethods: [[service("types.Own", { ...contract.methods, own: unary() }), "own"]] });
+  createServer({ publicMethods: [[contract as Contract<S["methods"]>, key]] });
+  createServer({ publicMethods: [[contract as Contract<S["methods"]>, "read"]] });
+  createServer({ publicMethods: [[contract as Contract<S["methods"]>, ...names]] });
+  createServer(JSON.parse("{}"));
+  createServer({ publicMethods: [JSON.parse(""), [JSON.parse(""), "read"], [Blog, JSON.parse("")]] });
+  createServer(options);
+  createServer<Account, P>({ ...options });
+}
 export function serveAny<S extends Contract>(
   contract: S,
   plain: Implementation<S>,

@@ -21,7 +21,7 @@ import {
 } from "@pipit/core/internal";
 import { listenTogether } from "@pipit/connection";
 import { tcp } from "@pipit/transport-tcp";
-import type { PublicEntry, PublicNames } from "./access/public-methods.ts";
+import type { CheckedPublicMethods, PublicEntry, PublicNames } from "./access/public-methods.ts";
 import type { Announcement } from "./announcement.ts";
 import { addBuiltIns, type ServerStats, userServices } from "./built-in.ts";
 import type { HandleOptions } from "./call/handle-options.ts";
@@ -127,7 +127,7 @@ export interface PipitServer<X = unknown, P = never> extends Server<X, P> {
  * @throws TypeError for an unknown option, RangeError for an option out of range
  */
 export function createServer<U = unknown, const P extends PublicEntry = never>(
-  options: ServerOptions<U, P> = {},
+  options: ServerOptions<U, P> & CheckedPublicMethods<P> = {},
 ): PipitServer<unknown extends U ? unknown : { readonly user: U }, unknown extends U ? never : P> {
   // `U` and `P` only shape the types that the caller sees.
   return new ServerImpl(options as ServerOptions) as never;

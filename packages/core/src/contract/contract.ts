@@ -168,6 +168,9 @@ type CallOfMethod<M> = M extends MethodDef<infer K, infer Q, infer S, infer _E> 
 /** The typed proxy of a service: `Client<typeof Greeter>`. */
 export type Client<S extends Service> = { readonly [N in keyof S["methods"]]: CallOfMethod<S["methods"][N]> };
 
+/** Explains the compile error of `unary(request)`, whose schema would otherwise be reported as invalid options. */
+type NeedsReplySchema = { readonly "~standard"?: "A request schema needs a reply schema as the second argument" };
+
 /** The type of `unary`, `bidi` and the like, which define a method of kind `K`, with or without message codecs. */
 export interface MethodMaker<K extends MethodKind> {
   <Q extends MessageSource, S extends MessageSource, const E extends Errors = {}>(
@@ -175,7 +178,9 @@ export interface MethodMaker<K extends MethodKind> {
     response: S,
     options?: MethodOptions<E>,
   ): MethodDef<K, Q, S, NoInfer<E>>;
-  <Req = unknown, Res = unknown>(options?: MethodOptions<{}>): MethodDef<K, AnyValue<Req>, AnyValue<Res>, {}>;
+  <Req = unknown, Res = unknown>(
+    options?: MethodOptions<{}> & NeedsReplySchema,
+  ): MethodDef<K, AnyValue<Req>, AnyValue<Res>, {}>;
 }
 
 /** Builds a one-way method: no reply, no acknowledgement. */

@@ -12,6 +12,33 @@ export type PublicNames<S extends Service, P> = P extends readonly [infer C, ...
 type IfRelated<A, B, Result> = [A] extends [B] ? Result : [B] extends [A] ? Result : never;
 
 /**
+ * Makes a misspelt name in `publicMethods` a compile error: the array then lacks a property, whose name is the message.
+ * A valid entry requires only `length`. Unlike a conditional type, this also accepts the entries of generic functions.
+ */
+export type CheckedPublicMethods<P> = { readonly publicMethods?: Record<RequiredKey<P>, unknown> | undefined };
+
+type RequiredKey<P> = P extends readonly [infer C, ...(infer Name)[]] ? KeyForName<C, Name> : "length";
+
+/** Accepts a type such as `string`, which stands for names that are known only at run time. */
+type KeyForName<C, Name> = Name extends string
+  ? {} extends Record<Name, unknown>
+    ? "length"
+    : KeyForLiteral<C, Name>
+  : "length";
+
+/** Distributes over `C`, so that the compiler checks a type parameter by its constraint. */
+type KeyForLiteral<C, Name extends string, Contracts = C> = C extends Service
+  ? Name extends MethodName<C>
+    ? "length"
+    : Name extends MethodName<Contracts>
+      ? "length"
+      : `The contract has no method ${Name}`
+  : "length";
+
+/** The method names of a contract, or of any contract in a union. */
+type MethodName<C> = C extends Service ? `${keyof C["methods"] & (string | number)}` : never;
+
+/**
  * Returns a function that tests whether the option `publicMethods` lists a method.
  *
  * @throws TypeError if an entry has no contract, or names a method that its contract lacks
