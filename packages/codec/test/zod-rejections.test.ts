@@ -32,7 +32,8 @@ for (const [version, z] of Object.entries({ "Zod 4": zod4, "Zod 3": zod3 as unkn
   };
   for (const [what, [schema, value]] of Object.entries(cases)) {
     test(`${version}: a failure in ${what} leaves no unhandled rejection`, async () => {
-      for (const canWait of [true, false]) await assert.rejects(async () => runSchema(schema, value, canWait), failure);
+      for (const canWait of [true, false])
+        await assert.rejects(async () => runSchema(schema, value, { canWait }), failure);
       await nextTurn();
     });
   }
@@ -43,7 +44,10 @@ for (const [version, z] of Object.entries({ "Zod 4": zod4, "Zod 3": zod3 as unkn
       const redeem = z.string().refine((code) => wrap(codes.delete(code)), "Unknown code");
       const schema = z.object({ code: redeem, name: z.string().min(1, "No name") });
       const problems = async (code: string, name: string): Promise<unknown> =>
-        (await runSchema(schema, { code, name }, true)).issues?.map(({ path, message }) => [path, message]);
+        (await runSchema(schema, { code, name }, { canWait: true })).issues?.map(({ path, message }) => [
+          path,
+          message,
+        ]);
       assert.equal(await problems("a", "Ada"), undefined);
       assert.deepEqual(await problems("b", ""), [[["name"], "No name"]]);
       assert.deepEqual(await problems("a", "Ada"), [[["code"], "Unknown code"]]);
@@ -52,7 +56,7 @@ for (const [version, z] of Object.entries({ "Zod 4": zod4, "Zod 3": zod3 as unkn
 
   test(`${version}: a schema without refinements does not delay a request`, () => {
     const schema = z.object({ tags: z.array(z.string().min(1)).optional() });
-    assert.deepEqual(runSchema(schema, { tags: ["a"], more: 1 }, true), { value: { tags: ["a"] } });
+    assert.deepEqual(runSchema(schema, { tags: ["a"], more: 1 }, { canWait: true }), { value: { tags: ["a"] } });
   });
 
   test(`${version}: a schema that has been run parses as before`, async () => {

@@ -9,26 +9,36 @@ export type Validation = StandardResult<unknown> | Promise<StandardResult<unknow
 /** Thrown when a schema validates asynchronously and the caller cannot wait. */
 export class AsyncSchemaError extends TypeError {}
 
+/** How a schema is run. */
+export interface RunOptions {
+  /** Whether the caller accepts a promise. */
+  readonly canWait?: boolean;
+  /** Whether to ask Zod 4 and Valibot to stop at the first issue. */
+  readonly abortEarly?: boolean;
+}
+
+/** How many of Zod's issues get a message in a run that should have stopped early. Zod continues after failed checks. */
+const maxIssuesAfterAbort = 100;
+
 /**
  * Validates with each schema in turn, passing the output of one to the next.
  *
- * @param canWait whether the caller accepts a promise
  * @throws what a validator throws
  */
-export function runSchemas(schemas: readonly StandardSchemaV1[], value: unknown, canWait = false): Validation {
+export function runSchemas(schemas: readonly StandardSchemaV1[], value: unknown, options?: RunOptions): Validation {
   let result: Validation = { value };
   for (const schema of schemas) {
     const proceed = (last: StandardResult<unknown>): Validation =>
-      last.issues === undefined ? runSchema(schema, last.value, canWait) : last;
+      last.issues === undefined ? runSchema(schema, last.value, options) : last;
     result = result instanceof Promise ? result.then(proceed) : proceed(result);
   }
   return result;
 }
 
 /** Validates with one schema, as {@link runSchemas} does. Tries each form of a message that has several. */
-export function runSchema(schema: StandardSchemaV1, value: unknown, canWait = false): Validation {
+export function runSchema(schema: StandardSchemaV1, value: unknown, options: RunOptions = {}): Validation {
   // A server's transports get a placeholder schema of Pipit's, which must leave the choice to the real one.
-  if (!hasForms(value) || schema["~standard"].vendor === "pipit") return runOnce(schema, value, canWait);
+  if (!hasForms(value) || schema["~standard"].vendor === "pipit") return runOnce(schema, value, options);
   const forms = formsOf(value);
   const proceed = (result: StandardResult<unknown>): Validation => {
     if (result.issues === undefined) return result;
@@ -36,24 +46,24 @@ export function runSchema(schema: StandardSchemaV1, value: unknown, canWait = fa
     return next.done === true ? result : attempt(next.value);
   };
   const attempt = (form: unknown): Validation => {
-    const result = runOnce(schema, form, canWait);
+    const result = runOnce(schema, form, options);
     return result instanceof Promise ? result.then(proceed) : proceed(result);
   };
   return attempt(forms.next().value);
 }
 
-function runOnce(schema: StandardSchemaV1, value: unknown, canWait: boolean): Validation {
+function runOnce(schema: StandardSchemaV1, value: unknown, { canWait, abortEarly = false }: RunOptions): Validation {
   // Zod's `~standard.validate` tries a synchronous run first, and starts again when it meets an async refinement.
   if (isZod(schema)) {
     const async = mayWait(schema);
-    if (schema._zod !== undefined) return runZod4(schema, schema._zod, value, async);
-    if (async && canWait)
+    if (schema._zod !== undefined) return runZod4(schema, schema._zod, value, { async, abortEarly });
+    if (async && canWait === true)
       return schema
         .safeParseAsync(value)
         .then(({ data, error }) => (error ? { issues: error.issues } : { value: data }));
   }
   const standard = schema["~standard"];
-  const given = standard.validate(value);
+  const given = abortEarly && isValibot(schema) ? schema["~run"]({ value }, { abortEarly }) : standard.validate(value);
   const isThenable = typeof (given as { readonly then?: unknown }).then === "function";
   const result = isThenable ? Promise.resolve(given) : given;
   if (standard.vendor !== "effect") return result;
@@ -74,13 +84,27 @@ export function requireSync(result: Validation): StandardResult<unknown> {
   throw new AsyncSchemaError("The schema returned a promise: async validation works only for requests on a server");
 }
 
+interface Valibot extends StandardSchemaV1 {
+  /** What Valibot's `safeParse` calls. `~standard.validate` takes no configuration. */
+  "~run"(dataset: { value: unknown }, config: { abortEarly: boolean }): Validation;
+}
+
+function isValibot(schema: StandardSchemaV1): schema is Valibot {
+  return schema["~standard"].vendor === "valibot" && "~run" in schema;
+}
+
+interface ZodContext {
+  readonly async: boolean;
+  readonly abortEarly: boolean;
+}
+
 interface ZodPayload {
   readonly value: unknown;
   readonly issues: readonly unknown[];
 }
 
 interface Zod4Core {
-  run: (payload: ZodPayload, context: { async: boolean }) => ZodPayload | Promise<ZodPayload>;
+  run: (payload: ZodPayload, context: ZodContext) => ZodPayload | Promise<ZodPayload>;
 }
 
 interface Zod extends StandardSchemaV1 {
@@ -111,18 +135,19 @@ function mayWait(schema: Zod): boolean {
  * Validates a value with a Zod 4 schema, and returns a promise only if a refinement has returned one. `safeParseAsync`
  * always does, so that later calls would overtake a call whose schema has a synchronous refinement or transform.
  */
-function runZod4(schema: Zod, core: Zod4Core, value: unknown, async: boolean): Validation {
+function runZod4(schema: Zod, core: Zod4Core, value: unknown, context: ZodContext): Validation {
   const finish = (payload: ZodPayload): Validation => {
     if (payload.issues.length === 0) return { value: payload.value };
+    const issues = context.abortEarly ? payload.issues.slice(0, maxIssuesAfterAbort) : payload.issues;
     // Only the public API gives issues their messages. It gets the finished run, so that no refinement runs twice.
     const { run } = core;
-    core.run = () => ((core.run = run), payload);
+    core.run = () => ((core.run = run), { ...payload, issues });
     try {
       return schema["~standard"].validate(value);
     } finally {
       core.run = run;
     }
   };
-  const payload = core.run({ value, issues: [] }, { async });
+  const payload = core.run({ value, issues: [] }, context);
   return payload instanceof Promise ? payload.then(finish) : finish(payload);
 }

@@ -19,7 +19,7 @@ import { http, toOpenApi } from "pipit/http";
 import * as v from "valibot";
 import { z } from "zod";
 import { z as zod3 } from "zod/v3";
-import { overEveryTransport } from "../support/every-transport.ts";
+import { isJson, overEveryTransport } from "../support/every-transport.ts";
 import { failure } from "../support/outcome.ts";
 import type { Untyped } from "../support/random-schemas.ts";
 
@@ -193,8 +193,9 @@ test("OpenAPI describes Zod's dates and bigints as strings", () => {
 test("the issues of an invalid request are bounded, and their paths are keys", () => {
   const Form = z.object({ "a.b": z.array(z.string("x".repeat(300))) });
   return withMethod(unary(Form, z.void()), async (call, transport) => {
-    const issues = issuesOf(await failure(call({ "a.b": Array(20).fill(1) })));
-    const expected = Array.from({ length: 8 }, (_, i) => ({ path: ["a.b", i], message: `${"x".repeat(200)}…` }));
+    const issues = issuesOf(await failure(call({ "a.b": Array(200).fill(1) })));
+    const length = isJson(transport) ? 36 : 11;
+    const expected = Array.from({ length }, (_, i) => ({ path: ["a.b", i], message: `${"x".repeat(200)}…` }));
     assert.deepEqual(issues, expected, transport);
     assert.deepEqual(issuesOf(await failure(call(1)))[0]?.path, []);
   });

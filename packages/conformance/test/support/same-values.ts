@@ -53,7 +53,9 @@ export async function assertSameValues(schemaOf: (type: Type) => Untyped): Promi
         assert.equal(error.code, "invalid_argument");
         const messages = [...local.issues].slice(0, 8).map(({ message }) => message);
         assert.deepEqual(
-          issuesOf(error).map(({ message }) => message),
+          issuesOf(error)
+            .slice(0, 8)
+            .map(({ message }) => message),
           messages,
         );
         const hidden = await failure(call("get"));

@@ -5,6 +5,7 @@ import {
   runSchemas,
   type Validation,
   hasBigints,
+  hasMoreValuesThan,
   keepBigints,
   needsBigint,
   type Timing,
@@ -12,7 +13,7 @@ import {
   unbox,
 } from "@pipit/codec/internal";
 import type { MessageSource } from "./contract.ts";
-import { maxIssues } from "../errors/validation-issues.ts";
+import { maxIssuesInMessage } from "../errors/validation-issues.ts";
 
 /** The validation of one kind of message, separated from its encoding. */
 export interface Validator {
@@ -21,16 +22,23 @@ export interface Validator {
   /**
    * Runs the user's schema on `value`, and returns its output or its issues.
    *
-   * @param canWait whether the caller accepts a promise
+   * @param isRequest whether `value` is a request: the caller then accepts a promise, and a large value may get only
+   *   its first issue
    * @throws what the schema throws
    */
-  validate(value: unknown, canWait?: boolean): Validation;
+  validate(value: unknown, isRequest?: boolean): Validation;
   /**
    * Whether the schema is known to be synchronous. If its definition does not say, as with Zod's transforms, it must
    * have accepted a value, and never have returned a promise.
    */
   isSynchronous(): boolean;
 }
+
+/**
+ * The validation of a request with more values stops at its first issue. An empty object takes three bytes of JSON, and
+ * causes an issue of several hundred bytes for each field of its schema.
+ */
+const maxValuesForAllIssues = 1000;
 
 const acceptsAll: StandardSchemaV1 = {
   "~standard": { version: 1, vendor: "pipit", validate: (value: unknown) => ({ value }) },
@@ -46,10 +54,11 @@ export function validatorOf(source: unknown): Validator | undefined {
   const { codec, schemas } = checks;
   let hasAccepted = false;
   let hasWaited = false;
-  function validate(value: unknown, canWait?: boolean): Validation {
+  function validate(value: unknown, isRequest = false): Validation {
     // Only the schemas of requests may have side effects.
-    const isExact = canWait === true && hasBigints(value) && needsBigint(schemas, unbox(value));
-    const result = runSchemas(schemas, isExact ? keepBigints(value) : value, canWait);
+    const isExact = isRequest && hasBigints(value) && needsBigint(schemas, unbox(value));
+    const abortEarly = isRequest && hasMoreValuesThan(maxValuesForAllIssues, value);
+    const result = runSchemas(schemas, isExact ? keepBigints(value) : value, { canWait: isRequest, abortEarly });
     if (result instanceof Promise) hasWaited = true;
     else hasAccepted ||= result.issues === undefined;
     return result;
@@ -70,7 +79,7 @@ export function isCodec(source: MessageSource): source is Codec<unknown, unknown
 /** Formats the first eight validation issues with their paths, such as `$.lines[0].price: Too small`. */
 export function describeIssues(issues: readonly StandardIssue[]): string {
   return issues
-    .slice(0, maxIssues)
+    .slice(0, maxIssuesInMessage)
     .map((issue) => `${issuePath(issue)}: ${issue.message}`)
     .join("; ");
 }

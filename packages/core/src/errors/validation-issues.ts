@@ -2,7 +2,7 @@
  * The issues of an invalid request travel as the error detail `google.rpc.BadRequest`, which gRPC's and Connect's
  * clients in other languages also read: https://cloud.google.com/apis/design/errors#error_details
  */
-import type { StandardIssue } from "@pipit/codec";
+import { isCodecError, type StandardIssue } from "@pipit/codec";
 import { concatBytes, issuePath, pathKeys } from "@pipit/codec/internal";
 import { type ErrorDetail, isRpcError, messageOf } from "./rpc-error.ts";
 
@@ -13,29 +13,41 @@ export interface ValidationIssue {
   readonly message: string;
 }
 
-/** How many issues an error reports, in its message and as data. */
-export const maxIssues = 8;
+/** How many issues an error's message lists. */
+export const maxIssuesInMessage = 8;
 /** Longer messages are truncated, since a validator may quote the value. */
 const maxMessageLength = 200;
 /** Leaves room for the error's message in gRPC's trailers, which many clients limit to 8 KiB. */
 const maxDetailBytes = 2560;
-/** How many issues are read from the detail of another server. */
+/** Connect sends errors in the body, which has room for the issues of a large form. */
+const maxConnectDetailBytes = 8192;
+/** How many issues are read from a detail, or considered for one. */
 const maxViolations = 1024;
 
 const typeUrl = "type.googleapis.com/google.rpc.BadRequest";
 
 /**
- * Returns the validation issues that a server sent with an error: at most eight from a Pipit server, or the field
- * violations of another server's `google.rpc.BadRequest`. Returns an empty array for any other value. Never throws.
+ * Returns the validation issues of a failed call: those that a Pipit server sent, the field violations of another
+ * server's `google.rpc.BadRequest`, or the first value that the client could not encode, such as an invalid `Date`.
+ * Returns an empty array for any other value. Never throws.
  *
  * @example
  * for (const { path, message } of issuesOf(error)) form.setError(path.join("."), { message });
  */
 export function issuesOf(error: unknown): ValidationIssue[] {
-  const details: unknown = isRpcError(error) ? error.details : undefined;
-  return (Array.isArray(details) ? (details as ErrorDetail[]) : [])
+  if (!isRpcError(error)) return [];
+  const details: unknown = error.details;
+  const sent = (Array.isArray(details) ? (details as ErrorDetail[]) : [])
     .flatMap((detail) => badRequestOf(detail)?.fieldViolations ?? [])
-    .map(({ field, description }) => ({ path: pathKeys(`.${field}`) as (string | number)[], message: description }));
+    .map(({ field, description }) => issueAt(`.${field}`, description));
+  if (sent.length > 0 || error.code !== "invalid_argument") return sent;
+  // An error that passes through a client's interceptors may be wrapped once more.
+  const { cause } = isRpcError(error.cause) ? error.cause : error;
+  return isCodecError(cause) ? [issueAt(cause.path, cause.detail)] : [];
+}
+
+function issueAt(path: string, message: string): ValidationIssue {
+  return { path: pathKeys(path) as (string | number)[], message };
 }
 
 /** A `google.rpc.BadRequest` as ProtoJSON, with the fields that Pipit uses. */
@@ -51,17 +63,32 @@ export function badRequestOf(detail: ErrorDetail | undefined): BadRequest | unde
   return { fieldViolations: violations.map((one) => ({ field: text(one, 1), description: text(one, 2) })) };
 }
 
-/** Encodes the first issues of a request as an error detail of bounded size. */
-export function issuesDetail(issues: readonly StandardIssue[]): ErrorDetail {
-  let value: Uint8Array = new Uint8Array(0);
-  for (const issue of issues.slice(0, maxIssues)) {
+/**
+ * Encodes the issues of a request, in their order, as an error detail of bounded size. If they do not all fit, further
+ * issues of a field give way to the first issue of another field.
+ *
+ * @param protocol the name of the call's protocol, which decides the size
+ */
+export function issuesDetail(issues: readonly StandardIssue[], protocol?: string): ErrorDetail {
+  const fields = new Set<string>();
+  const violations = issues.slice(0, maxViolations).map((issue, index) => {
     const field = issuePath(issue).replace(/^\$\.?/, "");
-    const message = messageOf(issue.message);
+    const isFurther = fields.has(field) && index >= maxIssuesInMessage;
+    fields.add(field);
+    return { field, message: messageOf(issue.message), index, isFurther };
+  });
+  violations.sort((a, b) => Number(a.isFurther) - Number(b.isFurther));
+  let bytesLeft = protocol === "connect" ? maxConnectDetailBytes : maxDetailBytes;
+  const encodedByIndex: Uint8Array[] = [];
+  for (const { field, message, index } of violations) {
     const description = message.length > maxMessageLength ? `${message.slice(0, maxMessageLength)}…` : message;
+    if (field.length + description.length > bytesLeft) continue;
     const violation = writeField(1, concatBytes(writeText(1, field), writeText(2, description)));
-    if (value.length + violation.length <= maxDetailBytes) value = concatBytes(value, violation);
+    if (violation.length > bytesLeft) continue;
+    bytesLeft -= violation.length;
+    encodedByIndex[index] = violation;
   }
-  return { typeUrl, value };
+  return { typeUrl, value: encodedByIndex.reduce((all, one) => concatBytes(all, one), new Uint8Array(0)) };
 }
 
 function writeText(number: number, text: string): Uint8Array {

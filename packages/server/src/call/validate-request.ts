@@ -25,7 +25,7 @@ export function validateRequest(
   } catch (thrown) {
     throw validatorFailure(call, thrown);
   }
-  if (!(result instanceof Promise)) return requireValid(result);
+  if (!(result instanceof Promise)) return requireValid(call, result);
   const pending = result;
   return new Promise((resolve, reject) => {
     const { clock, hookGraceMs } = call.core;
@@ -37,7 +37,10 @@ export function validateRequest(
     };
     call.addDependent(dependent);
     pending
-      .then(requireValid, (thrown: unknown) => Promise.reject(validatorFailure(call, thrown)))
+      .then(
+        (settled) => requireValid(call, settled),
+        (thrown: unknown) => Promise.reject(validatorFailure(call, thrown)),
+      )
       .finally(() => {
         call.removeDependent(dependent);
         stopTimer?.();
@@ -47,10 +50,10 @@ export function validateRequest(
   });
 }
 
-function requireValid(result: Awaited<Validation>): ValidRequest {
+function requireValid(call: ServerCall, result: Awaited<Validation>): ValidRequest {
   if (result.issues === undefined) return result;
   throw new RpcError("invalid_argument", `Request ${describeIssues(result.issues)}`, {
-    details: [issuesDetail(result.issues)],
+    details: [issuesDetail(result.issues, call.incoming.protocol)],
   });
 }
 

@@ -9,7 +9,7 @@ import {
   type StreamPeer,
   issuesOf,
 } from "@pipit/core";
-import { decodeMessage, typesOf } from "@pipit/core/internal";
+import { decodeMessage, typesOf, issuesDetail, maxIssuesInMessage } from "@pipit/core/internal";
 import * as native from "@pipit/protocol/internal";
 import { beginDatagram, Type, writeMessage } from "../format/datagram.ts";
 import type { Request } from "./read-request.ts";
@@ -87,9 +87,12 @@ export class UdpServerCall extends UnaryServerCall<CallOwner> {
     try {
       if (this.open) this.connection.respond(type, writer);
     } catch {
-      // A validation error's details only repeat its message, which may fit without them.
-      if (issuesOf(error).length > 0)
-        return this.writeError(RpcError.with(error, error.message, { details: [] }), isRefused, trailers, returned);
+      // A validation error may fit with only the issues that its message lists, or else with the message alone.
+      const issues = (error.details?.length ?? 0) > 0 ? issuesOf(error) : [];
+      if (issues.length > 0) {
+        const details = issues.length > maxIssuesInMessage ? [issuesDetail(issues.slice(0, maxIssuesInMessage))] : [];
+        return this.writeError(RpcError.with(error, error.message, { details }), isRefused, trailers, returned);
+      }
       this.connection.respond(type, shortError(error, " (truncated; use TCP for larger errors)", retriesUsed, denied));
     }
   }

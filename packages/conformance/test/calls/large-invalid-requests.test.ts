@@ -1,0 +1,78 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { type Validator, validatorOf } from "@pipit/core/internal";
+import { any, checked } from "pipit";
+import * as v from "valibot";
+import { z } from "zod";
+import type { Untyped } from "../support/random-schemas.ts";
+
+const validateRequest = async (schema: unknown, value: unknown): Promise<Untyped> =>
+  (validatorOf(schema) as Validator).validate(value, true);
+const rows = <T>(length: number, row: T): T[] => Array.from({ length }, () => structuredClone(row));
+
+const ZodRow = z.object({ a: z.string(), b: z.string() });
+const ValibotRow = v.object({ a: v.string(), b: v.string() });
+const tables = [
+  z.array(ZodRow),
+  z.array(ZodRow.refine(async () => true)),
+  checked(any, z.array(ZodRow)),
+  v.array(ValibotRow),
+  v.arrayAsync(ValibotRow),
+];
+
+test("a request gets every issue up to 1,000 values, and only its first issue above that", async () => {
+  for (const schema of tables) {
+    assert.equal((await validateRequest(schema, rows(1000, {}))).issues.length, 2000);
+    assert.equal((await validateRequest(schema, rows(1001, {}))).issues.length, 1);
+  }
+});
+
+test("values count at any depth and in any collection, but bytes and characters do not", async () => {
+  const many = rows(1001, {});
+  for (const more of [
+    rows(40, rows(40, 0)),
+    new Set(many),
+    new Map(many.entries()),
+    Object.fromEntries(many.entries()),
+  ])
+    assert.equal((await validateRequest(ZodRow, { more })).issues.length, 1);
+  assert.equal(
+    (await validateRequest(ZodRow, { photo: new Uint8Array(5000), text: "x".repeat(5000) })).issues.length,
+    2,
+  );
+});
+
+test("the issues after which Zod continues get a bounded number of messages", async () => {
+  let messages = 0;
+  const { issues } = await validateRequest(
+    z.array(z.string().min(1, { error: () => `${++messages}` })),
+    rows(5000, ""),
+  );
+  assert.deepEqual([issues.length, messages], [100, 100]);
+});
+
+test("a large valid request has the schema's usual output, also where the schema recovers from issues", async () => {
+  const [A, B] = [z.strictObject({ a: z.string() }), z.strictObject({ b: z.number() })];
+  const schemas = [
+    z.array(ZodRow.or(A.loose())),
+    z.array(ZodRow.catch({ a: "", b: "" })),
+    z.array(A.and(B)),
+    z.array(z.record(z.enum(["a"]), z.string()).and(B)),
+    z.array(z.object({ c: z.string().exactOptional(), d: z.string().default("d"), b: z.number() })),
+    v.array(v.union([ValibotRow, v.object({ b: v.number() })])),
+    v.array(v.fallback(ValibotRow, { a: "", b: "" })),
+  ];
+  const value = rows(500, { a: "a", b: 1 });
+  for (const schema of schemas) {
+    const expected: Untyped = schema["~standard"].validate(value);
+    const result = await validateRequest(schema, value);
+    assert.deepEqual([result.issues, result.value], [undefined, expected.value]);
+  }
+});
+
+test("the user's own parse calls still report every issue", async () => {
+  const [zodTable, valibotTable, value] = [z.array(ZodRow), v.array(ValibotRow), rows(1001, {})];
+  for (const schema of [zodTable, valibotTable]) await validateRequest(schema, value);
+  assert.equal(zodTable.safeParse(value).error?.issues.length, 2002);
+  assert.equal(v.safeParse(valibotTable, value).issues?.length, 2002);
+});
