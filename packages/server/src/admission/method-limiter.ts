@@ -13,6 +13,12 @@ const lateFactor = 1.1;
 /** Overload detection ignores handlers faster than this fraction of the timeout, such as cache hits: none queued. */
 const instantShare = 0.02;
 
+/**
+ * Once the limit is reached, calls are rejected until only this fraction of it is in use. A limit that admitted one call
+ * for each that ends would serve a part of every fan-out, and so waste its work on requests that fail anyway.
+ */
+const reopenShare = 2 / 3;
+
 /** Reports the unary calls of a server to one {@link MethodLimiter} per method. */
 export class MethodLimiters {
   readonly #byMethod = new WeakMap<Method, MethodLimiter>();
@@ -73,6 +79,8 @@ interface Limit {
   overloadedAtMs: number;
   /** Whether the handlers that were already running when the concurrency limit was set still exceed that limit. */
   isDraining: boolean;
+  /** By criticality: whether calls have reached the limit, and are rejected until a part of it is free again. */
+  readonly isClosed: [boolean, boolean, boolean];
   /** Start of the period over which the method's throughput is measured, in milliseconds on the server's clock. */
   periodStartMs: number;
   periodInTime: number;
@@ -107,10 +115,13 @@ class MethodLimiter {
     const maxRunning = limit.capacity * limit.targetMs * shareByCriticality[criticality];
     // A call with less time left, such as a retry, needs a shorter queue.
     const timeShare = Math.min(1, (deadlineMs - nowMs) / limit.timeoutMs);
-    if (this.running > maxRunning * timeShare) {
-      if (this.running > maxRunning || timeShare >= fullTimeShare) limit.overloadedAtMs = nowMs;
-      return limit.targetMs;
-    }
+    const { isClosed } = limit;
+    const isAbove = this.running > maxRunning * timeShare;
+    if (this.running > maxRunning || (isAbove && timeShare >= fullTimeShare)) {
+      limit.overloadedAtMs = nowMs;
+      isClosed[criticality] = true;
+    } else if (this.running <= Math.ceil(maxRunning * reopenShare)) isClosed[criticality] = false;
+    if (isAbove || isClosed[criticality]) return limit.targetMs;
     if (limit.isDraining) this.#startPeriod(limit, nowMs);
     limit.isDraining = false;
     return undefined;
@@ -146,6 +157,7 @@ class MethodLimiter {
       capacity,
       overloadedAtMs: nowMs,
       isDraining: true,
+      isClosed: [false, false, false],
       periodStartMs: nowMs,
       periodInTime: this.inTime,
       periodRunning: this.running,
