@@ -69,6 +69,12 @@ export interface Outcome {
   readonly nowMs?: number | undefined;
   /** The load that the server reported with its reply, if any. */
   readonly load?: LoadReport | undefined;
+  /**
+   * @internal Set if the server responded with an error, although the result is not `failed`. Errors are often quick,
+   * and must not attract calls. A `fault` of the server, and a `denied` call, get the penalty of a failure. An
+   * `application` error, such as `not_found`, gets it only at an endpoint that has far more errors than the others.
+   */
+  readonly error?: "fault" | "denied" | "application" | undefined;
 }
 
 /** An endpoint's priority tier. A tier is used only if no endpoint of an earlier tier can be picked. */

@@ -5,6 +5,7 @@ import { loopDelayMs } from "../pool/load.ts";
 import { type BalancerOptions, createBalancer, type PolicyBalancer } from "../selection/policy-balancer.ts";
 import type { PoolCore } from "../pool/pool.ts";
 import type { Backend } from "../pool/backend.ts";
+import type { PickCriteria, Selector } from "../selection/selector.ts";
 import { TwoChoicesSelector } from "./two-choices.ts";
 
 /**
@@ -21,7 +22,42 @@ const untimedFadeMs = 1_000;
  * and an above-average number of calls in flight multiplies the cost by up to four.
  */
 export function peakEwma<E extends Endpoint = Endpoint>(options?: BalancerOptions<E>): PolicyBalancer<E> {
-  return createBalancer({ needsTime: true, createSelector: () => new TwoChoicesSelector<E>(isBetter) }, options);
+  return createBalancer({ needsTime: true, createSelector: () => new PeakEwmaSelector<E>() }, options);
+}
+
+/**
+ * Both random choices may be far away or failing. So their winner also competes with the latest fast winner, but only
+ * if that backend is clearly faster. Among similar backends the two random choices alone decide, which prevents herding.
+ */
+class PeakEwmaSelector<E extends Endpoint> implements Selector<E> {
+  readonly #twoChoices = new TwoChoicesSelector<E>(isBetter);
+  #fast: Backend<E> | undefined = undefined;
+  #count = 0;
+
+  rebuild(backends: readonly Backend<E>[]): void {
+    this.#twoChoices.rebuild(backends);
+    this.#fast = undefined;
+    this.#count = backends.length;
+  }
+
+  select(criteria: PickCriteria<E>): Backend<E> | undefined {
+    const drawn = this.#twoChoices.select(criteria);
+    const fast = this.#fast;
+    if (this.#count <= 2 || drawn === undefined || drawn === fast || drawn.isProbeDue) return drawn;
+    if (fast !== undefined && isClearlyFaster(fast, drawn, criteria.pool) && criteria.admits(fast)) {
+      return isBetter(fast, drawn, criteria.pool) ? fast : drawn;
+    }
+    if (drawn.hasLatency) this.#fast = drawn;
+    return drawn;
+  }
+}
+
+function isClearlyFaster<E extends Endpoint>(one: Backend<E>, other: Backend<E>, pool: PoolCore<E>): boolean {
+  computeLatency(one, pool, 0);
+  computeLatency(other, pool, 1);
+  const oneMs = pool.costs[0] as number;
+  const otherMs = pool.costs[1] as number;
+  return oneMs < otherMs && !areSimilar(oneMs, otherMs);
 }
 
 function isBetter<E extends Endpoint>(one: Backend<E>, other: Backend<E>, pool: PoolCore<E>): boolean {

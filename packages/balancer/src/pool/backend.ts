@@ -58,10 +58,14 @@ export class Backend<E extends Endpoint> implements EndpointPick<E> {
   /** Consecutive picks that the backend lost for being slow. After `probeInterval` of them, it gets a probe call. */
   lostPicks = 0;
   probeInterval: number = firstProbeInterval;
+  /** Whether the backend has won the current pick only to be probed. */
+  isProbeDue = false;
   /** How many cancelled attempts have raised the backend's latency estimate since its last response. */
   boundStreak = 0;
   /** Consecutive failures since the last response. */
   failureStreak = 0;
+  /** Moving average of the fraction of responses that are errors. */
+  errorRate = 0;
   penaltyMs = 0;
   penaltyAtMs = 0;
 
@@ -101,6 +105,7 @@ export class Backend<E extends Endpoint> implements EndpointPick<E> {
   begin(): void {
     if (!this.hasLatency && this.inFlight === 0) this.triedAtMs = this.#pool.nowMs;
     this.lostPicks = 0;
+    this.isProbeDue = false;
     this.inFlight += 1;
     this.#pool.inFlight += 1;
     for (let index = 0; index < this.inFlightSums.length; index += 1) {
@@ -114,6 +119,7 @@ export class Backend<E extends Endpoint> implements EndpointPick<E> {
     this.lostPicks += 1;
     if (this.lostPicks <= this.probeInterval) return false;
     this.probeInterval = Math.min(this.probeInterval * probeIntervalGrowth, maxProbeInterval);
+    this.isProbeDue = true;
     return true;
   }
 

@@ -24,13 +24,18 @@ const minPicksPerReading = 64;
 /** The longest interval between clock reads, in picks. Reached only while reads are less than 1 ms apart. */
 const maxPicksPerReading = 8_192;
 
+/** Weight of a response in the moving average of a backend's error rate. */
+const errorWeight = 1 / 8;
+/** By how much a backend's error rate must exceed another's for its application errors to be penalized. */
+const minErrorExcess = 0.7;
+
 /** Options of a pool: clock, random number generator, latency estimation and outlier ejection. */
 export interface PoolOptions extends LatencyOptions {
   /** Returns the time in milliseconds, monotonic. Default: `performance.now`. */
   readonly now?: (() => number) | undefined;
   /** Random number generator. Default: a built-in generator, seeded from `Math.random`. */
   readonly random?: Random | undefined;
-  /** Outlier ejection: temporarily skips endpoints that fail often. Default: none; `{}` for gRPC's defaults. */
+  /** Outlier ejection: temporarily skips endpoints that fail often. Default: none; `{}` for the usual rules. */
   readonly ejection?: EjectionOptions | undefined;
   /**
    * Panic mode: if less than this fraction of the `up` and `suspect` endpoints remains after ejection, ejected
@@ -251,31 +256,29 @@ export class PoolCore<E extends Endpoint> implements Pool<E> {
   /** Updates the statistics when an attempt ends. */
   recordOutcome(backend: Backend<E>, outcome: Outcome): void {
     const nowMs = this.readClock(outcome.nowMs);
-    if (outcome.result !== "ok") this.#recordUnsuccessful(backend, outcome, nowMs);
-    else {
-      backend.successes += 1;
-      if (outcome.untimed === true) backend.failureStreak = 0;
-      else this.latency.recordResponse(backend, outcome.elapsedMs, nowMs);
-    }
+    const { result, error, untimed, elapsedMs } = outcome;
+    if (result === "ok") backend.successes += 1;
+    if (result === "failed") backend.failures += 1;
+    if (error !== undefined) backend.errorRate += errorWeight * (1 - backend.errorRate);
+    else if (result === "ok") backend.errorRate *= 1 - errorWeight;
+    if (result === "failed" || (error === "application" ? this.#hasExcessErrors(backend) : error !== undefined)) {
+      this.latency.recordFailure(backend, untimed === true ? 0 : elapsedMs, nowMs);
+    } else if (result === "ok") {
+      if (untimed === true) backend.failureStreak = 0;
+      else this.latency.recordResponse(backend, elapsedMs, nowMs);
+    } else if (result === "cancelled" && untimed !== true) this.latency.recordLowerBound(backend, elapsedMs, nowMs);
     if (outcome.load !== undefined) this.load.record(backend, outcome.load, nowMs);
     if (nowMs >= this.dueAtMs) this.#runDue();
   }
 
-  #recordUnsuccessful(backend: Backend<E>, outcome: Outcome, nowMs: number): void {
-    switch (outcome.result) {
-      case "failed":
-        backend.failures += 1;
-        this.latency.recordFailure(backend, outcome.untimed === true ? 0 : outcome.elapsedMs, nowMs);
-        break;
-      case "cancelled":
-        if (outcome.untimed !== true) this.latency.recordLowerBound(backend, outcome.elapsedMs, nowMs);
-        break;
-      case "ok":
-      case "refused":
-        break;
-      default:
-        outcome.result satisfies never;
-    }
+  /** Whether a backend responds with errors far more often than the other backends that get calls. */
+  #hasExcessErrors(backend: Backend<E>): boolean {
+    if (backend.errorRate < minErrorExcess) return false;
+    // A random sample of one keeps this independent of the pool's size.
+    const { backends } = this;
+    const index = this.rng.below(Math.max(1, backends.length - 1));
+    const other = backends[index] === backend ? backends.at(-1) : backends[index];
+    return other?.hasLatency === true && backend.errorRate - other.errorRate >= minErrorExcess;
   }
 
   /** Ends ejections whose time is over, and looks for outliers if a sweep is due. */
