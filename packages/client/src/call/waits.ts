@@ -11,15 +11,38 @@ export interface Wait {
   stop(): void;
 }
 
+/** The fraction of its time that a nested call leaves to its handler, instead of waiting for a server with it. */
+const handlerShare = 0.1;
+
 /** The wait of a dispatcher that is about to join `queue`. Its duration goes into the call's record. */
 export function queueWait(dispatcher: Dispatcher, queue: WaitQueue, failure: RpcError | undefined): Wait {
   const { log, plan } = dispatcher.call;
   const sinceMs = plan.core.turn.now();
+  const cancelTimer = limitNestedWait(dispatcher, queue);
   const stop = (): void => {
+    cancelTimer?.();
     queue.leave(dispatcher);
     log.waited(plan.core.turn.now() - sinceMs);
   };
   return { queue, failure, stop };
+}
+
+/**
+ * Ends a nested call's wait for a server shortly before the deadline that it inherited, so that the handler can still
+ * catch the error and answer without that service. Returns the function that cancels the timer, if there is one.
+ */
+function limitNestedWait(dispatcher: Dispatcher, queue: WaitQueue): (() => void) | undefined {
+  const { options, parent, plan, startedMs } = dispatcher.call;
+  if (parent === undefined || parent.deadlineMs === Infinity || options?.waitForReady === true) return undefined;
+  const { clock } = plan.core;
+  const untilMs = parent.deadlineMs - handlerShare * (parent.deadlineMs - startedMs);
+  if (untilMs >= dispatcher.call.deadlineMs) return undefined;
+  return clock.after(Math.max(0, untilMs - clock.now()), () => {
+    const channel = dispatcher.pick?.endpoint.channel;
+    // A server that is only busy may still answer in time.
+    if (queue === channel && !channel.failing) return;
+    dispatcher.fail(timeoutError(dispatcher, "The parent call's deadline came near"));
+  });
 }
 
 /** Calls `onEnd` after a backoff. A client that begins to close fails the dispatcher at once. */
