@@ -258,11 +258,15 @@ export class ClientCore {
       zone: zone === undefined ? undefined : { local: zone },
       ejection: ejection === false ? undefined : ejection,
     };
+    const hasFixedEjections =
+      (breaker !== false && (breaker.failures ?? breaker.openMs) !== undefined) ||
+      (ejection !== false && ejection.baseMs !== undefined);
     return {
       text: target.type === "addresses" ? target.text : key,
       policy: balancer === undefined ? defaultPolicy : balancer.name || "balancer",
       balancer: balancer === undefined ? defaultBalancer(context) : scopedBalancer(this.#home, () => balancer(context)),
       breaker: breaker === false ? undefined : new Breaker(breaker),
+      hasTrials: !hasFixedEjections,
       clock: this.clock,
       waiting: this.waiting,
       registry: target.registry,

@@ -15,7 +15,7 @@ import type { Route, RoutePick } from "../endpoints/route.ts";
 import type { Waiter, WaitQueue } from "../endpoints/waiters.ts";
 import { checkOptionsOfCall, criticalityOf, idempotencyKeyOf, metadataOf } from "../options/call-options.ts";
 import { budgetForNestedCall, budgetForServer } from "../policies/retry-budget.ts";
-import { resultOf } from "../policies/retry-policy.ts";
+import { type ErrorKind, errorKindOf, resultOf } from "../policies/retry-policy.ts";
 import type { ClientCall } from "./client-call.ts";
 import { withTraceMetadata } from "./observed-call.ts";
 import { Retrier } from "./retrier.ts";
@@ -64,11 +64,10 @@ export class Dispatcher implements OutgoingCall, Waiter {
   /** For a hedge, the id of the endpoint that the first attempt went to. */
   #avoid: ReadonlySet<string> | undefined = undefined;
   #retrier: Retrier | undefined = undefined;
-  /**
-   * Whether this is a nested call whose parent had no retries left to share. It may still retry once, unless its server
-   * only passed on the failure of a deeper call. So just the call next to a failure repeats, and retries do not multiply.
-   */
+  /** Whether this is a nested call whose parent had no retries left to share. It gets one retry of its own. */
   #lacksShare = false;
+  /** Whether a server has spent retries of this call on its nested calls. */
+  #serverHasRetried = false;
 
   /**
    * @param first the dispatcher that this one hedges
@@ -178,7 +177,11 @@ export class Dispatcher implements OutgoingCall, Waiter {
     const reason = avoid !== undefined ? "hedge" : endpointId !== undefined ? "chosen" : undefined;
     if (endpointId !== undefined) this.sendTo(route.pickSame(endpointId), reason);
     else if (avoid !== undefined) this.sendTo(route.pickAgain(options?.hashKey, avoid, method), reason);
-    else this.sendTo(route.pickFirst(options?.hashKey, method), reason);
+    else {
+      // A call with a key belongs on one endpoint, and a stream may not end for hours.
+      const trial = options?.hashKey === undefined && !plan.streams ? route.pickTrial(method) : undefined;
+      this.sendTo(trial ?? route.pickFirst(options?.hashKey, method), reason);
+    }
   }
 
   /** Moves to the {@link nextRoute}. The outcome of the previous attempt must have been reported. */
@@ -387,11 +390,13 @@ export class Dispatcher implements OutgoingCall, Waiter {
   onFailure(failure: CallFailure): void {
     if (this.#state !== "sent") return;
     const result = resultOf(failure);
+    // Without a share, a deeper call has used a retry of its own. If each caller above did too, retries would multiply.
+    const isPassedOn = failure.error.raisedBy === "nested call" && this.retriesLent === 0;
+    if (isPassedOn && (this.#lacksShare || this.#serverHasRetried)) this.retriesLeft = 0;
     this.#endAttempt(failure.handled === "no" ? undefined : failure.retriesReturned);
-    if (this.#lacksShare && failure.error.raisedBy === "nested call") this.retriesLeft = 0;
     this.call.streams?.onAttemptFailed(failure.sentRequests);
     this.trailers = failure.error.metadata;
-    this.#reportOutcome(result);
+    this.#reportOutcome(result, result === "failed" ? undefined : errorKindOf(failure.error));
     // An application error such as `not_found` also counts as a response, unless its code is one to retry.
     const { code, error: declared } = failure.error;
     if (result === "ok" && (declared !== undefined || !this.call.plan.retry.codes?.includes(code)))
@@ -403,7 +408,9 @@ export class Dispatcher implements OutgoingCall, Waiter {
   /** Takes back the retries that the server did not spend: as many as it reported, or else all. */
   #endAttempt(retriesReturned: number | undefined): void {
     this.#state = "unsent";
-    this.retriesLeft += Math.max(0, Math.min(retriesReturned ?? Infinity, this.retriesLent));
+    const unused = Math.max(0, Math.min(retriesReturned ?? Infinity, this.retriesLent));
+    if (unused < this.retriesLent) this.#serverHasRetried = true;
+    this.retriesLeft += unused;
     this.retriesLent = 0;
   }
 
@@ -461,8 +468,8 @@ export class Dispatcher implements OutgoingCall, Waiter {
   }
 
   /** Reports the latest attempt's result and latency to the balancer and the circuit breaker, at most once. */
-  #reportOutcome(result: Result): void {
-    const { call, pick } = this;
+  #reportOutcome(result: Result, error?: ErrorKind): void {
+    const { call, pick, sentAtMs } = this;
     if (!this.#owesOutcome || pick === undefined) return;
     this.#owesOutcome = false;
     const { stalls, turn } = call.plan.core;
@@ -470,10 +477,14 @@ export class Dispatcher implements OutgoingCall, Waiter {
     const nowMs = turn.now();
     const stalledMs = this.#stalledMs;
     // Event loop stalls of this process do not count as endpoint latency.
-    const elapsedMs = stalledMs === undefined ? 0 : nowMs - this.sentAtMs - (stalls.end(nowMs) - stalledMs);
+    const elapsedMs = stalledMs === undefined ? 0 : nowMs - sentAtMs - (stalls.end(nowMs) - stalledMs);
     if (result === "ok") channel.answerCount++;
-    pick.done({ result, nowMs, elapsedMs, untimed: stalledMs === undefined, load: channel.takeLoad() });
-    if (this.route.record(id, result))
+    pick.done({ result, nowMs, elapsedMs, untimed: stalledMs === undefined, load: channel.takeLoad(), error });
+    // An error may concern only the data of one key, which is no reason to move a whole shard.
+    const isSticky = call.options?.hashKey !== undefined || call.plan.endpointId !== undefined;
+    const isFault = result === "failed" || (error === "fault" && !isSticky);
+    const deadlineMs = stalledMs === undefined ? Infinity : call.deadlineMs;
+    if (this.route.record({ id, result, isFault, sentAtMs, nowMs, deadlineMs }))
       call.log.decided({ type: "breaker opened", atMs: call.elapsedMs, endpoint: address });
     channel.released();
   }

@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { seededRandom } from "@pipit/simulation";
+import { attempt } from "../../test/support/attempt.ts";
 import { Breaker } from "./breaker.ts";
 
 function rig(failures: number): {
@@ -14,29 +16,29 @@ function rig(failures: number): {
 
 test("a breaker opens after so many failures in a row, and after its time opens again at the first failure", () => {
   const { breaker, ejected, pool } = rig(3);
-  for (let count = 0; count < 2; count++) breaker.record("a", "failed", pool);
+  for (let count = 0; count < 2; count++) breaker.record(attempt("a", "failed"), pool);
   assert.deepEqual(ejected, []);
-  breaker.record("a", "failed", pool);
+  breaker.record(attempt("a", "failed"), pool);
   assert.deepEqual(ejected, ["a 50"]);
-  breaker.record("a", "failed", pool);
+  breaker.record(attempt("a", "failed"), pool);
   assert.deepEqual(ejected, ["a 50", "a 50"]);
 });
 
 test("an answer resets the count of failures; refused and cancelled calls do not count", () => {
   const { breaker, ejected, pool } = rig(2);
-  breaker.record("a", "failed", pool);
-  breaker.record("a", "refused", pool);
-  breaker.record("a", "cancelled", pool);
-  breaker.record("a", "ok", pool);
-  breaker.record("a", "failed", pool);
+  breaker.record(attempt("a", "failed"), pool);
+  breaker.record(attempt("a", "refused"), pool);
+  breaker.record(attempt("a", "cancelled"), pool);
+  breaker.record(attempt("a", "ok"), pool);
+  breaker.record(attempt("a", "failed"), pool);
   assert.deepEqual(ejected, []);
 });
 
 test("failures of endpoints that have left are forgotten", () => {
   const { breaker, ejected, pool } = rig(2);
-  breaker.record("a", "failed", pool);
-  breaker.keep(new Set(["b"]));
-  breaker.record("a", "failed", pool);
+  breaker.record(attempt("a", "failed"), pool);
+  breaker.update(1, new Set(["b"]));
+  breaker.record(attempt("a", "failed"), pool);
   assert.deepEqual(ejected, []);
 });
 
@@ -48,6 +50,43 @@ test("options out of range are refused", () => {
 test("a time given as text, as from the environment, is a number of milliseconds", () => {
   let ejectedForMs: number | undefined;
   const breaker = new Breaker({ failures: 1, openMs: "50" as unknown as number });
-  breaker.record("a", "failed", { eject: (_id, forMs) => (ejectedForMs = forMs) !== undefined });
+  breaker.record(attempt("a", "failed"), { eject: (_id, forMs) => (ejectedForMs = forMs) !== undefined });
   assert.equal(ejectedForMs, 50);
+});
+
+/** The attempts, counted from 1, that open the breaker of two endpoints. `a` and `b` succeed; `A` and `B` fail. */
+function openings(history: string, rest: Parameters<typeof attempt>[2] = {}, breaker = new Breaker()): number[] {
+  breaker.update(2, new Set());
+  return history.split("").flatMap((letter, index) => {
+    const id = letter.toLowerCase();
+    const report = letter === id ? attempt(id, "ok") : attempt(id, "failed", rest);
+    return breaker.record(report, { eject: () => true }) ? [index + 1] : [];
+  });
+}
+
+test("by default, five failures open the breaker if the others succeed, or get no calls", () => {
+  assert.deepEqual(openings("AbAbAbAbA"), [9]);
+  assert.deepEqual(openings("AAAAA"), [5]);
+});
+
+test("failures that all endpoints share open only a breaker with an explicit count", () => {
+  assert.deepEqual(openings("AB".repeat(100)), []);
+  assert.deepEqual(openings("AB".repeat(5), {}, new Breaker({ failures: 5 })), [9, 10]);
+});
+
+test("by default, attempts that were sent together fail as one", () => {
+  assert.deepEqual(openings("A".repeat(100), { sentAtMs: 0, nowMs: 1 }), []);
+});
+
+test("where half of all calls fail, chance opens no breaker, but a broken endpoint does", () => {
+  const random = seededRandom(1);
+  const noise = "ABab".repeat(50) + Array.from({ length: 10_000 }, () => "abAB"[random.u32() % 4]).join("");
+  assert.deepEqual(openings(noise), []);
+  assert.notDeepEqual(openings(noise + "AbAB".repeat(20)), []);
+});
+
+test("an error response that shows a fault counts only by default", () => {
+  const unknown = { result: "ok", isFault: true } as const;
+  assert.deepEqual(openings("AAAAA", unknown), [5]);
+  assert.deepEqual(openings("AAAAA", unknown, new Breaker({ failures: 5 })), []);
 });

@@ -5,12 +5,13 @@ import type {
   EndpointState,
   Pick as EndpointPick,
   PolicyBalancer,
-  Result,
 } from "@pipit/balancer";
 import { type Clock, type Method, type Registry, RpcError } from "@pipit/core";
 import { callListener, getOrInsert, isPrintableError, syncResult, warn } from "@pipit/core/internal";
 import { debug } from "#debug";
+import type { AttemptReport } from "./attempt-report.ts";
 import type { Breaker } from "./breaker.ts";
+import { EjectionTrials } from "./ejection-trials.ts";
 import type { EndpointChannel } from "./endpoint-channel.ts";
 import { restartMs } from "./reconnects.ts";
 import type { WaitLimit } from "./wait-limit.ts";
@@ -47,6 +48,8 @@ export interface RouteOptions {
   readonly policy: string;
   readonly balancer: Balancer<RouteEndpoint>;
   readonly breaker?: Breaker | undefined;
+  /** Whether an ejection may end early. False if the user has set when or for how long endpoints are ejected. */
+  readonly hasTrials?: boolean | undefined;
   readonly clock: Clock;
   readonly waiting: WaitLimit;
   /** The service registry that supplies the endpoints. Undefined if the target is a list of addresses. */
@@ -77,6 +80,7 @@ export class Route implements WaitQueue {
   /** The pool from which the breaker ejects endpoints. A custom balancer without a pool has no breaker. */
   readonly #pool: PolicyBalancer<RouteEndpoint>["pool"] | undefined;
   readonly #breaker: Breaker | undefined;
+  readonly #trials: EjectionTrials | undefined;
   #endpoints: readonly RouteEndpoint[] = [];
   /** The ids of the endpoints, by channel. Several endpoints may have the same address. */
   #ids = new Map<EndpointChannel, string[]>();
@@ -101,6 +105,7 @@ export class Route implements WaitQueue {
     this.#waiters = waiters;
     this.#pool = (options.balancer as Partial<PolicyBalancer<RouteEndpoint>>).pool;
     this.#breaker = this.#pool && options.breaker;
+    this.#trials = options.hasTrials === true ? this.#pool && new EjectionTrials(this.#pool) : undefined;
     debug?.observe(options.text, this.#pool);
   }
 
@@ -154,7 +159,7 @@ export class Route implements WaitQueue {
     if (endpoints.length === 0 && before.some(({ channel }) => channel.hasServed)) {
       this.#emptiedAtMs = this.#options.clock.now();
     }
-    this.#breaker?.keep(idsThatStay(before, endpoints));
+    this.#breaker?.update(endpoints.length, idsThatStay(before, endpoints));
     for (const { channel } of before) closeChannel(channel);
     const first = !this.#resolved;
     this.#resolved = true;
@@ -197,9 +202,10 @@ export class Route implements WaitQueue {
   }
 
   /** Reports an attempt's result to the circuit breaker. Returns whether the breaker opened. */
-  record(id: string, result: Result): boolean {
+  record(attempt: AttemptReport): boolean {
+    this.#trials?.record(attempt);
     const breaker = this.#breaker;
-    return breaker !== undefined && breaker.record(id, result, this.#pool as PolicyBalancer["pool"]);
+    return breaker !== undefined && breaker.record(attempt, this.#pool as PolicyBalancer["pool"]);
   }
 
   /**
@@ -214,6 +220,14 @@ export class Route implements WaitQueue {
     return (
       this.#pick(hashKey, this.#unusable(method)) ?? this.#pick(hashKey, isFailing) ?? this.#pick(hashKey, undefined)
     );
+  }
+
+  /** Picks an ejected endpoint if it is due for a trial call, and reachable. */
+  pickTrial(method: Method): RoutePick | undefined {
+    const id = this.#trials?.take();
+    if (id === undefined) return undefined;
+    const unusable = this.#unusable(method);
+    return this.#pick(undefined, (endpoint) => endpoint.id !== id || unusable(endpoint));
   }
 
   /** Picks an endpoint that the call has not tried and that has not rejected the method as unimplemented. */

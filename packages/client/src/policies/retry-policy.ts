@@ -1,5 +1,12 @@
 import type { Result } from "@pipit/balancer";
-import { type CallFailure, type Code, type Idempotency, isTemporary, type ServerIdentity } from "@pipit/core";
+import {
+  type CallFailure,
+  type Code,
+  type Idempotency,
+  isTemporary,
+  type RpcError,
+  type ServerIdentity,
+} from "@pipit/core";
 
 /** The facts that decide whether a call may be retried only on the server process that first received it. */
 export interface PinningFacts {
@@ -108,5 +115,28 @@ export function resultOf(failure: CallFailure): Result {
       return "cancelled";
     default:
       return refused || handled === "no" || mayLackMethod(failure) ? "refused" : "ok";
+  }
+}
+
+/** What an error response says about its server. */
+export type ErrorKind = "fault" | "denied" | "application";
+
+/** Classifies an error whose {@link resultOf} is not `failed`. Returns undefined if it says nothing about the server. */
+export function errorKindOf({ code, error: declared, raisedBy }: RpcError): ErrorKind | undefined {
+  if (declared !== undefined || raisedBy === "business exception") return "application";
+  switch (code) {
+    // Third-party gRPC servers answer `unknown` when a handler throws.
+    case "unknown":
+    case "data_loss":
+      return "fault";
+    case "unauthenticated":
+    case "permission_denied":
+      return "denied";
+    case "cancelled":
+    case "unavailable":
+    case "unimplemented":
+      return undefined;
+    default:
+      return "application";
   }
 }

@@ -169,7 +169,11 @@ it("errors of a canary are retried in its group, and its ejection hides none of 
 it("the share of ejected endpoints is limited within each group", async (fleet, world) => {
   await fleet.startAll(...Array.from({ length: 8 }, (_, i) => `stable${i}`), "canary1", "canary2");
   fleet.before = (name) => name.startsWith("canary") && Promise.reject(new RpcError("internal", "broken"));
-  const { client, probe } = fleet.connect({ balancer: roundRobin, ejection: { maxPercent: 50 } });
+  const { client, probe } = fleet.connect({
+    balancer: roundRobin,
+    breaker: { failures: 5 },
+    ejection: { maxPercent: 50 },
+  });
   for (let i = 0; i < 30; i++) await world.run(failure(probe.plain(request, canary)));
   const ejected = client.stats().services?.[0]?.endpoints.filter(({ isEjected }) => isEjected);
   assert.deepEqual(
