@@ -1,16 +1,11 @@
 // Both clients, and the guards against other sites, in real Chromium.
 import assert from "node:assert/strict";
-import { once } from "node:events";
-import { createServer as createHttpServer } from "node:http";
-import type { AddressInfo } from "node:net";
-import type { Duplex } from "node:stream";
 import { after, test, type TestContext } from "node:test";
-import { fileURLToPath } from "node:url";
-import { build } from "esbuild";
 import { noBrowser, openPage, type Page } from "nodes/browser";
 import type { RpcError } from "pipit";
-import { http, httpHandler } from "pipit/http";
+import { http } from "pipit/http";
 import { labServer } from "./lab-server.ts";
+import { pageScript, startSite } from "./lab-site.ts";
 import type { lab as pageExports } from "./page.ts";
 import { scenarios } from "./scenarios.ts";
 
@@ -18,41 +13,10 @@ declare const lab: typeof pageExports;
 declare function cutWebSockets(): Promise<void>;
 
 const options = { skip: noBrowser, timeout: 120_000 };
-const { outputFiles } = await build({
-  entryPoints: [fileURLToPath(new URL("page.ts", import.meta.url))],
-  conditions: ["pipit-source"],
-  bundle: true,
-  minify: true,
-  write: false,
-});
-
-/** Starts a web server with a page, and with a mounted Pipit server that lists no origins. */
-async function startSite() {
-  const { server, counters } = labServer();
-  const rpc = httpHandler(server);
-  const webSockets: Duplex[] = [];
-  const site = createHttpServer((request, response) => {
-    if (request.url?.startsWith("/rpc/")) return rpc.node(request, response);
-    if (request.url === "/page.js")
-      return void response.setHeader("content-type", "text/javascript; charset=utf-8").end(outputFiles[0]?.text);
-    response.writeHead(200, {
-      "content-type": "text/html",
-      "content-security-policy": "script-src 'self'",
-      "set-cookie": "session=secret; HttpOnly; SameSite=Strict",
-    });
-    response.end('<!doctype html><script src="/page.js"></script><body data-ready>Lab</body>');
-  });
-  site.on("upgrade", (_, socket) => webSockets.push(socket)).on("upgrade", rpc.upgrade);
-  await once(site.listen(0, "127.0.0.1"), "listening");
-  after(async () => {
-    await server.close({ graceMs: 0 });
-    site.close().closeAllConnections();
-  });
-  return { origin: `http://127.0.0.1:${(site.address() as AddressInfo).port}`, counters, webSockets };
-}
+const script = await pageScript(new URL("page.ts", import.meta.url));
 
 // Three origins. Cookies ignore ports, so the browser sends the session's cookie to all of them, from all of them.
-const [app, other] = [await startSite(), await startSite()];
+const [app, other] = [await startSite(script), await startSite(script)];
 const api = labServer({
   authorize: (method, _identity, metadata) => method.name !== "header" || metadata.text("cookie") === "session=secret",
 });
