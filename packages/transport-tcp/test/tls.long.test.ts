@@ -177,6 +177,17 @@ describe("a TLS server", () => {
     );
   });
 
+  test("reports a client that rejects its certificate, without waiting for the timeout", {
+    timeout: 60_000,
+  }, async () => {
+    let onTlsError = (_event: TlsErrorEvent): void => {};
+    const reported = new Promise<TlsErrorEvent>((resolve) => (onTlsError = resolve));
+    const tls = { ...server, handshakeTimeoutMs: Infinity, onTlsError };
+    await using station = await Station.open(tcpStreams({ tls }));
+    await assert.rejects(tcpStreams({ tls: {} }).connect(station.address, patient()), /untrusted CA/u);
+    assert.match((await reported).error.message, /127\.0\.0\.1.* may not trust this server's certificate/u);
+  });
+
   test("answers a plain HTTP request in HTTP", async () => {
     await using station = await Station.open(tcpStreams({ tls: server }));
     const near = station.probe(await tcpStreams().connect(station.address, patient()));

@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
 import type { Server as TlsServer, TlsOptions as TlsServerOptions, TLSSocket } from "node:tls";
-import type { Clock } from "@pipit/core";
+import { type Clock, RpcError } from "@pipit/core";
 import { formatAddress, plainIp, startPeerTimeout } from "@pipit/core/internal";
 import { builtin } from "../support/builtin.ts";
 import { certificateHost } from "../support/host-name.ts";
@@ -38,6 +38,14 @@ export interface ServerTls {
   readonly report: ReportTlsError;
   readonly contexts: TlsContextCache;
   readonly clock: Clock;
+}
+
+/** Node reports a client that closes during the handshake as a reset. */
+function explainHangUp(cause: NodeJS.ErrnoException, socket: TLSSocket): Error {
+  if (cause.code !== "ECONNRESET") return cause;
+  const reason = "the client closed it during the TLS handshake, and may not trust this server's certificate";
+  const address = addressOf(socket) ?? "a client";
+  return new RpcError("unavailable", `The connection to ${address} failed: ${reason} (ECONNRESET)`, { cause });
 }
 
 /** Runs the TLS handshake on accepted sockets. Fetches the certificates per connection, to pick up renewals. */
@@ -82,13 +90,18 @@ export class TlsAcceptor {
     });
     this.#server.on("secureConnection", (socket) => {
       this.#slowHandshakes.get(socket)?.();
+      socket.allowHalfOpen = true;
       this.#reportIgnored(socket);
       onSecured(socket);
     });
     this.#server.on("tlsClientError", (error: NodeJS.ErrnoException, socket) => {
       const fail = (): void => {
         const fault = certificateFaultOf(socket);
-        this.#reportFailure(fault === undefined ? error : certificateError(fault), addressOf(socket), fault);
+        this.#reportFailure(
+          fault === undefined ? explainHangUp(error, socket) : certificateError(fault),
+          addressOf(socket),
+          fault,
+        );
         socket.destroy();
       };
       if (error.code !== "ERR_TLS_HANDSHAKE_TIMEOUT" || socket.destroyed) return fail();
@@ -123,6 +136,8 @@ export class TlsAcceptor {
     this.#main = main;
     this.#named = named;
     cancelTimeout();
+    // A Node client that rejects the certificate closes without an alert. Half open, the socket would await the timeout.
+    socket.allowHalfOpen = false;
     if (!socket.destroyed) this.#server.emit("connection", socket);
   }
 
