@@ -3,6 +3,7 @@ import { debug } from "#debug";
 import type { RoutePick } from "../endpoints/route.ts";
 import { isPinnedToInstance, judgeRetry, mayLackMethod, type PinningFacts } from "../policies/retry-policy.ts";
 import type { ClientCall } from "./client-call.ts";
+import { warnIfIncompatible } from "./contract-warning.ts";
 import type { Dispatcher } from "./dispatcher.ts";
 import { waitsForReady } from "./routing.ts";
 
@@ -54,6 +55,7 @@ export class Retrier {
       return dispatcher.sendTo(dispatcher.route.pickSame(id), "schemas", error);
     }
     this.#tried.add(id);
+    warnIfIncompatible(failure, plan.core, channel.address, plan.method);
     if (mayLackMethod(failure)) channel.learnLack(plan.method);
     const facts = this.#pinningFacts();
     const isPinned = isPinnedToInstance(facts);
