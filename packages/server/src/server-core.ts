@@ -99,6 +99,8 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
   readonly #newScope = scopesFrom(this.home);
   readonly outlived: Set<ServerCall> = new Set();
   readonly serviceListeners: Set<() => void> = new Set();
+  /** Called for each call that is refused before its handler. Set by `serveAdmin`. */
+  onRefused: ((method: Method, reason: "overload" | "incompatible") => void) | undefined;
   /** Whether the server accepts calls: true until it drains, also while it is out of rotation. */
   accepting = true;
   readonly rotation: Rotation = new Rotation();
@@ -201,6 +203,10 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
     const observer = this.#observers.current;
     const scope = environment?.scope ?? this.home;
     if (observer !== undefined) scope.runInAsyncScope(() => callListener(() => observer.unknownMethod?.(call)));
+  }
+
+  onIncompatibleCall(method: Method): void {
+    this.onRefused?.(method, "incompatible");
   }
 
   load(): LoadReport {
@@ -362,6 +368,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
 
   #reject(call: ServerCall, error: RpcError): void {
     this.counts.refused++;
+    this.onRefused?.(call.method, "overload");
     call.refuse(error);
     reportEnd(call);
   }

@@ -299,6 +299,8 @@ export interface CallAcceptor {
   onCall(call: IncomingCall, environment?: CallEnvironment): void;
   /** Reports a call that the protocol has rejected because the server does not have its method. */
   onUnknownMethod?(call: UnknownCall, environment?: CallEnvironment): void;
+  /** Reports a call that the protocol has rejected because the caller declares the method differently. @internal */
+  onIncompatibleCall?(method: Method): void;
   /** Whether a service is in rotation. Without a name, whether the server is, so that `GET /readyz` answers 200. */
   ready(service?: string): boolean;
   /** The load to report to a client now; undefined to send none. */

@@ -36,6 +36,7 @@ export function webSocketAcceptor(
     lookup: (service, method) => acceptor.lookup(service, method),
     ready: () => acceptor.ready(),
     load: () => acceptor.load(),
+    onIncompatibleCall: (method) => acceptor.onIncompatibleCall?.(method),
     onUnknownMethod: (call) => acceptor.onUnknownMethod?.(call, newEnvironment?.()),
     onCall(call) {
       // These properties hide the getters of the native protocol's call.

@@ -20,6 +20,16 @@ export interface CallRates {
   readonly p99Ms?: number | undefined;
 }
 
+/** The recent and current calls of a service. These fields are absent if there were no such calls. */
+export interface ServiceActivity extends CallRates {
+  /** Number of calls that are running or queued, including streams. */
+  readonly inFlight?: number | undefined;
+  /** Calls per second that were refused before their handler, because of overload or an incompatible contract. */
+  readonly refusedPerSecond?: number | undefined;
+  /** The method of the latest of these calls whose caller had an incompatible contract. */
+  readonly incompatibleMethod?: string | undefined;
+}
+
 /** The reply of {@link Admin}'s `status`. */
 export interface AdminStatus {
   readonly id: string;
@@ -27,7 +37,9 @@ export interface AdminStatus {
   readonly state: ServingState;
   /** Number of calls that are running, without this one. */
   readonly inFlight: number;
-  readonly services: readonly (CallRates & { readonly name: string; readonly state: ServingState })[];
+  /** Calls per second of methods that the server does not have, in the last 10 to 20 seconds. Absent if 0. */
+  readonly unknownMethodsPerSecond?: number | undefined;
+  readonly services: readonly (ServiceActivity & { readonly name: string; readonly state: ServingState })[];
   /** The result of `client.stats()` for each open client in the server's process. */
   readonly clients: readonly unknown[];
 }

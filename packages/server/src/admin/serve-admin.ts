@@ -1,9 +1,10 @@
-import { type Context, type Observer, RpcError } from "@pipit/core";
+import { type Context, RpcError } from "@pipit/core";
 import {
   callListener,
   checkOptions,
   describeValue,
   escapeLine,
+  getOrInsert,
   type OptionNames,
   processWide,
 } from "@pipit/core/internal";
@@ -14,6 +15,7 @@ import type { ServerCore } from "../server-core.ts";
 import { CallMeter } from "./call-meter.ts";
 import { Admin, type AdminStatus, type RotationReply, type RotationRequest } from "./contract.ts";
 import { operatorCheck, type OperatorRules } from "./operator-check.ts";
+import { ServiceMeter } from "./service-meter.ts";
 
 /** Options of {@link serveAdmin}. */
 export interface AdminOptions extends OperatorRules {
@@ -40,14 +42,15 @@ export function serveAdmin(server: Pick<Server, "id" | "stats">, options: AdminO
   if (typeof log !== "function") throw new TypeError(`Option log: expected a function, got ${describeValue(log)}`);
   const { core, publishRotation } = controlOf(server);
 
-  const meters = new Map<string, CallMeter>();
+  const meters = new Map<string, ServiceMeter>();
   const sinceMs = core.clock.now();
-  const meterOf = (service: string): CallMeter => {
-    let meter = meters.get(service);
-    if (meter === undefined) meters.set(service, (meter = new CallMeter(core.clock, sinceMs)));
-    return meter;
+  const meterOf = (service: string): ServiceMeter => getOrInsert(meters, service, createMeter);
+  const createMeter = (): ServiceMeter => new ServiceMeter(core.clock, sinceMs);
+  const unknownMethods = new CallMeter(core.clock, sinceMs);
+  const status = (): AdminStatus => {
+    const unknownMethodsPerSecond = unknownMethods.rates().callsPerSecond;
+    return { ...statusOf(server.id, core, meterOf), ...(unknownMethodsPerSecond > 0 && { unknownMethodsPerSecond }) };
   };
-  const status = (): AdminStatus => statusOf(server.id, core, meterOf);
 
   const change = async (isOffline: boolean, request: unknown, context: Context): Promise<RotationReply> => {
     await assertOperator(context);
@@ -65,23 +68,17 @@ export function serveAdmin(server: Pick<Server, "id" | "stats">, options: AdminO
     offline: (request: unknown, context: Context) => change(true, request, context),
     online: (request: unknown, context: Context) => change(false, request, context),
   });
-  core.addObserver(meteringObserver(core, meterOf));
+  core.addObserver({
+    serverCall: ({ method }) => meterOf(method.service).start(method),
+    unknownMethod: () => unknownMethods.record(true, undefined),
+  });
+  core.onRefused = (method, reason) => meterOf(method.service).refuse(method, reason);
 }
 
 function controlOf(server: unknown): ServerControl {
   const found = (server as { readonly [control]?: ServerControl } | undefined)?.[control];
   if (found !== undefined) return found;
   throw new TypeError(`serveAdmin: expected a server from createServer(), got ${describeValue(server)}`);
-}
-
-function meteringObserver({ clock }: ServerCore, meterOf: (service: string) => CallMeter): Observer {
-  return {
-    serverCall({ method }) {
-      // A stream's duration is no latency.
-      const startedAtMs = method.kind === "unary" || method.kind === "oneway" ? clock.now() : undefined;
-      return { onEnd: (_call, code) => meterOf(method.service).record(code !== undefined, startedAtMs) };
-    },
-  };
 }
 
 /** The service that a request names; undefined for the whole server. The request has no schema, so it is checked here. */
@@ -104,14 +101,14 @@ function callerOf({ user, peer }: Context): string {
   return `${name === undefined ? "an operator" : escapeLine(JSON.stringify(name))} at ${peer.address}`;
 }
 
-function statusOf(id: string, core: ServerCore, meterOf: (service: string) => CallMeter): AdminStatus {
+function statusOf(id: string, core: ServerCore, meterOf: (service: string) => ServiceMeter): AdminStatus {
   const { tag } = core.options;
   return {
     id,
     ...(tag && { tag }),
     state: core.stateOf(),
     inFlight: Math.max(core.inFlight - 1, 0),
-    services: core.services().map(({ name }) => ({ name, state: core.stateOf(name), ...meterOf(name).rates() })),
+    services: core.services().map(({ name }) => ({ name, state: core.stateOf(name), ...meterOf(name).activity() })),
     clients: [...processWide().clients].flatMap((client) => client.deref()?.stats() ?? []),
   };
 }

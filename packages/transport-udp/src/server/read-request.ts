@@ -67,6 +67,7 @@ export class RequestReader {
     const method = this.#options.acceptor.lookup(service, name);
     if (method === undefined) throw new RpcError("unimplemented", `No method ${service}/${name} here`);
     if (getOrInsert(this.#fingerprints, method, () => methodFingerprint(method)) !== fingerprint) {
+      this.#options.acceptor.onIncompatibleCall?.(method);
       const text = `The two sides declare the method differently: ${service}/${name}`;
       throw new RpcError("failed_precondition", `${text}. Over UDP its kind, messages and errors must be equal`);
     }

@@ -11,6 +11,7 @@ export function exposedServices(acceptor: CallAcceptor, services: readonly Servi
     lookup: (service, method) => (isExposed(service) ? acceptor.lookup(service, method) : undefined),
     services: () => acceptor.services?.().filter(({ name }) => isExposed(name)) ?? [],
     onCall: (call, environment) => acceptor.onCall(call, environment),
+    onIncompatibleCall: (method) => acceptor.onIncompatibleCall?.(method),
     onUnknownMethod: (call, environment) => acceptor.onUnknownMethod?.(call, environment),
     ready: () => acceptor.ready(),
     load: () => acceptor.load(),

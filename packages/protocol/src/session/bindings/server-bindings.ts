@@ -25,6 +25,8 @@ export interface ServerBinding {
 /** A client's method registration that the server has refused, with the error for calls of that method. */
 export interface RefusedBinding {
   readonly refusal: RpcError;
+  /** The server's method, if the client declares it differently. */
+  readonly incompatible: Method | undefined;
 }
 
 /** A server's table of the methods that a client has registered ("bound") by number (specification, "Binding"). */
@@ -40,7 +42,7 @@ export class ServerBindings {
   readonly #sentSchemas = new SentSchemas();
   readonly #byNumber = new Map<number, ServerBinding | RefusedBinding>();
   /** The registration of the most recently called method, so that repeated calls skip the map lookup. */
-  #last: ServerBinding | RefusedBinding | undefined;
+  #last: ServerBinding | undefined;
   #lastNumber = -1;
 
   constructor(output: Output, { limits, schemas }: BindingOptions, acceptor: CallAcceptor) {
@@ -50,7 +52,10 @@ export class ServerBindings {
     this.#foreignSchemas = new ForeignSchemas(limits.maxForeignSchemaBytes, schemas);
   }
 
-  /** Returns the method that the client registered under this number. @throws ProtocolFault if there is none */
+  /**
+   * Returns the method that a call names by this number, and reports the call if the method is incompatible.
+   * @throws ProtocolFault if the client has registered none
+   */
   of(number: number): ServerBinding | RefusedBinding {
     return this.#last !== undefined && this.#lastNumber === number ? this.#last : this.#find(number);
   }
@@ -58,6 +63,10 @@ export class ServerBindings {
   #find(number: number): ServerBinding | RefusedBinding {
     const binding = this.#byNumber.get(number);
     if (binding === undefined) throw new ProtocolFault("Call of a method that was not bound");
+    if (binding.refusal !== undefined) {
+      if (binding.incompatible !== undefined) this.#acceptor.onIncompatibleCall?.(binding.incompatible);
+      return binding;
+    }
     this.#lastNumber = number;
     this.#last = binding;
     return binding;
@@ -91,7 +100,10 @@ export class ServerBindings {
       this.#byNumber.set(number, binding);
     } catch (error) {
       writer.pos = answerAt;
-      this.#byNumber.set(number, { refusal: writeRefusal(writer, error) });
+      const refusal = writeRefusal(writer, error);
+      const isMismatch = refusal.code === "failed_precondition";
+      const incompatible = isMismatch ? this.#acceptor.lookup(frame.service, frame.method) : undefined;
+      this.#byNumber.set(number, { refusal, incompatible });
     }
     this.#output.end(start);
   }
