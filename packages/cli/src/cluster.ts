@@ -77,25 +77,36 @@ export async function requireInstances(
   return instances;
 }
 
-/** Reads the instances of a service, whose name may omit its package, or of all services. */
+/**
+ * Reads the instances of a service, whose name may omit its package, or of all services. A service that is registered
+ * under another name is found by either name.
+ *
+ * @param naming which of the two names the instances get if they are found by the registry's
+ */
 export async function listInstances(
   address: string,
   service: string | undefined,
   options: CommandOptions,
   terminal: Terminal,
+  naming: "registry" | "contract" = "registry",
 ): Promise<Listing> {
-  const { registry, services, hasOwnNames = false } = await openRegistry(address, options, terminal);
+  const { registry, services, listUnder, hasOwnNames = false } = await openRegistry(address, options, terminal);
+  const list = async (name: string): Promise<readonly InstanceView[]> =>
+    naming === "contract" && listUnder !== undefined ? listUnder(name) : (await registry.list(name)).instances;
   try {
     const known = await services();
     const names = known.filter((name) => hasOwnNames || matchesName(name, service));
-    const snapshots = await Promise.all(names.map((name) => registry.list(name)));
+    let instances = (await Promise.all(names.map(list))).flat();
+    if (instances.length === 0 && service !== undefined && listUnder !== undefined) {
+      instances = (await Promise.all(known.map(listUnder))).flat().filter((each) => matchesName(each.service, service));
+    }
     const others = known.filter((name) => !names.includes(name)).join(", ") || "none";
     const whyNone = hasOwnNames
       ? `No instances found at ${address}`
       : service === undefined
         ? "No services are registered"
         : `No instances of "${service}" found. Registered services: ${others}`;
-    return { instances: snapshots.flatMap(({ instances }) => instances), whyNone, hasOwnNames };
+    return { instances, whyNone, hasOwnNames };
   } finally {
     await registry.close();
   }

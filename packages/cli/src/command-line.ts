@@ -14,7 +14,8 @@ export const usage = `Usage: pipit COMMAND [options]
   health ADDRESS [SERVICE]       print the server's health status; fails unless it is serving
   stats ADDRESS                  print the server's connections, active calls and call counts
   stats REGISTRY SERVICE         print them for each instance of the service
-  status REGISTRY [SERVICE]      print each instance's state, rates, latency, callees and ejected peers
+  status REGISTRY [SERVICE]      print each instance's state, calls, latency, callees and ejected peers
+  status ADDRESS [SERVICE]       print them for one server, without a registry
   offline ADDRESS [SERVICE]      take a server, or one of its services, out of rotation
   online ADDRESS [SERVICE]       put it back; like status, these use the admin service and PIPIT_ADMIN_TOKEN
   members SEED                   list the members of a gossip cluster; SEED is a member's gossip address
@@ -68,6 +69,7 @@ Options
   --host IP             address to bind for gossip (default 127.0.0.1, which reaches only local members)
   --prefix PATH         key prefix in etcd (default pipit/), root node in ZooKeeper (default /pipit), or
                         NAMESPACE[/GROUP] in Nacos (default public/DEFAULT_GROUP)
+  --login-url URL       for Nacos: where to log in, if TLS covers only its gRPC port
   --api-server URL      Kubernetes API server, outside a pod; for example that of "kubectl proxy"
   --service-label KEY   for Kubernetes: NAME is a value of this label of Services, as with the option serviceLabel
   --version             print the version
@@ -161,6 +163,7 @@ export function readCommandLine(args: readonly string[]): { command: Command; op
     cluster: values.cluster,
     host: values.host,
     prefix: values.prefix,
+    loginUrl: values["login-url"],
     apiServer: values["api-server"],
     serviceLabel: values["service-label"],
     optional: values.optional === true,
@@ -214,6 +217,7 @@ function parse(args: readonly string[]) {
         cluster: text,
         host: text,
         prefix: text,
+        "login-url": text,
         "api-server": text,
         "service-label": text,
         optional: flag,

@@ -1,6 +1,12 @@
 /** Opens the registry that an address such as `etcd:HOST:2379` names. */
 import { escapeLine, messageOf } from "@pipit/core/internal";
-import { type GossipRegistry, gossipRegistry, type GossipRegistryEvent, type Registry } from "@pipit/registry";
+import {
+  type GossipRegistry,
+  gossipRegistry,
+  type GossipRegistryEvent,
+  type InstanceView,
+  type Registry,
+} from "@pipit/registry";
 import type { RegistryTlsOptions, RemoteRegistryEvent } from "@pipit/registry/etcd";
 import { readSecret } from "./secrets.ts";
 import { UsageError, withUsageErrors } from "./support/usage-error.ts";
@@ -11,6 +17,7 @@ export interface RegistryOptions {
   readonly cluster: string | undefined;
   readonly host: string | undefined;
   readonly prefix: string | undefined;
+  readonly loginUrl: string | undefined;
   readonly apiServer: string | undefined;
   readonly serviceLabel: string | undefined;
   /** Whether the admin token, and credentials for Consul and Nacos, may be sent to other machines without TLS. */
@@ -21,6 +28,8 @@ export interface RegistryOptions {
 export interface OpenRegistry {
   readonly registry: Registry;
   readonly services: () => Promise<readonly string[]>;
+  /** If servers may register under other names: lists a name's instances, each with the service that registered it. */
+  readonly listUnder?: (name: string) => Promise<readonly InstanceView[]>;
   /** True if the names are the platform's rather than those of contracts, so that no service name selects among them. */
   readonly hasOwnNames?: boolean;
 }
@@ -55,15 +64,15 @@ const schemes: Readonly<Record<string, (settings: Settings) => Promise<OpenRegis
   async consul({ parts, token, tls, allowPlaintext, onEvent }) {
     const { consulRegistry } = await import("@pipit/registry/consul");
     if (parts.length > 1) throw new UsageError("consul: takes the address of one agent");
-    return remote(parts, () =>
+    return renaming(parts, () =>
       consulRegistry({ agent: toUrl(parts.join(), tls), token, tls, allowPlaintext, onEvent }),
     );
   },
-  async nacos({ parts, user, password, tls, allowPlaintext, prefix, onEvent }) {
+  async nacos({ parts, user, password, tls, allowPlaintext, prefix, loginUrl, onEvent }) {
     const { nacosRegistry } = await import("@pipit/registry/nacos");
     const [namespace, nacosGroup] = prefix?.split(/\/(.*)/s) ?? [];
     const options = { servers: parts, namespace, nacosGroup, user, password, tls, allowPlaintext, onEvent };
-    return remote(parts, () => nacosRegistry(options));
+    return renaming(parts, () => nacosRegistry({ ...options, loginUrls: loginUrl?.split(",") }));
   },
   async kubernetes({ parts, apiServer: server, serviceLabel, token, tls, onEvent }) {
     const { kubernetesRegistry } = await import("@pipit/registry/kubernetes");
@@ -112,6 +121,13 @@ async function remote(servers: readonly string[], create: () => Registry): Promi
   const services = (tries = servers.length): Promise<readonly string[]> =>
     tries > 1 ? listServices(registry).catch(() => services(tries - 1)) : listServices(registry);
   return { registry, services };
+}
+
+/** Opens a registry whose servers may register under other names, by the option `names`. */
+async function renaming(servers: readonly string[], create: () => Registry): Promise<OpenRegistry> {
+  const { listUnder } = await import("@pipit/registry/internal");
+  const opened = await remote(servers, create);
+  return { ...opened, listUnder: (name) => listUnder(opened.registry, name) };
 }
 
 function toUrl(address: string, tls: RegistryTlsOptions | undefined): string {

@@ -6,6 +6,7 @@ import { contractSource } from "./contract-source.ts";
 import { findMethod, findServices } from "./contracts.ts";
 import { printInstances, printMembers } from "./cluster.ts";
 import { generateModule, writeModule } from "./generate-command.ts";
+import { messageWithFlags } from "./hints.ts";
 import { moduleOfProto } from "./idl/proto/generate-proto.ts";
 import { checkFile, exportFile, importFile } from "./idl-commands.ts";
 import { toJson } from "./json-values.ts";
@@ -117,8 +118,9 @@ async function contractsAt({
 }
 
 function describeError(error: unknown): string {
-  if (error instanceof UsageError) return `${error.message}\nSee "pipit help"`;
-  if (!isRpcError(error)) return (error as Error).message;
+  const message = messageWithFlags(error);
+  if (error instanceof UsageError) return `${message}\nSee "pipit help"`;
+  if (!isRpcError(error)) return message;
   const data = (error.error ?? error.data) === undefined ? "" : `\n${toJson(error.data)}`;
-  return `${error.code}: ${error.message}${data}`;
+  return `${error.code}: ${message}${data}`;
 }

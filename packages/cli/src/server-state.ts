@@ -1,11 +1,12 @@
 import type { PipitClient } from "@pipit/client";
 import { isRpcError } from "@pipit/core";
-import { escapeLine, messageOf } from "@pipit/core/internal";
+import { escapeLine } from "@pipit/core/internal";
 import { Health, type HealthReply, Reflection } from "@pipit/server";
 import { givenApi } from "./api.ts";
 import { addressesOf, requireInstances } from "./cluster.ts";
 import { type CommandOptions, UsageError } from "./command-line.ts";
 import { matchesName, requireReflection } from "./contracts.ts";
+import { messageWithFlags } from "./hints.ts";
 import { toJson } from "./json-values.ts";
 import { registryOf, type Remote, withClient } from "./remote.ts";
 import type { Terminal } from "./terminal.ts";
@@ -66,7 +67,7 @@ export async function printStats(remote: Remote): Promise<boolean> {
   for (const server of addressesOf(tagged.length > 0 ? tagged : instances)) {
     await statsAt(server).then(terminal.print, (error: unknown) => {
       isComplete = false;
-      terminal.printError(escapeLine(`${server}: ${messageOf(error)}`));
+      terminal.printError(escapeLine(`${server}: ${messageWithFlags(error)}`));
     });
   }
   return isComplete;

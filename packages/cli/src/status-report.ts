@@ -11,6 +11,11 @@ interface ServiceReport {
   readonly errorsPerSecond: number;
   readonly p50Ms: number | undefined;
   readonly p99Ms: number | undefined;
+  readonly inFlight: number | undefined;
+  readonly refusedPerSecond: number | undefined;
+  readonly incompatibleMethod: string | undefined;
+  /** Of the whole server. */
+  readonly unknownMethodsPerSecond: number | undefined;
 }
 
 /** What the clients in an instance's process do. */
@@ -28,6 +33,8 @@ interface ClientsReport {
 
 /** What an instance reports about itself. */
 export interface InstanceReport extends ClientsReport {
+  readonly id: string | undefined;
+  readonly tag: string | undefined;
   readonly services: readonly ServiceReport[];
 }
 
@@ -37,14 +44,19 @@ export interface StatusRow extends Partial<ServiceReport>, Partial<ClientsReport
   readonly id: string;
   readonly address: string;
   readonly tag: string | undefined;
-  readonly registryState: string;
+  /** Absent, like `weight`, if the server was asked without a registry. */
+  readonly registryState?: string;
+  readonly weight?: number;
   readonly problem?: string;
 }
 
 /** Reads the reply of the admin service's `status`. @throws TypeError if it is malformed */
 export function readReport(reply: unknown): InstanceReport {
   const targets = list(reply, "clients").flatMap((client) => list(client, "services"));
+  const omittedInFlight = defaultInFlight(reply);
   return {
+    id: optional(text, reply, "id"),
+    tag: optional(text, reply, "tag"),
     services: list(reply, "services").map((service) => ({
       service: text(service, "name"),
       state: text(service, "state"),
@@ -52,6 +64,10 @@ export function readReport(reply: unknown): InstanceReport {
       errorsPerSecond: number(service, "errorsPerSecond"),
       p50Ms: optional(number, service, "p50Ms"),
       p99Ms: optional(number, service, "p99Ms"),
+      inFlight: optional(number, service, "inFlight") ?? omittedInFlight,
+      refusedPerSecond: optional(number, service, "refusedPerSecond"),
+      incompatibleMethod: optional(text, service, "incompatibleMethod"),
+      unknownMethodsPerSecond: optional(number, reply, "unknownMethodsPerSecond"),
     })),
     calls: [...new Set(targets.map((target) => text(target, "target")))].sort(),
     ejections: targets.flatMap((target) =>
@@ -68,6 +84,13 @@ export function readReport(reply: unknown): InstanceReport {
       }),
     ),
   };
+}
+
+/** The calls in flight of a service that reports none. Servers of Pipit 1.1 count them only for all services together. */
+function defaultInFlight(reply: unknown): number | undefined {
+  const [services, total] = [list(reply, "services"), field(reply, "inFlight")];
+  if (total === 0 || services.some((service) => field(service, "inFlight") !== undefined)) return 0;
+  return services.length === 1 && typeof total === "number" ? total : undefined;
 }
 
 function field(from: unknown, name: string): unknown {

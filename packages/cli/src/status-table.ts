@@ -2,7 +2,7 @@
 import type { StatusRow } from "./status-report.ts";
 import { printable } from "./terminal.ts";
 
-const headings = ["SERVICE, INSTANCE", "TAG", "STATE", "CALLS/S", "ERRORS/S", "P50 MS", "P99 MS"];
+const headings = ["SERVICE, INSTANCE", "TAG", "STATE", "CALLS/S", "ERRORS/S", "P50 MS", "P99 MS", "IN FLIGHT"];
 /** The columns before this one are text, and the others numbers. */
 const firstNumber = 3;
 /** Most characters of one text, and most notes of one row, so that one peer cannot push the others off the screen. */
@@ -36,19 +36,31 @@ export function statusTable(rows: readonly StatusRow[], width: number = Number.P
 
 function cellsOf(row: StatusRow): string[] {
   const texts = [`  ${row.address}`, row.tag ?? "-", row.state ?? `(${row.registryState})`];
-  const numbers = row.problem === undefined ? [row.callsPerSecond, row.errorsPerSecond, row.p50Ms, row.p99Ms] : [];
-  return [
-    ...texts.map((text) => printable(text, limits.cellChars)),
-    ...numbers.map((value) => value?.toFixed(value < 100 ? 1 : 0) ?? "-"),
-  ];
+  const cells = texts.map((text) => printable(text, limits.cellChars));
+  if (row.problem !== undefined) return cells;
+  const figures = [row.callsPerSecond, row.errorsPerSecond, row.p50Ms, row.p99Ms].map(figure);
+  return [...cells, ...figures, row.inFlight?.toFixed(0) ?? "-"];
 }
 
-function notesOf({ problem, state, registryState, calls = [], ejections = [] }: StatusRow): string[] {
-  const notes = problem === undefined ? [] : [problem];
+function figure(value: number | undefined): string {
+  return value?.toFixed(value < 100 ? 1 : 0) ?? "-";
+}
+
+function refusalNotes({ refusedPerSecond = 0, incompatibleMethod, unknownMethodsPerSecond = 0 }: StatusRow): string[] {
+  const reason = incompatibleMethod === undefined ? "overloaded" : `incompatible contract for ${incompatibleMethod}`;
+  const notes = refusedPerSecond > 0 ? [`refused ${figure(refusedPerSecond)} calls/s: ${reason}`] : [];
+  if (unknownMethodsPerSecond > 0) notes.push(`refused ${figure(unknownMethodsPerSecond)} calls/s: unknown method`);
+  return notes;
+}
+
+function notesOf(row: StatusRow): string[] {
+  const { problem, state, registryState, weight, calls = [], ejections = [] } = row;
+  const notes = problem === undefined ? refusalNotes(row) : [problem];
   if (calls.length > 0) notes.push(`calls ${calls.join(", ")}`);
   // Clients follow the registry, so a disagreement explains where calls go.
   const expected = state === "serving" ? "up" : "draining";
-  if (state !== undefined && registryState !== expected) notes.push(`${registryState} in the registry`);
+  if (state !== undefined && (registryState ?? expected) !== expected) notes.push(`${registryState} in the registry`);
+  if (registryState === "up" && weight === 0) notes.push("weight 0 in the registry");
   for (const { target, address, reason = "no reason given", until } of ejections.slice(0, limits.notes)) {
     const end = until === undefined ? "" : ` until ${until.slice(11, 19)}Z`;
     notes.push(`ejected ${address} of ${target}${end}: ${reason}`);

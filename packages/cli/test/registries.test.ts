@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { gossipRegistry } from "pipit";
+import { nacosRegistry } from "pipit/registry/nacos";
+import { FakeNacos } from "../../registry/test/remote/fake-nacos.ts";
 import { isRegistry } from "../src/registries.ts";
 import { pipit } from "./pipit.ts";
 import { checkCommands, serveName } from "./registry-commands.ts";
@@ -11,6 +13,21 @@ test("every command finds its servers by gossip", async () => {
   await using _a = await serveName("a", registry);
   await using _b = await serveName("b", registry);
   await checkCommands(`gossip:127.0.0.1:${port}`);
+});
+
+test("every command finds servers that register in Nacos under another name", async (t) => {
+  const nacos = new FakeNacos();
+  const options = await nacos.listen();
+  t.after(() => nacos.close());
+  const registry = nacosRegistry({ ...options, names: () => "directory" });
+  await using _registry = { [Symbol.asyncDispose]: () => registry.close() };
+  await using _a = await serveName("a", registry);
+  await using _b = await serveName("b", registry);
+  const login = new URL(`http://${options.servers.join()}`);
+  // The command connects to the port 1,000 above the given one.
+  const address = `nacos:127.0.0.1:${Number(login.port) + options.grpcPortOffset - 1_000}`;
+  const environment = { PIPIT_REGISTRY_USER: options.user, PIPIT_REGISTRY_PASSWORD: options.password };
+  await checkCommands(address, ["--login-url", login.href], environment);
 });
 
 test("a host may have the name of a registry", () => {

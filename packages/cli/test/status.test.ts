@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type AddressInfo, createServer as createTcpServer } from "node:net";
 import { type TestContext, test } from "node:test";
+import { systemClock } from "@pipit/core";
 import {
   createClient,
   createServer,
@@ -10,6 +11,7 @@ import {
   type ServerOptions,
   service,
   string,
+  struct,
   unary,
 } from "pipit";
 import { roundRobin } from "pipit/balancer";
@@ -84,6 +86,36 @@ test("status reports tags, rates, latency, callees and ejections", async (t) => 
   assert.ok(leftMs > 300_000 && leftMs <= 600_000);
   assert.ok((rows.get("bad")?.errorsPerSecond ?? 0) > 0);
   assert.equal(rows.get("new")?.tag, "canary");
+});
+
+test("status tells hanging and refused calls from idleness, also without a registry", async (t) => {
+  t.mock.method(process, "emitWarning", () => {});
+  // Time stands still, so that no refusal is forgotten.
+  const clock = { ...systemClock, now: () => 0 };
+  const server = createServer({ id: "a", maxConcurrentCalls: 2, maxQueuedCalls: 0, clock });
+  server.handle(Quotes, { price: () => "1" }).handle(Orders, { place: () => new Promise<string>(() => {}) });
+  serveAdmin(server, { token });
+  const target = `127.0.0.1:${(await server.listen()).port}`;
+  const client = createClient({ target, defaults: { timeoutMs: 600_000 }, retries: false });
+  t.after(() => client.close({ graceMs: 0 }).then(() => server.close({ graceMs: 0 })));
+  const status = (...args: string[]) => pipit(["status", ...args, ...patient], "", operator);
+  assert.doesNotMatch((await status(`pipit://${target}`)).out, /refused/);
+
+  const Newer = service(Quotes.name, { price: unary(struct({ sku: string }), string), added: unary(string, string) });
+  await assert.rejects(client.service(Newer).price({ sku: "" }), { code: "failed_precondition" });
+  await assert.rejects(client.service(Newer).added(""), { code: "unimplemented" });
+  await assert.rejects(Promise.race([1, 2, 3].map(() => client.service(Orders).place(""))), /concurrency limit/);
+  const { out } = await status(`pipit://${target}`);
+  assert.match(out, /Orders\n.* 2 {2}refused [\d.]+ calls\/s: overloaded\n +refused [\d.]+ calls\/s: unknown method/);
+  assert.match(out, /Quotes\n.* 0 {2}refused [\d.]+ calls\/s: incompatible contract for price/);
+  const row = JSON.parse((await status(target, "Orders", "--json")).out) as StatusRow;
+  assert.deepEqual([row.id, row.address, row.inFlight, row.registryState], ["a", target, 2, undefined]);
+});
+
+test("an address without a scheme may still be a gossip member", async (t) => {
+  const { address, serve } = await startCluster(t);
+  await serve("a");
+  assert.match((await pipit(["status", address.replace("gossip:", ""), ...patient], "", operator)).out, /serving/);
 });
 
 test("an instance without a usable admin service gets a row that says so", async (t) => {
@@ -216,7 +248,7 @@ test("the token goes to another machine without TLS only with --allow-plaintext"
 
 test("the table fits 80 columns, and uses a wider terminal for notes", () => {
   const listed = { service: "example.Orders", id: "a", tag: undefined, registryState: "up" };
-  const rates = { callsPerSecond: 1204.2, errorsPerSecond: 0.25, p50Ms: 1.23, p99Ms: undefined };
+  const rates = { callsPerSecond: 1204.2, errorsPerSecond: 0.25, p50Ms: 1.23, p99Ms: undefined, inFlight: 3 };
   const ejection = {
     target: "example.Quotes",
     address: "10.0.0.7:50051",
@@ -235,13 +267,13 @@ test("the table fits 80 columns, and uses a wider terminal for notes", () => {
     { ...listed, address: "10.0.0.2:50051", tag: "canary", problem: "no admin service" },
   ];
   assert.deepEqual(statusTable(rows, 80), [
-    "SERVICE, INSTANCE  TAG     STATE    CALLS/S  ERRORS/S  P50 MS  P99 MS",
+    "SERVICE, INSTANCE  TAG     STATE    CALLS/S  ERRORS/S  P50 MS  P99 MS  IN FLIGHT",
     "example.Orders",
-    "  10.0.0.1:50051   -       serving     1204       0.3     1.2       -",
+    "  10.0.0.1:50051   -       serving     1204       0.3     1.2       -          3",
     "      calls example.Quotes",
     "      ejected 10.0.0.7:50051 of example.Quotes until 03:12:45Z:",
     "        consecutive_failures",
     "  10.0.0.2:50051   canary  (up)     no admin service",
   ]);
-  assert.match(statusTable(rows, 120)[2] ?? "", /- {2}calls example.Quotes$/);
+  assert.match(statusTable(rows, 120)[2] ?? "", /3 {2}calls example.Quotes$/);
 });

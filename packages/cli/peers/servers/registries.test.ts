@@ -96,6 +96,20 @@ test("Consul, with a token and TLS", { timeout }, async (t) => {
   assert.equal((await pipit(["instances", remote, "--allow-plaintext"], "", environment)).code, 0);
 });
 
+test("Consul, with servers that register under other names", { timeout }, async (t) => {
+  const consul = await startConsul();
+  t.after(() => consul.process.close());
+  const { SecretID: token } = await consul.createToken();
+  const registry = consulRegistry({ agent: `http://127.0.0.1:${consul.port}`, token, names: () => "directory" });
+  await using _registry = { [Symbol.asyncDispose]: () => registry.close() };
+  await using _a = await serveName("a", registry);
+  await using _b = await serveName("b", registry);
+  const [address, environment] = [`consul:127.0.0.1:${consul.port}`, { PIPIT_REGISTRY_TOKEN: token }];
+  await checkCommands(address, [], environment);
+  assert.match((await pipit(["instances", address], "", environment)).out, /"service":"directory"/);
+  assert.match((await pipit(["status", address, "directory"], "", environment)).out, /example\.Names/);
+});
+
 test("Kubernetes, with a token: an unready pod is listed, but not called", { timeout }, async (t) => {
   const [etcd, port] = [await startEtcd(), await freePort()];
   const server = createApiServer({ port, etcdPort: etcd.port, folder });
