@@ -8,6 +8,7 @@ import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { noSignals } from "../../../tooling/platform.ts";
 
 /* The demo as a user runs it: a command, its output, its exit code, and nothing left behind. */
 
@@ -146,7 +147,7 @@ test("a missing file, an empty file, a wrong plan and a wrong option end with on
   }
 });
 
-test("Ctrl-C leaves no process behind", async () => {
+test("Ctrl-C leaves no process behind", { skip: noSignals }, async () => {
   const run = start("--headless", "--seconds", "600");
   await run.said(/operators-1 serves/);
   run.child.kill("SIGINT");
@@ -156,7 +157,9 @@ test("Ctrl-C leaves no process behind", async () => {
   assert.deepEqual(pids.filter(isAlive), []);
 });
 
-test("it says what it does, one address is printed, its page and status are served, and Ctrl-C ends all", async (t) => {
+test("it says what it does, one address is printed, its page and status are served, and Ctrl-C ends all", {
+  skip: noSignals,
+}, async (t) => {
   const run = start();
   t.after(() => run.child.kill("SIGKILL"));
   await run.said(/Open http\S+/);
@@ -174,7 +177,9 @@ test("it says what it does, one address is printed, its page and status are serv
   await assert.rejects(fetch(url));
 });
 
-test("when the command itself is killed, no process is left behind, not even a frozen one, and no file", async () => {
+test("when the command itself is killed, no process is left behind, not even a frozen one, and no file", {
+  skip: noSignals,
+}, async () => {
   const folder = mkdtempSync(join(tmpdir(), "pipit-demo-test-"));
   const run = startWith({ TMPDIR: folder }, "--headless", "--seconds", "600");
   await run.said(/operators-1 serves/);
