@@ -41,6 +41,8 @@ export const sidebar: readonly Section[] = [
       ["Deployment", "docs/operations.md"],
       ["Timeouts, retries, load shedding", "docs/resilience.md"],
       ["Service discovery", "docs/discovery.md"],
+      ["Consul", "docs/consul.md"],
+      ["Nacos", "docs/nacos.md"],
       ["Load balancing", "docs/balancing.md"],
       ["Canary releases and routing", "docs/routing.md"],
       ["Traces and metrics", "docs/telemetry.md"],
