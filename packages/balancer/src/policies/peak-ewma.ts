@@ -15,6 +15,11 @@ import { TwoChoicesSelector } from "./two-choices.ts";
 const untimedMs = 5_000;
 const untimedFadeMs = 1_000;
 
+/** After this many consecutive failures, an endpoint is avoided like a distant one. */
+const brokenStreak = 3;
+/** Most pairs of endpoints that one pick draws in search of an endpoint that is not far slower than the last one. */
+const maxDraws = 4;
+
 /**
  * Power of two choices with peak EWMA latency, the client's default policy. Samples two random endpoints and picks the
  * lower latency × (calls in flight + 1) ÷ weight; similar latencies count as equal. Failures add a latency penalty, and
@@ -26,38 +31,46 @@ export function peakEwma<E extends Endpoint = Endpoint>(options?: BalancerOption
 }
 
 /**
- * Both random choices may be far away or failing. So their winner also competes with the latest fast winner, but only
- * if that backend is clearly faster. Among similar backends the two random choices alone decide, which prevents herding.
+ * Both random choices may be far away or failing. So while their winner is far slower than the previous winner, two
+ * more are drawn. Taking the previous winner at once would make calls herd on it.
  */
 class PeakEwmaSelector<E extends Endpoint> implements Selector<E> {
   readonly #twoChoices = new TwoChoicesSelector<E>(isBetter);
-  #fast: Backend<E> | undefined = undefined;
+  #previous: Backend<E> | undefined = undefined;
   #count = 0;
 
   rebuild(backends: readonly Backend<E>[]): void {
     this.#twoChoices.rebuild(backends);
-    this.#fast = undefined;
+    this.#previous = undefined;
     this.#count = backends.length;
   }
 
   select(criteria: PickCriteria<E>): Backend<E> | undefined {
-    const drawn = this.#twoChoices.select(criteria);
-    const fast = this.#fast;
-    if (this.#count <= 2 || drawn === undefined || drawn === fast || drawn.isProbeDue) return drawn;
-    if (fast !== undefined && isClearlyFaster(fast, drawn, criteria.pool) && criteria.admits(fast)) {
-      return isBetter(fast, drawn, criteria.pool) ? fast : drawn;
+    const { pool } = criteria;
+    const previous = this.#previous;
+    let best = this.#twoChoices.select(criteria);
+    if (best === undefined || this.#count <= 2) return best;
+    for (let draws = 1; !best.isProbeDue; draws += 1) {
+      if (previous === undefined || !isFarSlower(best, previous) || !criteria.admits(previous)) {
+        if (best.hasLatency) this.#previous = best;
+        break;
+      }
+      if (draws > maxDraws) break;
+      const next = (draws < maxDraws ? this.#twoChoices.select(criteria) : undefined) ?? previous;
+      if (next.isProbeDue || isBetter(next, best, pool)) best = next;
     }
-    if (drawn.hasLatency) this.#fast = drawn;
-    return drawn;
+    return best;
   }
 }
 
-function isClearlyFaster<E extends Endpoint>(one: Backend<E>, other: Backend<E>, pool: PoolCore<E>): boolean {
-  computeLatency(one, pool, 0);
-  computeLatency(other, pool, 1);
-  const oneMs = pool.costs[0] as number;
-  const otherMs = pool.costs[1] as number;
-  return oneMs < otherMs && !areSimilar(oneMs, otherMs);
+/**
+ * Whether `one` is slower than `other` even at its best. Queues, and a mix of quick and slow calls, make the latencies
+ * of equal backends differ widely, but not their shortest ones.
+ */
+function isFarSlower<E extends Endpoint>(one: Backend<E>, other: Backend<E>): boolean {
+  if (other.failureStreak > 0) return false;
+  if (one.failureStreak >= brokenStreak) return true;
+  return one.responseCount > 0 && one.shortestMs > other.latencyMs && !areSimilar(one.shortestMs, other.latencyMs);
 }
 
 function isBetter<E extends Endpoint>(one: Backend<E>, other: Backend<E>, pool: PoolCore<E>): boolean {

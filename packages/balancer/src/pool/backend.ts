@@ -53,6 +53,11 @@ export class Backend<E extends Endpoint> implements EndpointPick<E> {
   triedAtMs = 0;
   /** Latency of the most recent response. */
   lastResponseMs: number = Number.POSITIVE_INFINITY;
+  responseCount = 0;
+  /** The shortest latency of the recent responses, which shows how far away the backend is. */
+  shortestMs: number = Number.POSITIVE_INFINITY;
+  /** The shortest latency in the current window of responses. It replaces `shortestMs` when the window ends. */
+  windowShortestMs: number = Number.POSITIVE_INFINITY;
   /** Whether `latencyMs` is based on a single response. */
   hasSingleSample = false;
   /** Consecutive picks that the backend lost for being slow. After `probeInterval` of them, it gets a probe call. */

@@ -51,6 +51,9 @@ const unknownMs = 30;
 /** Weight of one latency sample in the moving average over all backends. */
 const sampleWeight = 1 / 16;
 
+/** A backend's shortest latency is that of its last one to two windows of this many responses. */
+const windowResponses = 128;
+
 /** Cap on the latency inferred from cancelled attempts, which doubles with each consecutive cancellation. */
 const maxDoubledMs = 5_000;
 
@@ -79,6 +82,7 @@ export class LatencyEstimator {
     const responseMs = clamp(elapsedMs);
     const sampleMs = Math.min(responseMs, backend.lastResponseMs);
     backend.lastResponseMs = responseMs;
+    recordShortest(backend, responseMs);
     this.typicalMs += (sampleMs - this.typicalMs) * sampleWeight;
     backend.failureStreak = 0;
     backend.boundStreak = 0;
@@ -147,6 +151,15 @@ export class LatencyEstimator {
 /** Whether the difference between two latencies is within noise. */
 export function areSimilar(oneMs: number, otherMs: number): boolean {
   return oneMs <= (otherMs + similarMs) * similarFactor && otherMs <= (oneMs + similarMs) * similarFactor;
+}
+
+function recordShortest<E extends Endpoint>(backend: Backend<E>, responseMs: number): void {
+  backend.shortestMs = Math.min(backend.shortestMs, responseMs);
+  backend.windowShortestMs = Math.min(backend.windowShortestMs, responseMs);
+  backend.responseCount += 1;
+  if (backend.responseCount % windowResponses !== 0) return;
+  backend.shortestMs = backend.windowShortestMs;
+  backend.windowShortestMs = Number.POSITIVE_INFINITY;
 }
 
 function setEstimate<E extends Endpoint>(backend: Backend<E>, latencyMs: number, nowMs: number): void {

@@ -52,6 +52,7 @@ export const goals: Readonly<Record<string, Goal>> = {
   "Equal servers get equal shares": equalShares,
   "One of ten is 10× slow": oneIsSlow,
   "One of ten is 10× slow, and calls are hedged": hedgedSlow,
+  "Seven of ten are far away": mostAreFar,
   "All are even, at 70 % load": allAreEven,
   "One of ten fails in 0.5 ms": oneFails,
   "One of ten never answers": oneIsSilent,
@@ -174,6 +175,26 @@ function hedgedSlow(effort: Effort): Row[] {
     percent("peak ewma, share of the slow one", told, "≤ 0.3 %", told <= 0.003),
     percent("control: cancelled attempts not reported", untold, "≥ 3 %", untold >= 0.03),
   ];
+}
+
+/** The three near replicas can take all calls, at 70 % load. Clients that herded on one of them would overload it. */
+function mostAreFar(effort: Effort): Row[] {
+  const replicas = fleet(single).map((each, index) => (index < 3 ? each : { ...each, ...unqueued, meanMs: 150 }));
+  const rest = { replicas, callsPerSecond: 600, warmUpMs: 30_000, endMs: 60_000 };
+  const farShare = (reports: readonly Report[]) =>
+    mean(reports.map((report) => 1 - report.shareOf(0) - report.shareOf(1) - report.shareOf(2)));
+  const median = (reports: readonly Report[]) => mean(reports.map((report) => report.p50));
+  const least = farShare(runs(effort, "least request", rest));
+  const rows = [1, 30].flatMap((clientCount) => {
+    const reports = runs(effort, "peak ewma", { ...rest, clientCount });
+    const nearOnly = runs(effort, "least request", { ...rest, clientCount, replicas: replicas.slice(0, 3) });
+    const [far, ratio] = [farShare(reports), median(reports) / median(nearOnly)];
+    return [
+      percent(`${clientCount} clients: share of the far ones`, far, "< 5 %", far < 0.05),
+      row(`${clientCount} clients: p50 ÷ least request's with only the near ones`, ratio, "≤ 1.5", ratio <= 1.5),
+    ];
+  });
+  return [...rows, percent("control: least request, share of the far ones", least, "≥ 30 %", least >= 0.3)];
 }
 
 function allAreEven(effort: Effort): Row[] {
