@@ -22,6 +22,7 @@ export const sidebar: readonly Section[] = [
       ["Schemas and validation", "docs/schemas.md"],
       ["Streaming", "docs/streaming.md"],
       ["Error handling", "docs/errors.md"],
+      ["Calling other services", "docs/calling-services.md"],
       ["Middleware", "docs/middleware.md"],
       ["Testing", "docs/testing.md"],
       ["Recipes", "docs/recipes.md"],
