@@ -35,6 +35,14 @@ export { authenticatePeer } from "./port/authenticate-peer.ts";
 export { detectForeignProtocol, httpAnswer, probeStatus, tlsAlert } from "./port/foreign-protocols.ts";
 export { BaseServerConnection, serverClosing } from "./lifecycle/server-connection.ts";
 export {
+  type FailureHeaders,
+  fieldOf,
+  neverRetryMs,
+  noMethodText,
+  parseFailureHeaders,
+  pushbackHeader,
+} from "./messages/failure-headers.ts";
+export {
   assertMetadataSize,
   type CallHeaders,
   formatHandled,

@@ -11,7 +11,7 @@ export {
 } from "./contract/call-context.ts";
 export { assertContract, maxDeclaredErrors, type OptionalUser } from "./contract/contract.ts";
 export { beginDecoding, decodedBytesSoFar, endDecoding, tooLargeError } from "./contract/decoded-size.ts";
-export { assertIdempotencyKey } from "./contract/idempotency-key.ts";
+export { assertIdempotencyKey, idempotencyKeyOf } from "./contract/idempotency-key.ts";
 export { assertMethodNames, withPolicy } from "./contract/method-policy.ts";
 export { asReceived } from "./contract/message-bytes.ts";
 export {
@@ -29,7 +29,7 @@ export { methodPath } from "./contract/method-kind.ts";
 export { checkedTag, parseTag } from "./contract/routing-tag.ts";
 export { describeIssues, type Validator, validatorOf } from "./contract/validator.ts";
 export { badRequestOf, issuesDetail, maxIssuesInMessage } from "./errors/validation-issues.ts";
-export { codeOfHttpStatus } from "./errors/code.ts";
+export { httpStatusError } from "./errors/http-status-error.ts";
 export { type Aead, aeadTagBytes, checkKeys, type PacketKey } from "./crypto/aead.ts";
 export { nodeAead } from "./crypto/node-aead.ts";
 export { ReplayWindow } from "./crypto/replay-window.ts";

@@ -14,7 +14,7 @@ export { ProtoFormats } from "./proto-formats.ts";
 export { CompressionQueue } from "./rules/compression-queue.ts";
 export { fieldOf } from "./rules/header-fields.ts";
 export { fieldsToMetadata, metadataToFields } from "./rules/metadata.ts";
-export { codeOfHttpStatus, statusToFields } from "./rules/status.ts";
+export { statusToFields } from "./rules/status.ts";
 export { encodeStatusDetails } from "./rules/status-details.ts";
 export { parseTimeout } from "./rules/timeout.ts";
 export { allDetails } from "./server/error-status.ts";

@@ -146,7 +146,7 @@ test("errors of servers, proxies and the network get their codes", async () => {
   const html = (status: number) => () => new Response("<p>", { status, headers: { "content-type": "text/html" } });
   const cases: [() => Response | Promise<Response>, object][] = [
     [json(404, gone), { code: "not_found", error: "gone", data: { id: 7n }, serverMessage: "Gone", handled: "maybe" }],
-    [json(404, { ...gone, details: [{ type: "pipit.error.gone", value: "e30" }] }), { code: "internal" }],
+    [json(404, { ...gone, details: [{ type: "pipit.error.gone", value: "e30" }] }), { code: "not_found" }],
     [json(503, { code: "unavailable" }, refused), { code: "unavailable", handled: "no", retryAfterMs: 250 }],
     [json(499, { code: "canceled" }), { code: "cancelled" }],
     [json(401, null), { code: "unauthenticated" }],

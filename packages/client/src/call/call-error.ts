@@ -89,6 +89,6 @@ export function parentEnded(reason: unknown): RpcError {
 /** The error of a call that cannot start, because the client is closed or the deadline has passed. */
 export function notStarted(isClosed: boolean): RpcError {
   return isClosed
-    ? new RpcError("unavailable", "The client is closed", { handled: "no" })
+    ? new RpcError("unavailable", "The client is closed", { handled: "no", raisedBy: "closed client" })
     : new RpcError("deadline_exceeded", "The deadline passed before the call was sent", { handled: "no" });
 }

@@ -10,10 +10,10 @@ import {
   RpcError,
   type ServerIdentity,
 } from "@pipit/core";
-import { assertIdempotencyKey, orEmptyStruct, untraced } from "@pipit/core/internal";
+import { assertIdempotencyKey, idempotencyKeyOf, orEmptyStruct, untraced } from "@pipit/core/internal";
 import type { Route, RoutePick } from "../endpoints/route.ts";
 import type { Waiter, WaitQueue } from "../endpoints/waiters.ts";
-import { checkOptionsOfCall, criticalityOf, idempotencyKeyOf, metadataOf } from "../options/call-options.ts";
+import { checkOptionsOfCall, criticalityOf, metadataOf } from "../options/call-options.ts";
 import { budgetForNestedCall, budgetForServer } from "../policies/retry-budget.ts";
 import { type ErrorKind, errorKindOf, resultOf } from "../policies/retry-policy.ts";
 import type { ClientCall } from "./client-call.ts";

@@ -1,4 +1,5 @@
-import { type Metadata, RpcError } from "@pipit/core";
+import { isRpcError, type Metadata, RpcError } from "@pipit/core";
+import { messageOf } from "@pipit/core/internal";
 import { type WaitQueue, waitTimedOut } from "../endpoints/waiters.ts";
 import type { Dispatcher } from "./dispatcher.ts";
 
@@ -67,9 +68,14 @@ export function credentialsWait(
   awaitingCredentials.add(dispatcher);
   credentials.then(
     (secrets) => void (dispatcher.isOver || onEnd(secrets)),
-    (error: unknown) => dispatcher.fail(RpcError.from(error, "unauthenticated")),
+    (error: unknown) => dispatcher.fail(credentialsError(error)),
   );
   return { queue: { awaited: "its credentials" }, stop: () => void awaitingCredentials.delete(dispatcher) };
+}
+
+function credentialsError(cause: unknown): RpcError {
+  if (isRpcError(cause)) return cause;
+  return new RpcError("unauthenticated", messageOf(cause), { cause, raisedBy: "credentials" });
 }
 
 /** The error of a call whose time is up, with the reason for its dispatcher's wait. */

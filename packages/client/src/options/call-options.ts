@@ -114,16 +114,6 @@ export function metadataOf(options: CallOptions): Metadata | undefined {
   return copy;
 }
 
-/** The option `idempotencyKey` as a string. JavaScript callers may pass a number, an id object, or `null` for none. */
-export function idempotencyKeyOf(options: CallOptions): string | undefined {
-  const key: { toString(): string } | null | undefined = options.idempotencyKey;
-  if (typeof key === "string") return key;
-  const text = key?.toString();
-  // All plain objects, and all promises, would map to the same key.
-  if (text?.startsWith("[object ") !== true) return text;
-  throw new TypeError(`Option idempotencyKey: expected a string, got ${describeValue(key)}`);
-}
-
 /** Merges call options, with `over` taking precedence. Metadata is merged by name. */
 export function mergeOptions(under: CallOptions | undefined, over: CallOptions | undefined): CallOptions | undefined {
   if (under === undefined || over === undefined) return over ?? under;

@@ -30,7 +30,8 @@ export interface ResumeOptions {
   readonly backoff?: BackoffOptions | undefined;
   /**
    * Whether to call again after an error. `failures` counts those since the last item, from 1. Default: without limit, after
-   * `unavailable`, `deadline_exceeded`, and `resource_exhausted` with `retryAfterMs`; never after a declared error.
+   * `unavailable`, `deadline_exceeded`, `resource_exhausted` with `retryAfterMs`, and a proxy's 5xx page; five times in a
+   * row if the client's function `headers` or `credentials` fails; never after a declared error.
    */
   readonly shouldRestart?: ((error: RpcError, failures: number) => boolean) | undefined;
   /** Called before each delay, for example to show that the page is reconnecting. */
@@ -43,6 +44,9 @@ export interface ResumeOptions {
 
 /** With a `retryAfterMs` of this or more, a server asks not to be called again. */
 const neverMs = 2 ** 31;
+
+/** A token endpoint may be down for a moment, but a function that keeps failing probably means that the user has logged out. */
+const maxCredentialFailures = 5;
 
 /**
  * Reads a server stream, and restarts it with backoff when the connection fails. Works with any client. The handler
@@ -62,7 +66,7 @@ export function resumeStream<Req, Item, Options extends { readonly signal?: Abor
   const {
     signal,
     backoff: givenBackoff = {},
-    shouldRestart = isTransient,
+    shouldRestart = defaultPolicy(),
     onRestart,
     clock = systemClock,
     random = systemRandom,
@@ -98,7 +102,8 @@ export function resumeStream<Req, Item, Options extends { readonly signal?: Abor
           return;
         } catch (error) {
           if (hasLeft) return;
-          if (controller.signal.aborted || parent?.aborted || !isRpcError(error) || isClientClosed(error)) throw error;
+          if (controller.signal.aborted || parent?.aborted || !isRpcError(error)) throw error;
+          if (error.raisedBy === "closed client") throw error;
           if (!syncResult("shouldRestart", shouldRestart(error, ++failures))) throw error;
           const { retryAfterMs = 0 } = error;
           // A quiet stream may have worked for hours without an item.
@@ -121,15 +126,22 @@ export function resumeStream<Req, Item, Options extends { readonly signal?: Abor
   return Object.assign(items, { return: () => ((hasLeft = true), controller.abort(), leave(undefined)) });
 }
 
-function isTransient({ code, error, retryAfterMs }: RpcError): boolean {
-  if (error !== undefined || (retryAfterMs ?? 0) >= neverMs) return false;
-  if (code === "resource_exhausted") return retryAfterMs !== undefined;
-  return code === "unavailable" || code === "deadline_exceeded";
+/** Creates the default `shouldRestart` of one stream. */
+function defaultPolicy(): (error: RpcError, failures: number) => boolean {
+  let credentialFailures = 0;
+  return (error, failures) => {
+    const lacksCredentials = error.raisedBy === "credentials";
+    if (failures === 1 || !lacksCredentials) credentialFailures = 0;
+    if (!lacksCredentials) return isTransient(error);
+    // A function that gets its token by a call says exactly why it failed.
+    return isRpcError(error.cause) ? isTransient(error.cause) : ++credentialFailures <= maxCredentialFailures;
+  };
 }
 
-/** A closed client fails its calls with `unavailable`, for good. */
-function isClientClosed({ serverMessage, message }: RpcError): boolean {
-  return serverMessage === undefined && message.includes("The client is closed");
+function isTransient({ code, error, retryAfterMs, raisedBy }: RpcError): boolean {
+  if (error !== undefined || (retryAfterMs ?? 0) >= neverMs) return false;
+  if (code === "resource_exhausted") return retryAfterMs !== undefined;
+  return code === "unavailable" || code === "deadline_exceeded" || raisedBy === "failing proxy";
 }
 
 /** Resolves after the delay, or as soon as a signal aborts. */

@@ -14,6 +14,7 @@ import {
   service,
   u32,
 } from "pipit";
+import { createLocalClient, httpHandler } from "pipit/http";
 import { createTransport, fakeClock, seededRandom, simulatedNetwork } from "pipit/testing";
 import { overEveryTransport } from "../support/every-transport.ts";
 
@@ -181,4 +182,26 @@ test("an invalid backoff is rejected at once", () => {
   assert.throws(() => resumeStream(watch, after, { backoff: { baseMs: 0 } }), /backoff\.baseMs/);
   assert.throws(() => resumeStream(watch, after, { backoff: { jitter: 20 } }), /backoff\.jitter/);
   assert.throws(() => resumeStream(watch, after, { backoff: { base: 1 } as never }), /no option "base"/);
+});
+
+test("a token function that fails is tried again, five times in a row, unless it rejects the user", async () => {
+  await using server = createServer().handle(Feed, { watch: () => [1] });
+  let errors: Error[] = [];
+  const token = (): Promise<{}> => (errors.length > 0 ? Promise.reject(errors.pop()) : Promise.resolve({}));
+  const target = `127.0.0.1:${(await server.listen()).port}`;
+  await using client = createClient({ target, credentials: { metadata: token } });
+  for (const { watch } of [createLocalClient(Feed, httpHandler(server), { headers: token }), client.service(Feed)]) {
+    const afterFailing = (count: number, error: Error): Promise<number[]> => {
+      errors = new Array<Error>(count).fill(error);
+      return all(resumeStream(watch, after, { backoff: { baseMs: 1 } }));
+    };
+    assert.deepEqual(await afterFailing(5, new Error("Offline")), [1]);
+    assert.deepEqual(await afterFailing(7, new RpcError("unavailable", "Offline")), [1]);
+    await assert.rejects(afterFailing(6, new Error("Offline")), { code: "unauthenticated" });
+    await assert.rejects(afterFailing(1, new RpcError("unauthenticated", "Logged out")), { code: "unauthenticated" });
+  }
+});
+
+test("an error that only quotes a closed client does not end the stream", async () => {
+  assert.deepEqual((await scripted([new RpcError("unavailable", "The client is closed"), 1])).outcome, [1]);
 });

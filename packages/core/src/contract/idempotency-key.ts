@@ -1,4 +1,6 @@
 import { RpcError } from "../errors/rpc-error.ts";
+import { describeValue } from "../support/check-options.ts";
+import type { CallOptions } from "./call-options.ts";
 
 /** Longest idempotency key on any protocol, in bytes of UTF-8. */
 const maxKeyBytes = 256;
@@ -18,6 +20,16 @@ export function assertIdempotencyKey(key: string): void {
   if (key.length * 3 <= maxKeyBytes) return;
   const { length } = new TextEncoder().encode(key);
   if (length > maxKeyBytes) throw invalid(`Idempotency key of ${length} bytes: at most ${maxKeyBytes} are allowed`);
+}
+
+/** The option `idempotencyKey` as a string. JavaScript callers may pass a number, an id object, or `null` for none. */
+export function idempotencyKeyOf(options: CallOptions): string | undefined {
+  const key: { toString(): string } | null | undefined = options.idempotencyKey;
+  if (typeof key === "string") return key;
+  const text = key?.toString();
+  // All plain objects, and all promises, would map to the same key.
+  if (text?.startsWith("[object ") !== true) return text;
+  throw new TypeError(`Option idempotencyKey: expected a string, got ${describeValue(key)}`);
 }
 
 function invalid(message: string): RpcError {

@@ -1,20 +1,25 @@
-import { type Handled, Metadata, type OutgoingCall, RpcError } from "@pipit/core";
+import { Metadata, type OutgoingCall, RpcError } from "@pipit/core";
 import {
   assertMetadataSize,
   type CallHeaders,
+  type FailureHeaders,
   formatHandled,
+  neverRetryMs,
   parseCount,
   parseCriticality,
-  parseHandled,
+  parseFailureHeaders,
   parseRetryBudget,
   parseTraceparent,
   PipitHeader,
+  pushbackHeader,
 } from "@pipit/connection/unstable";
 import { isFieldValue } from "../http2/headers.ts";
 import { fieldOverheadBytes } from "../http2/hpack-decoder.ts";
 import { fieldOf } from "../rules/header-fields.ts";
 import { fieldsToMetadata, metadataToFields } from "../rules/metadata.ts";
 import type { ConnectionContext } from "./connection-context.ts";
+
+export { noMethodText } from "@pipit/connection/unstable";
 
 /*
  * Maps Pipit's call fields to gRPC headers and trailers, which third-party peers ignore. Default values are omitted, so
@@ -24,12 +29,7 @@ import type { ConnectionContext } from "./connection-context.ts";
 const field = {
   attempt: "grpc-previous-rpc-attempts",
   traceparent: "traceparent",
-  /** Milliseconds to wait before a retry. */
-  pushback: "grpc-retry-pushback-ms",
 } as const;
-
-/** The `retryAfterMs` of an error that must not be retried. */
-const never = Number.MAX_SAFE_INTEGER;
 
 /** The `user-agent` of Pipit clients. */
 export const userAgent = "pipit";
@@ -168,14 +168,6 @@ export function replyFields(trailers: Metadata | undefined, retriesUsed: number)
   return fields;
 }
 
-/**
- * The `grpc-message` for an unknown method. Clients treat this exact text, with the path that they called, as proof
- * that no handler ran, so it must not change.
- */
-export function noMethodText(path: string): string {
-  return `No method ${path} here`;
-}
-
 /** Builds a failed call's trailers other than the status: metadata, retries used, pushback, and if the handler ran. */
 export function failureFields(
   error: RpcError,
@@ -191,32 +183,21 @@ export function failureFields(
   if (isPipitClient && error.raisedBy === "nested call") fields.push(PipitHeader.nestedFailure, "1");
   const { retryAfterMs } = error;
   if (retryAfterMs !== undefined)
-    fields.push(field.pushback, String(retryAfterMs < never ? Math.ceil(retryAfterMs) : -1));
+    fields.push(pushbackHeader, String(retryAfterMs < neverRetryMs ? Math.ceil(retryAfterMs) : -1));
   return fields;
 }
 
 /** The parsed trailers of a call, other than its status. */
-export interface EndFields {
+export interface EndFields extends FailureHeaders {
   readonly metadata: Metadata | undefined;
   readonly retriesUsed: number;
-  readonly handled: Handled | undefined;
-  readonly isRefused: boolean;
-  readonly retryAfterMs: number | undefined;
   readonly errorName: string | undefined;
-  readonly raisedBy?: "nested call" | undefined;
 }
 
 export function readEndFields(fields: readonly string[]): EndFields {
-  const handled = fieldOf(fields, PipitHeader.handled);
-  const pushback = fieldOf(fields, field.pushback);
-  return {
-    metadata: fieldsToMetadata(fields),
-    retriesUsed: parseCount(fieldOf(fields, PipitHeader.retriesUsed), 0),
-    handled: parseHandled(handled),
-    isRefused: handled === "refused",
-    errorName: fieldOf(fields, errorNameField),
-    raisedBy: fieldOf(fields, PipitHeader.nestedFailure) === "1" ? "nested call" : undefined,
-    // A negative or malformed pushback forbids retries (gRFC A6), so it becomes longer than any call.
-    retryAfterMs: pushback === undefined ? undefined : parseCount(pushback, never),
-  };
+  const { handled, isRefused, raisedBy, retryAfterMs } = parseFailureHeaders(fields);
+  const metadata = fieldsToMetadata(fields);
+  const retriesUsed = parseCount(fieldOf(fields, PipitHeader.retriesUsed), 0);
+  const errorName = fieldOf(fields, errorNameField);
+  return { metadata, retriesUsed, handled, isRefused, errorName, raisedBy, retryAfterMs };
 }

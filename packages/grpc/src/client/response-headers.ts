@@ -1,9 +1,9 @@
 import { type Metadata, RpcError } from "@pipit/core";
+import { httpStatusError } from "@pipit/core/internal";
 import type { ResponseHeaders } from "../http2/headers.ts";
 import { fieldOf } from "../rules/header-fields.ts";
 import { unsupportedFormat } from "../rules/message-format.ts";
 import { fieldsToMetadata } from "../rules/metadata.ts";
-import { codeOfHttpStatus } from "../rules/status.ts";
 
 /** Content types with gRPC's framing. Dubbo's Triple specification adds a type for wrapped Java values. */
 const framed = /^application\/(?:grpc|triple\+wrapper)(?:$|[+;])/i;
@@ -19,7 +19,7 @@ export function effectOf({ status, fields, isTruncated }: ResponseHeaders): Head
   // Some minimal servers send no content-type.
   if (status !== 200 || (type !== undefined && !framed.test(type))) {
     const what = `HTTP status ${status}${type === undefined ? "" : `, ${type}`}`;
-    return new RpcError(codeOfHttpStatus(status), `The response is not from a gRPC server: ${what}`);
+    return httpStatusError(status, `The response is not from a gRPC server: ${what}`);
   }
   const unsupported = unsupportedFormat(fields);
   if (unsupported !== undefined) return new RpcError("internal", unsupported);

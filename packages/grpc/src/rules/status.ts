@@ -49,5 +49,3 @@ export function cutMessage(text: string, maxBytes: number = maxTextBytes): strin
   const isInsidePair = /[\ud800-\udbff]$/.test(text.slice(0, end));
   return `${text.slice(0, isInsidePair ? end - 1 : end)}…`;
 }
-
-export { codeOfHttpStatus } from "@pipit/core/internal";

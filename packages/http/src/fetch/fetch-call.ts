@@ -1,61 +1,51 @@
-import { jsonVariants, withFiles } from "@pipit/codec/internal";
-import { parseCount, parseHandled, PipitHeader } from "@pipit/connection/unstable";
+import { jsonVariants } from "@pipit/codec/internal";
+import { parseFailureHeaders } from "@pipit/connection/unstable";
 import {
   type Code,
+  type ErrorDetail,
   type Handled,
   isRpcError,
-  Metadata,
+  type Metadata,
   type Method,
   RpcError,
   systemClock,
-  systemRandom,
 } from "@pipit/core";
 import {
-  assertIdempotencyKey,
+  afterReads,
   callListener,
   checkedPositive,
   checkOptions,
-  codeOfHttpStatus,
-  isPrintableError,
   messageOf,
   methodPath,
   type OptionNames,
-  orEmptyStruct,
   parseWithinLimit,
   startPeerTimeout,
-  toHex,
 } from "@pipit/core/internal";
-import { codeFromName } from "../rules/codes.ts";
-import { EnvelopeFlag, envelopePrefixBytes, toEnvelope } from "../rules/envelope.ts";
-import {
-  type ConnectStatus,
-  declaredErrorType,
-  errorFromJson,
-  parseEndStream,
-  parseJson,
-  typeUrlPrefix,
-} from "../rules/errors.ts";
-import { filesMediaType, toFilesBody } from "../rules/files.ts";
-import { ConnectHeader, connectMediaType, formatTimeoutMs, mediaTypeOf, parseRetryAfterMs } from "../rules/headers.ts";
+import { EnvelopeFlag, envelopePrefixBytes } from "../rules/envelope.ts";
+import { declaredErrorType, parseEndStream, parseJson } from "../rules/errors.ts";
+import { ConnectHeader, connectMediaType, formatTimeoutMs, mediaTypeOf } from "../rules/headers.ts";
 import {
   hasParameter,
-  heartbeatHeader,
-  heartbeatMediaType,
   heartbeatParameter,
   heartbeatTimeoutMs,
   heartbeatTimeoutText,
   lateMetadataParameter,
 } from "../rules/heartbeats.ts";
-import { appendMetadata, metadataOf, splitTrailers } from "../rules/metadata.ts";
+import { metadataOf, splitTrailers } from "../rules/metadata.ts";
 import {
-  hasUntypedMessages,
-  parseTypedParameter,
-  stringifyRequest,
-  toHttpRequest,
-  typedParameter,
-} from "../rules/typed-json.ts";
+  type FailedCall,
+  foreignError,
+  type HttpResponse,
+  isConnectMediaType,
+  readErrorBody,
+  type ReportedStatus,
+  serverFailure,
+} from "../rules/responses.ts";
+import { parseTypedParameter } from "../rules/typed-json.ts";
 import { bodyReader, type ReadBytes } from "./body-reader.ts";
-import type { FetchCallOptions, FetchSettings, HeaderValues } from "./options.ts";
+import { assertSize, isControlFlow, networkError } from "./failures.ts";
+import type { FetchCallOptions, FetchSettings } from "./options.ts";
+import { encodeRequest, type FetchRequest } from "./request.ts";
 
 const optionNames: OptionNames<FetchCallOptions> = {
   timeoutMs: 1,
@@ -72,12 +62,6 @@ const minErrorLimitBytes = 256 * 1024;
 /** The waits before a call that a draining server refused is repeated, in ms. The second outlasts the shutdown. */
 const repeatDelaysMs = [100, 1200];
 
-/** Headers of an incoming request that describe its connection, its body or its call, and must not be passed on. */
-const notForwarded =
-  /^(?:host|connection|keep-alive|te|upgrade|expect|transfer-encoding|(?:content|connect|pipit)-.*)$/;
-
-type Body = Uint8Array<ArrayBuffer> | Blob;
-
 /** One call over `fetch`: https://connectrpc.com/docs/protocol */
 export class FetchCall {
   readonly #method: Method;
@@ -88,8 +72,7 @@ export class FetchCall {
   #failure: RpcError | undefined;
   /** When each request was sent, on the clock. */
   readonly #sentAtMs: number[] = [];
-  /** The files in the request. */
-  readonly #files: Blob[] = [];
+  #hasFiles = false;
   #isAbandoned = false;
   #handled: Handled = "no";
   #metadata: Metadata | undefined;
@@ -142,11 +125,12 @@ export class FetchCall {
     const expire = (): void => this.#abort("deadline_exceeded", `Deadline exceeded after ${timeoutMs} ms`);
     if (options.signal?.aborted) cancel();
     options.signal?.addEventListener("abort", cancel);
-    const stopTimer = timeoutMs < Infinity ? systemClock.after(timeoutMs, expire) : undefined;
+    // After a stall of this process, a reply that has arrived in time may still be unread.
+    const stopTimer = timeoutMs < Infinity ? afterReads(systemClock, timeoutMs, expire, {}) : undefined;
     let error: RpcError | undefined;
     let isComplete = false;
     try {
-      const response = await this.#race(this.#send(request, isStream, startMs + timeoutMs));
+      const response = await this.#race(this.#send(request, startMs + timeoutMs));
       const reply = yield* this.#receive(response, isStream);
       isComplete = true;
       return reply;
@@ -163,12 +147,15 @@ export class FetchCall {
     throw error as RpcError;
   }
 
-  async #send(request: unknown, isStream: boolean, deadlineMs: number): Promise<Response> {
-    const { headers, body } = await this.#prepare(request, isStream);
+  async #send(request: unknown, deadlineMs: number): Promise<Response> {
+    this.#throwIfFailed();
+    const encoded = await encodeRequest(this.#method, request, this.#settings, this.#options);
+    this.#hasFiles = !ArrayBuffer.isView(encoded.body);
     for (let repeats = 0; ; repeats++) {
-      const response = await this.#post(headers, body, deadlineMs).catch((error: unknown) => {
-        // The server that refused the call was the only one, and has stopped listening.
-        if (repeats > 0 && (error as { cause?: { code?: unknown } })?.cause?.code === "ECONNREFUSED")
+      const response = await this.#post(encoded, deadlineMs).catch((error: unknown) => {
+        // A custom `fetch` may have made earlier attempts. A server that has just refused the call has stopped listening.
+        const isConclusive = this.#settings.fetch === undefined || repeats > 0;
+        if (isConclusive && (error as { cause?: { code?: unknown } })?.cause?.code === "ECONNREFUSED")
           this.#handled = "no";
         throw error;
       });
@@ -186,58 +173,7 @@ export class FetchCall {
     }
   }
 
-  async #prepare(request: unknown, isStream: boolean): Promise<{ headers: Headers; body: Body }> {
-    const method = this.#method;
-    const { headers: common } = this.#settings;
-    const { metadata, idempotencyKey } = this.#options;
-    this.#throwIfFailed();
-    const headers = new Headers();
-    let message: Uint8Array<ArrayBuffer>;
-    try {
-      const stringify = (): string => stringifyRequest(method.request, orEmptyStruct(request, method.request));
-      message = new TextEncoder().encode(withFiles(this.#files, stringify));
-      // Only `Headers` has `forEach`. Next.js wraps it in a proxy, and a polyfill has its own class.
-      const isHeaders = typeof (metadata as Partial<Headers> | undefined)?.forEach === "function";
-      const forwarded = isHeaders && (Object.fromEntries(entriesOf(metadata as Headers)) as Record<string, string>);
-      appendMetadata(headers, new Metadata(forwarded || metadata));
-      if (method.idempotency === "once") {
-        // Browsers resend a request if a reused connection fails, so every call needs a key.
-        const key = idempotencyKey ?? toHex(systemRandom.bytes(16));
-        assertIdempotencyKey(key);
-        headers.set(PipitHeader.idempotencyKey, key);
-      }
-    } catch (cause) {
-      throw new RpcError("invalid_argument", messageOf(cause), { cause });
-    }
-    let contentType = connectMediaType("json", isStream);
-    const blob = this.#files.length > 0 ? toFilesBody(message, this.#files, isStream) : undefined;
-    if (blob) contentType = filesMediaType(isStream) + typedParameter;
-    else if (hasUntypedMessages(method)) [contentType, message] = toHttpRequest(message, contentType);
-    assertSize("Request", blob?.size ?? message.length, this.#settings.maxMessageBytes);
-    try {
-      for (const [name, value] of entriesOf((typeof common === "function" ? await common() : common) ?? {}))
-        if (value !== undefined && !headers.has(name)) headers.set(name, value);
-    } catch (cause) {
-      if (isControlFlow(cause)) throw cause;
-      // The message of `cause` may quote a token.
-      throw new RpcError("unauthenticated", "Option headers failed, or gave an invalid header", { cause });
-    }
-    headers.set("content-type", contentType);
-    headers.set(ConnectHeader.version, "1");
-    headers.set(ConnectHeader.dialect, "contract");
-    if (isStream) {
-      const { location, navigator } = globalThis as { location?: object; navigator?: { product?: string } };
-      // A cookie jar reads only response headers, so a heartbeat must not send those before the handler does.
-      const mayStoreCookies = this.#settings.fetch !== undefined || navigator?.product === "ReactNative";
-      // Only pages and their workers have a location, and are subject to CORS.
-      if (location === undefined) headers.set(heartbeatHeader, mayStoreCookies ? "wait" : "1");
-      else headers.set("accept", `${headers.get("accept") ?? "*/*"}, ${heartbeatMediaType}`);
-    }
-    return { headers, body: blob ?? (isStream ? toEnvelope(0, message) : message) };
-  }
-
-  async #post(headers: Headers, body: Body, deadlineMs: number): Promise<Response> {
-    const method = this.#method;
+  async #post({ headers, body }: FetchRequest, deadlineMs: number): Promise<Response> {
     const { url, credentials, fetch = globalThis.fetch } = this.#settings;
     this.#throwIfFailed();
     const remainingMs = deadlineMs - systemClock.now();
@@ -246,7 +182,7 @@ export class FetchCall {
     if (timeout !== undefined) headers.set(ConnectHeader.timeout, timeout);
     this.#sentAtMs.push(systemClock.now());
     this.#handled = "maybe";
-    return fetch(`${url}/${encodeURIComponent(method.service)}/${encodeURIComponent(method.name)}`, {
+    return fetch(url + pathOf(this.#method), {
       method: "POST",
       headers,
       body,
@@ -274,41 +210,44 @@ export class FetchCall {
     const mediaType = mediaTypeOf(contentType);
     if (status !== 200) {
       const body = mediaType === "application/json" ? await read(maxErrorBytes + 1) : new Uint8Array();
-      const json = parseJson(body);
-      const code = codeOfHttpStatus(status);
-      const retryAfterMs = parseRetryAfterMs(response.headers.get("retry-after"));
-      if (json !== undefined) {
-        let failure = errorFromJson(json, code);
-        if (status === 415 && this.#files.length > 0)
-          failure = { ...failure, message: `The server may be too old for files: ${failure.message}` };
-        // Without a code of Connect, the error is a gateway's.
-        const isForeign = codeFromName((json as { code?: unknown }).code) === undefined;
-        throw this.#serverError(failure, fields, retryAfterMs, isForeign ? status : undefined);
-      }
-      // Browsers report a redirect as status 0.
-      const isRedirect = status === 0 || (status >= 300 && status < 400);
-      const excess = body.length > maxErrorBytes ? `: Reply exceeds ${maxErrorBytes} bytes (maxMessageBytes)` : "";
-      throw new RpcError(code, isRedirect ? "The server redirected the call" : `HTTP status ${status}${excess}`, {
-        retryAfterMs,
-      });
+      throw this.#statusError({ status, fields }, body, maxErrorBytes);
     }
-    if (mediaType !== connectMediaType("json", isStream))
-      throw new RpcError("unknown", `The response has the content type "${mediaType}": check the option url`);
-    const { typed, unmarked } = jsonVariants(this.#method.response);
+    if (mediaType !== connectMediaType("json", isStream)) {
+      const text = `The response has the content type "${mediaType}": check the option url`;
+      throw isConnectMediaType(mediaType)
+        ? new RpcError("internal", text)
+        : foreignError({ status, fields }, text, this.#metadata);
+    }
     if (!isStream) {
+      const { typed, unmarked } = jsonVariants(this.#method.response);
       const codec = parseTypedParameter(contentType) === undefined ? typed : unmarked;
       const body = await read(maxMessageBytes + 1);
       this.#handled = "yes";
       assertSize("Reply", body.length, maxMessageBytes);
       return this.#method.kind === "oneway" ? undefined : parseWithinLimit(codec, body, "Reply");
     }
+    try {
+      return yield* this.#receiveItems(read, headers, maxErrorBytes);
+    } catch (error) {
+      // An unreadable envelope proves that the call reached a server, as an unreadable unary reply does.
+      if (isRpcError(error) && error.serverMessage === undefined && error.code !== "unavailable") this.#handled = "yes";
+      throw error;
+    }
+  }
+
+  async *#receiveItems(
+    read: ReadBytes,
+    headers: readonly string[],
+    maxErrorBytes: number,
+  ): AsyncGenerator<unknown, void> {
+    const { maxMessageBytes } = this.#settings;
+    const { typed } = jsonVariants(this.#method.response);
     for (;;) {
       const prefix = await readExactly(read, envelopePrefixBytes);
       const flags = prefix[0];
       const size = new DataView(prefix.buffer, prefix.byteOffset).getUint32(1);
       const isEnd = flags === EnvelopeFlag.endStream;
-      if (flags === 0) this.#handled = "yes";
-      else if (!isEnd && flags !== EnvelopeFlag.heartbeat)
+      if (flags !== 0 && !isEnd && flags !== EnvelopeFlag.heartbeat)
         throw new RpcError("internal", `Unsupported envelope flags ${flags}`);
       assertSize("Reply", size, flags === 0 ? maxMessageBytes : maxErrorBytes);
       const message = await readExactly(read, size);
@@ -318,6 +257,7 @@ export class FetchCall {
       }
       this.#reportMetadata(headers);
       if (isEnd) return this.#endStream(message, read);
+      this.#handled = "yes";
       yield parseWithinLimit(typed, message, "Reply");
     }
   }
@@ -338,34 +278,33 @@ export class FetchCall {
     this.#handled = "yes";
   }
 
-  #serverError(
-    { code, message, details }: ConnectStatus,
-    fields: readonly string[],
-    retryAfterMs?: number,
-    foreignStatus?: number,
-  ): RpcError {
-    const field = (name: string): string | undefined => fields.find((_, i) => i % 2 === 1 && fields[i - 1] === name);
-    const handled = field(PipitHeader.handled);
-    this.#handled = handled === "refused" ? "no" : (parseHandled(handled) ?? this.#handled);
-    const pushbackMs = parseCount(field("grpc-retry-pushback-ms"), -1);
-    const text =
-      foreignStatus === undefined ? message || code : `HTTP status ${foreignStatus}${message && `: ${message}`}`;
-    let declared: { error: string; data: unknown } | undefined;
-    for (const [error, source] of Object.entries(this.#method.errors)) {
-      const detail = details.find(({ typeUrl }) => typeUrl === typeUrlPrefix + declaredErrorType(error));
-      if (detail !== undefined)
-        declared ??= {
-          error,
-          data: parseWithinLimit(jsonVariants(source).typed, detail.value, `Data of the error ${error}`),
-        };
+  /** The error of a response whose status is not 200. If its body cannot be read, the status gives the code. */
+  #statusError(response: HttpResponse, body: Uint8Array, maxBytes: number): RpcError {
+    const { status, fields } = response;
+    // Browsers report a redirect as status 0.
+    const isRedirect = status === 0 || (status >= 300 && status < 400);
+    let text = isRedirect ? "The server redirected the call" : `HTTP status ${status}`;
+    let json: object | undefined;
+    try {
+      assertSize("Reply", body.length, maxBytes);
+      json = parseJson(body);
+    } catch (error) {
+      text += `: ${messageOf(error)}`;
     }
-    return new RpcError(code, text, {
-      ...declared,
-      serverMessage: message,
-      details: details.length > 0 ? details : undefined,
-      metadata: this.#trailers,
-      retryAfterMs: pushbackMs < 0 ? retryAfterMs : pushbackMs,
-    });
+    const foreign = foreignError(response, text, this.#metadata);
+    if (json === undefined) return foreign;
+    const reported = readErrorBody(json, foreign);
+    const hint = status === 415 && this.#hasFiles ? "The server may be too old for files: " : "";
+    return this.#serverError({ ...reported, message: hint + reported.message }, fields);
+  }
+
+  #serverError(status: ReportedStatus, fields: readonly string[]): RpcError {
+    const trailers = { ...parseFailureHeaders(fields), metadata: this.#trailers };
+    const declared = declaredError(this.#method, status.details);
+    const call = { path: pathOf(this.#method), hasReplied: this.#handled === "yes", declared };
+    const { error, handled } = serverFailure(status, trailers, call);
+    this.#handled = handled;
+    return error;
   }
 
   /** Reports the end of the call to `onEnd`. Returns the error with the call's context added. */
@@ -393,24 +332,21 @@ export class FetchCall {
   }
 }
 
-/** A `Headers` object is often that of the request that the caller is serving, such as Next.js's `headers()`. */
-function entriesOf(values: HeaderValues): (readonly [string, string | undefined])[] {
-  return Symbol.iterator in values ? [...values].filter(([name]) => !notForwarded.test(name)) : Object.entries(values);
+function pathOf({ service, name }: Method): string {
+  return `/${encodeURIComponent(service)}/${encodeURIComponent(name)}`;
 }
 
-/** Whether Next.js threw this to redirect, or to render a page dynamically. It recognizes such errors by `digest`. */
-function isControlFlow(thrown: unknown): boolean {
-  return isPrintableError(thrown) && "digest" in thrown && typeof thrown.digest === "string";
-}
-
-function networkError(cause: unknown): RpcError {
-  // Node's `fetch` has the reason in the `cause` of its error.
-  const reason = messageOf(isPrintableError(cause) ? (cause.cause ?? cause) : cause);
-  return new RpcError("unavailable", `Network error: ${reason}`, { cause });
-}
-
-function assertSize(what: string, size: number, maxBytes: number): void {
-  if (size > maxBytes) throw new RpcError("resource_exhausted", `${what} exceeds ${maxBytes} bytes (maxMessageBytes)`);
+function declaredError({ errors }: Method, details: readonly ErrorDetail[]): FailedCall["declared"] {
+  for (const [error, source] of Object.entries(errors)) {
+    const detail = details.find(({ typeUrl }) => typeUrl.endsWith(`/${declaredErrorType(error)}`));
+    if (detail === undefined) continue;
+    try {
+      return { error, data: parseWithinLimit(jsonVariants(source).typed, detail.value, "Error data") };
+    } catch {
+      break;
+    }
+  }
+  return undefined;
 }
 
 async function readExactly(read: ReadBytes, size: number): Promise<Uint8Array> {

@@ -1,9 +1,9 @@
 import { decodeReply, rawMessages } from "@pipit/connection/unstable";
 import { type OutgoingCall, RpcError, streamsInput } from "@pipit/core";
-import { declaredError, encodeForLater, fieldOf, noMethodText, type EndFields } from "@pipit/grpc/internal";
+import { declaredError, encodeForLater, fieldOf, type EndFields } from "@pipit/grpc/internal";
 import type { HttpFormat } from "../formats/contract-formats.ts";
-import type { ConnectStatus } from "../rules/errors.ts";
 import { ConnectHeader, mediaTypeOf } from "../rules/headers.ts";
+import { isConnectMediaType, type ReportedStatus, serverFailure } from "../rules/responses.ts";
 import { parseTypedParameter, toHttpRequest, typedParameter } from "../rules/typed-json.ts";
 import type { RequestTemplate } from "./exchange.ts";
 import { type CallOwner, HttpClientCall } from "./http-call.ts";
@@ -50,9 +50,8 @@ export class ConnectCall extends HttpClientCall {
     this.owner.acceptsGzip ||= accepted?.includes("gzip") === true;
     const type = mediaTypeOf(fieldOf(fields, "content-type"));
     if (status !== 200 || type === this.method.mediaType) return;
-    const isOtherCodec = /^application\/(?:connect\+|json$|proto$)/.test(type);
     const text = `Unexpected content type "${type.slice(0, 100)}": expected ${this.method.mediaType}`;
-    this.fail(isOtherCodec ? new RpcError("internal", text) : this.foreignResponse("Connect"), "maybe");
+    this.fail(isConnectMediaType(type) ? new RpcError("internal", text) : this.foreignResponse("Connect"), "maybe");
   }
 
   protected encodeRequest(): Uint8Array {
@@ -77,26 +76,16 @@ export class ConnectCall extends HttpClientCall {
     const foreign = this.foreignResponse("Connect");
     const status = this.readError(foreign);
     if (status === undefined) this.fail(foreign, "maybe");
-    else this.end(undefined, status, { ...end, retryAfterMs: end.retryAfterMs ?? foreign.retryAfterMs }, true);
+    else this.end(undefined, status, end, true);
   }
 
   /** Ends the call as the server has. @param mayBeRefused false once a reply item has proved that a handler ran */
-  protected end(reply: unknown, status: ConnectStatus | undefined, end: EndFields, mayBeRefused: boolean): void {
+  protected end(reply: unknown, status: ReportedStatus | undefined, end: EndFields, mayBeRefused: boolean): void {
     if (status === undefined) return this.succeed(reply, end.metadata, end.retriesUsed);
-    const { code, message } = status;
     const { format } = this.method;
     const details = status.details.length > 0 ? status.details : undefined;
-    // No code proves that no handler ran. Only Pipit's own report does.
-    const isUnknown = code === "unimplemented" && end.handled === undefined && message === noMethodText(format.path);
-    const isRefused = mayBeRefused && (end.isRefused || isUnknown);
-    const error = new RpcError(code, message, {
-      serverMessage: message,
-      details,
-      metadata: end.metadata,
-      retryAfterMs: end.retryAfterMs,
-      raisedBy: end.raisedBy,
-      ...declaredError(this.call, format, this.owner.context.reader, details, end.errorName),
-    });
-    this.fail(error, isRefused ? "no" : (end.handled ?? "maybe"), isRefused, end.retriesUsed);
+    const declared = declaredError(this.call, format, this.owner.context.reader, details, end.errorName);
+    const failure = serverFailure(status, end, { path: format.path, hasReplied: !mayBeRefused, declared });
+    this.fail(failure.error, failure.handled, failure.isRefused, end.retriesUsed);
   }
 }

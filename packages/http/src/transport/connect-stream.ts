@@ -174,7 +174,8 @@ export class ConnectStream extends ConnectCall implements MessageReceiver<Inboun
     this.#hasHeartbeats = false;
     this.#stopTimeout?.();
     this.intake.afterMessages(() => {
-      if (this.#outcome === undefined) return super.onError(failure);
+      if (this.#outcome === undefined)
+        return super.onError(this.#replyCount > 0 ? { ...failure, handled: "yes" } : failure);
       const { error, fields } = this.#outcome;
       if (error === undefined && this.#replyCount === 0 && !streamsOutput(this.call.method)) {
         this.fail(new RpcError("unimplemented", "The server sent no reply"), "yes");

@@ -1,7 +1,6 @@
 import { PipitHeader, ReassemblyBuffer, receiveLimitName } from "@pipit/connection/unstable";
 import { type Clock, type Handled, type Metadata, type OutgoingCall, type OutgoingStream, RpcError } from "@pipit/core";
 import {
-  codeOfHttpStatus,
   type ConnectionContext,
   type EndFields,
   fieldOf,
@@ -10,9 +9,10 @@ import {
   readEndFields,
   requestFields,
 } from "@pipit/grpc/internal";
-import { type ConnectStatus, errorFromJson, parseJson } from "../rules/errors.ts";
-import { ConnectHeader, formatTimeoutMs, isProtocolHeader, mediaTypeOf, parseRetryAfterMs } from "../rules/headers.ts";
+import { parseJson } from "../rules/errors.ts";
+import { ConnectHeader, formatTimeoutMs, isProtocolHeader, mediaTypeOf } from "../rules/headers.ts";
 import { splitTrailers } from "../rules/metadata.ts";
+import { foreignError, type HttpResponse, readErrorBody, type ReportedStatus } from "../rules/responses.ts";
 import type { Exchange, ExchangeFailure, ExchangeHandler, HttpConnection, RequestTemplate } from "./exchange.ts";
 
 /** The most bytes that are read of a response whose status is not 200. JSON may also fill a higher receive limit. */
@@ -30,12 +30,6 @@ export interface CallOwner {
   acceptsGzip: boolean;
   /** Bytes of request messages that the connection's calls keep for replay. */
   replayBytes: number;
-}
-
-/** The status and the headers of a response. */
-export interface HttpResponse {
-  readonly status: number;
-  readonly fields: readonly string[];
 }
 
 /** A client call as one HTTP exchange, whose response body is collected. A subclass encodes and decodes the bodies. */
@@ -163,9 +157,8 @@ export abstract class HttpClientCall implements OutgoingStream, ExchangeHandler 
   }
 
   /** The status in an error response; undefined unless its body is JSON. `foreign` fills in what it lacks. */
-  protected readError(foreign: RpcError): ConnectStatus | undefined {
-    const json = this.#errorJson;
-    return json && errorFromJson("code" in json ? json : { message: foreign.message, ...json }, foreign.code);
+  protected readError(foreign: RpcError): ReportedStatus | undefined {
+    return this.#errorJson && readErrorBody(this.#errorJson, foreign);
   }
 
   protected succeed(reply: unknown, trailers: Metadata | undefined, retriesUsed: number): void {
@@ -194,12 +187,9 @@ export abstract class HttpClientCall implements OutgoingStream, ExchangeHandler 
   protected foreignResponse(protocol: string): RpcError {
     const { status, fields } = this.response;
     const type = fieldOf(fields, "content-type");
-    const what = `HTTP status ${status}${type === undefined ? "" : `, ${type.slice(0, 100)}`}${hintFor(status)}`;
+    const what = `HTTP status ${status}${type === undefined ? "" : `, ${type.slice(0, 100)}`}`;
     const reason = this.#unreadReason ?? `The response is not from a ${protocol} server`;
-    return new RpcError(codeOfHttpStatus(status), `${reason}: ${what}`, {
-      metadata: responseMetadata(fields),
-      retryAfterMs: parseRetryAfterMs(fieldOf(fields, "retry-after")),
-    });
+    return foreignError(this.response, `${reason}: ${what}`, responseMetadata(fields));
   }
 
   get #maxBytes(): number {
@@ -250,12 +240,6 @@ function responseMetadata(fields: readonly string[]): Metadata | undefined {
     if (!isProtocolHeader(name) && !transportHeaders.test(name) && !isForProxies) own.push(name, value);
   }
   return fieldsToMetadata(own);
-}
-
-function hintFor(status: number): string {
-  if (status === 413) return "; a proxy limits the size of requests";
-  if (status === 505) return '; the method may need httpVersion: "2"';
-  return status >= 300 && status < 400 ? "; redirects are not followed" : "";
 }
 
 function unsendable(what: string, why: string): RpcError {

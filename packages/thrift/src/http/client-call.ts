@@ -36,7 +36,10 @@ export class ThriftHttpCall extends HttpClientCall {
       const foreign = this.foreignResponse(`Thrift (${this.#context.style.protocol.name})`);
       // Pipit's servers explain in JSON why they could not read a request.
       const status = isOk ? undefined : this.readError(foreign);
-      return this.fail(status === undefined ? foreign : new RpcError(status.code, status.message), "maybe");
+      return this.fail(
+        status === undefined ? foreign : new RpcError(status.code, status.message || foreign.message),
+        "maybe",
+      );
     }
     const target: ReplyTarget = {
       call: this.call,

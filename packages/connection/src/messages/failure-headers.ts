@@ -1,0 +1,43 @@
+import type { Handled } from "@pipit/core";
+import { parseCount, parseHandled, PipitHeader } from "./pipit-headers.ts";
+
+/** The header that says how many milliseconds to wait before a retry. */
+export const pushbackHeader = "grpc-retry-pushback-ms";
+
+/** The `retryAfterMs` of an error that must not be retried. */
+export const neverRetryMs: number = Number.MAX_SAFE_INTEGER;
+
+/** What a server reports about a failed call, over gRPC and HTTP, beside its status. */
+export interface FailureHeaders {
+  readonly handled: Handled | undefined;
+  readonly isRefused: boolean;
+  readonly retryAfterMs: number | undefined;
+  readonly raisedBy?: "nested call" | undefined;
+}
+
+/** The first value of the field `name` among alternating names and values; undefined if there is none. */
+export function fieldOf(fields: readonly string[], name: string): string | undefined {
+  for (let i = 0; i < fields.length; i += 2) if (fields[i] === name) return fields[i + 1];
+  return undefined;
+}
+
+/** Parses the trailers of a failed call, given as alternating lower-case names and values. */
+export function parseFailureHeaders(fields: readonly string[]): FailureHeaders {
+  const handled = fieldOf(fields, PipitHeader.handled);
+  const pushback = fieldOf(fields, pushbackHeader);
+  return {
+    handled: parseHandled(handled),
+    isRefused: handled === "refused",
+    raisedBy: fieldOf(fields, PipitHeader.nestedFailure) === "1" ? "nested call" : undefined,
+    // A negative or malformed pushback forbids retries (gRFC A6), so it becomes longer than any call.
+    retryAfterMs: pushback === undefined ? undefined : parseCount(pushback, neverRetryMs),
+  };
+}
+
+/**
+ * The error message for an unknown method. Clients treat this exact text, with the path that they called, as proof
+ * that no handler ran, so it must not change.
+ */
+export function noMethodText(path: string): string {
+  return `No method ${path} here`;
+}

@@ -1,0 +1,19 @@
+import { RpcError } from "@pipit/core";
+import { isPrintableError, messageOf } from "@pipit/core/internal";
+
+/** Whether Next.js threw this to redirect, or to render a page dynamically. It recognizes such errors by `digest`. */
+export function isControlFlow(thrown: unknown): boolean {
+  return isPrintableError(thrown) && "digest" in thrown && typeof thrown.digest === "string";
+}
+
+/** The error of a call whose `fetch`, or whose response body, has failed. */
+export function networkError(cause: unknown): RpcError {
+  // Node's `fetch` has the reason in the `cause` of its error.
+  const reason = messageOf(isPrintableError(cause) ? (cause.cause ?? cause) : cause);
+  return new RpcError("unavailable", `Network error: ${reason}`, { cause });
+}
+
+/** @throws RpcError `resource_exhausted` if a message exceeds the limit */
+export function assertSize(what: string, size: number, maxBytes: number): void {
+  if (size > maxBytes) throw new RpcError("resource_exhausted", `${what} exceeds ${maxBytes} bytes (maxMessageBytes)`);
+}

@@ -1,0 +1,84 @@
+/* What a response means for its call. The fetch client and `http()` read bytes in their own ways, and share these rules. */
+import { type FailureHeaders, fieldOf, noMethodText } from "@pipit/connection/unstable";
+import { type Handled, type Metadata, RpcError, type RpcErrorOptions } from "@pipit/core";
+import { httpStatusError } from "@pipit/core/internal";
+import { codeFromName } from "./codes.ts";
+import { type ConnectStatus, errorFromJson } from "./errors.ts";
+import { parseRetryAfterMs } from "./headers.ts";
+
+/** The status of a response, and its headers as alternating lower-case names and values. */
+export interface HttpResponse {
+  readonly status: number;
+  readonly fields: readonly string[];
+}
+
+/** A failed call's status, with what the HTTP response around it adds. */
+export interface ReportedStatus extends ConnectStatus {
+  /** From the header `retry-after`. */
+  readonly retryAfterMs?: number | undefined;
+  /** Set if the body has no code of Connect, and so is a gateway's own JSON. */
+  readonly gatewayError?: RpcError | undefined;
+}
+
+/** The trailers of a failed call. */
+export interface FailureTrailers extends FailureHeaders {
+  readonly metadata: Metadata | undefined;
+}
+
+/** What a client knows about a call that the server has failed. */
+export interface FailedCall {
+  /** The path `/SERVICE/METHOD`. */
+  readonly path: string;
+  /** Whether a reply item has proved that a handler ran. */
+  readonly hasReplied: boolean;
+  /** The declared error among the details. If its data cannot be decoded, the error counts as undeclared. */
+  readonly declared: Pick<RpcErrorOptions, "error" | "data"> | undefined;
+}
+
+/** The error for a response that is not in the call's protocol, such as a proxy's error page. */
+export function foreignError({ status, fields }: HttpResponse, text: string, metadata: Metadata | undefined): RpcError {
+  const retryAfterMs = parseRetryAfterMs(fieldOf(fields, "retry-after"));
+  return httpStatusError(status, text + hintFor(status), { metadata, retryAfterMs });
+}
+
+function hintFor(status: number): string {
+  if (status === 413) return "; a proxy limits the size of requests";
+  if (status === 505) return '; the method may need httpVersion: "2"';
+  return status >= 300 && status < 400 ? "; redirects are not followed" : "";
+}
+
+/**
+ * Whether an unexpected media type is one of Connect's. The server then has a bug, and the call fails with `internal`.
+ * Any other type makes the response {@link foreignError | foreign}.
+ */
+export function isConnectMediaType(mediaType: string): boolean {
+  return /^application\/(?:connect\+|json$|proto$)/.test(mediaType);
+}
+
+/** Reads the JSON of a response whose status is not 200. `foreign` is the response's error without that body. */
+export function readErrorBody(json: object, foreign: RpcError): ReportedStatus {
+  const isFromGateway = codeFromName((json as { code?: unknown }).code) === undefined;
+  const { retryAfterMs } = foreign;
+  return { ...errorFromJson(json, foreign.code), retryAfterMs, gatewayError: isFromGateway ? foreign : undefined };
+}
+
+/** The error of a call that the server has failed, with its `handled`, and whether the server refused the call. */
+export function serverFailure(
+  { code, message, details, retryAfterMs, gatewayError }: ReportedStatus,
+  trailers: FailureTrailers,
+  { path, hasReplied, declared }: FailedCall,
+): { readonly error: RpcError; readonly handled: Handled; readonly isRefused: boolean } {
+  // No code proves that no handler ran. Only Pipit's own report does.
+  const isUnknown = code === "unimplemented" && trailers.handled === undefined && message === noMethodText(path);
+  const isRefused = !hasReplied && (trailers.isRefused || isUnknown);
+  const text = gatewayError === undefined ? message : `${gatewayError.message}${message && `: ${message}`}`;
+  const error = new RpcError(code, text || code, {
+    ...declared,
+    serverMessage: message,
+    details: details.length > 0 ? details : undefined,
+    metadata: trailers.metadata,
+    retryAfterMs: trailers.retryAfterMs ?? retryAfterMs,
+    raisedBy: trailers.raisedBy ?? gatewayError?.raisedBy,
+  });
+  return { error, isRefused, handled: hasReplied ? "yes" : isRefused ? "no" : (trailers.handled ?? "maybe") };
+}
