@@ -14,11 +14,11 @@ interface TypedError<Err> {
 /** TanStack Query rejects `undefined` as data, so such a reply becomes `null`. */
 type Data<Res> = Res extends void ? null : Res;
 
-/** The argument `Given`, if it may be TanStack Query's `skipToken`. */
-type Skippable<Given> = Given & ([Extract<Given, symbol>] extends [never] ? never : unknown);
-
 /** The type of an optional request when it is present. */
 type Present<Req> = Exclude<Req, void | null>;
+
+/** TanStack Query's `skipToken`, if an argument may be that. An argument of type `any` counts as a request. */
+type SkipToken<Given> = unknown extends Given ? never : Extract<Given, symbol>;
 
 /** Options for `useQuery`, `useSuspenseQuery` and `prefetchQuery`. */
 export interface QueryOptions<Res, Err, Skip = never> extends TypedError<Err> {
@@ -61,27 +61,18 @@ export interface MethodQueries<Req, Res, Err, Options> {
   queryOptions(request: Req, options?: Options): QueryOptions<Res, Err>;
   /** Options of a query that is disabled while the request is TanStack Query's `skipToken`. */
   queryOptions<Given extends Req | symbol>(
-    request: Skippable<Given>,
+    request: Given & ([Extract<Given, symbol>] extends [never] ? never : unknown),
     options?: Options,
   ): QueryOptions<Res, Err, Extract<Given, symbol>>;
-  /** Options of an infinite query, which makes one call for each page. An optional request may be `undefined`. */
-  infiniteQueryOptions<Field extends keyof Present<Req>>(
-    request: Req,
+  /**
+   * Options of an infinite query, which makes one call for each page. An optional request may be `undefined`.
+   * TanStack Query's `skipToken` disables the query.
+   */
+  infiniteQueryOptions<Field extends keyof Present<Req>, Given extends Req | symbol = never>(
+    request: Req | Extract<Given, symbol>,
     paging: Paging<Present<Req>, Res, Field>,
     options?: Options,
-  ): InfiniteQueryOptions<Res, Err, Present<Req>[Field]>;
-  /** Options of an infinite query that is disabled while the request is TanStack Query's `skipToken`. */
-  infiniteQueryOptions<Given extends Req | symbol, Field extends keyof Present<Req>>(
-    request: Skippable<Given>,
-    paging: Paging<Present<Req>, Res, Field>,
-    options?: Options,
-  ): InfiniteQueryOptions<Res, Err, Present<Req>[Field], Extract<Given, symbol>>;
-  /** Options of an infinite query, in code whose request type is generic. */
-  infiniteQueryOptions<Field extends keyof Req>(
-    request: Req,
-    paging: Paging<Req, Res, Field>,
-    options?: Options,
-  ): InfiniteQueryOptions<Res, Err, Req[Field]>;
+  ): InfiniteQueryOptions<Res, Err, Present<Req>[Field], NoInfer<SkipToken<Given>>>;
   /** Options of a mutation, whose variables are the request. */
   mutationOptions(options?: Options): MutationOptions<Req, Res, Err>;
 }
@@ -110,18 +101,14 @@ export function methodQueries(
             queryFn: async ({ signal }: { signal: AbortSignal }) =>
               (await call(request, { ...options, signal })) ?? null,
           },
-    infiniteQueryOptions(
-      given: unknown,
-      paging: Paging<Fields, unknown, string>,
-      options?: object,
-    ): InfiniteQueryOptions<unknown, unknown, unknown> {
+    infiniteQueryOptions(given: unknown, paging, options) {
       checkOptions("infiniteQueryOptions", paging, { cursor: 1, getNextPageParam: 1 });
       const { cursor, getNextPageParam } = paging;
       if (typeof cursor !== "string")
         throw new TypeError(`Option cursor: expected the name of a field of the request, got ${describeValue(cursor)}`);
       if (typeof given === "symbol") {
         const queryKey = [...methodKey, "$skipped", "infinite", cursor];
-        return { queryKey, queryFn: given as never, initialPageParam: undefined, getNextPageParam };
+        return { queryKey, queryFn: given as never, initialPageParam: undefined as never, getNextPageParam };
       }
       const request = (given ?? {}) as Fields;
       return {
