@@ -16,7 +16,7 @@ export interface Header {
   readonly units: readonly (string | undefined)[];
   /** The characteristic, if the value columns are named after it: "width", or "width 1" to "width 5". */
   readonly characteristic: string | undefined;
-  /** The headings of the columns that are not read. */
+  /** The headings of the columns that are not read, other than remarks and the like. */
   readonly ignored: readonly string[];
   /** Why the row is not a header of measurements; undefined if it is one. */
   readonly problem: string | undefined;
@@ -50,6 +50,8 @@ const names = {
 } as const;
 /** Further names of the column that labels the rows, if each row is a subgroup. */
 const rowLabel = /^(?:no|nr|group|batch|lot|hour|day)(?:no|nr|number|id)?$/;
+/** Names of columns that have neither values nor characteristics. */
+const annotation = /^(?:remarks?|comments?|notes?|operator|inspector|shift)$/;
 /** Names of numbered columns that do not say what was measured. */
 const genericSeries = /^(?:.?|val(?:ue)?|meas(?:urement)?|reading|obs(?:ervation)?|sample|part|piece|result)$/;
 
@@ -72,7 +74,7 @@ export function readHeader(row: readonly string[]): Header {
     value: isWide ? series : named(...names.value),
   };
   const used = new Set(Object.values(found).flat());
-  const ignored = headings.filter((heading) => !used.has(heading));
+  const ignored = headings.filter((heading) => !used.has(heading) && !annotation.test(heading.name));
   // In "date,width", the only remaining column must have the values.
   const isImplied =
     found.value.length === 0 && used.size > 0 && ignored.length === 1 && /^\D/.test(ignored[0]?.text ?? "");

@@ -51,7 +51,7 @@ const layouts = {
   "numbered pieces": ["timestamp,sample,value", (r) => `${at(r.sample)},${r.piece},${r.value}`],
   "serial numbers": ["timestamp,sample,value", (r) => `${at(r.sample)},${r.sample * 5 + r.piece},${r.value}`],
   "dates and values": ["date,value", (r) => `${day(r.sample)},${r.value}`],
-  "a column named after the characteristic": ["Date,Width (mm)", (r) => `${day(r.sample)},${r.value}`],
+  "a column named after the characteristic": ["Date,Width (mm),Remarks", (r) => `${day(r.sample)},${r.value}`],
 } satisfies Record<string, Layout>;
 
 const orders: Readonly<Record<string, (rows: readonly Reading[]) => readonly Reading[]>> = {
