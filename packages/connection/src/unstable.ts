@@ -5,8 +5,17 @@ export { UnaryClientCall, UnaryClientConnection } from "./calls/unary-client.ts"
 export { UnaryServerCall, UnaryServerConnection } from "./calls/unary-server.ts";
 export { BaseClientConnection } from "./lifecycle/client-connection.ts";
 export { FloodGuard } from "./limits/flood-guard.ts";
-export { deadlockMs, MemoryAccount, memoryInUse, type Purpose, type Reservation } from "./limits/memory-budget.ts";
+export { deadlockMs, type Holder, startDeadlockChecks } from "./limits/deadlock-check.ts";
+export {
+  type AwaitedCall,
+  MemoryAccount,
+  memoryInUse,
+  type Purpose,
+  type Reservation,
+  type WaitingRequest,
+} from "./limits/memory-budget.ts";
 export { receiveLimitName, receiveLimitOf, sendLimitOf, tooLongToSend } from "./limits/message-size.ts";
+export { leadsToServer } from "./port/local-ports.ts";
 export { ReadGate } from "./limits/read-gate.ts";
 export { ProtocolFault } from "./limits/protocol-fault.ts";
 export { lingerMs, unreadTimeoutMs } from "./liveness/close-timer.ts";

@@ -89,4 +89,4 @@ export { afterReads, startPeerTimeout } from "./system/peer-timeout.ts";
 export { uniform } from "./system/random.ts";
 export type { BuiltInMethod, CallEnvironment } from "./transport/transport.ts";
 export { hasExplicitKeepalive } from "./transport/limits.ts";
-export type { ChargedCall } from "./transport/transport.ts";
+export type { ChargedCall, NestedCall } from "./transport/transport.ts";

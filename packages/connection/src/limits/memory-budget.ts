@@ -1,5 +1,14 @@
-import { type Clock, defaultLimits, detached, type SessionLimits } from "@pipit/core";
-import { type ChargedCall, heapStatistics, startPeerTimeout, warn } from "@pipit/core/internal";
+import {
+  type Clock,
+  currentContext,
+  defaultLimits,
+  detached,
+  type Method,
+  type ServerIdentity,
+  type SessionLimits,
+} from "@pipit/core";
+import { type ChargedCall, contextEnabled, heapStatistics, warn } from "@pipit/core/internal";
+import { type Holder, startDeadlockChecks, type Verdict } from "./deadlock-check.ts";
 
 /*
  * The memory accounting of all protocols. Each connection has an account in the budget of the process. A receiver
@@ -8,7 +17,7 @@ import { type ChargedCall, heapStatistics, startPeerTimeout, warn } from "@pipit
  * - Fairness: a connection gets more only while it holds less than is free, so it leaves room for others.
  * - Progress: beyond that, one reservation at a time is still granted: always for an item that a reader waits for, and
  *   for a request unless running calls hold the budget. Unread items therefore delay nothing that is needed now.
- * - No deadlock: if the budget is held by calls that may never end by themselves, waiting requests are received and
+ * - No deadlock: if the budget is held by stuck calls (`deadlock-check.ts`), waiting requests are received and
  *   refused. That also lets the cancellations through that are queued behind them.
  * - Replies have their own pool, because running calls may wait for the replies of nested calls.
  */
@@ -27,9 +36,6 @@ const reservableFraction = 1 / 16;
 
 /** A connection raises its initial HTTP/2 window by at most this fraction of the budget. */
 const raisedWindowFraction = 1 / 32;
-
-/** Requests are refused once they have waited this many milliseconds for calls that may never end by themselves. */
-export const deadlockMs = 5000;
 
 /**
  * What memory is reserved for:
@@ -51,7 +57,28 @@ export interface Reservation {
   release(): void;
 }
 
+/** What the headers say about a call whose request needs memory. */
+export interface AwaitedCall {
+  readonly method?: Method | undefined;
+  readonly deadlineMs?: number | undefined;
+}
+
+/** A request that waits for memory. */
+export interface WaitingRequest {
+  readonly server: ServerIdentity | undefined;
+  readonly method: Method | undefined;
+  /** See {@link MemoryAccount.parent}. */
+  readonly parent: object | undefined;
+}
+
+interface AccountOptions {
+  readonly limits: SessionLimits;
+  readonly clock: Clock;
+  readonly identity?: ServerIdentity | undefined;
+}
+
 interface Request extends Reservation {
+  readonly call: AwaitedCall | undefined;
   isGranted: boolean;
   purpose: Purpose;
   readonly bytes: number;
@@ -110,6 +137,10 @@ export class MemoryAccount {
   maxUnreadBytes: number = Number.POSITIVE_INFINITY;
   /** Whether the connection has paused reading for lack of memory, so that cancellations cannot arrive. */
   isPaused = false;
+  /** The call whose handler made this request without a connection, as through `createLocalClient`. */
+  readonly parent: object | undefined;
+  /** The server that gets the connection's calls. All its connections have the same object. */
+  readonly server: ServerIdentity | undefined;
   readonly #limits: SessionLimits;
   readonly #clock: Clock;
   readonly #pool: Pool;
@@ -117,14 +148,30 @@ export class MemoryAccount {
   /** The reservations that are not granted yet: a queue for each purpose, in round-robin order. Created on demand. */
   #waiting: Map<Purpose, Set<Request>> | undefined;
   #cancelDeadlockCheck: (() => void) | undefined;
-  #wasDeadlocked = false;
+  #verdict: Verdict = "wait";
   #raisedWindowBytes = 0;
   #closed = false;
 
-  constructor({ limits, clock }: { readonly limits: SessionLimits; readonly clock: Clock }, side: "client" | "server") {
+  constructor({ limits, clock, identity }: AccountOptions, side: "client" | "server") {
+    this.parent = side === "server" && contextEnabled() ? currentContext() : undefined;
+    this.server = identity;
     this.#limits = limits;
     this.#clock = clock;
     this.#pool = pools[side];
+  }
+
+  /** The calls of all servers whose requests are charged. */
+  static chargedCalls(): ChargedCall[] {
+    return pools.server.calls.map(({ call }) => call);
+  }
+
+  /** The requests that wait for memory at all servers, except on connections that are receiving an earlier one. */
+  static *waitingRequests(): Generator<WaitingRequest> {
+    for (const account of pools.server.waiting) {
+      const { server, parent } = account;
+      if (account.#own.granted > 0) continue;
+      for (const { call } of account.#requests()) yield { server, method: call?.method, parent };
+    }
   }
 
   /** The size of the process-wide memory budget, in bytes. */
@@ -179,9 +226,9 @@ export class MemoryAccount {
     return this.#pool.bufferedBytes + processUnreadBytes() > maxProcessUnreadBytes + this.limitBytes;
   }
 
-  /** Whether requests have waited for memory that is held by calls which may never end by themselves. */
+  /** Whether large requests are refused, because the calls that hold the budget are stuck or overdue. */
   get isDeadlocked(): boolean {
-    return this.#wasDeadlocked && this.#pool.requestBytes + this.#own.requestBytes > this.limitBytes;
+    return this.#verdict !== "wait" && this.#pool.requestBytes + this.#own.requestBytes > this.limitBytes;
   }
 
   /**
@@ -279,9 +326,11 @@ export class MemoryAccount {
    * Reserves `bytes` of the memory budget, now or once they are free. The holder of a granted reservation must be able
    * to finish without waiting for another one.
    * @param onGranted runs later if the reservation is not granted at once
+   * @param call the call that the message belongs to, for the deadlock check
    */
-  reserve(bytes: number, purpose: Purpose, onGranted: () => void): Reservation {
+  reserve(bytes: number, purpose: Purpose, onGranted: () => void, call?: AwaitedCall): Reservation {
     const request: Request = {
+      call,
       isGranted: false,
       purpose,
       bytes,
@@ -292,7 +341,7 @@ export class MemoryAccount {
     if (this.#closed) return request;
     // While others wait for bytes that were just freed, a new reservation must not overtake them.
     const isNext = this.#waiting?.has(purpose) !== true && !this.#pool.isWakeScheduled;
-    if (this.#isGuaranteed(request) || (isNext && this.#mayGrant(purpose))) this.#grant(request);
+    if (this.#isGuaranteed(request) || (isNext && this.#mayGrant(request))) this.#grant(request);
     else this.#enqueue(request);
     return request;
   }
@@ -332,7 +381,8 @@ export class MemoryAccount {
     return this.#own.unreadBytes + this.#own.reservedBytes < this.maxUnreadBytes && !this.exceedsUnread(1);
   }
 
-  #mayGrant(purpose: Purpose): boolean {
+  #mayGrant(request: Request): boolean {
+    const { purpose } = request;
     const [own, pool] = [this.#own, this.#pool];
     if (purpose === "prefetch" && !this.#mayPrefetch()) return false;
     const limitBytes = this.limitBytes * (purpose === "prefetch" ? prefetchFraction : 1);
@@ -343,9 +393,14 @@ export class MemoryAccount {
     }
     if (this.#hasShare(limitBytes)) return true;
     if (pool.granted > 0) return false;
-    if (purpose === "demand" || (purpose !== "prefetch" && this.isDeadlocked)) return true;
+    if (purpose === "demand" || this.#isToBeRefused(request)) return true;
     const itemBytes = purpose === "call" || pool === pools.client ? 0 : pool.unreadBytes + own.unreadBytes;
     return pool.requestBytes + own.requestBytes + itemBytes <= limitBytes;
+  }
+
+  /** Whether a request must be received although there is no memory, so that its call can be refused. */
+  #isToBeRefused(request: Request): boolean {
+    return isForCall(request) && this.isDeadlocked && (this.#verdict === "deadlocked" || hasNoDeadline(request));
   }
 
   #grant(request: Request): void {
@@ -374,7 +429,7 @@ export class MemoryAccount {
     const waiting = (this.#waiting ??= new Map<Purpose, Set<Request>>());
     waiting.set(request.purpose, (waiting.get(request.purpose) ?? new Set<Request>()).add(request));
     this.#pool.waiting.add(this);
-    if (this.#cancelDeadlockCheck === undefined) this.#checkDeadlockLater();
+    if (isForCall(request)) this.#cancelDeadlockCheck ??= this.#startDeadlockChecks();
   }
 
   /** Removes a reservation from its queue. Returns false if it was not waiting. */
@@ -388,25 +443,35 @@ export class MemoryAccount {
     return true;
   }
 
-  /** Checks whether the calls that hold the budget now still do after {@link deadlockMs}, and may never end. */
-  #checkDeadlockLater(): void {
-    const hasRequests = this.#waiting?.has("call") === true || this.#waiting?.has("unknown") === true;
-    if (!hasRequests && !this.#wasDeadlocked) return;
-    const { calls, nextSequence } = this.#pool;
-    const check = (): void => {
-      let stuckBytes = 0;
-      for (const { call, account, sequence } of calls) {
-        if (sequence >= nextSequence) continue;
-        // A connection's own bytes count twice, as in its share of the budget.
-        if (call.mayNeverEnd || (account.isPaused && call.mayAwaitCancellation))
-          stuckBytes += call.bytes * (account === this ? 2 : 1);
-      }
-      this.#wasDeadlocked = stuckBytes > this.limitBytes;
-      this.#cancelDeadlockCheck = undefined;
-      this.#checkDeadlockLater();
-      MemoryAccount.#scheduleWake(this.#pool);
+  /** The waiting reservations that may be for the request of a call. */
+  #requests(): Request[] {
+    return [...(this.#waiting?.get("call") ?? []), ...(this.#waiting?.get("unknown") ?? [])];
+  }
+
+  #startDeadlockChecks(): () => void {
+    const pool = this.#pool;
+    const memory = {
+      limitBytes: this.limitBytes,
+      nextSequence: () => pool.nextSequence,
+      holders: () => this.#holders(),
     };
-    this.#cancelDeadlockCheck = startPeerTimeout(this.#clock, deadlockMs, check);
+    return startDeadlockChecks(this.#clock, memory, (verdict) => {
+      const requests = this.#requests();
+      const canAllWait = verdict === "overdue" && !requests.some(hasNoDeadline);
+      this.#verdict = canAllWait ? "wait" : verdict;
+      MemoryAccount.#scheduleWake(pool);
+      if (requests.length > 0 || verdict !== "wait") return;
+      this.#cancelDeadlockCheck?.();
+      this.#cancelDeadlockCheck = undefined;
+    });
+  }
+
+  *#holders(): Generator<Holder> {
+    for (const { call, account, sequence } of this.#pool.calls) {
+      const isStuck = call.isStuck === true || (account.isPaused && call.mayAwaitCancellation);
+      // A connection's own bytes count twice, as in its share of the budget.
+      yield { sequence, bytes: call.bytes * (account === this ? 2 : 1), isStuck, mayNeverEnd: call.mayNeverEnd };
+    }
   }
 
   #add(name: keyof Usage, amount: number): void {
@@ -418,8 +483,9 @@ export class MemoryAccount {
   /** Grants the first waiting reservation that can be granted, and moves its queue and its account to the end. */
   #grantNext(): Request | undefined {
     for (const [purpose, queue] of this.#waiting ?? []) {
-      const request = queue.values().next().value as Request;
-      if (!this.#isGuaranteed(request) && !this.#mayGrant(purpose)) continue;
+      const overdue = this.#verdict === "overdue" ? Array.from(queue).find(hasNoDeadline) : undefined;
+      const request = overdue ?? (queue.values().next().value as Request);
+      if (!this.#isGuaranteed(request) && !this.#mayGrant(request)) continue;
       this.#dequeue(request);
       if (this.#waiting?.delete(purpose) === true) this.#waiting.set(purpose, queue);
       if (this.#pool.waiting.delete(this)) this.#pool.waiting.add(this);
@@ -453,6 +519,15 @@ export class MemoryAccount {
       }
     }
   }
+}
+
+function isForCall({ purpose }: Request): boolean {
+  return purpose === "call" || purpose === "unknown";
+}
+
+/** Also true on a paused connection, where the deadline has not been read. */
+function hasNoDeadline({ call }: Request): boolean {
+  return !Number.isFinite(call?.deadlineMs);
 }
 
 function processUnreadBytes(): number {

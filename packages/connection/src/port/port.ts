@@ -13,6 +13,7 @@ import {
 } from "@pipit/core";
 import { debugLog } from "@pipit/core/internal";
 import { authenticatePeer } from "./authenticate-peer.ts";
+import { addLocalPort } from "./local-ports.ts";
 import { SharedConnection } from "./shared-connection.ts";
 
 /** How many connections above `maxConnections` get an error message at a time. Further ones are just closed. */
@@ -24,6 +25,16 @@ const maxRejected = 64;
  * @throws TypeError if the transports cannot share a port, or more than one has TLS options
  */
 export async function listenTogether(
+  transports: readonly Transport[],
+  where: ListenAddress,
+  options: ListenOptions,
+): Promise<Listener> {
+  const listener = await openListener(transports, where, options);
+  addLocalPort(listener, options.identity);
+  return listener;
+}
+
+function openListener(
   transports: readonly Transport[],
   where: ListenAddress,
   options: ListenOptions,

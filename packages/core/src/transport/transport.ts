@@ -353,6 +353,10 @@ export interface CallSource {
         endCall(bytes: number, call?: ChargedCall): void;
         /** Whether a request of `bytes` must be refused, because waiting for memory would never end. */
         refuses?(bytes: number): boolean;
+        /** The call whose handler made this request without a connection, as through `createLocalClient`. */
+        readonly parent?: object | undefined;
+        /** The server that gets the calls. */
+        readonly server?: ServerIdentity | undefined;
       }
     | undefined;
 }
@@ -364,8 +368,16 @@ export interface ChargedCall {
   index: number;
   /** Whether the call waits for others: it is a stream, or has made a nested call that is still open. */
   readonly mayNeverEnd: boolean;
+  /** Whether the call is an idle stream, or has made a nested call that waits for memory in this process. */
+  readonly isStuck?: boolean;
   /** Whether the handler may run until it is cancelled, which a connection that has paused reading would not notice. */
   readonly mayAwaitCancellation: boolean;
+}
+
+/** What a server's deadlock check reads from a call that one of its handlers has made. */
+export interface NestedCall {
+  /** Where the current attempt was sent. Undefined while there is none. */
+  readonly destination?: { readonly connection: ClientConnection; readonly method: Method } | undefined;
 }
 
 /** Events of one call at the server. */

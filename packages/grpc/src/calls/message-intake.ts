@@ -1,4 +1,4 @@
-import type { Reservation } from "@pipit/connection/unstable";
+import type { AwaitedCall, Reservation } from "@pipit/connection/unstable";
 import { RpcError } from "@pipit/core";
 import { warn } from "@pipit/core/internal";
 import type { Http2Session } from "../http2/http2-session.ts";
@@ -29,6 +29,8 @@ const minContendedProgressBytes = 64 * 1024;
 
 /** A client or server call, as a receiver of messages. */
 export interface MessageReceiver<Session = Http2Session, Stream = Http2Stream> {
+  /** At a server: the call that the messages belong to, for the deadlock check. */
+  readonly awaitedCall?: AwaitedCall;
   readonly context: ConnectionContext<Session>;
   readonly stream: Stream;
   /** Whether the call receives a stream of messages, under backpressure from their consumer. */
@@ -272,7 +274,7 @@ export class MessageIntake implements MessageSink, AwaitedMessage {
 
   #reserve(bytes: number, onGranted: () => void): void {
     const purpose = this.#call.isStream ? (this.#isDemanded ? "demand" : "prefetch") : "call";
-    this.#reservation = this.#context.memory.reserve(bytes, purpose, onGranted);
+    this.#reservation = this.#context.memory.reserve(bytes, purpose, onGranted, this.#call.awaitedCall);
     if (this.#reservation.isGranted) onGranted();
   }
 

@@ -66,10 +66,11 @@ export class TransportContext {
   messages<Session extends InboundFlow>(
     session: Session,
     side: "client" | "server",
-    { clock, limits }: EndOptions,
+    options: EndOptions,
     traffic: { readonly sentBytes: number },
   ): ConnectionContext<Session> {
-    const memory = new MemoryAccount({ limits, clock }, side);
+    const { clock, limits } = options;
+    const memory = new MemoryAccount(options, side);
     session.window.pressure = memory;
     return {
       session,

@@ -6,7 +6,7 @@ import type { Http2ServerSession } from "../http2/server-session.ts";
 
 /**
  * New calls with a response stream wait while unsent DATA, even for paused readers, exceeds `maxUnsentBytes` × this.
- * Since readers may stay paused, these calls are refused after a while.
+ * Since readers may stay paused, those of these calls that have no deadline are refused after a while.
  */
 const pausedFactor = 8;
 
@@ -17,6 +17,7 @@ const checkPing = new TextEncoder().encode("readers?");
 interface DelayedCall {
   readonly method: Method;
   readonly requestSize: number;
+  readonly deadlineMs?: number;
   resume(): void;
   refuse?(error: RpcError): void;
 }
@@ -28,8 +29,8 @@ export class DelayedCalls {
   readonly #maxUnsentBytes: number;
   readonly #clock: Clock;
   #calls: Set<DelayedCall> | undefined;
-  /** While a check for paused readers runs: the streams that had unsent data at its start, and how much. */
-  #unsentAtCheck: Map<Http2Stream, number> | undefined;
+  /** While a check for paused readers runs: the streams that were blocked at its start, with their unsent data. */
+  #unsentAtCheck: Map<Http2Stream, { readonly first: Uint8Array | undefined; readonly bytes: number }> | undefined;
   #isAcknowledged = false;
 
   constructor(session: Http2ServerSession, memory: MemoryAccount, { limits, clock }: EndOptions) {
@@ -44,7 +45,7 @@ export class DelayedCalls {
     if (!this.#mustWait(call.method)) return false;
     (this.#calls ??= new Set()).add(call);
     this.#memory.startCall(call.requestSize);
-    if (streamsOutput(call.method) && this.#unsentAtCheck === undefined) this.#startCheck();
+    if (mayWaitForever(call) && this.#unsentAtCheck === undefined) this.#startCheck();
     return true;
   }
 
@@ -77,21 +78,29 @@ export class DelayedCalls {
 
   #startCheck(): void {
     const streams = this.#session.allStreams().filter((stream) => stream.isPausable && stream.sendWindow <= 0);
-    this.#unsentAtCheck = new Map(streams.map((stream) => [stream, stream.unsent?.bytes ?? 0]));
+    this.#unsentAtCheck = new Map(
+      streams.map((stream) => [stream, { first: stream.unsent?.parts[0], bytes: stream.unsent?.bytes ?? 0 }]),
+    );
     this.#session.ping(checkPing);
   }
 
-  /** Refuses the delayed response streams if the readers that took nothing during the check hold too much. */
+  /**
+   * Refuses the delayed response streams if the readers that took nothing during the check hold too much. If a blocked
+   * stream has ended meanwhile, the client is reading its streams in turn, and will get to the others.
+   */
   #finishCheck(): void {
     let pausedBytes = 0;
-    for (const [{ sendWindow, unsent }, bytes] of this.#unsentAtCheck ?? []) {
-      if (sendWindow <= 0 && unsent?.bytes === bytes) pausedBytes += bytes;
+    let hasAnyEnded = false;
+    for (const [{ sendWindow, unsent, closed }, { first, bytes }] of this.#unsentAtCheck ?? []) {
+      // A stream of equal items may have as much unsent as before, but of a later item.
+      if (sendWindow <= 0 && unsent?.bytes === bytes && unsent.parts[0] === first) pausedBytes += bytes;
+      hasAnyEnded ||= closed;
     }
     this.#unsentAtCheck = undefined;
     this.#isAcknowledged = false;
-    const calls = Array.from(this.#calls ?? []).filter((call) => streamsOutput(call.method));
+    const calls = Array.from(this.#calls ?? []).filter(mayWaitForever);
     if (calls.length === 0) return;
-    if (pausedBytes <= this.#maxUnsentBytes * pausedFactor) return this.#startCheck();
+    if (hasAnyEnded || pausedBytes <= this.#maxUnsentBytes * pausedFactor) return this.#startCheck();
     const text = "Too many replies wait for paused readers on this connection (limits.maxUnsentBytes of the server)";
     for (const call of calls) call.refuse?.(new RpcError("resource_exhausted", text));
   }
@@ -101,4 +110,8 @@ export class DelayedCalls {
     if (heldBytes <= this.#maxUnsentBytes || method.kind === "oneway") return false;
     return this.#session.unfinished || (streamsOutput(method) && heldBytes > this.#maxUnsentBytes * pausedFactor);
   }
+}
+
+function mayWaitForever({ method, deadlineMs }: DelayedCall): boolean {
+  return streamsOutput(method) && !Number.isFinite(deadlineMs);
 }

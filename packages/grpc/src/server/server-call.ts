@@ -190,6 +190,10 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
     else serve(this, acceptor);
   }
 
+  get awaitedCall(): IncomingCall {
+    return this;
+  }
+
   get isReading(): boolean {
     return this.open;
   }

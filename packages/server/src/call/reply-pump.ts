@@ -1,6 +1,7 @@
 import { assertIterable, assertStep, isThenable, iterateSource } from "@pipit/core/internal";
 import { replyToSend } from "./validate-reply.ts";
 import { failUnsent } from "./end-call.ts";
+import { activityOf, type StreamActivity } from "./request-memory.ts";
 import type { ServerCall } from "./server-call.ts";
 
 /** Completion callbacks of a {@link ReplyPump}. Exactly one of them is called, once. */
@@ -21,6 +22,7 @@ export class ReplyPump {
   readonly #call: ServerCall;
   readonly #end: ReplyPumpEnd;
   readonly #iterator: AsyncIterator<unknown> | Iterator<unknown>;
+  readonly #activity: StreamActivity | undefined;
   #state: "idle" | "asking" | "over" = "idle";
   /** A reply item that the handler produced asynchronously, held until flow control allows it to be sent. */
   #held: IteratorResult<unknown> | undefined = undefined;
@@ -29,6 +31,7 @@ export class ReplyPump {
   constructor(call: ServerCall, items: unknown, end: ReplyPumpEnd) {
     this.#call = call;
     this.#end = end;
+    this.#activity = activityOf(call);
     this.#iterator = call.run(() => iteratorOf(items));
   }
 
@@ -67,6 +70,7 @@ export class ReplyPump {
     }
     if (!isThenable(step)) return step;
     this.#state = "asking";
+    if (this.#activity !== undefined) this.#activity.askedAtMs = this.#call.core.clock.now();
     Promise.resolve(step).then(this.#onStep, this.#onThrow);
     return undefined;
   }
@@ -81,6 +85,7 @@ export class ReplyPump {
       return this.#fail(error);
     }
     this.#state = "idle";
+    if (this.#activity !== undefined) this.#activity.askedAtMs = Number.POSITIVE_INFINITY;
     if (step.done === true) this.#finish();
     else this.#held = step;
     this.#pull();

@@ -4,16 +4,11 @@
  * its running calls hold more than is free. That leaves room for other handlers, which they may be calling. Short
  * requests do not wait: they share a reserve, so that one client's large requests cannot stall all others.
  */
-import { deadlockMs } from "@pipit/connection/unstable";
-import { type IncomingCall, RpcError, streamsOutput } from "@pipit/core";
-import {
-  type ChargedCall,
-  decodedBytesSoFar,
-  getOrInsert,
-  heapStatistics,
-  startPeerTimeout,
-} from "@pipit/core/internal";
+import { deadlockMs, type Holder, MemoryAccount, startDeadlockChecks } from "@pipit/connection/unstable";
+import { type Clock, type IncomingCall, RpcError, streamsOutput } from "@pipit/core";
+import { type ChargedCall, decodedBytesSoFar, getOrInsert, heapStatistics } from "@pipit/core/internal";
 import type { ServerCall } from "./server-call.ts";
+import { requestOf, WaitGraph } from "./wait-graph.ts";
 
 /** Requests up to this encoded size are not counted, and never wait: `maxConcurrentCalls` bounds them. */
 const maxShortBytes = 1024;
@@ -22,14 +17,26 @@ const maxUncountedHeapBytes = 8 * 1024;
 /** A request up to this encoded size is decoded despite heap pressure if its connection has no other large request. */
 const maxFirstBytes = 128 * 1024;
 
+/** The checks of all connections share one wait graph for this many milliseconds. */
+const graphLifeMs = 100;
+
+/** Tracks whether a streaming handler produces items. */
+export interface StreamActivity {
+  /** When the handler was asked for the item that it has yet to produce; Infinity while none is due. */
+  askedAtMs: number;
+}
+
 /** What a call is charged for, until its handler has ended. */
-class Charge implements ChargedCall {
+class Charge implements ChargedCall, StreamActivity {
   readonly call: ServerCall;
   /** The encoded size of the request; 0 if it is short. */
   bytes = 0;
   index = 0;
   heapBytes = 0;
   isInReserve = false;
+  /** The position of the call in the order in which requests were decoded. */
+  sequence = 0;
+  askedAtMs = Number.POSITIVE_INFINITY;
 
   constructor(call: ServerCall) {
     this.call = call;
@@ -39,8 +46,15 @@ class Charge implements ChargedCall {
     return streamsOutput(this.call.method) || this.call.hasDependents;
   }
 
+  get isStuck(): boolean {
+    const { call } = this;
+    const { clock } = call.core;
+    const isIdle = clock.now() - this.askedAtMs >= deadlockMs && !call.hasDependents;
+    return isIdle || waitGraph(clock).waitsForMemory(call);
+  }
+
   get mayAwaitCancellation(): boolean {
-    return this.call.usesSignal;
+    return this.call.usesSignal && !this.call.hasDependents;
   }
 }
 
@@ -62,6 +76,8 @@ const counts = new WeakMap<object, number>();
 /** Heap bytes of decoded requests: within the limit, and in the reserve for short requests beyond it. */
 const held = { regular: 0, reserve: 0 };
 let limit = 0;
+let nextSequence = 0;
+const graphs = new WeakMap<Clock, WaitGraph>();
 
 /** The heap bytes that decoded requests may take. The reserve adds a quarter to that. */
 function limitBytes(): number {
@@ -95,7 +111,7 @@ export function waitToDecode(call: ServerCall, run: () => void): void {
   const heap = heapOf(call.entry);
   heap.waiting.set(call, run);
   waitingHandlers.add(heap);
-  if (heap.cancelDeadlockCheck === undefined) checkDeadlockLater(heap, call);
+  heap.cancelDeadlockCheck ??= startHeapChecks(heap, call);
   call.whenEnded(() => {
     if (stopWaiting(heap, call)) void Promise.resolve().then(() => call.scope.runInAsyncScope(run));
   });
@@ -124,6 +140,11 @@ export function releaseRequest({ incoming, entry }: ServerCall): void {
   held[charge.isInReserve ? "reserve" : "regular"] -= charge.heapBytes;
   if (decoded.delete(charge)) heapOf(entry).bytes -= charge.heapBytes;
   if (waitingHandlers.size > 0) void Promise.resolve().then(runWaiting);
+}
+
+/** Where a response stream records its activity for the deadlock check. Undefined if its request holds no memory. */
+export function activityOf(call: ServerCall): StreamActivity | undefined {
+  return charges.get(call.incoming);
 }
 
 /** The heap bytes of decoded requests, and the handlers that wait for some. Both are zero once all calls have ended. */
@@ -161,6 +182,7 @@ function chargeHeap(call: ServerCall, bytes: number): void {
   held[isInReserve ? "reserve" : "regular"] += bytes;
   if (isInReserve) return;
   heap.bytes += bytes;
+  charge.sequence = nextSequence++;
   decoded.add(charge);
 }
 
@@ -185,21 +207,33 @@ function runWaiting(): void {
   }
 }
 
-/** Refuses a handler's waiting calls if the calls that hold the heap now still do later, and may never end. */
-function checkDeadlockLater(heap: HandlerHeap, { core, entry }: ServerCall): void {
-  const holders = Array.from(decoded);
-  const check = (): void => {
-    let stuckBytes = 0;
-    for (const charge of holders) {
+/** Refuses a handler's waiting calls if the calls that hold the heap are stuck or overdue. */
+function startHeapChecks(heap: HandlerHeap, { core, entry }: ServerCall): () => void {
+  function* holders(): Generator<Holder> {
+    for (const { call, heapBytes, sequence, isStuck, mayNeverEnd } of decoded) {
       // A handler's own bytes count twice, as in its share of the heap.
-      if (decoded.has(charge) && charge.mayNeverEnd)
-        stuckBytes += charge.heapBytes * (charge.call.entry === entry ? 2 : 1);
+      yield { sequence, bytes: heapBytes * (call.entry === entry ? 2 : 1), isStuck, mayNeverEnd };
     }
-    const calls = Array.from(heap.waiting.keys());
-    if (stuckBytes < limitBytes()) return checkDeadlockLater(heap, calls[0] as ServerCall);
-    for (const call of calls) call.refuse(deadlock("heap for decoded requests", "--max-old-space-size"));
-  };
-  heap.cancelDeadlockCheck = startPeerTimeout(core.clock, deadlockMs, check);
+  }
+  // Requests already wait when exactly the limit is held.
+  const memory = { limitBytes: limitBytes() - 1, nextSequence: () => nextSequence, holders };
+  return startDeadlockChecks(core.clock, memory, (verdict) => {
+    for (const call of Array.from(heap.waiting.keys())) {
+      if (verdict === "deadlocked" || (verdict === "overdue" && call.deadlineMs === Number.POSITIVE_INFINITY))
+        call.refuse(deadlock("heap for decoded requests", "--max-old-space-size"));
+    }
+  });
+}
+
+function waitGraph(clock: Clock): WaitGraph {
+  return getOrInsert(graphs, clock, () => {
+    clock.after(graphLifeMs, () => graphs.delete(clock), { background: true });
+    const undecoded = Array.from(waitingHandlers).flatMap(({ waiting }) => Array.from(waiting.keys(), requestOf));
+    const running = MemoryAccount.chargedCalls().flatMap((charge) =>
+      charge instanceof Charge && charge.call.handlerStarted ? [charge.call] : [],
+    );
+    return new WaitGraph([...MemoryAccount.waitingRequests(), ...undecoded], running);
+  });
 }
 
 function deadlock(resource: string, option: string): RpcError {

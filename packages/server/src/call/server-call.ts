@@ -302,6 +302,11 @@ export class ServerCall extends RequestContext implements Context, CallContext, 
     return (this.#dependents?.size ?? 0) > 0;
   }
 
+  /** The nested calls, and other work that would be cancelled with this call. */
+  get dependents(): Iterable<CallDependent> {
+    return this.#dependents ?? [];
+  }
+
   /** Whether the handler has asked for the call's abort signal. */
   get usesSignal(): boolean {
     return this.#controller !== undefined;

@@ -1,3 +1,4 @@
+import type { AwaitedCall } from "@pipit/connection/unstable";
 import { copyBytes } from "@pipit/codec/internal";
 import { RpcError } from "@pipit/core";
 import {
@@ -16,7 +17,7 @@ import { tooLong, WholeBody } from "./whole-body.ts";
 export type Framing = "none" | "envelopes" | "base64";
 
 /** Receives the messages of a request. */
-export interface MessageSink {
+export interface MessageSink extends AwaitedCall {
   /**
    * Receives an item of a request stream, or the only request once the body has ended.
    *
@@ -66,6 +67,10 @@ export class BodyReader implements BodyHandler, MessageReceiver<InboundFlow, obj
     this.#exchange = exchange;
     this.#sink = sink;
     this.#framing = framing;
+  }
+
+  get awaitedCall(): AwaitedCall {
+    return this.#sink;
   }
 
   /** Reads the exchange's body, or else `given`, the message in the URL of a GET request. */
@@ -118,7 +123,7 @@ export class BodyReader implements BodyHandler, MessageReceiver<InboundFlow, obj
       return this.#sink.onMessage(bytes, start, end, 0);
     }
     try {
-      this.#whole ??= new WholeBody(this.#exchange, this.#contentLength, this.#maxBodyBytes);
+      this.#whole ??= new WholeBody(this.#exchange, this.#sink, this.#contentLength, this.#maxBodyBytes);
       this.#whole.append(bytes, start, end, isLast);
     } catch (error) {
       this.onUnreadable(RpcError.from(error));

@@ -1,4 +1,4 @@
-import { ReassemblyBuffer, receiveLimitName, type Reservation } from "@pipit/connection/unstable";
+import { type AwaitedCall, ReassemblyBuffer, receiveLimitName, type Reservation } from "@pipit/connection/unstable";
 import { RpcError } from "@pipit/core";
 import type { Exchange } from "./exchange.ts";
 
@@ -11,6 +11,7 @@ const reservedFraction = 1 / 16;
 /** Collects a body that is one message without an envelope. It gets flow-control credit once memory is reserved. */
 export class WholeBody {
   readonly #exchange: Exchange;
+  readonly #call: AwaitedCall;
   readonly #buffer = new ReassemblyBuffer();
   readonly #maxBytes: number;
   /** The `content-length`; `maxBytes` if there is none. */
@@ -20,8 +21,9 @@ export class WholeBody {
   #reservedBytes = 0;
   #chargedBytes = 0;
 
-  constructor(exchange: Exchange, contentLength: number | undefined, maxBytes: number) {
+  constructor(exchange: Exchange, call: AwaitedCall, contentLength: number | undefined, maxBytes: number) {
     this.#exchange = exchange;
+    this.#call = call;
     this.#maxBytes = maxBytes;
     this.#hasLength = contentLength !== undefined;
     this.#totalBytes = contentLength ?? maxBytes;
@@ -45,7 +47,7 @@ export class WholeBody {
     const grant = (): void => session.window.request(this.#exchange.stream, this.#totalBytes - this.#buffer.size + 1);
     const mostBytes = this.#hasLength ? Number.POSITIVE_INFINITY : memory.limitBytes * reservedFraction;
     this.#reservedBytes = Math.min(this.#totalBytes - size, mostBytes);
-    this.#reservation = memory.reserve(this.#reservedBytes, "call", grant);
+    this.#reservation = memory.reserve(this.#reservedBytes, "call", grant, this.#call);
     if (this.#reservation.isGranted) grant();
   }
 

@@ -207,7 +207,7 @@ export class IncomingMessages<S extends SessionStream> {
       this.#sink.grant(stream);
     };
     this.offeredItemBytes += assembly.charge;
-    assembly.reservation = this.#memory.reserve(assembly.totalBytes, purposeOf(state, assembly.charge), grant);
+    assembly.reservation = this.#memory.reserve(assembly.totalBytes, purposeOf(state, assembly.charge), grant, stream);
     if (assembly.reservation.isGranted) grant();
   }
 
@@ -244,7 +244,7 @@ export class IncomingMessages<S extends SessionStream> {
       if (this.#sink.isOpen(stream)) this.#compression?.unpack(packed.algorithm, bytes, packed.bytes, done);
       else done(undefined);
     };
-    const reservation = this.#memory.reserve(packed.bytes, purpose, start);
+    const reservation = this.#memory.reserve(packed.bytes, purpose, start, stream);
     state.decompression = reservation;
     if (reservation.isGranted) start();
   }

@@ -1,4 +1,4 @@
-import type { ReassemblyBuffer, Reservation } from "@pipit/connection/unstable";
+import type { AwaitedCall, ReassemblyBuffer, Reservation } from "@pipit/connection/unstable";
 import type { BulkSend } from "../output/bulk-send.ts";
 import type { StreamCredit } from "../flow/flow-control.ts";
 import type { SendingStream } from "../flow/send-credit.ts";
@@ -26,7 +26,7 @@ export interface Waiting {
 }
 
 /** An open stream, on either side. */
-export interface SessionStream {
+export interface SessionStream extends AwaitedCall {
   readonly id: number;
   /**
    * The stream's flow-control and reassembly state. Created on demand, since most calls are one small frame each way.
