@@ -26,7 +26,11 @@ export type Work =
   /** The handler keeps its request until the scenario releases the call, like a subscription or a long poll. */
   | { readonly kind: "hold"; readonly requestBytes: number }
   /** The handler forwards its request to a second server in the same process. The rows are large when decoded. */
-  | { readonly kind: "nested"; readonly rows: number; readonly delayMs: number };
+  | { readonly kind: "nested"; readonly rows: number; readonly delayMs: number }
+  /** The handler keeps its request while it waits for a small call to a slow backend. */
+  | { readonly kind: "gateway"; readonly requestBytes: number; readonly delayMs: number }
+  /** The handler keeps its request while it streams small items, with a delay before each, and then ends. */
+  | { readonly kind: "feed"; readonly requestBytes: number; readonly count: number; readonly delayMs: number };
 
 /** Equal calls that one client starts together. */
 export interface CallGroup {
@@ -89,7 +93,8 @@ export function isHeldBack(work: Work): boolean {
 
 /**
  * Whether the requests that handlers keep while they wait stay within the memory budget, as docs/limits.md advises. Half
- * of the budget is for one connection, and a nested call holds its request twice.
+ * of the budget is for one connection, and a nested call holds its request twice. Gateways and feeds do not count:
+ * they end by themselves, so no call may be refused behind them.
  */
 export function isWithinLimits({ groups, limits }: Scenario): boolean {
   let keptBytes = 0;
@@ -115,10 +120,12 @@ function groupOf(choose: RandomChoices, abilities: Abilities): CallGroup {
 function workOf(choose: RandomChoices, { hasStreams, maxRows = 12_000 }: Abilities): Work {
   const size = (): number => choose.of([10, 2000, 40_000, 300_000, 900_000]);
   const delayMs = choose.of([0, 10, 3000]);
-  const streamKinds = hasStreams ? (["upload", "upload", "download", "download"] as const) : [];
-  const kind = choose.of(["unary", "hold", "nested", ...streamKinds] as const);
+  const streamKinds = hasStreams ? (["upload", "upload", "download", "download", "feed"] as const) : [];
+  const kind = choose.of(["unary", "hold", "nested", "gateway", ...streamKinds] as const);
   if (kind === "unary") return { kind, requestBytes: size(), replyBytes: size(), delayMs };
   if (kind === "hold") return { kind, requestBytes: size() };
+  if (kind === "gateway") return { kind, requestBytes: size(), delayMs: choose.of([7000, 40_000]) };
+  if (kind === "feed") return { kind, requestBytes: size(), count: choose.of([3, 12]), delayMs: 3000 };
   if (kind === "nested") return { kind, rows: choose.of([10, 1000, maxRows]), delayMs };
   const [items, itemBytes] = choose.of([
     [3, 10],

@@ -3,6 +3,7 @@
 // 1. The traffic runs until nothing moves. Every call that nobody holds back has finished, and every cancellation has
 //    reached its handler.
 // 2. The application releases the rest. Every call has finished, the connections work, and every counter is zero.
+//    No call was refused, unless handlers kept more than the limits allow for an unbounded time.
 //
 // Only public entry points are imported, so that the simulation also runs with earlier releases.
 import { mock } from "node:test";
@@ -172,7 +173,7 @@ class Simulation implements AsyncDisposable {
     const { seed, limits } = this.#scenario;
     const server = createServer({ clock: host.clock, random: seededRandom(seed), limits, onError: () => undefined });
     this.#servers.push(server);
-    this.#traffic.serveBackend(server);
+    this.#traffic.serveBackend(server, host.clock);
     const { port } = await this.#clock.runUntil(server.listen({ transport: this.#protocol.transport(host) }));
     return { server, address: `server:${port}` };
   }

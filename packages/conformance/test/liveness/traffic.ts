@@ -23,12 +23,14 @@ const Calls = service("liveness.Calls", {
   unary: unary(Message, Message),
   hold: unary(Message, Count),
   nested: unary(Rows, Count),
+  gateway: unary(Message, Count),
 });
 const Streams = service("liveness.Streams", {
   upload: clientStream(Message, Count),
   download: serverStream(Message, Message),
+  feed: serverStream(Message, Count),
 });
-const Backend = service("liveness.Backend", { count: unary(Rows, Count) });
+const Backend = service("liveness.Backend", { count: unary(Rows, Count), wait: unary(struct({ ms: u32 }), Count) });
 
 /** What both ends know of one call. */
 export interface SimulatedCall {
@@ -60,8 +62,11 @@ export class Traffic {
       });
   }
 
-  serveBackend(server: Server): void {
-    server.handle(Backend, { count: ({ rows }) => ({ count: rows.length }) });
+  serveBackend(server: Server, clock: Clock): void {
+    server.handle(Backend, {
+      count: ({ rows }) => ({ count: rows.length }),
+      wait: ({ ms }) => sleep(clock, ms).then(() => ({ count: 0 })),
+    });
   }
 
   serve(server: Server, clock: Clock, backend: PipitClient): void {
@@ -83,14 +88,21 @@ export class Traffic {
           await sleep(clock, work.delayMs);
           return backend.service(Backend).count(request, { timeoutMs: Infinity });
         }),
+      gateway: ({ id, data }, { signal }) =>
+        this.#handle(id, signal, async ({ group: { work } }) => {
+          if (work.kind !== "gateway") throw new Error("Wrong method");
+          await backend.service(Backend).wait({ ms: work.delayMs }, { timeoutMs: Infinity });
+          return { count: data.length };
+        }),
     });
-    if (!this.calls.some(({ group }) => "items" in group.work)) return;
+    if (!this.calls.some(({ group: { work } }) => "items" in work || work.kind === "feed")) return;
     server.handle(Streams, {
       upload: (items, { metadata, signal }) =>
         this.#handle(Number(metadata.text("call")), signal, async (call) => ({
           count: await this.#read(call, items, clock, signal),
         })),
       download: ({ id }, { signal }) => this.#download(this.#call(id), signal),
+      feed: ({ id }, { signal }) => this.#feed(this.#call(id), clock, signal),
     });
   }
 
@@ -119,10 +131,15 @@ export class Traffic {
       case "unary":
         return [(await calls.unary(messageOf(id, work.requestBytes), options)).data.length, work.replyBytes];
       case "hold":
-        return [(await calls.hold(messageOf(id, work.requestBytes), options)).count, work.requestBytes];
+      case "gateway":
+        return [(await calls[work.kind](messageOf(id, work.requestBytes), options)).count, work.requestBytes];
       case "nested": {
         const rows = Array.from({ length: work.rows }, (_, row) => ({ id: row, name: "some name" }));
         return [(await calls.nested({ id, rows }, options)).count, work.rows];
+      }
+      case "feed": {
+        const items = client.service(Streams).feed(messageOf(id, work.requestBytes), options);
+        return [await this.#read(call, items, clock, controller.signal), work.count];
       }
       case "upload": {
         const metadata = { call: String(id) };
@@ -159,9 +176,20 @@ export class Traffic {
     }
   }
 
+  async *#feed(call: SimulatedCall, clock: Clock, signal: AbortSignal): AsyncGenerator<{ count: number }> {
+    const { work } = call.group;
+    if (work.kind !== "feed") throw new Error("Wrong method");
+    call.handlerSignal = signal;
+    try {
+      for (let count = 0; count < work.count; count++) yield await sleep(clock, work.delayMs).then(() => ({ count }));
+    } finally {
+      call.handlerSignal = undefined;
+    }
+  }
+
   /** Reads a stream as the call's reader does, and returns the number of items. */
   async #read(call: SimulatedCall, items: AsyncIterable<unknown>, clock: Clock, signal: AbortSignal): Promise<number> {
-    const { reader } = call.group.work as { readonly reader: Reader };
+    const { reader } = call.group.work as { readonly reader?: Reader };
     const iterator = items[Symbol.asyncIterator]();
     // Reading the first item starts a download.
     let count = call.group.work.kind === "download" && (await iterator.next()).done !== true ? 1 : 0;
