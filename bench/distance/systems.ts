@@ -1,6 +1,6 @@
 import { Readable, type Writable } from "node:stream";
 import { fileURLToPath } from "node:url";
-import { promisify } from "node:util";
+import { callbackify, promisify } from "node:util";
 import grpcJs from "@grpc/grpc-js";
 import { loadSync } from "@grpc/proto-loader";
 import {
@@ -90,8 +90,9 @@ function grpcJsWith(name: string, options: grpcJs.ChannelOptions): System {
       server.addService(definition, {
         ask: ({ request }: { request: Message }, done: Done) => done(null, message(request.size)),
         download: (call: Writable & { request: Message }) => void Readable.from(messages(call.request)).pipe(call),
-        upload: (call: Readable, done: Done) =>
-          void totalBytes(call.iterator({ destroyOnReturn: false })).then((size) => done(null, message(0, size)), done),
+        upload: callbackify(async (call: Readable) =>
+          message(0, await totalBytes(call.iterator({ destroyOnReturn: false }))),
+        ),
       });
       return promisify(server.bindAsync.bind(server))("127.0.0.1:0", grpcJs.ServerCredentials.createInsecure());
     },

@@ -6,14 +6,8 @@ export { UnaryServerCall, UnaryServerConnection } from "./calls/unary-server.ts"
 export { BaseClientConnection } from "./lifecycle/client-connection.ts";
 export { FloodGuard } from "./limits/flood-guard.ts";
 export { deadlockMs, type Holder, startDeadlockChecks } from "./limits/deadlock-check.ts";
-export {
-  type AwaitedCall,
-  MemoryAccount,
-  memoryInUse,
-  type Purpose,
-  type Reservation,
-  type WaitingRequest,
-} from "./limits/memory-budget.ts";
+export { MemoryAccount, memoryInUse } from "./limits/memory-budget.ts";
+export type { AwaitedCall, Purpose, Reservation, WaitingRequest } from "./limits/reservation.ts";
 export { receiveLimitName, receiveLimitOf, sendLimitOf, tooLongToSend } from "./limits/message-size.ts";
 export { leadsToServer } from "./port/local-ports.ts";
 export { ReadGate } from "./limits/read-gate.ts";

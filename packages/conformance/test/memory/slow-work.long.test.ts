@@ -38,7 +38,7 @@ async function outcomes(world: World, call: () => Promise<unknown>): Promise<str
 }
 
 async function storeOf(world: World, put: (request: typeof file) => Promise<typeof done>, settings: object = options) {
-  const server = world.server(settings).handle(Store, { put, index: put } as never);
+  const server = world.server(settings).handle(Store, { put, index: put });
   return world.client(await world.listen(server)).service(Store);
 }
 

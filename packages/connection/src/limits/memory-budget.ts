@@ -3,12 +3,12 @@ import {
   currentContext,
   defaultLimits,
   detached,
-  type Method,
   type ServerIdentity,
   type SessionLimits,
 } from "@pipit/core";
 import { type ChargedCall, contextEnabled, heapStatistics, warn } from "@pipit/core/internal";
 import { type Holder, startDeadlockChecks, type Verdict } from "./deadlock-check.ts";
+import type { AwaitedCall, Purpose, Reservation, WaitingRequest } from "./reservation.ts";
 
 /*
  * The memory accounting of all protocols. Each connection has an account in the budget of the process. A receiver
@@ -36,40 +36,6 @@ const reservableFraction = 1 / 16;
 
 /** A connection raises its initial HTTP/2 window by at most this fraction of the budget. */
 const raisedWindowFraction = 1 / 32;
-
-/**
- * What memory is reserved for:
- *
- * - `call`: the only request or reply of a call
- * - `demand`: a stream item that its reader waits for. It is consumed on arrival, so it holds the memory only briefly
- * - `prefetch`: any other stream item
- * - `unknown`: whatever comes next on a paused connection, a request or an item
- */
-export type Purpose = "call" | "demand" | "prefetch" | "unknown";
-
-/** A reservation of bytes in the process-wide memory budget, for a message that is received or decompressed. */
-export interface Reservation {
-  /** Whether the reserved memory may be used. False while the reservation waits, and after its release. */
-  readonly isGranted: boolean;
-  /** Turns a waiting `prefetch` into a `demand`, because the reader now waits for the item. */
-  demand(): void;
-  /** Returns the reserved bytes to the memory budget, or cancels the wait for them. Later invocations do nothing. */
-  release(): void;
-}
-
-/** What the headers say about a call whose request needs memory. */
-export interface AwaitedCall {
-  readonly method?: Method | undefined;
-  readonly deadlineMs?: number | undefined;
-}
-
-/** A request that waits for memory. */
-export interface WaitingRequest {
-  readonly server: ServerIdentity | undefined;
-  readonly method: Method | undefined;
-  /** See {@link MemoryAccount.parent}. */
-  readonly parent: object | undefined;
-}
 
 interface AccountOptions {
   readonly limits: SessionLimits;
@@ -484,7 +450,7 @@ export class MemoryAccount {
   #grantNext(): Request | undefined {
     for (const [purpose, queue] of this.#waiting ?? []) {
       const overdue = this.#verdict === "overdue" ? Array.from(queue).find(hasNoDeadline) : undefined;
-      const request = overdue ?? (queue.values().next().value as Request);
+      const request = (overdue ?? queue.values().next().value) as Request;
       if (!this.#isGuaranteed(request) && !this.#mayGrant(request)) continue;
       this.#dequeue(request);
       if (this.#waiting?.delete(purpose) === true) this.#waiting.set(purpose, queue);

@@ -1,6 +1,7 @@
 import type { Clock } from "@pipit/core";
 import { afterReads } from "@pipit/core/internal";
-import type { MemoryAccount, Purpose, Reservation } from "./memory-budget.ts";
+import type { MemoryAccount } from "./memory-budget.ts";
+import type { Purpose, Reservation } from "./reservation.ts";
 
 /**
  * Bytes that a connection may still buffer once its share of the memory budget is exhausted, before reading pauses.

@@ -1,0 +1,35 @@
+import type { Method, ServerIdentity } from "@pipit/core";
+
+/**
+ * What memory is reserved for:
+ *
+ * - `call`: the only request or reply of a call
+ * - `demand`: a stream item that its reader waits for. It is consumed on arrival, so it holds the memory only briefly
+ * - `prefetch`: any other stream item
+ * - `unknown`: whatever comes next on a paused connection, a request or an item
+ */
+export type Purpose = "call" | "demand" | "prefetch" | "unknown";
+
+/** A reservation of bytes in the process-wide memory budget, for a message that is received or decompressed. */
+export interface Reservation {
+  /** Whether the reserved memory may be used. False while the reservation waits, and after its release. */
+  readonly isGranted: boolean;
+  /** Turns a waiting `prefetch` into a `demand`, because the reader now waits for the item. */
+  demand(): void;
+  /** Returns the reserved bytes to the memory budget, or cancels the wait for them. Later invocations do nothing. */
+  release(): void;
+}
+
+/** What the headers say about a call whose request needs memory. */
+export interface AwaitedCall {
+  readonly method?: Method | undefined;
+  readonly deadlineMs?: number | undefined;
+}
+
+/** A request that waits for memory. */
+export interface WaitingRequest {
+  readonly server: ServerIdentity | undefined;
+  readonly method: Method | undefined;
+  /** The call whose handler made the request without a connection, if any. */
+  readonly parent: object | undefined;
+}
