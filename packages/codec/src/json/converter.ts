@@ -12,7 +12,6 @@ import { maxDepth } from "../engine/state.ts";
 import { recordOmittedKey } from "../engine/value-forms.ts";
 import { recordPairs } from "../engine/values.ts";
 import { itemsOf, toContainer, type TypedArrayName } from "../formats/containers.ts";
-import { copyDefault } from "../engine/copy-default.ts";
 import { toTimestamp } from "../kinds/message.ts";
 import type { StructDef } from "../kinds/struct.ts";
 import type { UnionDef } from "../kinds/union.ts";
@@ -199,15 +198,14 @@ export function jsonConverter(graph: TypeGraph, isRead: boolean, typed?: TypedIn
 
   function union(schema: SchemaOf<"union">): Convert {
     const cases = new Map(schema.of.map(({ tag, of }) => [tag, converterOf(of)]));
-    const fallback = evolves ? (graph.declarations.get(schema) as UnionDef).fallback : undefined;
+    const def = evolves ? (graph.declarations.get(schema) as UnionDef) : undefined;
     return (given, depth) => {
       if (typeof given !== "object" || given === null) expected("{ type, value }", given);
       const { type, value } = given as Members;
       if (isRead) chargeMemory(objectWords + 2);
       const convert = cases.get(type as string);
       if (convert === undefined) {
-        if (fallback !== undefined && typeof type === "string")
-          return { ...fallback, value: copyDefault(fallback.value) };
+        if (def?.fallback !== undefined && typeof type === "string") return def.copyFallback?.() ?? { ...def.fallback };
         expected(`type to be ${oneOf([...cases.keys()])}`, type, "variant");
       }
       try {

@@ -4,6 +4,7 @@ import { decodeWithHead, encodeWithHead } from "../engine/bits.ts";
 import { childDef, type Member, membersOf } from "../engine/children.ts";
 import { choicesOf, maxChoices } from "../engine/choices.ts";
 import { makeCodec } from "../engine/codec.ts";
+import { copyDefault } from "../engine/copy-default.ts";
 import { expected, fail, withSegment } from "../bytes/fault.ts";
 import { genSwitch } from "../engine/generator-lists.ts";
 import type { Def, Node } from "../engine/node.ts";
@@ -46,6 +47,8 @@ export function union<const C extends Readonly<Record<string, any>>>(
 /** The declaration of a tagged union. */
 export interface UnionDef extends Def {
   readonly fallback: UnionNode["fallback"];
+  /** Copies the fallback. A member, so that bundles without a union omit the code. Older copies of Pipit lack it. */
+  readonly copyFallback?: () => UnionNode["fallback"];
 }
 
 /** Creates the declaration of a tagged union. Throws a `TypeError` for an invalid case count or unknown fallback. */
@@ -60,6 +63,7 @@ export function unionDef(members: readonly Member<Def>[], fallback: UnionNode["f
   const def: UnionDef = {
     kind: "union",
     fallback,
+    copyFallback: () => fallback && { ...fallback, value: copyDefault(fallback.value) },
     build(nodes) {
       const children: Node[] = [];
       const node = nodes.register(def, unionNode(tags, children, fallback));
