@@ -4,12 +4,22 @@ export function hasMoreValuesThan(limit: number, message: unknown): boolean {
 }
 
 function remainingAfter(value: unknown, limit: number): number {
-  if (typeof value !== "object" || value === null || ArrayBuffer.isView(value)) return limit;
-  const isCollection = Array.isArray(value) || value instanceof Map || value instanceof Set;
+  return typeof value === "object" && value !== null ? remainingAfterChildren(value, limit) : limit;
+}
+
+function remainingAfterChildren(value: object, limit: number): number {
   let remaining = limit;
-  for (const child of isCollection ? (value as Iterable<unknown>) : Object.values(value)) {
-    if (--remaining < 0) break;
-    remaining = remainingAfter(child, remaining);
+  if (Array.isArray(value) || value instanceof Map || value instanceof Set) {
+    for (const item of value) {
+      if (--remaining < 0) break;
+      remaining = remainingAfter(item, remaining);
+    }
+  } else if (!ArrayBuffer.isView(value)) {
+    // Every validated request is counted, and `Object.values` would take longer than Zod's validation.
+    for (const key in value) {
+      if (--remaining < 0) break;
+      remaining = remainingAfter((value as Record<string, unknown>)[key], remaining);
+    }
   }
   return remaining;
 }
