@@ -123,6 +123,15 @@ test("a once request with a small bigint has the digests of the same request wit
   });
 });
 
+test("a once request with a small bigint and an undefined property has one digest on every transport", async () => {
+  const store = memoryReplyStore();
+  const digests = new Set<unknown>();
+  const replyStore: ReplyStore = { claim: (claim) => (digests.add(claim.valueDigest), store.claim(claim)) };
+  const use = (call: Untyped): Promise<void> => call({ note: undefined, n: 7n });
+  await withMethod(unary(z.unknown(), z.unknown(), { idempotency: "once" }), use, undefined, { replyStore });
+  assert.deepEqual([...digests], [createHash("sha256").update('{"n":7,"note":undefined}').digest("hex")]);
+});
+
 test("curl gets plain JSON, and can send it where the schema coerces", async () => {
   await withCurl(
     unary(),
