@@ -40,7 +40,10 @@ export const sidebar: readonly Section[] = [
     title: "Run it in production",
     pages: [
       ["Deployment", "docs/operations.md"],
-      ["Timeouts, retries, load shedding", "docs/resilience.md"],
+      ["Timeouts and retries", "docs/resilience.md"],
+      ["Idempotency keys", "docs/idempotency.md"],
+      ["Failover and circuit breakers", "docs/failover.md"],
+      ["Load shedding", "docs/load-shedding.md"],
       ["Service discovery", "docs/discovery.md"],
       ["Consul", "docs/consul.md"],
       ["Nacos", "docs/nacos.md"],

@@ -1,4 +1,4 @@
-// What a call sees by default when something goes wrong with its server. The first test checks the table of docs/resilience.md.
+// What a call sees by default when something goes wrong with its server. The first test checks the table of docs/failover.md.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
@@ -172,10 +172,10 @@ async function see(wire: Wire, { prepare, happen, servers = ["a", "b"] }: Fault,
   return seen;
 }
 
-const page = readFileSync(new URL("../../../../docs/resilience.md", import.meta.url), "utf8");
+const page = readFileSync(new URL("../../../../docs/failover.md", import.meta.url), "utf8");
 
 for (const [name, fault] of Object.entries(faults)) {
-  test(`when a server ${name}, calls see what docs/resilience.md says`, async () => {
+  test(`when a server ${name}, calls see what docs/failover.md says`, async () => {
     const cells = [name];
     for (const kind of ["safe", "none", "once"] as const) cells.push(await see(createTransport, fault, kind));
     const row = `| ${cells.join(" | ")} |`;
