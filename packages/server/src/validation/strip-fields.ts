@@ -21,6 +21,9 @@ const searchValues = 32_768;
  * Removes the fields of a message that make no difference to its validated result. The schema's output cannot be sent
  * instead, since the receiver would transform it a second time. Does not change `given`.
  *
+ * Each validation encodes and decodes the message. A message takes one, or two if it has extra fields. Transforms and
+ * defaults add up to two, and each renamed field about two.
+ *
  * @throws what the receiver throws for the message
  */
 export function stripFields(given: unknown, receiver: Receiver): unknown {
