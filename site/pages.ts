@@ -1,9 +1,11 @@
-import { execFileSync } from "node:child_process";
-import { copyFileSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { copyFileSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { dirname, extname, join, posix } from "node:path";
 import { root } from "../tooling/repository.ts";
 
 const unsearched = "---\nsearch: false\n---\n";
+
+/** Paths that the site leaves out: hidden files, dependencies and build output. */
+const omitted = /(?:^|\/)(?:\.[^/]+|node_modules|dist|coverage|__pycache__)$|^(?:site\/content|bench\/results)$/;
 
 /** The path of a repository file's page. A README is the index of its folder, and other files get a page that shows them. */
 export function pageOf(file: string): string {
@@ -13,7 +15,7 @@ export function pageOf(file: string): string {
 /** Copies the repository's Markdown files to `folder`, with every file that they link to. Throws on a dead link. */
 export function copyPages(folder: string): void {
   const write = (path: string, text: string): void => writeFileSync(withFolder(join(folder, path)), text);
-  const documents = filesIn("*.md").filter((path) => !path.startsWith(".changeset/"));
+  const documents = filesIn(".").filter((path) => path.endsWith(".md"));
 
   const linkTo = (target: string, from: string): string => {
     const file = posix.join(posix.dirname(from), target);
@@ -46,11 +48,14 @@ export function copyPages(folder: string): void {
   }
 }
 
-/** The files of the working tree that match a pathspec and that git does not ignore. */
-function filesIn(pathspec: string): string[] {
-  const args = ["ls-files", "--cached", "--others", "--exclude-standard", pathspec];
-  const listed = execFileSync("git", args, { cwd: root, encoding: "utf8" }).trim().split("\n");
-  return listed.filter((path) => existsSync(join(root, path)));
+/** The source files below a folder of the repository. Does not ask git, because a downloaded archive has no `.git`. */
+function filesIn(folder: string): string[] {
+  const files = readdirSync(join(root, folder), { withFileTypes: true }).flatMap((entry) => {
+    const path = posix.join(folder, entry.name);
+    if (omitted.test(path)) return [];
+    return entry.isDirectory() ? filesIn(path) : [path];
+  });
+  return files.sort();
 }
 
 function withFolder(path: string): string {
