@@ -49,3 +49,12 @@ test("nested calls to a handler whose share of the heap their parents hold fail 
   assert.ok(world.clock.now() < 20_000);
   assert.equal(await world.run(world.client(address).service(Store).put({ hops: 1, rows })), rows.length);
 });
+
+test("requests wait to be decoded while the calls that hold the heap wait for a slow backend", async (t) => {
+  const world = worlds["memory"]?.() as World;
+  t.after(() => world.end());
+  const put = (): Promise<number> => new Promise((resolve) => world.clock.after(12_000, () => resolve(0)));
+  const backend = world.client(await world.listen(world.server().handle(Store, { put }))).service(Store);
+  const front = world.server().handle(Store, { put: () => backend.put({ hops: 0, rows: [] }, longTimeout) });
+  assert.deepEqual(await putAll(world, await world.listen(front), 0), new Set([0]));
+});

@@ -131,3 +131,15 @@ for (const [what, request, isRefused] of [
     assert.ok(world.clock.now() < 100_000, `after ${world.clock.now()} ms`);
   });
 }
+
+test("one check ends a deadlock for all local calls, although they began at different times", async (t) => {
+  const world = worldOf(t, protocols.native.transport);
+  const server = world.server(options).handle(Store, {
+    put: (): Promise<typeof done> => sleep(world.clock, 1500).then(() => local.index(file)),
+    index: () => done,
+  });
+  const local = createLocalClient(Store, httpHandler(server), longTimeout);
+  const calls = Array.from({ length: 30 }, (_, index) => sleep(world.clock, index * 10).then(() => local.put(file)));
+  await world.run(Promise.allSettled(calls));
+  assert.ok(world.clock.now() < 20_000, `after ${world.clock.now()} ms`);
+});

@@ -7,7 +7,7 @@ import {
   type SessionLimits,
 } from "@pipit/core";
 import { type ChargedCall, contextEnabled, heapStatistics, warn } from "@pipit/core/internal";
-import { type Holder, startDeadlockChecks, type Verdict } from "./deadlock-check.ts";
+import { deadlockMs, type Holder, startDeadlockChecks, type Verdict } from "./deadlock-check.ts";
 import type { AwaitedCall, Purpose, Reservation, WaitingRequest } from "./reservation.ts";
 
 /*
@@ -80,6 +80,12 @@ class Pool extends Usage {
 }
 
 const pools = { server: /* @__PURE__ */ new Pool(), client: /* @__PURE__ */ new Pool() };
+
+/**
+ * When each server last found a deadlock that holds for any connection. Over HTTP each request may have its own
+ * account. If each waited for its own check, a new call would take the memory of every refused one, and get stuck too.
+ */
+const deadlockedAtMs = /* @__PURE__ */ new WeakMap<ServerIdentity, number>();
 
 /** The counters of the memory budget, summed over clients and servers. All are zero once the connections are idle. */
 export function memoryInUse(): Readonly<Usage> & { readonly waiting: number; readonly calls: number } {
@@ -194,7 +200,8 @@ export class MemoryAccount {
 
   /** Whether large requests are refused, because the calls that hold the budget are stuck or overdue. */
   get isDeadlocked(): boolean {
-    return this.#verdict !== "wait" && this.#pool.requestBytes + this.#own.requestBytes > this.limitBytes;
+    if (this.#pool.requestBytes + this.#own.requestBytes <= this.limitBytes) return false;
+    return this.#verdict === "overdue" || this.#hasFoundDeadlock();
   }
 
   /**
@@ -366,7 +373,12 @@ export class MemoryAccount {
 
   /** Whether a request must be received although there is no memory, so that its call can be refused. */
   #isToBeRefused(request: Request): boolean {
-    return isForCall(request) && this.isDeadlocked && (this.#verdict === "deadlocked" || hasNoDeadline(request));
+    return isForCall(request) && this.isDeadlocked && (this.#hasFoundDeadlock() || hasNoDeadline(request));
+  }
+
+  #hasFoundDeadlock(): boolean {
+    const foundAtMs = this.server && deadlockedAtMs.get(this.server);
+    return this.#verdict === "deadlocked" || (foundAtMs !== undefined && this.#clock.now() - foundAtMs < deadlockMs);
   }
 
   #grant(request: Request): void {
@@ -421,7 +433,10 @@ export class MemoryAccount {
       nextSequence: () => pool.nextSequence,
       holders: () => this.#holders(),
     };
+    const { server } = this;
     return startDeadlockChecks(this.#clock, memory, (verdict) => {
+      if (server !== undefined && verdict === "deadlocked" && this.#own.requestBytes === 0)
+        deadlockedAtMs.set(server, this.#clock.now());
       const requests = this.#requests();
       const canAllWait = verdict === "overdue" && !requests.some(hasNoDeadline);
       this.#verdict = canAllWait ? "wait" : verdict;
