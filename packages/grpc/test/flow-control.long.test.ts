@@ -92,26 +92,21 @@ test("a new stream fails while paused readers hold too many replies, also beside
   assert.equal((await clock.runUntil(service.read(kiB).next())).value?.length, kiB);
 });
 
-for (const [why, options, pauseMs] of [
-  ["it has a deadline", { timeoutMs: 600_000 }, 12_000],
-  ["their streams end in turn", noDeadline, 3000],
-] as const) {
-  test(`a new stream waits for paused readers that hold too many replies, if ${why}`, async () => {
-    const { clock, serve, client } = grpcWorld();
-    const address = await serve((server) => server.handle(Files, files().handlers), {
-      limits: { maxUnsentBytes: 64 * kiB },
-    });
-    const service = client(address).service(Files);
-    const readers = times(6, () => service.read(2 * miB, noDeadline));
-    await clock.runUntil(Promise.all(readers.map((reader) => reader.next())));
-    const late = service.read(kiB, options).next();
-    for (const reader of readers) {
-      await clock.advance(pauseMs);
-      await reader.return?.();
-    }
-    assert.equal((await clock.runUntil(late)).value?.length, kiB);
+test("a new stream waits for paused readers that hold too many replies, while their streams end in turn", async () => {
+  const { clock, serve, client } = grpcWorld();
+  const address = await serve((server) => server.handle(Files, files().handlers), {
+    limits: { maxUnsentBytes: 64 * kiB },
   });
-}
+  const service = client(address).service(Files);
+  const readers = times(6, () => service.read(2 * miB, noDeadline));
+  await clock.runUntil(Promise.all(readers.map((reader) => reader.next())));
+  const late = service.read(kiB, noDeadline).next();
+  for (const reader of readers) {
+    await clock.advance(3000);
+    await reader.return?.();
+  }
+  assert.equal((await clock.runUntil(late)).value?.length, kiB);
+});
 
 test("paused readers hold about one connection window, however many they are", async () => {
   const { clock, serve, client } = grpcWorld();

@@ -6,7 +6,7 @@ import type { Http2ServerSession } from "../http2/server-session.ts";
 
 /**
  * New calls with a response stream wait while unsent DATA, even for paused readers, exceeds `maxUnsentBytes` × this.
- * Since readers may stay paused, those of these calls that have no deadline are refused after a while.
+ * Since readers may stay paused, these calls are refused after a while.
  */
 const pausedFactor = 8;
 
@@ -17,7 +17,6 @@ const checkPing = new TextEncoder().encode("readers?");
 interface DelayedCall {
   readonly method: Method;
   readonly requestSize: number;
-  readonly deadlineMs?: number;
   resume(): void;
   refuse?(error: RpcError): void;
 }
@@ -45,7 +44,7 @@ export class DelayedCalls {
     if (!this.#mustWait(call.method)) return false;
     (this.#calls ??= new Set()).add(call);
     this.#memory.startCall(call.requestSize);
-    if (mayWaitForever(call) && this.#unsentAtCheck === undefined) this.#startCheck();
+    if (streamsOutput(call.method) && this.#unsentAtCheck === undefined) this.#startCheck();
     return true;
   }
 
@@ -98,7 +97,7 @@ export class DelayedCalls {
     }
     this.#unsentAtCheck = undefined;
     this.#isAcknowledged = false;
-    const calls = Array.from(this.#calls ?? []).filter(mayWaitForever);
+    const calls = Array.from(this.#calls ?? []).filter((call) => streamsOutput(call.method));
     if (calls.length === 0) return;
     if (hasAnyEnded || pausedBytes <= this.#maxUnsentBytes * pausedFactor) return this.#startCheck();
     const text = "Too many replies wait for paused readers on this connection (limits.maxUnsentBytes of the server)";
@@ -110,8 +109,4 @@ export class DelayedCalls {
     if (heldBytes <= this.#maxUnsentBytes || method.kind === "oneway") return false;
     return this.#session.unfinished || (streamsOutput(method) && heldBytes > this.#maxUnsentBytes * pausedFactor);
   }
-}
-
-function mayWaitForever({ method, deadlineMs }: DelayedCall): boolean {
-  return streamsOutput(method) && !Number.isFinite(deadlineMs);
 }
