@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { startRelay } from "./distance/relay.ts";
+import { startDelayingRelay } from "../tooling/delaying-relay.ts";
 import { type FarClient, message, messages, type System, systems, totalBytes } from "./distance/systems.ts";
 import { machineLine } from "./support/machine.ts";
 import { printTable } from "./support/table.ts";
@@ -28,7 +28,7 @@ const workloads: Readonly<Record<string, Workload>> = {
 
 /** The round trips of the first and of the fourth run, on a connection that has carried one small call. */
 async function measure(system: System, workload: Workload): Promise<string> {
-  const client = system.connect(await startRelay(await system.serve(), roundTripMs));
+  const client = system.connect(await startDelayingRelay(await system.serve(), roundTripMs));
   await client.ask(message(0));
   const trips: number[] = [];
   while (trips.length < 4) {
