@@ -14,6 +14,11 @@ const minSlowCount = 12;
 const minExpected = 6;
 /** Weight of a new sample in the exponential moving average of handler durations. */
 const weight = 0.25;
+/**
+ * The timeout that callers are taken to have falls by at most this factor with each call. Retries and nested calls
+ * arrive with any part of their time left, and must not hide a queue that the other calls time out in.
+ */
+const timeoutDecay = 0.95;
 
 /** Cumulative counts of one method's completed handlers, for detecting congestion collapse. */
 export interface CallTotals {
@@ -44,7 +49,7 @@ export class CollapseDetector {
     this.#totals = totals;
   }
 
-  /** The timeout, in milliseconds, of the last call whose handler took at least a quarter of its timeout. */
+  /** The longest timeout, in milliseconds, of the recent calls whose handlers took at least a quarter of theirs. */
   get timeoutMs(): number {
     return this.#timeoutMs;
   }
@@ -56,7 +61,7 @@ export class CollapseDetector {
     if (durationMs < timeoutMs / 4) return;
     this.#lastAtMs = nowMs;
     this.#lastTotal = this.#totals.inTime + this.#totals.late;
-    this.#timeoutMs = timeoutMs;
+    this.#timeoutMs = Math.max(timeoutMs, timeoutDecay * this.#timeoutMs);
     if (this.#slowCount++ === 0) {
       this.#firstAtMs = nowMs;
       this.#firstTotal = this.#lastTotal;

@@ -18,6 +18,11 @@ const instantShare = 0.02;
  * for each that ends would serve a part of every fan-out, and so waste its work on requests that fail anyway.
  */
 const reopenShare = 2 / 3;
+/**
+ * Until an overload proves to last, calls may queue for this fraction of their timeout. The backlog of an outage drains
+ * by itself, and a shorter queue would reject calls that can be served.
+ */
+const backlogShare = 0.9;
 
 /** Reports the unary calls of a server to one {@link MethodLimiter} per method. */
 export class MethodLimiters {
@@ -57,11 +62,15 @@ export class MethodLimiters {
   }
 }
 
-function recordTimed(limiter: MethodLimiter, { cancelled, core, deadlineMs }: ServerCall, arrivedAtMs: number): void {
+function recordTimed(limiter: MethodLimiter, call: ServerCall, arrivedAtMs: number): void {
+  const { cancelled, core, deadlineMs, failedWith } = call;
   const nowMs = core.clock.now();
   const wasCancelled = cancelled !== undefined;
   if (!wasCancelled && nowMs <= deadlineMs) limiter.inTime++;
-  limiter.sampled(nowMs, arrivedAtMs, deadlineMs, wasCancelled);
+  // A handler that gave up on a lost or silent dependency has not passed through a queue, however long it took.
+  const hasGivenUp =
+    (failedWith === "unavailable" || failedWith === "deadline_exceeded") && call.hasNestedFailure(failedWith);
+  if (!hasGivenUp) limiter.sampled(nowMs, arrivedAtMs, deadlineMs, wasCancelled);
   // A busy event loop delays the deadline timer.
   if (!wasCancelled && nowMs > deadlineMs) limiter.cancelled(nowMs, deadlineMs);
 }
@@ -79,6 +88,8 @@ interface Limit {
   overloadedAtMs: number;
   /** Whether the handlers that were already running when the concurrency limit was set still exceed that limit. */
   isDraining: boolean;
+  /** Whether calls have reached the limit again after the backlog drained, so that the load exceeds the capacity. */
+  isLasting: boolean;
   /** By criticality: whether calls have reached the limit, and are rejected until a part of it is free again. */
   readonly isClosed: [boolean, boolean, boolean];
   /** Start of the period over which the method's throughput is measured, in milliseconds on the server's clock. */
@@ -112,16 +123,22 @@ class MethodLimiter {
     if (limit === undefined) return undefined;
     if (nowMs - limit.overloadedAtMs > calmTimeouts * limit.timeoutMs || !this.#adjust(limit, nowMs))
       return this.#lift();
-    const maxRunning = limit.capacity * limit.targetMs * shareByCriticality[criticality];
-    // A call with less time left, such as a retry, needs a shorter queue.
-    const timeShare = Math.min(1, (deadlineMs - nowMs) / limit.timeoutMs);
+    const queueMs = limit.isLasting ? limit.targetMs : backlogShare * limit.timeoutMs;
+    const maxRunning = limit.capacity * queueMs * shareByCriticality[criticality];
+    // A call with less time left, such as a retry, needs a shorter queue, and a call with more time can wait longer.
+    const timeShare = (deadlineMs - nowMs) / limit.timeoutMs;
+    const maxAhead = maxRunning * timeShare;
     const { isClosed } = limit;
-    const isAbove = this.running > maxRunning * timeShare;
-    if (this.running > maxRunning || (isAbove && timeShare >= fullTimeShare)) {
-      limit.overloadedAtMs = nowMs;
-      isClosed[criticality] = true;
-    } else if (this.running <= Math.ceil(maxRunning * reopenShare)) isClosed[criticality] = false;
-    if (isAbove || isClosed[criticality]) return limit.targetMs;
+    if (this.running > maxAhead) {
+      if (this.running > maxRunning || timeShare >= fullTimeShare) {
+        limit.overloadedAtMs = nowMs;
+        limit.isLasting ||= !limit.isDraining;
+        isClosed[criticality] = true;
+      }
+      return limit.targetMs;
+    }
+    if (this.running <= Math.ceil(maxRunning * reopenShare)) isClosed[criticality] = false;
+    if (isClosed[criticality] && this.running > maxAhead * reopenShare) return limit.targetMs;
     if (limit.isDraining) this.#startPeriod(limit, nowMs);
     limit.isDraining = false;
     return undefined;
@@ -157,6 +174,7 @@ class MethodLimiter {
       capacity,
       overloadedAtMs: nowMs,
       isDraining: true,
+      isLasting: false,
       isClosed: [false, false, false],
       periodStartMs: nowMs,
       periodInTime: this.inTime,
