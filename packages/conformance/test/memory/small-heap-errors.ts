@@ -29,6 +29,8 @@ const server = createServer((request, response) => {
   const type = "application/connect+json; heartbeat=1; metadata=late";
   response.writeHead(200, { "content-type": type }).end(Buffer.concat([prefix, json]));
 });
+// On a slow machine, the server would close an idle connection just as it is reused.
+server.keepAliveTimeout = 0;
 await once(server.listen(0, "127.0.0.1"), "listening");
 const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 

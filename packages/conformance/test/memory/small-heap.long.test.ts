@@ -69,13 +69,14 @@ for (const [name, { create, streams }] of Object.entries(transports)) {
 test("both HTTP clients reject an error, a last envelope and a heartbeat that are too large when decoded", async () => {
   await using caller = await bundled(new URL("./small-heap-errors.ts", import.meta.url));
   const { stdout } = await promisify(execFile)(process.execPath, ["--max-old-space-size=96", caller.path]);
-  const [error, ...others] = stdout
+  const [ofHttp, ofFetch, ...others] = stdout
     .trim()
     .split("\n")
     .map((line) => JSON.parse(line));
-  assert.equal(others.length, 21);
-  for (const { name, message } of [error, ...others]) assert.match(message, tooLarge, name);
+  assert.equal(others.length, 20);
+  for (const { name, message } of [ofHttp, ofFetch, ...others]) assert.match(message, tooLarge, name);
   for (const { name, code } of others) assert.equal(code, "resource_exhausted", name);
-  // As in 1.0, an error that http() does not read keeps what its status and Retry-After say.
-  assert.deepEqual([error.code, error.retryAfterMs], ["permission_denied", 7000]);
+  // An error that a client does not read keeps what its status and Retry-After say.
+  for (const { code, retryAfterMs } of [ofHttp, ofFetch])
+    assert.deepEqual([code, retryAfterMs], ["permission_denied", 7000]);
 });
