@@ -141,7 +141,9 @@ function problemOf(
     const candidates = ignored.slice(0, 5).map(({ text }) => quote(text));
     return `${ignored.length > 1 ? `the values may be in ${candidates.join(" or ")}, since ` : ""}no column is named "value"`;
   }
-  return found.timestamp.length + found.sample.length === 0
+  // Rows that are subgroups need no label. An unknown first column may be one, and mark summary rows or another order.
+  const isBareTable = found.value.length > 1 && found.value[0]?.index === 0;
+  return found.timestamp.length + found.sample.length === 0 && !isBareTable
     ? 'no column is named "timestamp", "date" or "sample"'
     : undefined;
 }

@@ -17,6 +17,9 @@ export interface RawRow {
 /** Labels of the rows that spreadsheets have below their data. */
 const summaryLabel = /^(?:grand |overall )?(?:totals?|sum|mean|average|avg|min|max|range|std ?dev|[ul][cs]l):?$/i;
 
+/** "8:30", "08:30:00" or "8:30 AM". */
+const timeOfDay = /^\d\d?(?::\d\d){1,2}(?:\s?[ap]\.?m\.?)?$/i;
+
 /** A row that cannot be read. */
 export interface BadRow {
   /** From 1, as editors count. */
@@ -40,6 +43,7 @@ export function collectRows(text: string, table: Table, path: string): { found: 
     names.set(cell, name);
     return name;
   };
+  const timestampOf = timestampReader(header);
   eachRow(text, table, path, (row, line, isBroken) => {
     const width = widthOf(row);
     if (width === 0) return;
@@ -55,7 +59,7 @@ export function collectRows(text: string, table: Table, path: string): { found: 
     } else {
       const raw: RawRow = {
         line,
-        timestamp: textOf(row, header, "timestamp"),
+        timestamp: timestampOf(row),
         station: nameIn(textOf(row, header, "station")),
         characteristic: nameIn(textOf(row, header, "characteristic") ?? header.characteristic),
         sample: textOf(row, header, "sample"),
@@ -65,7 +69,23 @@ export function collectRows(text: string, table: Table, path: string): { found: 
       else found.push(filledDown(raw, found.at(-1)));
     }
   });
-  return { found, bad };
+  // Times without a date cannot order the samples of several days, but their numbers can.
+  const lacksDates = found.every(({ sample, timestamp = "" }) => sample !== undefined && timeOfDay.test(timestamp));
+  return { found: lacksDates ? found.map((row) => ({ ...row, timestamp: undefined })) : found, bad };
+}
+
+/** Reads the timestamps of successive rows. A numbered sample without a date has the date above it, as below a merged cell. */
+function timestampReader(header: Header): (row: readonly string[]) => string | undefined {
+  const [dateCell, timeCell] = header.cells.timestamp;
+  if (dateCell === undefined) return () => undefined;
+  let [lastDate, lastTime] = ["", ""];
+  return (row) => {
+    let date = cleanCell(row[dateCell] ?? "");
+    let time = timeCell === undefined ? "" : cleanCell(row[timeCell] ?? "");
+    if (date === "" && (textOf(row, header, "sample") ?? "") !== "") [date, time] = [lastDate, time || lastTime];
+    if (date !== "") [lastDate, lastTime] = [date, time];
+    return time === "" ? date : `${date} ${time}`.trim();
+  };
 }
 
 /** Completes a row below merged cells, which are saved with the sample and its time only in the first row. */
@@ -79,10 +99,8 @@ function filledDown(row: RawRow, above: RawRow | undefined): RawRow {
 }
 
 function textOf(row: readonly string[], { cells }: Header, column: ColumnName): string | undefined {
-  const [cell, second] = cells[column];
-  if (cell === undefined) return undefined;
-  const text = cleanCell(row[cell] ?? "");
-  return second === undefined ? text : `${text} ${cleanCell(row[second] ?? "")}`.trim();
+  const [cell] = cells[column];
+  return cell === undefined ? undefined : cleanCell(row[cell] ?? "");
 }
 
 /** Without the spaces around it, and without `="…"`, by which some programs keep Excel from changing a text. */

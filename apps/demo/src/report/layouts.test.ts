@@ -48,6 +48,7 @@ const layouts = {
     "date,sample,value",
     (r) => `${day(Math.floor(r.sample / 5))},${(r.sample % 5) + 1},${r.value}`,
   ],
+  "times without a date": ["sample,time,value", (r) => `${r.sample},${(r.sample % 8) + 6}:30,${r.value}`],
   "numbered pieces": ["timestamp,sample,value", (r) => `${at(r.sample)},${r.piece},${r.value}`],
   "serial numbers": ["timestamp,sample,value", (r) => `${at(r.sample)},${r.sample * 5 + r.piece},${r.value}`],
   "dates and values": ["date,value", (r) => `${day(r.sample)},${r.value}`],
@@ -125,11 +126,48 @@ test("merged cells label all readings of their sample", () => {
   assertSamples(chartOf(save(merged, readings)), []);
 });
 
+test("a date that is written once applies to all samples of its day", () => {
+  const dateOf = (r: Reading): string => (r.sample % 6 === 1 && r.piece === 1 ? day(r.sample) : "");
+  const timeOf = (r: Reading): string => (r.piece === 1 ? `${((r.sample - 1) % 6) + 8}:00` : "");
+  const sheets: Layout[] = [
+    ["date,sample,value", (r) => `${dateOf(r)},${r.sample},${r.value}`],
+    ["date,time,sample,value", (r) => `${dateOf(r)},${timeOf(r)},${r.sample},${r.value}`],
+    ["date,time,sample,value", (r) => `${dateOf(r)},${timeOf(r)},${r.piece === 1 ? r.sample : ""},${r.value}`],
+  ];
+  for (const sheet of sheets) assertSamples(chartOf(save(sheet, readings)), []);
+});
+
+test("rows that are subgroups need no label", () => {
+  const rows = readings.map(({ value, piece }) => `${value}${piece === 5 ? "\n" : ","}`);
+  assertSamples(chartOf(`x1,x2,x3,x4,x5\n${rows.join("")}`), []);
+});
+
+test("continuous production is counted with a note, although it has pauses", () => {
+  let [state, seconds] = [1, 0];
+  const nextArrival = (meanSeconds: number): string => {
+    state = (state * 48_271) % 2_147_483_647;
+    return at(0, (seconds -= meanSeconds * Math.log(state / 2_147_483_647)));
+  };
+  const clocks: Record<string, (index: number) => string> = {
+    "hourly, eight in a shift": (index) => at(24 * (index >> 3) + (index % 8)),
+    "at random": () => nextArrival(90),
+    "at random, saved without seconds": () => nextArrival(15).slice(0, 16),
+  };
+  for (const [name, timeOf] of Object.entries(clocks)) {
+    for (let file = 0; file < 20; file++) {
+      const chart = chartOf([tidy, ...readings.map(({ value }, i) => `${timeOf(i)},lathe,width,${value}`)].join("\n"));
+      assertSamples(chart, [], name);
+      assert.match(chart.notes.join(), /consecutive readings/);
+    }
+  }
+});
+
 test("unlabelled samples of one date are counted with a note, but never across a deleted row or in shuffled rows", () => {
   const layout: Layout = ["date,value", (r) => `${day(Math.ceil(r.sample / 3))},${r.value}`];
   assert.match(chartOf(save(layout, readings)).notes.join(), /subgroups of 5 consecutive readings/);
   assertSamples(chartOf(save(layout, blanked.toReversed())), [2, 9]);
   assertSamples(chartOf(save(layout, deleted)), [1, 2, 3, 7, 8, 9]);
+  assertSamples(chartOf(save(layout, [...readings.slice(60), ...readings.slice(0, 60)])), []);
   const stacked = readings.toSorted((a, b) => a.piece - b.piece);
   assert.throws(
     () => chartOf(save(layout, stacked)),

@@ -5,6 +5,10 @@ import { byStation, type Group, splitBefore, timeOf, usualSize } from "./groups.
 const intervalResolution = 1.25;
 /** A pause this many times as long as the median interval ends a sample, whatever the control plan says. */
 const pauseFactor = 5;
+/** Readings that are usually this far apart were not taken together, even if nights separate them into shifts. */
+const separateReadingsMs = 15 * 60_000;
+/** Many gauges and spreadsheets save times without seconds, so an interval of a minute need not be a pause. */
+const clockResolutionMs = 60_000;
 /** Readings are on a fixed schedule if more than this fraction of their intervals is the same. */
 const scheduledFraction = 0.9;
 
@@ -24,7 +28,7 @@ export interface TimedGroups {
 export function groupByTime(rows: Group, size: number): TimedGroups | number {
   const stations = byStation(rows);
   const samples = samplesOfSize(stations, size) ?? (stations.length > 1 ? samplesOfSize([rows], size) : undefined);
-  const bursts = samples ?? burstsOf(stations);
+  const bursts = samples ?? burstsOf(stations, size);
   if (bursts === undefined) return { groups: stations.flatMap((own) => countOff(own, size)), isCounted: true };
   if (samples === undefined && usualSize(bursts) % size !== 0) return usualSize(bursts);
   // Several samples may share a date. With a reading too few, nothing shows where each ends, so they stay one oversized group.
@@ -62,12 +66,19 @@ function countComplete(intervals: readonly number[], withinMs: number, size: num
   return length === size ? complete + 1 : complete;
 }
 
-/** The readings between long pauses, unless they are continuous production, of which a whole shift would be one group. */
-function burstsOf(series: readonly Group[]): Group[] | undefined {
-  const medianMs = median(series.flatMap(intervalsOf));
-  const bursts = splitAtPauses(series, pauseFactor * medianMs);
+/** The readings between long pauses, unless they are continuous production, which also has pauses. */
+function burstsOf(series: readonly Group[], plannedSize: number): Group[] | undefined {
+  const intervals = series.flatMap(intervalsOf);
+  const medianMs = median(intervals);
+  const withinMs = pauseFactor * medianMs;
+  const bursts = splitAtPauses(series, withinMs);
   const size = usualSize(bursts);
-  return bursts.length > 2 * series.length && size > 1 && (size <= maxSubgroup || medianMs === 0) ? bursts : undefined;
+  if (bursts.length <= 2 * series.length || size === 1 || (size > maxSubgroup && medianMs > 0)) return undefined;
+  if (medianMs >= separateReadingsMs && size % plannedSize !== 0) return undefined;
+  // Parts that arrive at random give groups of all sizes, between pauses that barely count as such.
+  const haveOneSize = bursts.filter(({ length }) => length === size).length * size > intervals.length / 2;
+  const pauseMs = median(intervals.filter((ms) => ms > withinMs));
+  return haveOneSize || pauseMs > Math.max(2 * withinMs, clockResolutionMs) ? bursts : undefined;
 }
 
 /** Takes `size` consecutive readings at a time. If the count does not work out, a skipped time of a fixed schedule is a missing reading. */

@@ -32,7 +32,7 @@ export interface SubgroupOptions {
  * @param inFile in the order of the file; a missing reading has the value NaN
  */
 export function formSubgroups(inFile: Group, { plannedSize, isWide, refuse }: SubgroupOptions): Subgroups {
-  const { rows, isShuffled } = inTimeOrder(inFile);
+  const rows = inTimeOrder(inFile);
   const present = withoutMissing(rows);
   if (plannedSize !== 1) {
     const stated = isWide
@@ -58,7 +58,7 @@ export function formSubgroups(inFile: Group, { plannedSize, isWide, refuse }: Su
       `was measured ${timed} at a time, but its subgroupSize is ${plannedSize}: correct the control plan, or ${remedy}`,
     );
   }
-  const tied = isShuffled && timed.isCounted ? tieBetween(timed.groups) : undefined;
+  const tied = timed.isCounted && isShuffled(inFile) ? tieBetween(timed.groups) : undefined;
   if (tied !== undefined) {
     refuse(`has several subgroups at the time of line ${tied.line}, and its rows are not in order: ${remedy}`);
   }
@@ -67,16 +67,20 @@ export function formSubgroups(inFile: Group, { plannedSize, isWide, refuse }: Su
 }
 
 /** Sorts by time. Rows of the same time keep their order, which is reversed if the file has the newest row first. */
-function inTimeOrder(rows: Group): { rows: Group; isShuffled: boolean } {
+function inTimeOrder(rows: Group): Group {
   const stations = byStation(rows);
   const hasStep = (sign: 1 | -1): boolean =>
     stations.some((own) => own.some((row, index) => index > 0 && sign * (timeOf(row) - timeOf(own[index - 1])) > 0));
-  const [rises, falls] = [hasStep(1), hasStep(-1)];
-  const direction = falls && !rises ? -1 : 1;
-  return {
-    rows: rows.toSorted((a, b) => timeOf(a) - timeOf(b) || direction * (a.line - b.line)),
-    isShuffled: rises && falls,
-  };
+  const direction = hasStep(-1) && !hasStep(1) ? -1 : 1;
+  return rows.toSorted((a, b) => timeOf(a) - timeOf(b) || direction * (a.line - b.line));
+}
+
+/** Whether a station's rows of one time are scattered, so that their order means nothing. Whole days may be in any order. */
+function isShuffled(rows: Group): boolean {
+  return byStation(rows).some((own) => {
+    const runs = splitBefore(own, (row, index) => timeOf(row) !== timeOf(own[index - 1]));
+    return runs.length > new Set(own.map(timeOf)).size;
+  });
 }
 
 /** A reading that begins a group at the same time and station at which the previous group ends. */
