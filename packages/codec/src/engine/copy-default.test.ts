@@ -15,7 +15,9 @@ test("a copied default keeps its classes, and shares no object with the original
     }
   }
   class Tags extends Set<string> {}
-  class Rows extends Array<number> {}
+  class Rows extends Array<number> {
+    readonly total = 3;
+  }
   const values = [
     new Cart(),
     new Tags(["a"]),

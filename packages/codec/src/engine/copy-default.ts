@@ -19,8 +19,8 @@ export function copyDefault(value: unknown, copies?: Map<object, object>): unkno
   if (Object.getPrototypeOf(copy) !== prototype) Object.setPrototypeOf(copy, prototype);
   const copyPart = (part: unknown): unknown =>
     typeof part === "object" ? copyDefault(part, (copies ??= new Map()).set(value, copy)) : part;
-  if (kind === "Array") {
-    for (const item of value as unknown[]) Array.prototype.push.call(copy, copyPart(item));
+  if (prototype === Array.prototype) {
+    for (const item of value as unknown[]) (copy as unknown[]).push(copyPart(item));
   } else if (kind !== "View") {
     copyProperties(value, copy, copyPart);
   }
