@@ -150,3 +150,16 @@ test("after random schema edits, stored bytes decode as readerOf specifies, or g
   }
   assert.ok(outcomes.read > 100 && outcomes.rejected > 100, JSON.stringify(outcomes));
 });
+
+test("in a rolling deployment, a fallback and a reverse alias let the old schema read both versions", () => {
+  const Old = c.struct({ client: c.optional(c.string), status: c.enumeration(["open", "paid"]) });
+  const New = c.struct({ customer: c.optional(c.string), status: c.enumeration(["draft", "open", "paid"]) });
+  const Prepared = c.struct(
+    { client: c.optional(c.string), status: c.enumeration(["open", "paid"], { fallback: "open" }) },
+    { aliases: { client: ["customer"] } },
+  );
+  const { encode, decode } = c.versioned(Prepared, { earlier: [New] });
+  const value = { client: "Zoë", status: "open" } as const;
+  assert.deepEqual(encode(value), c.versioned(Old).encode(value));
+  assert.deepEqual(decode(c.versioned(New).encode({ customer: "Zoë", status: "draft" })), value);
+});
