@@ -20,24 +20,36 @@ const tables = [
   v.arrayAsync(ValibotRow),
 ];
 
-test("a request gets every issue up to 1,000 values, and only its first issue above that", async () => {
+test("a request gets every issue up to 1,000 empty rows, and only its first issue above that", async () => {
   for (const schema of tables) {
     assert.equal((await validateRequest(schema, rows(1000, {}))).issues.length, 2000);
     assert.equal((await validateRequest(schema, rows(1001, {}))).issues.length, 1);
   }
 });
 
+test("a form with 500 lines, or with 9,000 selected ids, gets an issue for each field", async () => {
+  const line = { sku: "A-1", name: "Bolt", count: 2, unit: "box", price: 9.5, tax: 19, discount: 0, note: "" };
+  for (const schema of [ZodRow, ValibotRow])
+    for (const more of [rows(500, line), rows(9000, 7)])
+      assert.equal((await validateRequest(schema, { more })).issues.length, 2);
+});
+
+test("Zod checks the maximum length of a large array before its items, as the manual advises", async () => {
+  const { issues } = await validateRequest(z.array(z.string().min(1)).max(500), rows(20_000, ""));
+  assert.deepEqual([issues.length, issues[0].code], [1, "too_big"]);
+});
+
 test("values count at any depth and in any collection, but bytes and characters do not", async () => {
   const many = rows(1001, {});
   for (const more of [
-    rows(40, rows(40, 0)),
+    rows(100, rows(100, 0)),
     new Set(many),
     new Map(many.entries()),
     Object.fromEntries(many.entries()),
   ])
     assert.equal((await validateRequest(ZodRow, { more })).issues.length, 1);
   assert.equal(
-    (await validateRequest(ZodRow, { photo: new Uint8Array(5000), text: "x".repeat(5000) })).issues.length,
+    (await validateRequest(ZodRow, { photo: new Uint8Array(50_000), text: "x".repeat(50_000) })).issues.length,
     2,
   );
 });
@@ -46,7 +58,7 @@ test("the issues after which Zod continues get a bounded number of messages", as
   let messages = 0;
   const { issues } = await validateRequest(
     z.array(z.string().min(1, { error: () => `${++messages}` })),
-    rows(5000, ""),
+    rows(20_000, ""),
   );
   assert.deepEqual([issues.length, messages], [100, 100]);
 });
@@ -62,7 +74,7 @@ test("a large valid request has the schema's usual output, also where the schema
     v.array(v.union([ValibotRow, v.object({ b: v.number() })])),
     v.array(v.fallback(ValibotRow, { a: "", b: "" })),
   ];
-  const value = rows(500, { a: "a", b: 1 });
+  const value = rows(1000, { a: "a", b: 1 });
   for (const schema of schemas) {
     const expected: Untyped = schema["~standard"].validate(value);
     const result = await validateRequest(schema, value);

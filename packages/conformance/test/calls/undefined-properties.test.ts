@@ -49,8 +49,18 @@ test("a schema gets the undefined properties that it requires, and no others", a
       await assertArrives(schema, { ...more, key: undefined, email: undefined }, { ...more, key: undefined });
   const sent = { at, key: undefined };
   for (const codec of [any, record(any)]) await assertArrives(checked(codec, schemas[0] as Untyped), sent, sent);
-  const rows = Array.from({ length: 400 }, () => sent);
+  const rows = Array.from({ length: 1000 }, () => sent);
   await assertArrives(z.array(schemas[0] as Untyped), rows, rows);
+});
+
+test("a refinement that requires at least one value rejects a patch that has only undefined", () => {
+  const Patch = z
+    .object({ email: z.string().optional() })
+    .refine((patch) => Object.values(patch).some((value) => value !== undefined));
+  const setup = { contract: service("values.Form", { save: unary(Patch, z.void()) }), handlers: { save() {} } };
+  return overEveryTransport(setup, (client: Untyped) =>
+    assert.rejects(client.save({ email: undefined }), { code: "invalid_argument" }),
+  );
 });
 
 test("an optional undefined property does not make a refinement run twice", () => {

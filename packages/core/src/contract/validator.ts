@@ -38,7 +38,7 @@ export interface Validator {
  * The validation of a request with more values stops at its first issue. An empty object takes three bytes of JSON, and
  * causes an issue of several hundred bytes for each field of its schema.
  */
-const maxValuesForAllIssues = 1000;
+const maxValuesForAllIssues = 10_000;
 
 const acceptsAll: StandardSchemaV1 = {
   "~standard": { version: 1, vendor: "pipit", validate: (value: unknown) => ({ value }) },
