@@ -1,5 +1,6 @@
 // `npm run test:examples -- [NAME…] [--tarball FILE] [--screenshots FOLDER]` copies each project of examples/ to an
-// empty folder, installs the packed tarball there, and runs the commands of the project's README.
+// empty folder, installs the packed tarball there, and runs the commands of the project's README. The name
+// `web-tutorial` follows docs/web-tutorial.md.
 import assert from "node:assert/strict";
 import { cpSync, readFileSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
@@ -9,6 +10,7 @@ import { noBrowser, openPage, type Page } from "nodes/browser";
 import { freePort } from "../tooling/free-port.ts";
 import { Shell } from "../tooling/shell.ts";
 import { temporaryFolder } from "./support/consumer.ts";
+import { followWebTutorial } from "./support/follow-web-tutorial.ts";
 import { addCookieRoutes, checkApp, checkCookieRoutes } from "./support/nextjs-example.ts";
 import { packPipit } from "./support/packing.ts";
 import { projectsUnder, root } from "../tooling/repository.ts";
@@ -29,6 +31,12 @@ const checks: Readonly<Record<string, (shell: Shell, project: string, t: TestCon
     const shop = await listening(shell, `INVENTORY_PORT=${inventory} PORT=0 npm run start:shop`, project);
     const response = await fetch(`http://127.0.0.1:${shop}/products/tea`);
     assert.deepEqual(await response.json(), { sku: "tea", available: 3 });
+  },
+
+  async "nestjs-grpc"(shell, project) {
+    assert.match(await shell.run("npm test", project), /tests (\d+)\n.*\n. pass \1\n/);
+    const port = await listening(shell, `API_KEY=s3cret PORT=${await freePort()} npm start`, project);
+    assert.ok((await fetch(`http://127.0.0.1:${port}/readyz`)).ok);
   },
 
   async "express-gateway"(shell, project, t) {
@@ -107,7 +115,13 @@ const { values, positionals } = parseArgs({
 const folder = temporaryFolder();
 const tarball = resolve(values.tarball ?? (await packPipit(folder)));
 
-for (const name of positionals.length > 0 ? positionals : projectsUnder("examples").map((path) => basename(path))) {
+const names = [...projectsUnder("examples").map((path) => basename(path)), "web-tutorial"];
+
+for (const name of positionals.length > 0 ? positionals : names) {
+  if (name === "web-tutorial") {
+    test("docs/web-tutorial.md works with the tarball", (t) => followWebTutorial(t, tarball, values.screenshots));
+    continue;
+  }
   test(`examples/${name} works with the tarball`, async (t) => {
     const check = checks[name];
     assert.ok(check !== undefined, `scripts/examples.ts has no check for ${name}`);

@@ -21,7 +21,8 @@ import { installedTool, oldestTypeScript } from "../tooling/tools.ts";
 const linked = ["tsx", ".bin/tsx", "zod", "@opentelemetry/api", "@types/node", "undici-types"];
 
 /** Third-party packages that only blocks which are not run here import. */
-const notInstalled = /^(?:jose|pg|react|@nestjs\/common|@bufbuild\/.+|@opentelemetry\/(?!api$).+)$/;
+const notInstalled =
+  /^(?:express(?:-session)?|fastify|hono|jose|next\/.+|pg|react|vite|@(?:bufbuild|grpc|hono|nestjs|sveltejs|tanstack|trpc)\/.+|@opentelemetry\/(?!api$).+)$/;
 
 const folder = temporaryFolder();
 const project = join(folder, "project");

@@ -74,7 +74,7 @@ test("a search finds the guide first, and an exported name in the API reference"
       ["EtcdRegistryOptions", '.results a[href^="/reference.html"]'],
       ["mTLS", '.results li:first-child a[href^="/docs/security.html"]'],
       ["graceful shutdown", '.results li:first-child a[href^="/docs/operations.html"]'],
-      ["tRPC", '.results li:first-child a[href^="/docs/calls.html"]'],
+      ["migrating from tRPC", '.results li:first-child a[href^="/docs/migrating-from-trpc.html"]'],
     ] as const) {
       await page.locator("#localsearch-input").fill(query);
       await page.locator(result).first().waitFor();

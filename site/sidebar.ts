@@ -11,8 +11,11 @@ export const sidebar: readonly Section[] = [
     pages: [
       ["Overview", "README.md"],
       ["Tutorial", "docs/tutorial.md"],
+      ["Web tutorial", "docs/web-tutorial.md"],
       ["Installation", "docs/setup.md"],
       ["Example projects", "examples/README.md"],
+      ["Migrating from grpc-js", "docs/migrating-from-grpc-js.md"],
+      ["Migrating from tRPC", "docs/migrating-from-trpc.md"],
     ],
   },
   {

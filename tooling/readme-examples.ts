@@ -18,8 +18,8 @@ export interface Example {
   readonly entry: string;
 }
 
-/** Left out here, because its files and commands belong together: `follow-tutorial.ts` runs them. */
-const tutorial = "docs/tutorial.md";
+/** Left out here, because their files and commands belong together: `scripts/support/follow-*.ts` run them. */
+const tutorials = new Set(["docs/tutorial.md", "docs/web-tutorial.md"]);
 
 /** The documents whose examples are run. */
 export function documentsWithExamples(): string[] {
@@ -27,7 +27,7 @@ export function documentsWithExamples(): string[] {
   const readmes = folders
     .map((folder) => posix.join(folder, "README.md"))
     .filter((path) => existsSync(join(root, path)));
-  return [...readmes, ...filesUnder("docs").filter((path) => /^docs\/[^/]+\.md$/.test(path) && path !== tutorial)];
+  return [...readmes, ...filesUnder("docs").filter((path) => /^docs\/[^/]+\.md$/.test(path) && !tutorials.has(path))];
 }
 
 /** The examples of one document, relative to the root. */

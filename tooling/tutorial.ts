@@ -18,3 +18,9 @@ export function stepsOf(text: string): Step[] {
   }
   return steps;
 }
+
+/** The files that a document shows, by name: blocks in any language whose first line is a comment with a file name. */
+export function namedFilesOf(text: string): Map<string, string> {
+  const blocks = text.matchAll(/^```\w+\n((?:\/\/|<!--) ([\w.-]+\.\w+)(?: -->)?\n[^]*?)^```$/gm);
+  return new Map(Array.from(blocks, ([, code = "", name = ""]) => [name, code]));
+}

@@ -1,0 +1,338 @@
+// Shows what docs/migrating-from-grpc-js.md says. In every pair of results, grpc-js comes first and Pipit second.
+import assert from "node:assert/strict";
+import { test, type TestContext } from "node:test";
+import { fileURLToPath } from "node:url";
+import { callbackify, promisify } from "node:util";
+import { InMemorySpanExporter, NodeTracerProvider, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-node";
+import { createClient } from "@pipit/client";
+import { grpc, loadProto } from "@pipit/grpc";
+import { startTelemetry } from "@pipit/opentelemetry";
+import { detached, RpcError } from "@pipit/protocol";
+import { createServer } from "@pipit/server";
+import { freePort } from "../../../../tooling/free-port.ts";
+import { Shell } from "../../../../tooling/shell.ts";
+import { load, projectOf, readGuide, testDifferences, type Untyped } from "./guide.ts";
+
+// The instrumentation must see grpc-js being loaded. Only its own test enables it.
+const instrumentation = new (load("@opentelemetry/instrumentation-grpc").GrpcInstrumentation)();
+const js = load("@grpc/grpc-js");
+instrumentation.disable();
+
+const guide = readGuide("migrating-from-grpc-js.md");
+const protoFile = fileURLToPath(new URL("sample.proto", import.meta.url));
+const notFound = { code: 5, details: "No such user" };
+
+/** `call` is the call of grpc-js, or the context of Pipit. */
+type Handler = (request: Untyped, call: Untyped) => unknown;
+
+test("each client of the guide works with each server", async (t) => {
+  const folder = projectOf(t, guide.replaceAll("0.0.0.0", "127.0.0.1").replaceAll("50051", String(await freePort())));
+  const shell = new Shell(t);
+  const node = (file: string): string =>
+    `node ${file.endsWith(".ts") ? "--conditions=pipit-source --import tsx" : ""} ${file}`;
+  await shell.run(`${node("node_modules/pipit/src/cli.ts")} ${/^npx pipit (.+)/m.exec(guide)?.[1]}`, folder);
+  for (const file of ["old-server.js", "server.ts"]) {
+    const server = shell.start(node(file), folder);
+    await server.prints("Listening");
+    for (const client of ["old-client.js", "client.ts"]) {
+      assert.equal(await shell.run(node(client), folder), "Ada\nNo such user\n");
+    }
+    await server.kill();
+  }
+});
+
+test("the guide's interceptor converts numeric codes, and still hides other errors", async (t) => {
+  const { grpcErrors } = await import(`${projectOf(t, guide)}/grpc-errors.ts`);
+  const { server, port } = await pipitServer(t, ({ paid }) =>
+    paid ? Promise.reject(new Error("Bug")) : failNotFound(),
+  );
+  server.use(grpcErrors);
+  const client = jsClient(t, port);
+  await assert.rejects(client.send({}), notFound);
+  await assert.rejects(client.list({}).toArray(), notFound);
+  await assert.rejects(client.send({ paid: true }), { code: js.status.INTERNAL });
+});
+
+testDifferences(guide, {
+  "Field name, with `keepCase`": async (t) => {
+    const [before, after] = await received(t, { toCode: "EUR" }, { keepCase: true });
+    assert.deepEqual([before.to_code, after.to_code, after.toCode], ["EUR", undefined, "EUR"]);
+  },
+  "Field name in capitals": async (t) => {
+    const [before, after] = await received(t, { TTL: 5 });
+    assert.deepEqual([before.TTL, after.TTL, after.ttl], [5, undefined, 5]);
+  },
+  Enum: async (t) => {
+    assert.deepEqual(await field(t, "status", 2), [2, "banned"]);
+    assert.deepEqual(await field(t, "status", 2, { enums: String }), ["STATUS_BANNED", "banned"]);
+    assert.deepEqual(await field(t, "status", 0, { defaults: true }), [0, "unspecified"]);
+  },
+  Bytes: async (t) => assert.deepEqual((await field(t, "data", Buffer.from("hi"))).map(String), ["hi", "104,105"]),
+  "64-bit integer": async (t) => {
+    const [before, after] = await field(t, "id", 7);
+    assert.deepEqual([before.constructor.name, after], ["Long", 7n]);
+    assert.deepEqual(await field(t, "id", 7, { longs: String }), ["7", "7"]);
+  },
+  "Omitted scalar or list, without `defaults`": async (t) => {
+    const [before, { limit, toCode, paid, tags }] = await received(t, {});
+    assert.deepEqual([before, limit, toCode, paid, tags], [{}, 0, "", false, []]);
+  },
+  "Omitted message, with `defaults`": async (t) => {
+    assert.deepEqual(await field(t, "legacy", undefined, { defaults: true }), [null, undefined]);
+  },
+  "Omitted proto2 field, with `defaults`": async (t) => {
+    const [before, after] = await field(t, "legacy", {}, { defaults: true });
+    assert.deepEqual([before.size, after.size], [20, undefined]);
+  },
+  "Zero value that you send": async (t) => {
+    assert.deepEqual(await answers(t, () => ({ limit: 0 })), [{ limit: 0 }, {}]);
+  },
+  "`oneof`": async (t) => {
+    const [before, after] = await received(t, { card: "42" });
+    assert.deepEqual([before.card, after.card, after.payment], ["42", undefined, { type: "card", value: "42" }]);
+  },
+  "Map with integer keys": async (t) => {
+    assert.deepEqual(await field(t, "names", { 7: "Ada" }), [{ 7: "Ada" }, new Map([[7, "Ada"]])]);
+  },
+  "Wrapper, such as `StringValue`": async (t) => {
+    assert.deepEqual(await field(t, "note", { value: "a" }), [{ value: "a" }, "a"]);
+  },
+  "`FieldMask`": async (t) => {
+    assert.deepEqual(await field(t, "mask", { paths: ["to_code"] }), [{ paths: ["to_code"] }, ["to_code"]]);
+  },
+  "`Struct`": async (t) => {
+    const extra = { fields: { a: { numberValue: 1 } } };
+    assert.deepEqual(await field(t, "extra", extra), [extra, { a: 1 }]);
+    const replies = await answers(t, () => ({ extra }));
+    assert.deepEqual(
+      replies.map((reply) => Object.keys(reply.extra.fields)),
+      [["a"], ["fields"]],
+    );
+  },
+  "`Timestamp.seconds`, with string longs": async (t) => {
+    const [before, after] = await field(t, "at", { seconds: 9 }, { longs: String });
+    assert.deepEqual([before.seconds, after.seconds], ["9", 9n]);
+  },
+  "Field from a newer `.proto`": async (t) => {
+    const field99 = [0x98, 0x06, 1];
+    const ports = await servers(t, (request) => request);
+    const echoes = ports.map((port) => jsClient(t, port).sendBytes(field99));
+    assert.deepEqual(await Promise.all(echoes), [[], field99]);
+  },
+
+  "Plain `Error` from a handler": async (t) => {
+    const [before, after] = await answers(t, () => Promise.reject(new Error("Card expired")));
+    assert.deepEqual(
+      [before.code, before.details, after.code],
+      [js.status.UNKNOWN, "Card expired", js.status.INTERNAL],
+    );
+    assert.doesNotMatch(after.details, /Card expired/);
+  },
+  "Error with a numeric `code`": async (t) => {
+    const [before, after] = await answers(t, () => failNotFound());
+    assert.deepEqual([before.code, after.code], [js.status.NOT_FOUND, js.status.INTERNAL]);
+  },
+  "Error of a nested call, passed on": async (t) => {
+    const [old, ported] = await clients(t, () => failNotFound());
+    const [before, after] = await answers(
+      t,
+      () => old.send({}),
+      () => ported.send({}),
+    );
+    assert.deepEqual([before.code, before.details, after.code], [5, "No such user", 5]);
+    assert.doesNotMatch(after.details, /No such user/);
+  },
+  "`error.code`": async (t) => {
+    const [old, ported] = await clients(t, () => failNotFound());
+    await assert.rejects(old.send({}), { code: 5 });
+    await assert.rejects(ported.send({}), { code: "not_found" });
+  },
+  "The server's text": async (t) => {
+    const [old, ported] = await clients(t, () => failNotFound());
+    await assert.rejects(old.send({}), { details: "No such user" });
+    const { serverMessage, details } = await ported.send({}).catch(caught);
+    assert.deepEqual([serverMessage, details], ["No such user", undefined]);
+  },
+  "Rich error details": async (t) => {
+    // google.rpc.Status { code: 5, details: [{ type_url: "t/a.B" }] }
+    const [name, status] = ["grpc-status-details-bin", Buffer.from("08051a070a05742f612e42", "hex")];
+    const metadata = js.Metadata.fromHttp2Headers({ [name]: status.toString("base64") });
+    const both = await clients(t, () => failNotFound(metadata));
+    const [before, after] = await Promise.all(both.map((client) => client.send({}).catch(caught)));
+    assert.deepEqual([before.metadata.get(name), after.metadata?.get(name)], [[status], undefined]);
+    assert.equal(after.details[0].typeUrl, "t/a.B");
+  },
+  "Long error text": async (t) => {
+    const text = "x".repeat(3000);
+    const [before, after] = await answers(t, () => Promise.reject(new RpcError("unknown", text)));
+    assert.deepEqual([before.details, after.details], [text, `${text.slice(0, 2048)}…`]);
+  },
+
+  "`metadata.get`": async (t) => {
+    const calls = await callsWith(t, { tenant: "acme" });
+    assert.deepEqual(
+      calls.map(({ metadata }) => metadata.get("tenant")),
+      [["acme"], "acme"],
+    );
+    assert.deepEqual(
+      calls.map(({ metadata }) => metadata.get("absent")),
+      [[], undefined],
+    );
+  },
+  "`user-agent` and `grpc-*` metadata": async (t) => {
+    const [before, after] = await callsWith(t, { "grpc-tenant": "acme" });
+    assert.deepEqual(before.metadata.getMap(), { "grpc-tenant": "acme", "user-agent": after.userAgent });
+    assert.deepEqual([...after.metadata], []);
+  },
+  "Unary call without a deadline": async (t) => {
+    const [old, ported] = await clients(t, reportDeadline);
+    assert.equal(await timeGiven(old.send({})), Infinity);
+    assert.ok((await timeGiven(ported.send({}))) <= 10_000);
+  },
+  "Nested call, even if not awaited": async (t) => {
+    const [old, ported] = await clients(t, reportDeadline);
+    const [minute, hour] = [60_000, 3_600_000];
+    const nested: Promise<unknown>[] = [];
+    const inBackground = (...calls: Promise<unknown>[]): object => {
+      nested.push(...calls);
+      return {};
+    };
+    const send = (): Promise<unknown> => ported.send({}, { timeoutMs: hour });
+    const ports = await servers(
+      t,
+      () => inBackground(old.send({}, { deadline: Date.now() + hour })),
+      () => inBackground(send(), detached(send)),
+    );
+    for (const port of ports) await jsClient(t, port).send({}, { deadline: Date.now() + minute });
+    const times = await Promise.all(nested.map(timeGiven));
+    assert.deepEqual(
+      times.map((ms) => ms > 2 * minute),
+      [true, false, true],
+    );
+  },
+  "Host of a server": async (t) => {
+    assert.throws(
+      () => new js.Server().bindAsync(0, js.ServerCredentials.createInsecure(), () => {}),
+      /must be a string/,
+    );
+    assert.equal((await pipitServer(t, () => ({}))).host, "127.0.0.1");
+  },
+  "OpenTelemetry's gRPC instrumentation": async (t) => {
+    const exporter = new InMemorySpanExporter();
+    const tracerProvider = new NodeTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
+    tracerProvider.register();
+    instrumentation.setTracerProvider(tracerProvider);
+    instrumentation.enable();
+    t.after(() => instrumentation.disable());
+    const { port } = await pipitServer(t, () => ({}));
+    const isTraced = async (client: Untyped): Promise<boolean> => {
+      exporter.reset();
+      await client.send({});
+      await tracerProvider.forceFlush();
+      return exporter.getFinishedSpans().length > 0;
+    };
+    assert.deepEqual([await isTraced(jsClient(t, port)), await isTraced(pipitClient(t, port))], [true, false]);
+    startTelemetry();
+    assert.ok(await isTraced(pipitClient(t, port)));
+  },
+});
+
+/** A request of grpc-js, as the handler of each server gets it. */
+async function received(t: TestContext, request: object, loader: Untyped = {}): Promise<Untyped[]> {
+  const handler = t.mock.fn<Handler>(() => ({}));
+  const { port } = await pipitServer(t, handler, loader.longs === String ? "string" : undefined);
+  for (const each of [await jsServer(t, handler, loader), port]) await jsClient(t, each).send(request);
+  return handler.mock.calls.map((call) => call.arguments[0]);
+}
+
+async function field(t: TestContext, name: string, value: unknown, loader?: object): Promise<Untyped[]> {
+  return (await received(t, { [name]: value }, loader)).map((request) => request[name]);
+}
+
+/** The metadata of a grpc-js client, as the handler of each server gets it. */
+async function callsWith(t: TestContext, headers: object): Promise<Untyped[]> {
+  const seen: object[] = [];
+  const ports = await servers(t, (_, { metadata, userAgent }) => {
+    seen.push({ metadata, userAgent });
+    return {};
+  });
+  for (const port of ports) await jsClient(t, port).send({}, js.Metadata.fromHttp2Headers(headers));
+  return seen;
+}
+
+/** The reply or error that a grpc-js client gets from each server. */
+async function answers(t: TestContext, old: Handler, ported = old): Promise<Untyped[]> {
+  return Promise.all((await servers(t, old, ported)).map((port) => jsClient(t, port).send({}).catch(caught)));
+}
+
+/** Fails as code that was written for grpc-js does. */
+function failNotFound(metadata?: unknown): Promise<never> {
+  return Promise.reject(Object.assign(new Error(notFound.details), notFound, { metadata }));
+}
+
+function caught(error: unknown): unknown {
+  return error;
+}
+
+function reportDeadline(_request: unknown, call: Untyped): object {
+  return { toCode: String(call.getDeadline() - Date.now()) };
+}
+
+/** The milliseconds that {@link reportDeadline} had left. */
+async function timeGiven(reply: Promise<Untyped>): Promise<number> {
+  return Number((await reply).toCode);
+}
+
+async function servers(t: TestContext, old: Handler, ported = old): Promise<number[]> {
+  return [await jsServer(t, old), (await pipitServer(t, ported)).port];
+}
+
+/** A client of each library, for one grpc-js server. */
+async function clients(t: TestContext, handler: Handler): Promise<Untyped[]> {
+  const port = await jsServer(t, handler);
+  return [jsClient(t, port), pipitClient(t, port)];
+}
+
+function jsService(loader?: object): Untyped {
+  return js.loadPackageDefinition(load("@grpc/proto-loader").loadSync(protoFile, loader)).migration.Samples;
+}
+
+function jsServer(t: TestContext, handler: Handler, loader?: object): Promise<number> {
+  const server = new js.Server();
+  t.after(() => server.forceShutdown());
+  server.addService(jsService(loader).service, {
+    send: callbackify(async (call: Untyped) => handler(call.request, call)),
+  });
+  return promisify(server.bindAsync.bind(server))("127.0.0.1:0", js.ServerCredentials.createInsecure());
+}
+
+function jsClient(t: TestContext, port: number): Untyped {
+  const client = new (jsService())(`127.0.0.1:${port}`, js.credentials.createInsecure());
+  t.after(() => client.close());
+  const bytes = [(request: number[]) => Buffer.from(request), (reply: Buffer) => [...reply]];
+  return {
+    send: promisify(client.send.bind(client)),
+    sendBytes: promisify(client.makeUnaryRequest.bind(client, "/migration.Samples/Send", ...bytes)),
+    list: client.list.bind(client),
+  };
+}
+
+function contract(int64?: "string"): Untyped {
+  return loadProto(protoFile, { int64 })["migration.Samples"];
+}
+
+async function pipitServer(t: TestContext, send: Handler, int64?: "string"): Promise<Untyped> {
+  async function* list(request: unknown, context: unknown): AsyncGenerator {
+    yield await send(request, context);
+  }
+  const server = createServer({ onError() {} }).handle(contract(int64), { send, list } as Untyped);
+  t.after(() => server.close({ graceMs: 0 }));
+  const { host, port } = await server.listen({ transport: grpc() });
+  return { server, host, port };
+}
+
+function pipitClient(t: TestContext, port: number): Untyped {
+  const client = createClient({ target: `127.0.0.1:${port}`, transport: grpc() });
+  t.after(() => client.close());
+  return client.service(contract());
+}
