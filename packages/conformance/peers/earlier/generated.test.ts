@@ -69,11 +69,14 @@ for (const release of earlier) {
     }
   });
 
-  test(`--check reports the Protobuf modules and the recursive types of ${release} as stale`, async () => {
+  // 1.1 corrected the Protobuf modules and the recursive types.
+  const isStale = release === "3e163e48";
+  test(`--check reports the modules of ${release} as ${isStale ? "stale" : "up to date"}`, async () => {
     for (const input of ["kinds.proto", "tree.thrift"]) {
       const args = [releases.command("today"), "generate", input, "--out", sourceOf(release, input), "--check"];
-      const { output } = await run("node", args, { cwd: join(sources[release], "packages/cli/test") });
-      assert.match(output, /is out of date/u);
+      const { ok, output } = await run("node", args, { cwd: join(sources[release], "packages/cli/test") });
+      if (isStale) assert.match(output, /is out of date/u);
+      else assert.ok(ok, output);
     }
   });
 

@@ -24,6 +24,8 @@ after(() => releases[Symbol.asyncDispose]());
 
 const tutorial = "docs/tutorial.md";
 const programsRoot = join(folder, "today/programs");
+/** An example that several releases share runs once. */
+const seenExamples = new Set<string>();
 
 for (const release of earlierReleases) {
   const from = sources[release];
@@ -39,6 +41,9 @@ for (const release of earlierReleases) {
 
   for (const example of examples) {
     const source = writeExample(programs, example);
+    const text = JSON.stringify([example.entry, ...example.files]);
+    if (seenExamples.has(text)) continue;
+    seenExamples.add(text);
     test(`the example ${example.title} of ${release} runs`, async () => {
       await releases.add("today", [source], programsRoot);
       const cwd = releases.folder("today");
@@ -61,12 +66,17 @@ for (const release of earlierReleases) {
   });
 }
 
-for (const release of [...releasesSince("3e163e48"), "today"]) {
-  test(`the typed mocks of 3e163e48 compile with ${release}`, async () => {
-    const mocks = join(folder, release, "mocks.ts");
-    cpSync(new URL("programs/mocks.ts", import.meta.url), mocks);
-    await assertCompiles(folder, { files: [mocks] });
-  });
+for (const [first, file] of [
+  ["3e163e48", "mocks.ts"],
+  ["5b9d9de3", "mocks-1.1.ts"],
+] as const) {
+  for (const release of [...releasesSince(first), "today"]) {
+    test(`the typed mocks of ${first} compile with ${release}`, async () => {
+      const mocks = join(folder, release, file);
+      cpSync(new URL(`programs/${file}`, import.meta.url), mocks);
+      await assertCompiles(folder, { files: [mocks] });
+    });
+  }
 }
 
 test("handlers and helpers of today work with the mocks of 3e163e48", async () => {
@@ -76,5 +86,15 @@ test("handlers and helpers of today work with the mocks of 3e163e48", async () =
     nestedCall: 3,
     clients: [1, 2, 3],
     mounted: 200,
+  });
+});
+
+test("helpers of today work with the mocks of 5b9d9de3", async () => {
+  assert.deepEqual((await releases.start("today", "mocks-1.1")).last, {
+    isDraining: false,
+    query: 3,
+    resumed: [1, 2],
+    stored: ["mock"],
+    listed: ["other"],
   });
 });

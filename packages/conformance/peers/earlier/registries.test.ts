@@ -1,18 +1,37 @@
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
+import { managementToken, startConsul } from "../../../registry/peers/servers/consul-server.ts";
 import { startEtcd } from "../../../registry/peers/servers/etcd-server.ts";
 import { startZooKeeper } from "../../../registry/peers/servers/zookeeper-server.ts";
+import { FakeNacos } from "../../../registry/test/remote/fake-nacos.ts";
 import { Releases } from "./releases.ts";
 import { releasesSince } from "./sources.ts";
 
-/* Processes of earlier releases and of today read each other's entries in etcd and ZooKeeper. */
+/* Processes of earlier releases and of today read each other's entries in etcd, ZooKeeper, Consul and Nacos. */
 
 const earlier = releasesSince("71e2556f");
-const [releases, etcd, zookeeper] = await Promise.all([Releases.build(earlier), startEtcd(), startZooKeeper()]);
+const [releases, etcd, zookeeper, consul] = await Promise.all([
+  Releases.build(earlier),
+  startEtcd(),
+  startZooKeeper(),
+  startConsul(),
+]);
+const nacos = new FakeNacos();
 after(async () => {
   await releases[Symbol.asyncDispose]();
-  await Promise.all([etcd.process.close(), zookeeper.process.close()]);
+  await Promise.all([etcd.process.close(), zookeeper.process.close(), consul.process.close(), nacos.close()]);
 });
+
+const inZooKeeper = { servers: [`127.0.0.1:${zookeeper.port}`] };
+const inNacos = await nacos.listen();
+const registries = [
+  { kind: "etcd", since: "71e2556f", options: { endpoints: [`http://127.0.0.1:${etcd.port}`] } },
+  { kind: "zookeeper", since: "71e2556f", options: inZooKeeper },
+  { kind: "dubbo", since: "71e2556f", options: inZooKeeper },
+  { kind: "consul", since: "5b9d9de3", options: { agent: `http://127.0.0.1:${consul.port}`, token: managementToken } },
+  { kind: "nacos", since: "5b9d9de3", options: inNacos },
+  { kind: "dubbo-nacos", since: "5b9d9de3", options: inNacos },
+] as const;
 
 interface View {
   readonly names: readonly string[];
@@ -20,9 +39,10 @@ interface View {
 }
 
 for (const release of earlier) {
-  for (const [kind, { port }] of Object.entries({ etcd, zookeeper, dubbo: zookeeper })) {
+  const supported = registries.filter(({ since }) => releasesSince(since).includes(release));
+  for (const { kind, options } of supported) {
     test(`${kind} registry: servers of ${release} and of today find each other, and notice who pauses or leaves`, async () => {
-      const where = [kind, String(port), `${kind}-${release}`];
+      const where = [kind, `${kind}-${release}`, JSON.stringify(options)];
       const old = await releases.start(release, "registered", "old", ...where);
       const today = await releases.start("today", "registered", "today", ...where);
       const ports = [old.last, today.last].map(Number).sort((a, b) => a - b);
@@ -41,6 +61,11 @@ for (const release of earlier) {
       await today.ask("true");
       assert.deepEqual(await old.ask("calls 2"), ["old", "today"], "back in rotation");
 
+      if (releasesSince("5b9d9de3").includes(release)) {
+        await old.ask("false");
+        assert.deepEqual(await today.ask("calls 1"), ["today"], "the old server is out of rotation");
+      }
+
       await old.stop();
       const { names, instances } = (await today.ask("1")) as View;
       assert.deepEqual([names, instances.length], [["today"], 1]);
@@ -49,9 +74,9 @@ for (const release of earlier) {
 
   // A release without tags sees the weight 0.
   const oldView = release === "71e2556f" ? { tag: undefined, weight: 0 } : { tag: "canary", weight: 3 };
-  for (const [kind, { port }] of Object.entries({ etcd, zookeeper })) {
+  for (const { kind, options } of supported.filter((registry) => !registry.kind.startsWith("dubbo"))) {
     test(`${kind} registry: a client of ${release} sees a tagged server, and never calls it without the tag`, async () => {
-      const where = [kind, String(port), `${kind}-${release}-tagged`];
+      const where = [kind, `${kind}-${release}-tagged`, JSON.stringify(options)];
       const old = await releases.start(release, "registered", "old", ...where);
       const canary = await releases.start("today", "registered", "canary", ...where);
       const canaryPort = canary.last;

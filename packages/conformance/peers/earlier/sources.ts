@@ -10,6 +10,7 @@ export const commits = {
   c1c03c3: "c1c03c349886e8521021db0c89fce277b57cdcad",
   "71e2556f": "71e2556f6e30112523c9226ebe52c74d706f72c0",
   "3e163e48": "3e163e48ceb019144082e51ce6bba06786a84169",
+  "5b9d9de3": "5b9d9de30e821a94dd32f8a2d76438b33c115aff",
 } as const;
 
 export type EarlierRelease = keyof typeof commits;

@@ -9,9 +9,9 @@ import { type EarlierRelease, entriesOf, packagesOf, type Release, releasesBefor
 const given =
   /Options|Init$|^(Authorize|Balancer|Byte(Stream|Transport|Listener)|Clock|Compression|Credentials|DatagramNetwork|DnsResolver|Fallback|Interceptor|MessageSource|Pem|PemSource|Random|Registry|ReplyStore|Seeds|Target|Transport)$/u;
 
-/** More such types: those of custom protocols, observers and reply stores. */
+/** More such types: those of custom protocols, observers, reply stores and registry drivers. */
 const implemented =
-  /^(IncomingCall|Listener|OutgoingStream|Wire|Observer|PostgresPool|ReplyClaim)$|(Connection|CallWatch)$/u;
+  /^(IncomingCall|Listener|OutgoingStream|Wire|Observer|PostgresPool|ReplyClaim|RegistryDriver|EntrySession|RemoteEntry)$|(Connection|CallWatch)$/u;
 
 /**
  * Exports whose types contain conditional types, which TypeScript cannot compare between two copies, even if they are
@@ -20,7 +20,8 @@ const implemented =
 function notComparable(release: EarlierRelease): readonly string[] {
   if (releasesBefore("3e163e48").includes(release)) return ["struct"];
   const takingClients = ["broadcast", "failback", "failfast", "failover", "failsafe", "forking"];
-  return ["struct", "message", "createServer", "createFetchClient", "createClient", "PipitClient", ...takingClients];
+  const factories = ["createServer", "createClient", "createFetchClient", "createLocalClient", "createQueries"];
+  return ["struct", "message", "PipitClient", ...factories, ...takingClients];
 }
 
 /**

@@ -1,11 +1,11 @@
-// Serves its name, registered in etcd or ZooKeeper. Arguments: name, "etcd", "zookeeper" or "dubbo", the registry's
-// port, a namespace in it. A line with a number makes it wait until as many instances are listed, and answers with
+// Serves its name, and registers. Arguments: name, the kind of registry, a namespace in it, and the options that lead
+// to its server, as JSON. A line with a number makes it wait until as many instances are listed, and answers with
 // their entries and with the names that it gets by calls. "calls N" waits until calls reach N servers, and "false" and
-// "true" call today's `setServing`.
+// "true" call `setServing`, which came with 1.1.
 import { createInterface } from "node:readline";
 import { setTimeout } from "node:timers/promises";
 import { dubboRegistry } from "@pipit/dubbo/zookeeper";
-import { createClient, createServer, service, shutdownOnSignals, string, tcp, unary } from "pipit";
+import { createClient, createServer, type Registry, service, shutdownOnSignals, string, tcp, unary } from "pipit";
 import { roundRobin } from "pipit/balancer";
 import { dubbo } from "pipit/dubbo";
 import { etcdRegistry } from "pipit/registry/etcd";
@@ -13,17 +13,25 @@ import { zookeeperRegistry } from "pipit/registry/zookeeper";
 
 const Names = service("earlier.Names", { name: unary(string, string, { idempotency: "safe" }) });
 
-const [name = "", kind = "", port = "", namespace = ""] = process.argv.slice(2);
-const zookeeper = { servers: [`127.0.0.1:${port}`], root: `/${namespace}` };
-const openRegistry = () =>
-  kind === "etcd"
-    ? etcdRegistry({ endpoints: [`http://127.0.0.1:${port}`], prefix: `${namespace}/` })
-    : kind === "zookeeper"
-      ? zookeeperRegistry(zookeeper)
-      : dubboRegistry({ ...zookeeper, application: name });
+const [name = "", kind = "", namespace = "", json = ""] = process.argv.slice(2);
+const options = JSON.parse(json) as { servers: string[]; endpoints: string[]; agent: string };
+
+async function openRegistry(): Promise<Registry> {
+  if (kind === "etcd") return etcdRegistry({ ...options, prefix: `${namespace}/` });
+  if (kind === "zookeeper") return zookeeperRegistry({ ...options, root: `/${namespace}` });
+  if (kind === "dubbo") return dubboRegistry({ ...options, root: `/${namespace}`, application: name });
+  // Releases before 1.1 lack these entry points.
+  if (kind === "consul") {
+    const { consulRegistry } = await import("pipit/registry/consul");
+    return consulRegistry({ ...options, names: (contract) => `${namespace}-${contract}` });
+  }
+  if (kind === "nacos") return (await import("pipit/registry/nacos")).nacosRegistry({ ...options, namespace });
+  return (await import("pipit/dubbo/nacos")).dubboNacosRegistry({ ...options, namespace, application: name });
+}
+
 // A registry lists its own instances from memory, so another one reads what is stored.
-const [own, registry] = [openRegistry(), openRegistry()];
-const transport = () => (kind === "dubbo" ? dubbo() : tcp());
+const [own, registry] = [await openRegistry(), await openRegistry()];
+const transport = () => (kind.startsWith("dubbo") ? dubbo() : tcp());
 // Earlier releases have no option `tag`.
 const tagged = name === "canary" && { tag: name, weight: 3 };
 const server = createServer({ id: name, registry: own, ...tagged }).handle(Names, { name: () => name });
