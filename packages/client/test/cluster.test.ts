@@ -1,9 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { RpcError, service, unary } from "@pipit/protocol";
-import { seededRandom, virtualClock } from "@pipit/simulation";
-import { type ClientOptions, createClient, failback, forking } from "../src/index.ts";
-import { ScriptedTransport } from "./support/scripted-transport.ts";
+import { failback, forking } from "../src/index.ts";
+import { scriptedClient } from "./support/scripted-client.ts";
 
 const Store = service("client.Store", {
   get: unary<string, string>({ idempotency: "safe" }),
@@ -11,17 +10,9 @@ const Store = service("client.Store", {
   pay: unary<string, string>({ idempotency: "once" }),
 });
 
-function rig(options: Partial<ClientOptions> = {}) {
-  const clock = virtualClock();
-  const transport = new ScriptedTransport();
-  transport.onConnect = (connection) => clock.turn(() => connection.ready());
-  const client = createClient({ target: "host:1", clock, random: seededRandom(1), transport, ...options });
-  return { clock, transport, client };
-}
-
 test("the signal in a client's defaults also cancels forking", async () => {
   const caller = new AbortController();
-  const { clock, client } = rig({ defaults: { signal: caller.signal } });
+  const { clock, client } = scriptedClient({ defaults: { signal: caller.signal } });
   const reply = forking(client, Store.methods.get, "a");
   clock.at(20, () => caller.abort("enough"));
   await clock.runUntil(assert.rejects(reply, { code: "cancelled", cause: "enough" }));
@@ -29,7 +20,7 @@ test("the signal in a client's defaults also cancels forking", async () => {
 });
 
 test("failback does not send a kept call again while it waits for the answer to it", async () => {
-  const { clock, transport, client } = rig({ retries: false });
+  const { clock, transport, client } = scriptedClient({ retries: false });
   const later = failback(client, Store.methods.add, { intervalMs: 100 });
   /** Makes a call that the server refuses, so that it is kept. */
   async function keep(text: string): Promise<void> {
@@ -53,7 +44,7 @@ test("failback does not send a kept call again while it waits for the answer to 
 });
 
 test("the option idempotency decides whether forking may send a method", async () => {
-  const { clock, transport, client } = rig();
+  const { clock, transport, client } = scriptedClient();
   const reply = forking(client, Store.methods.add, "a", { idempotency: "idempotent" });
   await clock.advance(1);
   transport.last.answer("done");
@@ -69,7 +60,7 @@ test("the option idempotency decides whether failback repeats a call that may ha
     [Store.methods.add, "idempotent", false, 1],
     [Store.methods.get, "none", true, 0],
   ] as const) {
-    const { clock, transport, client } = rig({ retries });
+    const { clock, transport, client } = scriptedClient({ retries });
     using later = failback(client, method, { idempotency });
     const call = later.call("a").catch(() => undefined);
     await clock.advance(1);
@@ -77,4 +68,34 @@ test("the option idempotency decides whether failback repeats a call that may ha
     await clock.runUntil(call);
     assert.deepEqual([later.pending, transport.last.calls.length], [pending, 0]);
   }
+});
+
+test("failback keeps at most maxPending calls, and rejects further ones", async () => {
+  const { clock, client, failAttempts } = scriptedClient({ retries: false });
+  using later = failback(client, Store.methods.get, { maxPending: 2 });
+  const results = Promise.all(["a", "b", "c"].map((key) => later.call(key).catch((error: RpcError) => error.code)));
+  await clock.advance(1);
+  failAttempts();
+  assert.deepEqual(await clock.runUntil(results), [undefined, undefined, "unavailable"]);
+});
+
+test("failback sends a call maxTries times", async () => {
+  const { clock, client, failAttempts } = scriptedClient({ retries: false });
+  using later = failback(client, Store.methods.get, { maxTries: 3, intervalMs: 100 });
+  void later.call("a");
+  for (let i = 0; i < 5; i++) await clock.advance(150).then(() => failAttempts());
+  assert.deepEqual([client.stats().calls.started, later.pending], [3, 0]);
+});
+
+test("a closed failback does not repeat the call that was in flight", async () => {
+  const { clock, client, failAttempts } = scriptedClient({ retries: false });
+  const later = failback(client, Store.methods.get, { intervalMs: 100 });
+  void later.call("a");
+  await clock.advance(1);
+  failAttempts();
+  await clock.advance(150);
+  later.close();
+  failAttempts();
+  await clock.advance(1000);
+  assert.equal(client.stats().calls.started, 2);
 });

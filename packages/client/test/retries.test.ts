@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { RpcError, service, unary } from "@pipit/protocol";
 import { seededRandom, virtualClock } from "@pipit/simulation";
 import { createClient } from "../src/index.ts";
+import { scriptedClient } from "./support/scripted-client.ts";
 import { ScriptedTransport } from "./support/scripted-transport.ts";
 
 const { get } = service("client.Retries", { get: unary<string, string>({ idempotency: "safe" }) }).methods;
@@ -29,4 +30,39 @@ test("a retry that would come after the deadline is not made, not counted and no
   transport.last.answer("b");
   assert.equal(await clock.runUntil(reply), "b");
   assert.equal(client.stats().calls.retries, 1);
+});
+
+test("the backoff doubles with each retry, up to maxMs", async () => {
+  const random = { ...seededRandom(1), u32: () => 0xffff_ffff };
+  const { clock, client, failAttempts } = scriptedClient({
+    random,
+    retry: { maxAttempts: 5, baseMs: 100, maxMs: 500 },
+  });
+  const failed = client.call(get, "a").catch((error: unknown) => error);
+  for (let i = 0; i < 5; i++) await clock.advance(1000).then(() => failAttempts());
+  const { record } = (await clock.runUntil(failed)) as RpcError;
+  const delaysMs = record?.decisions.flatMap((each) => (each.type === "backoff" ? [Math.round(each.delayMs)] : []));
+  assert.deepEqual(delaysMs, [100, 200, 400, 500]);
+});
+
+test("a refused stream is resent at once three times, and then after a backoff", async () => {
+  const { clock, transport, client, failAttempts } = scriptedClient();
+  const reply = client.call(get, "a");
+  await clock.advance(1);
+  const resent = Array.from({ length: 4 }, () => {
+    failAttempts({ handled: "no", refused: true, streamRefused: true });
+    return transport.last.calls.length;
+  });
+  assert.deepEqual(resent, [1, 1, 1, 0]);
+  await clock.advance(1000);
+  transport.last.answer("b");
+  assert.equal(await clock.runUntil(reply), "b");
+});
+
+test("each call adds its ratio to the retry budget", async () => {
+  const { clock, client, failAttempts } = scriptedClient({ retry: { budget: { ratio: 0.25, perSecond: 0 } } });
+  for (let i = 0; i < 8; i++) client.call(get, "a").catch(() => undefined);
+  await clock.advance(1);
+  failAttempts();
+  assert.equal(client.stats().calls.retries, 2);
 });

@@ -17,6 +17,7 @@ export class ScriptedConnection implements ClientConnection {
   state: ClientConnection["state"] = "connecting";
   available = true;
   openCalls = 0;
+  cancelledCalls = 0;
   closedBy: "close" | "destroy" | undefined;
 
   constructor(address: string, options: ConnectOptions) {
@@ -36,7 +37,7 @@ export class ScriptedConnection implements ClientConnection {
       send: () => undefined,
       endInput: () => undefined,
       release: () => undefined,
-      cancel: () => undefined,
+      cancel: () => void this.cancelledCalls++,
       takeRequestBytes: () => undefined,
     };
   }

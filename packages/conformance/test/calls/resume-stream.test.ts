@@ -155,6 +155,25 @@ test("shouldRestart chooses the errors, and limits the restarts", async () => {
   assert.deepEqual(result, { outcome: error, delaysMs: [1000, 4000] });
 });
 
+test("shouldRestart gets the number of failures since the last item", async () => {
+  const lost = new RpcError("unavailable", "Lost");
+  const { outcome } = await scripted([lost, lost, 1, lost, lost, 2], { shouldRestart: (_, failures) => failures < 3 });
+  assert.deepEqual(outcome, [1, 2]);
+});
+
+test("leaving during a delay stops its timer, which would keep the process alive", async () => {
+  const clock = fakeClock();
+  const watch = (): AsyncIterable<number> => {
+    throw new RpcError("unavailable", "Lost");
+  };
+  const items = resumeStream(watch, after, { clock });
+  void items.next();
+  await clock.advance(10);
+  await items.return?.();
+  await clock.run();
+  assert.equal(clock.now(), 10);
+});
+
 for (const when of ["a call", "a delay"]) {
   for (const how of ["the signal", "return()", "closing the client"]) {
     test(`${how} ends the stream during ${when}`, async () => {

@@ -53,3 +53,11 @@ test("bigint ids that round to the same number stay distinct", () => {
   assert.deepEqual(table.all(), ["first", "second"]);
   assert.deepEqual([table.take(2n ** 62n + 1n), table.get(2n ** 62n), table.count], ["second", "first", 1]);
 });
+
+test("a long-lived call is not found after it was taken", () => {
+  const table = new CallTable<string>();
+  table.add(1, "old");
+  // Takes the old call's slot in the ring.
+  table.add(4097, "new");
+  assert.deepEqual([table.get(1), table.take(1), table.get(1)], ["old", "old", undefined]);
+});

@@ -13,12 +13,18 @@ function silentPeer() {
   const clock = virtualClock();
   const traffic = new Traffic();
   const seen = { pings: 0, timeouts: 0 };
-  const target = { traffic, receivedAtMs: 0, busy: true, ping: () => seen.pings++ };
-  const keepalive = new Keepalive(clock, defaultLimits, { ...target, onKeepaliveTimeout: () => void seen.timeouts++ });
+  const target = {
+    traffic,
+    receivedAtMs: 0,
+    busy: true,
+    ping: () => seen.pings++,
+    onKeepaliveTimeout: () => void seen.timeouts++,
+  };
+  const keepalive = new Keepalive(clock, defaultLimits, target);
   const socket = { unsentBytes: 0, write: ignore, pause: ignore, resume: ignore };
   const stream = traffic.meter(socket as unknown as ByteStream, () => keepalive.heartbeat.onPause());
   keepalive.start();
-  return { clock, traffic, seen, socket, stream };
+  return { clock, traffic, seen, socket, stream, keepalive, target };
 }
 
 test("while reading is paused, heartbeats are sent and the peer does not time out", async () => {
@@ -55,4 +61,23 @@ test("a partly received frame does not time out while reading is paused", async 
   assert.equal(faults.length, 0);
   await clock.advance(10_000);
   assert.equal(faults.length, 1);
+});
+
+test("probes do not postpone the timeout of an unanswered ping", async () => {
+  const { clock, seen, keepalive } = silentPeer();
+  for (let ms = 0; ms < 2 * defaultLimits.keepaliveTimeoutMs; ms += 1000) {
+    await clock.advance(1000);
+    keepalive.probe();
+  }
+  assert.deepEqual(seen, { pings: 1, timeouts: 1 });
+});
+
+test("the delays of pongs behind a backlog do not add up", async () => {
+  const { clock, seen, socket, target } = silentPeer();
+  socket.unsentBytes = 1000;
+  for (let pong = 0; pong < 5; pong++) {
+    await clock.advance(defaultLimits.keepaliveMs + 6 * defaultLimits.keepaliveTimeoutMs);
+    target.receivedAtMs = clock.now();
+  }
+  assert.deepEqual(seen, { pings: 5, timeouts: 0 });
 });
