@@ -19,7 +19,8 @@ const [releases, etcd, zookeeper, consul] = await Promise.all([
 const nacos = new FakeNacos();
 after(async () => {
   await releases[Symbol.asyncDispose]();
-  await Promise.all([etcd.process.close(), zookeeper.process.close(), consul.process.close(), nacos.close()]);
+  await Promise.all([etcd.process.close(), zookeeper.process.close(), consul.process.close()]);
+  nacos.close();
 });
 
 const inZooKeeper = { servers: [`127.0.0.1:${zookeeper.port}`] };

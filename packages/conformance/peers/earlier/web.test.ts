@@ -51,6 +51,14 @@ for (const [client, server] of pairsWithToday(earlier)) {
   }
 }
 
+for (const release of earlier) {
+  for (const transport of ["fetch", "HTTP/1.1"] as const) {
+    test(`${transport}: an undefined property from a client of ${release} is absent in today's handler`, async () => {
+      assert.deepEqual(await clients[release].request({ transport, port: ports.today.http, isPatch: true }), ["name"]);
+    });
+  }
+}
+
 for (const listener of ["http", "mounted"] as const) {
   test(`the ${listener} listener of 3e163e48 rejects a file, and the error says why`, async () => {
     const web = createFetchClient(Web, { url: `http://127.0.0.1:${ports["3e163e48"][listener]}`, timeoutMs: 60_000 });

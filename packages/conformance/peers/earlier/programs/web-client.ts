@@ -13,6 +13,8 @@ export interface WebCommand {
   readonly port: number;
   /** Reads only a stream that is quiet for this long. */
   readonly quietMs?: number;
+  /** Sends only a partial update with an undefined property. */
+  readonly isPatch?: boolean;
 }
 
 const clients = {
@@ -50,15 +52,19 @@ async function readQuiet(feed: FetchClient<typeof Feed>, ms: number): Promise<ob
   return seen;
 }
 
-async function run({ transport, port, quietMs }: WebCommand): Promise<object> {
+const patch = { name: "Åda", day: undefined };
+
+async function run({ transport, port, quietMs, isPatch }: WebCommand): Promise<object> {
   const address = `127.0.0.1:${port}`;
   if (transport === "fetch") {
     const options = { url: `http://${address}` };
     if (quietMs !== undefined) return readQuiet(createFetchClient(Feed, options), quietMs);
+    if (isPatch === true) return createFetchClient(Web, options).keysOf(patch);
     return callAll(createFetchClient(Web, options), createFetchClient(Feed, options));
   }
   await using client = clients[transport](address);
   if (quietMs !== undefined) return await readQuiet(client.service(Feed), quietMs);
+  if (isPatch === true) return await client.service(Web).keysOf(patch);
   return await callAll(client.service(Web), transport.endsWith("UDP") ? undefined : client.service(Feed));
 }
 

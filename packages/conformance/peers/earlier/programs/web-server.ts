@@ -18,6 +18,7 @@ const server = createServer()
     echo: (order) => order,
     signUp: ({ name, day, visits }) => ({ name, day, visits: `${visits}n`, passwordHash: "stripped" }),
     untyped: (value) => value,
+    keysOf: (patch) => Object.keys(patch),
     refuse(_, { error }) {
       throw error("soldOut", { left: 3 }, { message: "Sold out" });
     },

@@ -56,6 +56,7 @@ export const Web = service("earlier.Web", {
   echo: unary(Order, Order),
   signUp: unary(Signup, Account),
   untyped: unary(),
+  keysOf: unary(Account.partial(), array(string)),
   refuse: unary(string, string, { errors: { soldOut: struct({ left: u32 }) } }),
   greet: unary(string, string),
   once: unary(string, u32, { idempotency: "once" }),

@@ -1,0 +1,13 @@
+import { flowControlPrograms } from "./flow-control.ts";
+import { interceptorPrograms } from "./interceptors.ts";
+import type { Program } from "./program.ts";
+import { resiliencePrograms } from "./resilience.ts";
+import { valuePrograms } from "./values.ts";
+
+/** The programs whose observations are compared between releases, by name. */
+export const programs: Readonly<Record<string, Program>> = {
+  ...valuePrograms,
+  ...interceptorPrograms,
+  ...flowControlPrograms,
+  ...resiliencePrograms,
+};
