@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { service, unary } from "@pipit/core";
 import { createQueries } from "./create-queries.ts";
 
-type Request = { after?: number } | undefined;
+type Request = { after?: number | undefined } | undefined;
 
 const Posts = service("test.Posts", { list: unary<Request, number>() });
 const { list } = createQueries(Posts, { list: async (request: Request | void) => (request?.after ?? 0) + 1 });

@@ -108,7 +108,7 @@ export function methodQueries(
         throw new TypeError(`Option cursor: expected the name of a field of the request, got ${describeValue(cursor)}`);
       if (typeof given === "symbol") {
         const queryKey = [...methodKey, "$skipped", "infinite", cursor];
-        return { queryKey, queryFn: given as never, initialPageParam: undefined as never, getNextPageParam };
+        return { queryKey, queryFn: given as never, initialPageParam: undefined, getNextPageParam };
       }
       const request = (given ?? {}) as Fields;
       return {

@@ -22,13 +22,13 @@ async function* generator(item: Text, context: Context): AsyncGenerator<Text> {
   yield item;
 }
 
-/** Each sets a cookie, and then waits until it is cancelled. */
-const quiet: Readonly<Record<string, Watch>> = {
+/** Each sets a cookie, and then waits until it is cancelled. Async functions work, although the types omit them. */
+const quiet = {
   "a generator": generator,
   "a channel": (_, context) => (setCookie(context), channel()),
   "an async function that returns a generator": async (item, context) => generator(item, context),
   "an async function that waits": async (_, context) => (setCookie(context), await once(context.signal, "abort"), []),
-};
+} satisfies Record<string, (item: Text, context: Context) => unknown> as unknown as Record<string, Watch>;
 
 describeAdapters((start) => {
   for (const [kind, watch] of Object.entries(quiet)) {
