@@ -206,7 +206,11 @@ test("an invalid backoff is rejected at once", () => {
 test("a token function that fails is tried again, five times in a row, unless it rejects the user", async () => {
   await using server = createServer().handle(Feed, { watch: () => [1] });
   let errors: Error[] = [];
-  const token = (): Promise<{}> => (errors.length > 0 ? Promise.reject(errors.pop()) : Promise.resolve({}));
+  async function token(): Promise<{}> {
+    const error = errors.pop();
+    if (error !== undefined) throw error;
+    return {};
+  }
   const target = `127.0.0.1:${(await server.listen()).port}`;
   await using client = createClient({ target, credentials: { metadata: token } });
   for (const { watch } of [createLocalClient(Feed, httpHandler(server), { headers: token }), client.service(Feed)]) {
