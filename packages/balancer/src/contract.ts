@@ -71,8 +71,8 @@ export interface Outcome {
   readonly load?: LoadReport | undefined;
   /**
    * @internal Set if the server responded with an error, although the result is not `failed`. Errors are often quick,
-   * and must not attract calls. A `fault` of the server, and a `denied` call, get the penalty of a failure. An
-   * `application` error, such as `not_found`, gets it only at an endpoint that has far more errors than the others.
+   * and must not attract calls. A `fault` of the server gets the penalty of a failure. A `denied` call gets it at an
+   * endpoint with many errors, and an `application` error, such as `not_found`, at one with far more than the others.
    */
   readonly error?: "fault" | "denied" | "application" | undefined;
 }

@@ -28,6 +28,11 @@ const maxPicksPerReading = 8_192;
 const errorWeight = 1 / 8;
 /** By how much a backend's error rate must exceed another's for its application errors to be penalized. */
 const minErrorExcess = 0.7;
+/** Weight of a response in the moving average of the whole pool's error rate. */
+const poolErrorWeight = 1 / 64;
+/** The range of a backend's error rate at which denied calls begin to be penalized: from 2 to 13 errors in a row. */
+const minDeniedRate = 0.2;
+const maxDeniedRate = 0.8;
 
 /** Options of a pool: clock, random number generator, latency estimation and outlier ejection. */
 export interface PoolOptions extends LatencyOptions {
@@ -123,6 +128,8 @@ export class PoolCore<E extends Endpoint> implements Pool<E> {
   readonly #panicThreshold: number;
   #byId = new Map<string, Backend<E>>();
   #sweepAtMs: number = Number.POSITIVE_INFINITY;
+  /** Moving average of the fraction of all backends' responses that are errors. */
+  #errorRate = 0;
 
   constructor(options: PoolOptions = {}) {
     const { panicThreshold = defaultPanicThreshold } = options;
@@ -259,16 +266,27 @@ export class PoolCore<E extends Endpoint> implements Pool<E> {
     const { result, error, untimed, elapsedMs } = outcome;
     if (result === "ok") backend.successes += 1;
     if (result === "failed") backend.failures += 1;
-    if (error !== undefined) backend.errorRate += errorWeight * (1 - backend.errorRate);
-    else if (result === "ok") backend.errorRate *= 1 - errorWeight;
-    if (result === "failed" || (error === "application" ? this.#hasExcessErrors(backend) : error !== undefined)) {
+    if (error !== undefined || result === "ok") this.#updateErrorRates(backend, error === undefined ? 0 : 1);
+    if (result === "failed" || (error !== undefined && this.#deservesPenalty(backend, error))) {
       this.latency.recordFailure(backend, untimed === true ? 0 : elapsedMs, nowMs);
     } else if (result === "ok") {
       if (untimed === true) backend.failureStreak = 0;
-      else this.latency.recordResponse(backend, elapsedMs, nowMs);
+      // A denial is quick, and would make the backend seem fast.
+      else if (error !== "denied") this.latency.recordResponse(backend, elapsedMs, nowMs);
     } else if (result === "cancelled" && untimed !== true) this.latency.recordLowerBound(backend, elapsedMs, nowMs);
     if (outcome.load !== undefined) this.load.record(backend, outcome.load, nowMs);
     if (nowMs >= this.dueAtMs) this.#runDue();
+  }
+
+  #updateErrorRates(backend: Backend<E>, sample: 0 | 1): void {
+    backend.errorRate += errorWeight * (sample - backend.errorRate);
+    this.#errorRate += poolErrorWeight * (sample - this.#errorRate);
+  }
+
+  #deservesPenalty(backend: Backend<E>, error: NonNullable<Outcome["error"]>): boolean {
+    if (error === "application") return this.#hasExcessErrors(backend);
+    // Healthy servers also see expired tokens, so the backend must have over twice the usual share of errors.
+    return error === "fault" || backend.errorRate >= Math.min(maxDeniedRate, minDeniedRate + 2 * this.#errorRate);
   }
 
   /** Whether a backend responds with errors far more often than the other backends that get calls. */
