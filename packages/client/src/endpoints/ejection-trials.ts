@@ -3,6 +3,8 @@ import type { AttemptReport } from "./attempt-report.ts";
 
 /** An attempt that takes more than this fraction of its time shows that its endpoint may be overloaded. */
 const slowShare = 0.25;
+/** A slow attempt must also take this many times as long as the quickest success, since some services are always slow. */
+const slowFactor = 2;
 /** The failed or slow attempts at the remaining endpoints that are worth one trial call. */
 const strainPerTrial = 5;
 /** A prompt success makes up for this fraction of a failed or slow attempt, so that rare failures never add up. */
@@ -20,6 +22,7 @@ const maxBackoff = 8;
 export class EjectionTrials {
   readonly #pool: Pick<Pool, "restore" | "stats">;
   #strain = 0;
+  #quickestMs = Number.POSITIVE_INFINITY;
   #backoff = 1;
   #checkedAtMs = Number.NEGATIVE_INFINITY;
   #trialCount = 0;
@@ -41,10 +44,14 @@ export class EjectionTrials {
   }
 
   record({ id, result, isFault, sentAtMs, nowMs, deadlineMs }: AttemptReport): void {
+    const elapsedMs = nowMs - sentAtMs;
+    const isSuccess = result === "ok" && !isFault;
+    if (isSuccess && elapsedMs < this.#quickestMs) this.#quickestMs = elapsedMs;
+    const isSlow = elapsedMs > slowShare * (deadlineMs - sentAtMs) && elapsedMs > slowFactor * this.#quickestMs;
     if (id === this.#triedId) {
       this.#triedId = undefined;
-      if (result === "ok" && !isFault && this.#ejectedIds().includes(id)) this.#pool.restore(id);
-    } else if (isFault || nowMs - sentAtMs > slowShare * (deadlineMs - sentAtMs)) this.#addStrain(nowMs);
+      if (isSuccess && this.#ejectedIds().includes(id)) this.#pool.restore(id);
+    } else if (isFault || isSlow) this.#addStrain(nowMs);
     else if (result === "ok" && this.#strain > 0) this.#strain -= relief;
   }
 

@@ -159,7 +159,7 @@ export class Route implements WaitQueue {
     if (endpoints.length === 0 && before.some(({ channel }) => channel.hasServed)) {
       this.#emptiedAtMs = this.#options.clock.now();
     }
-    this.#breaker?.update(endpoints.length, idsThatStay(before, endpoints));
+    this.#breaker?.update(endpoints.filter(isInRotation).length, idsThatStay(before, endpoints));
     for (const { channel } of before) closeChannel(channel);
     const first = !this.#resolved;
     this.#resolved = true;
@@ -205,7 +205,7 @@ export class Route implements WaitQueue {
   record(attempt: AttemptReport): boolean {
     this.#trials?.record(attempt);
     const breaker = this.#breaker;
-    return breaker !== undefined && breaker.record(attempt, this.#pool as PolicyBalancer["pool"]);
+    return breaker !== undefined && breaker.record(attempt, this.#pool as PolicyBalancer["pool"], this.#failing.size);
   }
 
   /**
@@ -289,8 +289,7 @@ export class Route implements WaitQueue {
   }
 
   #rotationReason(): string | undefined {
-    const isOut = ({ state, weight }: RouteEndpoint): boolean => state === "draining" || weight === 0;
-    return this.#endpoints.length > 0 && this.#endpoints.every(isOut) ? "all are out of rotation" : undefined;
+    return this.#endpoints.length > 0 && !this.#endpoints.some(isInRotation) ? "all are out of rotation" : undefined;
   }
 
   /** Fails the calls that wait for a server to return, because the client is closing. */
@@ -358,8 +357,7 @@ export class Route implements WaitQueue {
   }
 
   #isUntried(endpoint: RouteEndpoint, tried: ReadonlySet<string>, method: Method): boolean {
-    const { id, state, weight } = endpoint;
-    return state !== "draining" && weight !== 0 && !tried.has(id) && !this.#lacks(endpoint, method);
+    return isInRotation(endpoint) && !tried.has(endpoint.id) && !this.#lacks(endpoint, method);
   }
 
   #unusable(method: Method): (endpoint: RouteEndpoint) => boolean {
@@ -385,6 +383,10 @@ export class Route implements WaitQueue {
 function idsThatStay(before: readonly RouteEndpoint[], after: readonly RouteEndpoint[]): Set<string> {
   const lives = new Map(before.map(({ id, generation }) => [id, generation]));
   return new Set(after.flatMap(({ id, generation }) => (lives.has(id) && lives.get(id) === generation ? [id] : [])));
+}
+
+function isInRotation({ state, weight }: RouteEndpoint): boolean {
+  return state !== "draining" && weight !== 0;
 }
 
 function isFailing({ channel }: RouteEndpoint): boolean {

@@ -13,6 +13,7 @@ import {
   unary,
 } from "pipit";
 import { ringHash, roundRobin } from "pipit/balancer";
+import { memoryRegistry } from "pipit/registry";
 import { createTransport, fakeClock, seededRandom, simulatedNetwork } from "pipit/testing";
 
 const Stock = service("safeguards.Stock", {
@@ -92,6 +93,65 @@ test("errors that all servers give do not send calls to a slow server", async (t
   await serve("b", () => (slowCount++, answerAfter(200, "").then(notFound)));
   await connect(["a", "b"]).send(600);
   assert.ok(slowCount < 30, `${slowCount} of 600 calls`);
+});
+
+for (const percent of [2, 10, 30]) {
+  test(`expired tokens in ${percent} % of the calls do not send the others to distant servers`, async (t) => {
+    const { answerAfter, connect, serve } = createFleet(t);
+    const random = seededRandom(2);
+    for (const [name, ms] of Object.entries({ a: 20, b: 20, c: 150, d: 150 })) {
+      await serve(name, async () => {
+        const reply = await answerAfter(ms, ms > 20 ? "far" : "near");
+        if (random.u32() % 100 < percent) throw new RpcError("unauthenticated", "The token has expired");
+        return reply;
+      });
+    }
+    const farCount = countOf(await connect(["a", "b", "c", "d"]).send(1_000), "far");
+    assert.ok(farCount < 50, `${farCount} of 1,000 calls`);
+  });
+}
+
+for (const others of ["unreachable", "not serving"]) {
+  test(`a shared failure ejects nobody while half of the servers are ${others}`, async (t) => {
+    const { connect, serve } = createFleet(t);
+    const registry = memoryRegistry();
+    let isDown = false;
+    for (const [host, isUp] of Object.entries({ a: true, b: true, c: false, d: false })) {
+      if (isUp) await serve(host, () => (isDown ? Promise.reject(new Error("No database")) : "ok"));
+      const serving = isUp || others === "unreachable";
+      await registry.register({ service: Stock.name, id: host, host, port: 1, serving });
+    }
+    const client = connect([], { target: { registry } });
+    assert.equal(countOf(await client.send(40), "ok"), 40);
+    isDown = true;
+    assert.equal(countOf(await client.send(60), "internal"), 60);
+    assert.deepEqual(client.ejected(), []);
+  });
+}
+
+test("no call is risked on an ejected server because a method is always slow", async (t) => {
+  const { answerAfter, connect, serve } = createFleet(t);
+  await serve("a", () => Promise.reject(new Error("A bug")));
+  await serve("b", () => answerAfter(300, "ok"));
+  const replies = await connect(["a", "b"], { balancer: roundRobin }).send(400, () => ({ timeoutMs: 1_000 }));
+  assert.equal(countOf(replies, "internal"), 5);
+});
+
+test("an ejected server that is taken out of rotation gets no trial call", async (t) => {
+  const { connect, serve } = createFleet(t);
+  const registry = memoryRegistry();
+  let broken = "a";
+  const start = async (host: string) => {
+    await serve(host, () => (host === broken ? Promise.reject(new Error("A bug")) : host));
+    return registry.register({ service: Stock.name, id: host, host, port: 1 });
+  };
+  const [lease] = [await start("a"), await start("b")];
+  const client = connect([], { target: { registry }, balancer: roundRobin });
+  await client.send(40);
+  assert.deepEqual(client.ejected(), ["a:1"]);
+  await lease.setServing?.(false);
+  broken = "b";
+  assert.equal(countOf(await client.send(100), "internal"), 100);
 });
 
 for (const breaker of [undefined, { failures: 5 }, { openMs: 30_000 }]) {
