@@ -6,16 +6,16 @@ import type { AddressInfo } from "node:net";
 import { type TestContext, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Registry } from "@pipit/core";
-import { consulRegistry } from "../src/consul/index.ts";
+import { consulRegistry, type ConsulRegistryOptions } from "../src/consul/index.ts";
 import { listServices } from "../src/remote/remote-registry.ts";
 
 const timeout = 120_000;
 
-async function connect(t: TestContext, respond: RequestListener): Promise<Registry> {
+async function connect(t: TestContext, respond: RequestListener, options?: ConsulRegistryOptions): Promise<Registry> {
   const agent = createServer(respond).listen(0, "127.0.0.1");
   await once(agent, "listening");
   const { port } = agent.address() as AddressInfo;
-  const registry = consulRegistry({ agent: `http://127.0.0.1:${port}`, onEvent: () => {} });
+  const registry = consulRegistry({ agent: `http://127.0.0.1:${port}`, onEvent: () => {}, ...options });
   t.after(async () => {
     await registry.close();
     agent.close();
@@ -79,4 +79,18 @@ test("a registry reads and watches 100 services over 8 connections", { timeout }
   );
   while (watched.size < 100) await sleep(10);
   assert.ok([...sockets].filter(({ destroyed }) => !destroyed).length <= 8);
+});
+
+test("a polled service keeps its instances if only the agent's cache is empty", { timeout }, async (t) => {
+  const instance = { Node: { Node: "n", Address: "127.0.0.1" }, Service: { ID: "a", Address: "", Port: 1 } };
+  let pollCount = 0;
+  const respond: RequestListener = ({ url = "" }, response) => {
+    if (url.includes("cached")) pollCount++;
+    response.end(JSON.stringify(url.includes("cached") ? [] : [instance]));
+  };
+  const registry = await connect(t, respond, { maxBlockingQueries: 0, emptyProtection: { share: 1 } });
+  await registry.watch("orders")[Symbol.asyncIterator]().next();
+  const hasPolledTwice = (): boolean => pollCount >= 2;
+  while (!hasPolledTwice()) await sleep(10);
+  assert.equal((await registry.list("orders")).instances.length, 1);
 });
