@@ -32,7 +32,7 @@ function createFleet(t: TestContext) {
     network,
     answerAfter: (ms: number, text: string) => new Promise<string>((resolve) => clock.after(ms, () => resolve(text))),
     async serve(name: string, find: Handler) {
-      const server = createServer({ clock, onError: () => undefined }).handle(Stock, { find } as never);
+      const server = createServer({ clock, onError: () => undefined }).handle(Stock, { find });
       await server.listen({ port: 1, transport: createTransport(network.host(name)) });
       ends.push(server);
       return server;
