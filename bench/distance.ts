@@ -26,18 +26,21 @@ const workloads: Readonly<Record<string, Workload>> = {
     Promise.all(messages({ count: 500, size: 8000 }).map((request) => client.ask(request))),
 };
 
-/** The round trips of the first and of the fourth run, on a connection that has carried one small call. */
+/** A workload is not repeated further once a repetition has taken this many round trips, since its window is fixed. */
+const fixedWindowTrips = 30;
+
+/** The round trips of the first and of the last of four runs, on a connection that has carried one small call. */
 async function measure(system: System, workload: Workload): Promise<string> {
   const client = system.connect(await startDelayingRelay(await system.serve(), roundTripMs));
   await client.ask(message(0));
   const trips: number[] = [];
-  while (trips.length < 4) {
+  while (trips.length < 4 && (trips[1] ?? 0) < fixedWindowTrips) {
     const startMs = performance.now();
     await workload(client);
     // Timers may fire slightly early.
     trips.push(Math.floor((performance.now() - startMs) / roundTripMs + 0.05));
   }
-  return `${trips[0]} / ${trips[3]}`;
+  return `${trips[0]} / ${trips.at(-1)}`;
 }
 
 // A slow workload mostly waits, so the next one starts beside it.
@@ -47,7 +50,7 @@ for (const [name, workload] of Object.entries(workloads)) {
   for (const system of systems) {
     const cell = measure(system, workload);
     cells.push(cell);
-    await Promise.race([cell, sleep(20 * roundTripMs)]);
+    await Promise.race([cell, sleep(10 * roundTripMs)]);
   }
   rows.push(Promise.all(cells).then((trips) => [name, ...trips]));
 }
