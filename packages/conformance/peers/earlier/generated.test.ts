@@ -33,7 +33,8 @@ const calls = [
   ["shop.jar", ["native", "dubbo", "triple"], { service: "Shop", method: "tags", request: { data: ["a", null] } }],
 ] as const;
 
-for (const release of earlier) {
+/** Generates the modules with a release and with today's command, and starts a process of each. */
+async function prepare(release: Release) {
   const modules = join(folder, "today", `generated-${release}`);
   const sourceOf = (generator: Release, input: string): string => join(modules, generator, `${input}.gen.ts`);
   const generators = [release, "today"] as const;
@@ -55,7 +56,14 @@ for (const release of earlier) {
     [release]: await releases.start(release, "generated"),
     today: await releases.start("today", "generated"),
   };
+  return { release, modules, sourceOf, generators, programs };
+}
 
+// Nothing may be awaited after the first test is defined: `after` runs as soon as no test is pending.
+const prepared = [];
+for (const release of earlier) prepared.push(await prepare(release));
+
+for (const { release, modules, sourceOf, generators, programs } of prepared) {
   test(`the modules that ${release} generated compile`, () =>
     assertCompiles(folder, { include: [join(modules, release)] }));
 
