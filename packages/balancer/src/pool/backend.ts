@@ -73,6 +73,8 @@ export class Backend<E extends Endpoint> implements EndpointPick<E> {
   errorRate = 0;
   penaltyMs = 0;
   penaltyAtMs = 0;
+  /** Whether the penalty lasts in full, instead of decaying, until it ends or the backend succeeds. */
+  isPenaltyHeld = false;
 
   /** Successful calls since the last outlier detection sweep. `failures` counts the failed calls. */
   successes = 0;

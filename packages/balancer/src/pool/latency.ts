@@ -123,7 +123,19 @@ export class LatencyEstimator {
     backend.penaltyMs = Math.min(this.penaltyMs, baseMs * firstPenaltyFactor * 2 ** Math.min(streak - 1, 30));
     backend.penaltyAtMs = nowMs;
     backend.isPenalized = true;
+    backend.isPenaltyHeld = false;
     if (backend.hasLatency) this.recordLowerBound(backend, elapsedMs, nowMs);
+  }
+
+  /**
+   * Records an error response that counts against the backend, but for which no circuit breaker ejects it. Each call
+   * that a decaying penalty lets through would fail, so the second in a row sets the full penalty for `decayMs`.
+   */
+  recordError<E extends Endpoint>(backend: Backend<E>, elapsedMs: number, nowMs: number): void {
+    this.recordFailure(backend, elapsedMs, nowMs);
+    if (backend.failureStreak === 1) return;
+    backend.penaltyMs = this.penaltyMs;
+    backend.isPenaltyHeld = true;
   }
 
   /** Writes a measured backend's current latency estimate to the scratch array slot `pool.costs[index]`. */
@@ -144,6 +156,7 @@ export class LatencyEstimator {
     const ageMs = nowMs - backend.penaltyAtMs;
     // Cut off at `decayMs`: the remainder would still be many times the latency of a fast endpoint.
     if (!backend.isPenalized || ageMs >= this.#decayMs) return 0;
+    if (backend.isPenaltyHeld && backend.failureStreak > 0) return backend.penaltyMs;
     return backend.penaltyMs * decay((ageMs * penaltyDecayFactor) / this.#decayMs);
   }
 }

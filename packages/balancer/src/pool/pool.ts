@@ -267,8 +267,10 @@ export class PoolCore<E extends Endpoint> implements Pool<E> {
     if (result === "ok") backend.successes += 1;
     if (result === "failed") backend.failures += 1;
     if (error !== undefined || result === "ok") this.#updateErrorRates(backend, error === undefined ? 0 : 1);
-    if (result === "failed" || (error !== undefined && this.#deservesPenalty(backend, error))) {
+    if (result === "failed" || error === "fault") {
       this.latency.recordFailure(backend, untimed === true ? 0 : elapsedMs, nowMs);
+    } else if (error !== undefined && this.#deservesPenalty(backend, error)) {
+      this.latency.recordError(backend, untimed === true ? 0 : elapsedMs, nowMs);
     } else if (result === "ok") {
       if (untimed === true) backend.failureStreak = 0;
       // A denial is quick, and would make the backend seem fast.
@@ -283,10 +285,10 @@ export class PoolCore<E extends Endpoint> implements Pool<E> {
     this.#errorRate += poolErrorWeight * (sample - this.#errorRate);
   }
 
-  #deservesPenalty(backend: Backend<E>, error: NonNullable<Outcome["error"]>): boolean {
+  #deservesPenalty(backend: Backend<E>, error: "denied" | "application"): boolean {
     if (error === "application") return this.#hasExcessErrors(backend);
     // Healthy servers also see expired tokens, so the backend must have over twice the usual share of errors.
-    return error === "fault" || backend.errorRate >= Math.min(maxDeniedRate, minDeniedRate + 2 * this.#errorRate);
+    return backend.errorRate >= Math.min(maxDeniedRate, minDeniedRate + 2 * this.#errorRate);
   }
 
   /** Whether a backend responds with errors far more often than the other backends that get calls. */
