@@ -107,6 +107,22 @@ for (const workload of ["CPU-bound handlers", "a slow pool"] as const) {
   });
 }
 
+test("the backlog of a stalled pool is shed, instead of making every later call time out", async () => {
+  const load = await startLoadTest(native.transport, (machine) => {
+    const query = poolHandler(machine, 2, 200);
+    return async (context, id) => {
+      const nowMs = machine.clock.now();
+      if (nowMs > 5_000 && nowMs < 35_000) await machine.sleep(35_000 - nowMs);
+      await query(context, id);
+    };
+  });
+  load.offer(0.8 * capacity, 0, 80_000, 10_000);
+  await load.clock.run(91_000);
+  const after = load.outcomes.filter(({ sentMs }) => sentMs >= 65_000);
+  assert.equal(countOf(after, "ok"), after.length);
+  await load.close();
+});
+
 const aborted = (signal: AbortSignal): Promise<void> =>
   new Promise((resolve) => signal.addEventListener("abort", () => resolve()));
 

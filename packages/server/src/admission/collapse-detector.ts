@@ -3,6 +3,7 @@
  * times out. Timeouts alone prove nothing, since long polls time out too. So two observations must follow each other:
  *
  * 1. A queue grows: the handlers' durations rise towards the timeout, and none is much shorter than the others.
+ *    Or a stall has left a queue: a method that used to be in time is far too late, by a margin that slowly shrinks.
  * 2. Goodput collapses: calls time out, and far fewer succeed than handlers completed while the queue grew.
  *
  * Events answer long polls of any age, and at a rate that does not change when other polls time out.
@@ -12,6 +13,8 @@
 const minSlowCount = 12;
 /** Congestion collapse is only diagnosed over a period in which at least this many calls should have succeeded. */
 const minExpected = 6;
+/** A shrinking queue needs load shedding only if handlers take more than this many timeouts. */
+const backlogTimeouts = 1.25;
 /** Weight of a new sample in the exponential moving average of handler durations. */
 const weight = 0.25;
 /**
@@ -73,7 +76,7 @@ export class CollapseDetector {
   /** Records a timeout. If goodput has collapsed, returns the method's capacity in calls per millisecond. */
   expired(nowMs: number): number | undefined {
     if (nowMs - this.#lastAtMs > this.#timeoutMs) this.reset();
-    if (!this.#hasQueueGrown()) return undefined;
+    if (!this.#hasQueue()) return undefined;
     if (this.#periodExpired++ === 0) {
       this.#periodStartMs = nowMs;
       this.#periodInTime = this.#totals.inTime;
@@ -96,12 +99,12 @@ export class CollapseDetector {
     this.#periodExpired = 0;
   }
 
-  #hasQueueGrown(): boolean {
+  #hasQueue(): boolean {
     const timeoutMs = this.#timeoutMs;
-    return (
-      this.#slowCount >= minSlowCount &&
-      this.#lastAtMs - this.#firstAtMs >= timeoutMs / 4 &&
-      this.#meanMs >= Math.max(0.6 * timeoutMs, this.#firstDurationMs + timeoutMs / 4)
-    );
+    const meanMs = this.#meanMs;
+    if (this.#slowCount < minSlowCount || this.#lastAtMs - this.#firstAtMs < timeoutMs / 4) return false;
+    const hasGrown = meanMs >= Math.max(0.6 * timeoutMs, this.#firstDurationMs + timeoutMs / 4);
+    const drainsTooLate = meanMs > backlogTimeouts * timeoutMs && meanMs <= this.#firstDurationMs - timeoutMs / 10;
+    return hasGrown || (drainsTooLate && this.#totals.inTime > 0);
   }
 }

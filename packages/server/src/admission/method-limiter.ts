@@ -127,6 +127,8 @@ class MethodLimiter {
     const maxRunning = limit.capacity * queueMs * shareByCriticality[criticality];
     // A call with less time left, such as a retry, needs a shorter queue, and a call with more time can wait longer.
     const timeShare = (deadlineMs - nowMs) / limit.timeoutMs;
+    // A backlog in which calls with little time left expire is no evidence against calls with much more.
+    if (!limit.isLasting && timeShare > 2) return undefined;
     const maxAhead = maxRunning * timeShare;
     const { isClosed } = limit;
     if (this.running > maxAhead) {
