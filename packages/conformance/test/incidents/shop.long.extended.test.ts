@@ -1,0 +1,3 @@
+import { testShop } from "./suite.ts";
+
+testShop({ short: 10, long: 10 });
