@@ -24,14 +24,11 @@ export type Order =
       /** Gossip addresses to join by. With an empty list, the server starts a new cluster. If absent, it uses no registry. */
       readonly seeds?: readonly string[] | undefined;
     }
-  | { readonly type: "behave"; readonly serviceMs: number; readonly fate: Fate }
+  | { readonly type: "behave"; readonly serviceMs: number }
   /** Closes the server gracefully, and ends the process. */
   | { readonly type: "stop" }
   /** Closes the server at once. The process waits for the next `listen`. */
   | { readonly type: "rest" };
-
-/** How calls end. `unavailable` may be retried by law 4. `throw` reaches the caller as `internal`, which is never retried. */
-export type Fate = "serve" | "unavailable" | "throw";
 
 /** A message from a server process to the benchmark. */
 export type Report =

@@ -2,7 +2,7 @@ import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import { startPinned } from "../support/pinned-process.ts";
-import type { Fate, Order, Report } from "./contract.ts";
+import type { Order, Report } from "./contract.ts";
 
 /** Options of {@link Servers.start}. */
 export interface FleetOptions {
@@ -75,8 +75,8 @@ export class Servers {
   }
 
   /** Makes the server with this index slow, failing, or healthy again. */
-  behave(index: number, serviceMs: number, fate: Fate = "serve"): void {
-    order(this.#at(index).process, { type: "behave", serviceMs, fate });
+  behave(index: number, serviceMs: number): void {
+    order(this.#at(index).process, { type: "behave", serviceMs });
   }
 
   /** Kills the process, as `kill -9` does. */

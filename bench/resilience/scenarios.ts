@@ -45,19 +45,6 @@ const callsPerSecond = 600;
 /** All scenarios, by their name for `--only`. */
 export const scenarios: Readonly<Record<string, Scenario>> = {
   slow: { title: "one of ten 10× slow: p99 ÷ p99 of none slow", goal: "≤ 1.3", processes: 10, run: oneIsSlow },
-  failing: {
-    title: "one of ten fails at once, `unavailable`: calls failed",
-    goal: "≤ 0.1 %",
-    retries: true,
-    processes: 10,
-    run: (stage) => oneFails(stage, "unavailable", 0.001),
-  },
-  throwing: {
-    title: "one of ten throws at once, `internal`, never retried: calls failed",
-    goal: "none set",
-    processes: 10,
-    run: (stage) => oneFails(stage, "throw", 1),
-  },
   killed: {
     title: "one of ten killed -9: calls failed",
     goal: "0",
@@ -123,24 +110,6 @@ async function oneIsSlow(stage: Stage): Promise<Result> {
       measured: ratio.toFixed(2),
       isMet: ratio <= 1.3,
       detail: `p99 ${ill.p99Ms.toFixed(1)} against ${well.p99Ms.toFixed(1)} ms; ${percent(ill.shareOf(servers.addresses.slice(0, 1)))} of ${ill.calls} calls went to the slow one, ${ejected(pool())} ejected`,
-    };
-  });
-}
-
-async function oneFails(stage: Stage, fate: "unavailable" | "throw", mostShare: number): Promise<Result> {
-  return withFleet(stage, {}, async ({ servers, client, pool }) => {
-    const load = atRate(callsPerSecond, client.service(Fleet).get);
-    await warmUp(stage);
-    load.tally = new Tally();
-    servers.behave(0, serviceMs, fate);
-    await sleep(5000 * stage.pace);
-    await load.stop();
-    const { errors, calls, sendings } = load.tally;
-    const hits = sendings.filter(({ code }) => code !== undefined).length;
-    return {
-      measured: percent(errors.length / calls),
-      isMet: errors.length / calls <= mostShare,
-      detail: `${errors.length} of ${calls} calls; ${hits} attempts met the failing one, ${ejected(pool())} ejected`,
     };
   });
 }

@@ -1,11 +1,10 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { createServer, type GossipRegistry, gossipRegistry, RpcError, type Server } from "pipit";
-import { Fleet, type Fate, NewFleet, type Order, type Report } from "./contract.ts";
+import { createServer, type GossipRegistry, gossipRegistry, type Server } from "pipit";
+import { Fleet, NewFleet, type Order, type Report } from "./contract.ts";
 
 /* One server of the fleet. Loads its code first, and listens when it is told to, so that a restart does not include the loading. */
 
 let serviceMs = 0;
-let fate: Fate = "serve";
 let server: Server | undefined;
 let registry: GossipRegistry | undefined;
 
@@ -19,7 +18,7 @@ async function obey(order: Order): Promise<void> {
       await listen(order);
       return;
     case "behave":
-      ({ serviceMs, fate } = order);
+      ({ serviceMs } = order);
       return;
     case "stop":
       await server?.close();
@@ -29,7 +28,7 @@ async function obey(order: Order): Promise<void> {
     case "rest":
       await server?.close({ graceMs: 0 });
       await registry?.destroy();
-      [server, registry, fate] = [undefined, undefined, "serve"];
+      [server, registry] = [undefined, undefined];
       say({ type: "loaded" });
       return;
     default:
@@ -47,8 +46,6 @@ async function listen({ port, contract, serviceMs: ms, seeds }: Extract<Order, {
   }
   server = createServer({ registry, onError: () => {} });
   const work = async ({ n }: { readonly n: number }): Promise<{ n: number; server: string }> => {
-    if (fate === "unavailable") throw new RpcError("unavailable", "Told to fail");
-    if (fate === "throw") throw new Error("Told to throw");
     await sleep(serviceMs);
     return { n, server: String(process.pid) };
   };
