@@ -21,7 +21,10 @@ export class StalledMessages {
   readonly #intervalMs: number;
   /** Returns the total of DATA received and of bytes sent. */
   readonly #transferredBytes: () => number;
-  readonly #messages = new Set<AwaitedMessage>();
+  /** HTTP/1.1 awaits one message at a time, for which a Set would allocate a new hash table on every request. */
+  #first: AwaitedMessage | undefined;
+  /** The messages after the first. Created on demand. */
+  #others: Set<AwaitedMessage> | undefined;
   #cancel: (() => void) | undefined;
 
   constructor(clock: Clock, intervalMs: number, transferredBytes: () => number) {
@@ -33,17 +36,29 @@ export class StalledMessages {
   add(message: AwaitedMessage): void {
     // The first check may come at once, so it does not count.
     message.silentMs = -this.#intervalMs;
-    this.#messages.add(message);
+    if (this.#isEmpty) this.#first = message;
+    else if (message !== this.#first) (this.#others ??= new Set()).add(message);
     if (this.#cancel === undefined) this.#schedule();
   }
 
   delete(message: AwaitedMessage): void {
-    this.#messages.delete(message);
+    if (message === this.#first) this.#first = undefined;
+    else this.#others?.delete(message);
   }
 
   stop(): void {
-    this.#messages.clear();
+    this.#first = undefined;
+    this.#others?.clear();
     this.#cancel?.();
+  }
+
+  get #isEmpty(): boolean {
+    return this.#first === undefined && !this.#others?.size;
+  }
+
+  *#messages(): Generator<AwaitedMessage> {
+    if (this.#first !== undefined) yield this.#first;
+    yield* this.#others ?? [];
   }
 
   #schedule(): void {
@@ -53,11 +68,11 @@ export class StalledMessages {
 
   #check(earlierBytes: number): void {
     const isBusy = this.#transferredBytes() - earlierBytes >= (minBusyRate * this.#intervalMs) / 1000;
-    for (const message of isBusy ? [] : this.#messages) {
+    for (const message of isBusy ? [] : this.#messages()) {
       message.silentMs += this.#intervalMs;
       message.checkSilence();
     }
     this.#cancel = undefined;
-    if (this.#messages.size > 0) this.#schedule();
+    if (!this.#isEmpty) this.#schedule();
   }
 }

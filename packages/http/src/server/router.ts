@@ -103,7 +103,8 @@ export class Router {
 
     const given =
       query === undefined ? fieldOf(exchange.fields, "content-type") : `application/${query.get("encoding")}`;
-    const type = mediaTypeOf(given);
+    // The usual value needs no parsing, and the literal needs no hashing for the lookup below.
+    const type = given === "application/json" ? "application/json" : mediaTypeOf(given);
     if (query === undefined && other?.mediaTypes.includes(type) === true) {
       return (other.path ?? path) === path ? other.serve(exchange, this) : notFound(`Expected the path ${other.path}`);
     }

@@ -1,10 +1,11 @@
 import type { Method, RpcError, StreamPeer } from "@pipit/core";
 import { type CallEnvironment, emitWarning, extendRequest, isWorkerd, methodPath, warn } from "@pipit/core/internal";
+import { fieldOf } from "@pipit/grpc/internal";
 import { bodyFlow, BodyWindow } from "../../support/body-window.ts";
 import { type BodyHandler, bodyWasRead, type Chunk, Exchange } from "../exchange/exchange.ts";
 import type { Router } from "../router.ts";
 import { errorOfFailedBody } from "./host-errors.ts";
-import type { Abortable, ConnectionOwner } from "./node-connection.ts";
+import type { ConnectionOwner, OwnedExchange } from "./node-connection.ts";
 
 /** A `Request` does not say where it came from. */
 const unknownPeer: StreamPeer = { address: "unknown", secure: false, local: false };
@@ -35,8 +36,21 @@ export function serveFetch(
   });
 }
 
+/** Hono's adapter writes a plain object as it is, but builds `Headers` from pairs, which only repeated names need. */
+function toHeadersInit(fields: readonly string[]): Record<string, string> | string[][] {
+  const byName: Record<string, string> = {};
+  for (let i = 0; i < fields.length; i += 2) {
+    const name = fields[i] as string;
+    // Also true for `__proto__`, which an assignment would drop.
+    if (name in byName) return Array.from({ length: fields.length / 2 }, (_, n) => fields.slice(2 * n, 2 * n + 2));
+    byName[name] = fields[i + 1] as string;
+  }
+  return byName;
+}
+
 /** Uses `request.body` and `request.signal` only when needed: Hono builds them lazily, at the cost of a small call. */
-class FetchExchange extends Exchange implements Abortable {
+class FetchExchange extends Exchange implements OwnedExchange {
+  openIndex = -1;
   readonly stream: BodyWindow = new BodyWindow(this);
   readonly #router: Router;
   readonly #owner: ConnectionOwner;
@@ -64,7 +78,7 @@ class FetchExchange extends Exchange implements Abortable {
     const [, authority = "", url = "/"] = /^[^/]*\/\/([^/]*)([^#]+)?/.exec(request.url) ?? [];
     const fields: string[] = [];
     for (const [name, value] of request.headers) fields.push(name, value);
-    const head = { method: request.method, url, authority: request.headers.get("host") ?? authority, fields };
+    const head = { method: request.method, url, authority: fieldOf(fields, "host") ?? authority, fields };
     super({ peer: unknownPeer, identity: undefined, source, messages }, head, environment);
     this.#router = router;
     this.#owner = owner;
@@ -104,8 +118,8 @@ class FetchExchange extends Exchange implements Abortable {
   }
 
   read(handler: BodyHandler): void {
-    const length = this.#request.headers.get("content-length");
-    this.#isReadingWhole = length !== null && Number(length) <= bufferBytes;
+    const length = fieldOf(this.fields, "content-length");
+    this.#isReadingWhole = length !== undefined && Number(length) <= bufferBytes;
     const reading = this.#isReadingWhole ? this.#readWhole(handler) : this.#readChunks(handler);
     reading.catch((error: unknown) => {
       warn(error);
@@ -129,11 +143,7 @@ class FetchExchange extends Exchange implements Abortable {
 
   protected send(status: number, fields: string[], body: Chunk | undefined): void {
     this.#stopHeadersTimer?.();
-    const pairs: [string, string][] = [];
-    for (let i = 0; i < fields.length; i += 2) pairs.push([fields[i] as string, fields[i + 1] as string]);
-    // Hono's adapter writes a plain object as it is, but builds `Headers` from pairs, which only repeated names need.
-    const byName = Object.fromEntries(pairs);
-    const headers = Object.keys(byName).length === pairs.length ? byName : pairs;
+    const headers = toHeadersInit(fields);
     if (body !== undefined) this.#close();
     const content = body === undefined ? this.#createStream() : body.length === 0 ? null : body;
     // By default, workerd would compress a body with `content-encoding` again.
@@ -162,8 +172,12 @@ class FetchExchange extends Exchange implements Abortable {
 
   async #readWhole(handler: BodyHandler): Promise<void> {
     if (this.#request.bodyUsed) return handler.onUnreadable(bodyWasRead());
-    const buffer = await this.#request.arrayBuffer().catch((error: unknown) => this.#onReadError(handler, error));
-    if (buffer === undefined) return;
+    let buffer: ArrayBuffer;
+    try {
+      buffer = await this.#request.arrayBuffer();
+    } catch (error) {
+      return this.#onReadError(handler, error);
+    }
     handler.onData(new Uint8Array(buffer), 0, buffer.byteLength, true);
     handler.onEnd();
     this.#isReadingWhole = false;

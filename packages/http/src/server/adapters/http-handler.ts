@@ -177,7 +177,7 @@ class Mount implements Listener {
   #serveWebSocket(event: UpgradeEvent, client: UpgradeClient, environment: CallEnvironment): void {
     const onGone = (): void => {
       this.#webSockets.delete(connection);
-      this.calls.onExchangeEnd(connection);
+      this.calls.onWebSocketClose(connection);
     };
     const connection = acceptUpgrade(
       this.router,

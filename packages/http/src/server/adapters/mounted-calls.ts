@@ -9,7 +9,8 @@ import type { Abortable, ConnectionOwner, OwnedExchange } from "./node-connectio
  */
 export class MountedCalls implements ConnectionOwner {
   #state: "open" | "draining" | "drained" | "finishing" = "open";
-  readonly #open = new Set<Abortable>();
+  /** The open requests. Not a Set, which keeps reallocating its hash table as requests come and go. */
+  readonly #open: OwnedExchange[] = [];
   /** The open streams and WebSockets, which may last for the whole grace period. */
   readonly #streams = new Set<Abortable>();
   /** The open calls that were accepted while draining, each with whether its client would have retried a refusal. */
@@ -40,17 +41,24 @@ export class MountedCalls implements ConnectionOwner {
   }
 
   onWebSocketOpen(connection: Abortable): void {
-    this.#open.add(connection);
     this.#streams.add(connection);
   }
 
-  onExchangeStart(exchange: Abortable): void {
-    this.#open.add(exchange);
+  onWebSocketClose(connection: Abortable): void {
+    this.#streams.delete(connection);
+    if (this.#state !== "open") this.#report();
   }
 
-  /** Also called for a WebSocket that has closed. */
-  onExchangeEnd(exchange: Abortable): void {
-    this.#open.delete(exchange);
+  onExchangeStart(exchange: OwnedExchange): void {
+    exchange.openIndex = this.#open.push(exchange) - 1;
+  }
+
+  onExchangeEnd(exchange: OwnedExchange): void {
+    if (exchange.openIndex < 0) return;
+    const last = this.#open.pop() as OwnedExchange;
+    last.openIndex = exchange.openIndex;
+    if (last !== exchange) this.#open[last.openIndex] = last;
+    exchange.openIndex = -1;
     this.#streams.delete(exchange);
     if (this.#state === "open") return;
     if (this.#late.get(exchange) === true) this.#retriableCount--;
@@ -79,19 +87,19 @@ export class MountedCalls implements ConnectionOwner {
 
   destroy(): void {
     this.#state = "finishing";
-    for (const open of Array.from(this.#open)) open.destroy();
+    for (const open of new Set([...this.#open, ...this.#streams])) open.destroy();
   }
 
   /** Whether the shutdown waits for something else, so that refusing this request could be one of many refusals. */
   #isWaiting({ fields }: OwnedExchange): boolean {
     if (this.#streams.size > 0) return true;
     // In the state `drained`, the server waits for the application or its other listeners. The request itself is open too.
-    return !isDirect(fields) && (this.#state === "drained" || this.#open.size > this.#retriableCount + 1);
+    return !isDirect(fields) && (this.#state === "drained" || this.#open.length > this.#retriableCount + 1);
   }
 
   #report(): void {
     if (this.#late.size === 0) this.#onFinished?.();
-    if (this.#open.size > 0) return;
+    if (this.#open.length > 0 || this.#streams.size > 0) return;
     if (this.#state === "draining") this.#state = "drained";
     this.#onDrained?.();
   }

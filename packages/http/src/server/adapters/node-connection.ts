@@ -24,8 +24,8 @@ export interface ConnectionOwner {
   isListening(socket: object): boolean;
   /** Decides whether the exchange's call of `method` may run. Returns the error that refuses it, if not. */
   admit(exchange: OwnedExchange, method: Method | undefined): RpcError | undefined;
-  onExchangeStart(exchange: Abortable): void;
-  onExchangeEnd(exchange: Abortable): void;
+  onExchangeStart(exchange: OwnedExchange): void;
+  onExchangeEnd(exchange: OwnedExchange): void;
 }
 
 /** An exchange that its owner can end early. */
@@ -35,7 +35,10 @@ export interface Abortable {
 }
 
 /** An exchange as its owner sees it. */
-export type OwnedExchange = Abortable & Pick<RequestHead, "fields">;
+export interface OwnedExchange extends Abortable, Pick<RequestHead, "fields"> {
+  /** The position in the owner's list of open exchanges, or -1. Only the owner uses it. */
+  openIndex: number;
+}
 
 /** Most pipelined requests that wait for an earlier response. More close the connection. */
 const maxPipelined = 256;
@@ -129,7 +132,8 @@ function writeHead(response: ServerResponse, status: number, fields: string[]): 
   response.writeHead(status);
 }
 
-class NodeExchange extends Exchange implements Abortable {
+class NodeExchange extends Exchange implements OwnedExchange {
+  openIndex = -1;
   readonly stream: BodyWindow = new BodyWindow(this);
   declare readonly connection: NodeConnection;
   readonly #request: IncomingMessage;

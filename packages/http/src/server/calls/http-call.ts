@@ -165,7 +165,7 @@ export class HttpCall implements IncomingCall, ExchangeHandler, MessageSink {
 
   onMessage(bytes: Uint8Array, start: number, end: number, charge: number): void {
     if (this.#reader.isStream) return this.#onItem(bytes, start, end, charge);
-    this.requestBytes = bytes.subarray(start, end);
+    this.requestBytes = end - start === bytes.length ? bytes : bytes.subarray(start, end);
     this.requestSize = end - start;
     if (this.#exchange.connection.delayed?.delay(this) !== true) this.resume();
     // The bytes are borrowed, and a call that waits decodes them later.
