@@ -92,7 +92,7 @@ function grpcJsWith(name: string, options: grpcJs.ChannelOptions): System {
         download: (call: Writable & { request: Message }) => void Readable.from(messages(call.request)).pipe(call),
         upload: callbackify(async (call: Readable) =>
           message(0, await totalBytes(call.iterator({ destroyOnReturn: false }))),
-        ),
+        ) as unknown as grpcJs.UntypedHandleCall,
       });
       return promisify(server.bindAsync.bind(server))("127.0.0.1:0", grpcJs.ServerCredentials.createInsecure());
     },
