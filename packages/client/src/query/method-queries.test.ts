@@ -24,3 +24,20 @@ test("skipToken disables an infinite query, whose key no other query has", () =>
   assert.notDeepEqual(queryKey, list.infiniteQueryOptions({}, paging).queryKey);
   assert.notDeepEqual(queryKey, list.queryOptions(skipToken).queryKey);
 });
+
+test("the types of an infinite query include skipToken only if the argument does", async () => {
+  type Arguments = Parameters<typeof list.infiniteQueryOptions>;
+  const context = { signal: new AbortController().signal, pageParam: 1 };
+  const derived = (request: Arguments[0]): ReturnType<typeof list.infiniteQueryOptions> =>
+    list.infiniteQueryOptions(request satisfies Request | void, paging);
+  const generic = <R extends { after: number }>(requests: [R]): ((given: typeof context) => Promise<number>) =>
+    list.infiniteQueryOptions(requests[0], paging).queryFn;
+  assert.equal(await derived({}).queryFn(context), 2);
+  assert.equal(await generic([{ after: 1 }])(context), 2);
+
+  const { queryFn } = list.infiniteQueryOptions(context.signal.aborted ? { after: 1 } : Symbol(), paging);
+  // @ts-expect-error The function may be skipToken.
+  assert.throws(() => queryFn(context), TypeError);
+  // @ts-expect-error The request is still checked.
+  list.infiniteQueryOptions({ after: "1" }, paging);
+});

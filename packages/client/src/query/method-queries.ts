@@ -17,8 +17,13 @@ type Data<Res> = Res extends void ? null : Res;
 /** The type of an optional request when it is present. */
 type Present<Req> = Exclude<Req, void | null>;
 
-/** TanStack Query's `skipToken`, if an argument may be that. An argument of type `any` counts as a request. */
-type SkipToken<Given> = unknown extends Given ? never : Extract<Given, symbol>;
+/**
+ * TanStack Query's `skipToken` if the argument is that, or else `Fn`. An argument of type `any` counts as a request.
+ * With `never` in place of `Fn`, TypeScript would assume that a generic argument may be the token.
+ */
+type SkipTokenOr<Given, Fn> = Given extends symbol ? (unknown extends Given ? Fn : Given) : Fn;
+
+type FetchPage<Res, Cursor> = (context: { signal: AbortSignal; pageParam: Cursor }) => Promise<Res>;
 
 /** Options for `useQuery`, `useSuspenseQuery` and `prefetchQuery`. */
 export interface QueryOptions<Res, Err, Skip = never> extends TypedError<Err> {
@@ -42,7 +47,7 @@ export interface Paging<Req, Res, Field extends keyof Req> {
 /** Options for `useInfiniteQuery`, `useSuspenseInfiniteQuery` and `prefetchInfiniteQuery`. */
 export interface InfiniteQueryOptions<Res, Err, Cursor, Skip = never> extends TypedError<Err> {
   queryKey: QueryKey;
-  queryFn: ((context: { signal: AbortSignal; pageParam: Cursor }) => Promise<Res>) | Skip;
+  queryFn: FetchPage<Res, Cursor> | Skip;
   initialPageParam: Cursor;
   getNextPageParam: (lastPage: Res, pages: Res[], lastCursor: Cursor, cursors: Cursor[]) => Cursor | undefined | null;
 }
@@ -68,11 +73,16 @@ export interface MethodQueries<Req, Res, Err, Options> {
    * Options of an infinite query, which makes one call for each page. An optional request may be `undefined`.
    * TanStack Query's `skipToken` disables the query.
    */
-  infiniteQueryOptions<Field extends keyof Present<Req>, Given extends Req | symbol = never>(
+  infiniteQueryOptions<Field extends keyof Present<Req>, Given = never>(
     request: Req | Extract<Given, symbol>,
     paging: Paging<Present<Req>, Res, Field>,
     options?: Options,
-  ): InfiniteQueryOptions<Res, Err, Present<Req>[Field], NoInfer<SkipToken<Given>>>;
+  ): InfiniteQueryOptions<
+    Res,
+    Err,
+    Present<Req>[Field],
+    NoInfer<SkipTokenOr<Given, FetchPage<Res, Present<Req>[Field]>>>
+  >;
   /** Options of a mutation, whose variables are the request. */
   mutationOptions(options?: Options): MutationOptions<Req, Res, Err>;
 }
