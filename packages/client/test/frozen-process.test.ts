@@ -20,9 +20,10 @@ async function connect(idleTimeoutMs = 1000) {
   const transport = new ScriptedTransport();
   transport.onConnect = (connection) => timers.turn(() => connection.ready());
   const echo = createClient({ target: "host:1", clock, transport, connection: { idleTimeoutMs } }).service(Echo);
+  const block = (ms: number): void => void (skippedMs += ms);
   const freeze = async (ms: number): Promise<void> => {
     await timers.advance(1);
-    skippedMs += ms;
+    block(ms);
   };
   const call = async (frozenMs = 0): Promise<void> => {
     const reply = echo.say("a");
@@ -32,7 +33,7 @@ async function connect(idleTimeoutMs = 1000) {
   };
   await call();
   const closed = (): boolean[] => transport.connections.map(({ closedBy }) => closedBy !== undefined);
-  return { timers, echo, freeze, call, closed };
+  return { timers, echo, transport, block, freeze, call, closed };
 }
 
 test("after a freeze beyond idleTimeoutMs a call uses a new connection, whether or not a timer ran first", async () => {
@@ -72,4 +73,18 @@ test("a connection is not idle during a long call, or just after it", async () =
   await freeze(5000);
   void echo.say("beside it");
   assert.deepEqual(closed(), [false]);
+});
+
+test("a freeze also counts if it starts in the event loop iteration of the last reply", async () => {
+  const { timers, echo, transport, block, closed } = await connect();
+  const reply = echo.say("a");
+  await timers.advance(1);
+  timers.turn(() => {
+    transport.last.answer("b");
+    block(1100);
+    void echo.say("after the freeze");
+  });
+  await timers.runUntil(reply);
+  await timers.advance(1);
+  assert.deepEqual(closed(), [true, false]);
 });
