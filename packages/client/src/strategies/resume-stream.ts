@@ -103,7 +103,7 @@ export function resumeStream<Req, Item, Options extends { readonly signal?: Abor
         } catch (error) {
           if (hasLeft) return;
           if (controller.signal.aborted || parent?.aborted || !isRpcError(error)) throw error;
-          if (error.raisedBy === "closed client") throw error;
+          if (isClientClosed(error)) throw error;
           if (!syncResult("shouldRestart", shouldRestart(error, ++failures))) throw error;
           const { retryAfterMs = 0 } = error;
           // A quiet stream may have worked for hours without an item.
@@ -136,6 +136,11 @@ function defaultPolicy(): (error: RpcError, failures: number) => boolean {
     // A function that gets its token by a call says exactly why it failed.
     return isRpcError(error.cause) ? isTransient(error.cause) : ++credentialFailures <= maxCredentialFailures;
   };
+}
+
+/** A closed client fails its calls for good. A wrapper or a token function reports that error as its `cause`. */
+function isClientClosed(error: RpcError): boolean {
+  return [error, error.cause].some((each) => isRpcError(each) && each.raisedBy === "closed client");
 }
 
 function isTransient({ code, error, retryAfterMs, raisedBy }: RpcError): boolean {

@@ -228,3 +228,17 @@ test("a token function that fails is tried again, five times in a row, unless it
 test("an error that only quotes a closed client does not end the stream", async () => {
   assert.deepEqual((await scripted([new RpcError("unavailable", "The client is closed"), 1])).outcome, [1]);
 });
+
+test("a closed client ends the stream, also behind a wrapper or a token function", async () => {
+  const { client, feed } = await simulated();
+  await client.close({ graceMs: 0 });
+  const cause = await all(feed.watch(0)).catch((error: unknown) => error);
+  const wrapped = new RpcError("unavailable", "The feed is down", { cause });
+  assert.deepEqual(await scripted([wrapped, 1]), { outcome: wrapped, delaysMs: [] });
+
+  await using server = createServer().handle(Feed, { watch: () => [1] });
+  const headers = (): Promise<{}> => all(feed.watch(0));
+  const { watch } = createLocalClient(Feed, httpHandler(server), { headers });
+  const onRestart = (): never => assert.fail("restarted");
+  await assert.rejects(all(resumeStream(watch, after, { onRestart })), { code: "unauthenticated" });
+});
