@@ -28,13 +28,17 @@ function expandInput(input: string): readonly string[] {
   if (wildcard.test(input) && !isGlob(dirname(input))) return idlFilesIn(dirname(input)) ?? [input];
   const matches = expandGlob(input);
   if (matches.length === 0) throw new Error(`There is no file that matches ${input}`);
-  return matches.flatMap((path) => idlFilesIn(path) ?? path);
+  if (!matches.some(isFolder)) return matches;
+  // A pattern such as `api/**` also matches documentation, which is ignored as it is inside a folder.
+  return idlFilesAmong(matches.flatMap((path) => (isFolder(path) ? pathsBelow(path, "files") : path))) ?? matches;
 }
 
-/** The `.proto` files, or else the `.thrift` files, below a folder. Undefined unless it has them and no Java classes. */
 function idlFilesIn(folder: string): readonly string[] | undefined {
-  if (!isFolder(folder)) return undefined;
-  const names = pathsBelow(folder, "files");
+  return isFolder(folder) ? idlFilesAmong(pathsBelow(folder, "files")) : undefined;
+}
+
+/** The `.proto` files, or else the `.thrift` files. Undefined if there are none, or if there are Java classes. */
+function idlFilesAmong(names: readonly string[]): readonly string[] | undefined {
   if (names.some((name) => /\.(?:class|[jw]ar)$/i.test(name))) return undefined;
   return [/\.proto$/i, /\.thrift$/i]
     .map((type) => names.filter((name) => type.test(name)))

@@ -14,6 +14,8 @@ for (const [name, stem] of Object.entries(files)) {
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(path, `syntax = "proto3"; message ${name} {}`);
 }
+mkdirSync(join(folder, "v2/docs"));
+writeFileSync(join(folder, "v2/docs/README.md"), "# Orders");
 
 function messagesOf(pattern: string): string {
   const text = generateModule([join(folder, pattern)], { optional: false, lossless: true });
@@ -28,6 +30,9 @@ test("generate expands the wildcards that no shell has expanded", () => {
     ["*/c.proto", "C"],
     ["v*", "CD"],
     ["v2/*", "D"],
+    ["v2/*/", "D"],
+    ["v2/**", "D"],
+    ["v2/**/*", "D"],
     ["**/*.proto", "ABCD"],
   ] as const) {
     assert.equal(messagesOf(pattern), expected, pattern);
