@@ -193,9 +193,9 @@ mixed.handle(Blog, protectedBlog);
 createServer({ identify: () => accounts.get(""), publicMethods: [Blog] }).handle(Blog, blogHandlers);
 // @ts-expect-error a misspelt name
 createServer({ identify: () => accounts.get(""), publicMethods: [Greeter, [Blog, "read", "wirte"]] });
-// @ts-expect-error the name of another entry's method
 createServer({
   identify: () => accounts.get(""),
+  // @ts-expect-error the name of another entry's method
   publicMethods: [
     [Blog, "read"],
     [Greeter, "read"],

@@ -12,7 +12,15 @@ const services = { one: { name: "org.acme.UserService", protocol: "dubbo", port:
 
 function instanceAt(port: number): ApplicationInstance {
   const metadataService = { scheme: "dubbo", port };
-  return { application: "users", host: "127.0.0.1", port, revision: "r1", metadataService, own: new Map() };
+  return {
+    application: "users",
+    host: "127.0.0.1",
+    port,
+    ports: [port],
+    revision: "r1",
+    metadataService,
+    own: new Map(),
+  };
 }
 
 function readerOf(stored: Readonly<Record<string, string>>): MetadataReader {
