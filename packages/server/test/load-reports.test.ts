@@ -26,7 +26,7 @@ async function smallServer() {
 test("the load that a server reports includes its queued calls", async () => {
   await using server = await smallServer();
   server.burst(3, 10);
-  assert.equal(server.transport.acceptor?.load().inFlight, 3);
+  assert.equal(server.transport.acceptor?.load()?.inFlight, 3);
 });
 
 test("the retry delay of a full server grows when its handlers get slower", async () => {

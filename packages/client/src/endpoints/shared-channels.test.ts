@@ -6,7 +6,7 @@ import { SharedChannels } from "./shared-channels.ts";
 
 test("a channel closes when its last route has left, and is destroyed with the client while it drains", () => {
   const events: string[] = [];
-  const endpoint = { id: "a", address: "a:1", state: "ready" } as const;
+  const endpoint = { id: "a", address: "a:1", state: "up" } as const;
   const channel = {
     ...endpoint,
     lingers: true,
