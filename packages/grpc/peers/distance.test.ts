@@ -6,25 +6,19 @@ import { test, type TestContext } from "node:test";
 import { promisify } from "node:util";
 import { createClient } from "@pipit/client";
 import { grpc } from "@pipit/grpc";
-import { startDelayingRelay } from "../../../tooling/delaying-relay.ts";
 import { Greeter, greeterServer, protoFile } from "./greeter.ts";
 import { interopProto, interopServer, TestService } from "./interop.ts";
 import { startPeer } from "./peer-process.ts";
 import { runPython, startPythonServer } from "./python-server.ts";
+import { startWindowRelay } from "./window-relay.ts";
 
 const go = process.env["GRPC_GO"] as string;
 const java = ["-XX:TieredStopAtLevel=1", "-cp", process.env["GRPC_JAVA"] as string, "Peer"];
 const run = promisify(execFile);
 
-/** The start of a SETTINGS frame that has only the initial window. */
-const windowSetting = Buffer.from("0000060400000000000004", "hex");
-
 /** Starts a relay to `port`. Reports the windows that Pipit announces, which depend on the machine's speed. */
 function distant(t: TestContext, port: number, pipit: "client" | "server"): Promise<number> {
-  return startDelayingRelay(port, 40, (data, sender) => {
-    const at = sender === pipit ? data.subarray(0, -4).indexOf(windowSetting) : -1;
-    if (at >= 0) t.diagnostic(`initial window: ${data.readUInt32BE(at + windowSetting.length)}`);
-  });
+  return startWindowRelay(port, 40, pipit, (bytes) => t.diagnostic(`initial window: ${bytes}`));
 }
 
 async function distantClient(t: TestContext, address: string, proto: string) {

@@ -5,6 +5,7 @@ import type { Implementation, Routing, Server } from "../differential/implementa
 import { kinds } from "../differential/workload.ts";
 import { goProgram, installedGrpcJs } from "../install.ts";
 import { startPeer } from "../peer-process.ts";
+import { startWindowRelay } from "../window-relay.ts";
 import { backend, checkedCall, Load, until } from "./load.ts";
 import { type ProxyName, proxyNames, ReverseProxy } from "./proxies.ts";
 
@@ -86,6 +87,30 @@ for (const name of proxyNames) {
         }
       }
       assert.doesNotMatch(deployment.proxy.log, /frame/i);
+    });
+  }
+
+  for (const side of ["client", "server"] as const) {
+    test(`${name}: calls succeed while a distant Pipit ${side} changes its initial window`, async (t) => {
+      const windows: number[] = [];
+      const reach = async (port: number, isDistant: boolean): Promise<number> =>
+        isDistant ? await startWindowRelay(port, 200, side, (bytes) => windows.push(bytes)) : port;
+      const server = await pipit.serve(backend(0));
+      t.after(() => server.close());
+      const port = await reach(server.port, side === "server");
+      await using proxy = await ReverseProxy.start(name, [port, port, port]);
+      const client = pipit.connect(await reach(proxy.ports.plain, side === "client"), byPath);
+      t.after(() => client.close());
+      await until(async () => (await checkedCall(client, "unary")) === 0);
+
+      const kind = side === "client" ? "serverStream" : "clientStream";
+      for (let calls = 0; calls < 20 && windows.length === 0; calls++) await checkedCall(client, kind, 1_000_000);
+      assert.notEqual(windows.length, 0, "The window was never raised");
+      // A burst of streams on one connection lowers the window again, which makes that of the first stream negative.
+      await Promise.all(Array.from({ length: 24 }, (_, i) => checkedCall(client, kind, i === 0 ? 1_000_000 : 100_000)));
+      await checkedCall(client, "unary", 3_000_000);
+      t.diagnostic(`initial windows: ${windows.join(", ")}`);
+      assert.doesNotMatch(proxy.log, /frame|flow control/i);
     });
   }
 
