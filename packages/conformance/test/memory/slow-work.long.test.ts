@@ -1,5 +1,6 @@
 // Runs in its own process: it fills the memory budget of the process.
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { test, type TestContext } from "node:test";
 import { bytes, type Context, serverStream, service, struct, u32, unary } from "pipit";
 import { createLocalClient, httpHandler } from "pipit/http";
@@ -37,7 +38,11 @@ async function outcomes(world: World, call: () => Promise<unknown>): Promise<str
   return [...new Set(await world.run(Promise.all(Array.from({ length: 10 }, () => codeOf(call())))))].toSorted();
 }
 
-async function storeOf(world: World, put: (request: typeof file) => Promise<typeof done>, settings: object = options) {
+async function storeOf(
+  world: World,
+  put: (request: typeof file, context: Context) => Promise<typeof done>,
+  settings: object = options,
+) {
   const server = world.server(settings).handle(Store, { put, index: put });
   return world.client(await world.listen(server)).service(Store);
 }
@@ -111,6 +116,24 @@ for (const name of ["native", "grpc", "thrift", "dubbo", "http1", "http2"] as co
     await world.run(withDeadline);
   });
 }
+
+test("thrift: no call is refused behind slow handlers that use their signal", async (t) => {
+  const world = worldOf(t, protocols.thrift.transport);
+  const store = await storeOf(world, async (_, { signal }) => {
+    await sleep(world.clock, 12_000);
+    signal.throwIfAborted();
+    return done;
+  });
+  assert.deepEqual(await outcomes(world, () => store.put(file, longTimeout)), ["ok"]);
+});
+
+test("thrift: calls are refused after two minutes behind handlers that only wait for their signal", async (t) => {
+  const world = worldOf(t, protocols.thrift.transport);
+  const store = await storeOf(world, (_, { signal }) => once(signal, "abort").then(() => done));
+  const calls = Array.from({ length: 10 }, () => codeOf(store.put(file, longTimeout)));
+  assert.equal(await world.run(Promise.race(calls)), "resource_exhausted");
+  assert.ok(world.clock.now() >= 120_000 && world.clock.now() < 130_000, `after ${world.clock.now()} ms`);
+});
 
 for (const [what, request, isRefused] of [
   ["wait for their parents' memory", file, true],

@@ -156,6 +156,20 @@ test("grpc: a server with a small memory budget does not let large requests arri
   assert.equal(await far.warmRoundTrips(() => far.client.call(1_000_000)), 2);
 });
 
+test("grpc: raised windows let at most one memory budget of requests arrive unreserved", async () => {
+  const budgetBytes = 32 * 1024 * 1024;
+  const size = 1_000_000;
+  await using far = await distantServer(transports.grpc, { maxProcessReassemblyBytes: budgetBytes });
+  const bursts = times(12, far.connect).map((client) => () => Promise.all(times(8, () => client.call(size))));
+  for (const burst of bursts) await far.roundTrips(burst);
+  const before = far.server.stats().calls.started;
+  const all = Promise.all(bursts.map((burst) => burst()));
+  await far.clock.advance(roundTripMs);
+  const arrivedBytes = (far.server.stats().calls.started - before) * size;
+  await far.clock.runUntil(all);
+  assert.ok(arrivedBytes > 0 && arrivedBytes <= budgetBytes, `${arrivedBytes} bytes arrived at once`);
+});
+
 for (const name of ["native", "webSocket"] as const) {
   test(`${name}: a burst waits one round trip for credit, which a client keeps while it is in use`, async () => {
     await using far = await distantServer(transports[name]);

@@ -109,6 +109,8 @@ export class MemoryAccount {
   maxUnreadBytes: number = Number.POSITIVE_INFINITY;
   /** Whether the connection has paused reading for lack of memory, so that cancellations cannot arrive. */
   isPaused = false;
+  /** Whether the client can cancel a call without closing the connection. Set when reading pauses. */
+  hasCancellations = true;
   /** The call whose handler made this request without a connection, as through `createLocalClient`. */
   readonly parent: object | undefined;
   /** The server that gets the connection's calls. All its connections have the same object. */
@@ -283,14 +285,17 @@ export class MemoryAccount {
 
   /**
    * Records that the connection's initial HTTP/2 window is `bytes` above the configured one, or returns false. Messages
-   * within that window arrive without a reservation, so all connections together raise theirs by at most the budget.
+   * within that window arrive without a reservation, so all connections together are allowed at most the budget.
+   * @param connectionBytes the connection's window. A server counts all of it, since the client decides how many
+   * streams use the raised window at once
    */
-  raiseWindow(bytes: number): boolean {
-    const moreBytes = bytes - this.#raisedWindowBytes;
+  raiseWindow(bytes: number, connectionBytes = 0): boolean {
+    if (bytes > this.limitBytes * raisedWindowFraction) return false;
+    const countedBytes = bytes > 0 && this.#pool === pools.server ? connectionBytes : bytes;
+    const moreBytes = countedBytes - this.#raisedWindowBytes;
     const totalBytes = this.#pool.raisedWindowBytes + moreBytes;
-    const isAllowed = !this.#closed && bytes <= this.limitBytes * raisedWindowFraction && totalBytes <= this.limitBytes;
-    if (moreBytes > 0 && !isAllowed) return false;
-    this.#raisedWindowBytes = bytes;
+    if (moreBytes > 0 && (this.#closed || totalBytes > this.limitBytes)) return false;
+    this.#raisedWindowBytes = countedBytes;
     this.#pool.raisedWindowBytes = totalBytes;
     return true;
   }
@@ -449,9 +454,12 @@ export class MemoryAccount {
 
   *#holders(): Generator<Holder> {
     for (const { call, account, sequence } of this.#pool.calls) {
-      const isStuck = call.isStuck === true || (account.isPaused && call.mayAwaitCancellation);
+      const mayMissAbort = account.isPaused && call.mayAwaitCancellation;
+      const isStuck = call.isStuck === true || (mayMissAbort && account.hasCancellations);
+      // A paused connection does not notice that the client has closed it, either.
+      const mayNeverEnd = call.mayNeverEnd || mayMissAbort;
       // A connection's own bytes count twice, as in its share of the budget.
-      yield { sequence, bytes: call.bytes * (account === this ? 2 : 1), isStuck, mayNeverEnd: call.mayNeverEnd };
+      yield { sequence, bytes: call.bytes * (account === this ? 2 : 1), isStuck, mayNeverEnd };
     }
   }
 

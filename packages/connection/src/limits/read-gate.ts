@@ -24,6 +24,8 @@ export interface GatedConnection {
   readonly completedMessages: number;
   /** Whether reading is paused because the peer is behind in reading its replies. */
   readonly isBackedUp: boolean;
+  /** Whether the client can cancel a call without closing the connection. Default true. */
+  readonly hasCancellations?: boolean;
   /** Pauses or resumes reading. Returns false if the connection cannot pause now without a deadlock. */
   setPaused(isPaused: boolean): boolean;
   /** Closes the connection with the error `message`, because the client sends a message too slowly. */
@@ -89,6 +91,7 @@ export class ReadGate {
     const turn = this.#memory.reserve(0, this.#purpose, () => this.#beginTurn());
     this.#turn = turn;
     if (turn.isGranted) return this.#beginTurn();
+    this.#memory.hasCancellations = this.#connection.hasCancellations ?? true;
     this.#memory.isPaused = this.#connection.setPaused(true);
     if (!this.isPaused) this.#endTurn();
   }

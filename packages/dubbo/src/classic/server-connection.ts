@@ -46,6 +46,11 @@ export class ClassicServerConnection
     this.context = context;
   }
 
+  /** The cancel event is a Pipit extension, which Java clients do not send. */
+  get hasCancellations(): boolean {
+    return this.#isPipit;
+  }
+
   override drain(why?: RpcError): void {
     if (this.drainError !== undefined || this.closed) return;
     // The id 0 belongs to no call of a Pipit client, which reports the reason for all its calls.

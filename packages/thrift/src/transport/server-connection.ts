@@ -35,6 +35,7 @@ interface Route {
 
 /** The server side of a Thrift connection. */
 export class ThriftServerConnection extends UnaryServerConnection<ThriftServerCall> implements MessageSink {
+  readonly hasCancellations = false;
   readonly context: ThriftContext;
   /** The client's protocol and framing, detected from its first bytes. */
   style: Style;
