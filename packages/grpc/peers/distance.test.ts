@@ -21,7 +21,7 @@ function distant(t: TestContext, port: number, pipit: "client" | "server"): Prom
   return startWindowRelay(port, 40, pipit, (bytes) => t.diagnostic(`initial window: ${bytes}`));
 }
 
-async function distantClient(t: TestContext, address: string, proto: string) {
+async function distantClient(t: TestContext, address: string, proto: URL) {
   const port = await distant(t, Number(address.split(":")[1]), "client");
   return createClient({ target: `127.0.0.1:${port}`, transport: grpc({ proto }), defaults: { timeoutMs: 120_000 } });
 }
