@@ -78,11 +78,14 @@ describe("the installed documentation", { concurrency: availableParallelism() },
     }
   });
 
+  const registryOutputs = ["[ '127.0.0.1:8080 up' ]\n", "[ 'up' ]\n[ 'draining' ]\n[]\n"];
   for (const [title, file] of programs) {
+    const isRegistry = title.startsWith("packages/registry/README.md");
+    const expected = isRegistry ? registryOutputs.shift() : undefined;
     test(`${title} runs and ends by itself`, async (t) => {
       const output = await new Shell(t).run(`node --import tsx "${file}"`, project);
-      if (title.startsWith("packages/registry/README.md")) {
-        assert.equal(output, "1 [ '127.0.0.1:50051 up' ]\n2 [ '127.0.0.1:50051 draining' ]\n3 []\n");
+      if (isRegistry) {
+        assert.equal(output, expected);
       }
     });
   }
