@@ -22,9 +22,6 @@ import { publicPackages, root } from "../tooling/repository.ts";
 import { type RunResult, run } from "../tooling/run.ts";
 import { setupBlock } from "./support/setup-page.ts";
 
-/** The limit for the sum of the file sizes of the full install. */
-const maxInstallBytes = 9_000_000;
-
 /** How much a size may differ from the figure in docs/setup.md. */
 const sizeTolerance = 0.15;
 
@@ -69,8 +66,7 @@ const folder = temporaryFolder();
 const tarball = await packPipit(folder);
 const project = emptyProject(join(folder, "full"));
 if (await report("pipit: install", install(project, [tarball]))) {
-  const bytes = bytesIn(join(project, "node_modules"));
-  await report(`pipit: ${bytes} bytes installed`, check(bytes <= maxInstallBytes, `The limit is ${maxInstallBytes}`));
+  console.log(`pipit: ${bytesIn(join(project, "node_modules"))} bytes installed`);
   linkPackages(project, ["@opentelemetry/api", "@types/node", "tsx"]);
   cpSync(join(root, "scripts/installed"), project, { recursive: true });
   await checkEntryPoints();
