@@ -21,7 +21,9 @@ const waysToPassOn: Readonly<Record<string, (error: RpcError) => RpcError>> = {
 /** Calls inside handlers are retried, and their retries do not multiply along a chain of services. */
 export const nestedRetryGuarantee: Guarantee = (it) => {
   for (const [way, passOn] of Object.entries(waysToPassOn)) {
-    it(`the last of five services gets at most eight attempts if the others ${way} its error`, async (world) => {
+    it(`the last of five services gets at most eight attempts if the others ${way} its error`, {
+      needs: ["nested failures"],
+    }, async (world) => {
       const ran: string[] = [];
       let address = await replica(world, "leaf", ran, down);
       for (let level = 0; level < 4; level++) {

@@ -16,6 +16,7 @@ holdsOver(
       "keys",
       "once",
       "retries",
+      "nested failures",
       "criticality",
       "keepalive",
       "go-away",

@@ -14,6 +14,7 @@ import { type MakeTransport, type MakeWorld, type World, worlds, worldsOf } from
  * - `keys`: idempotency keys
  * - `once`: idempotency keys, and which process has answered
  * - `retries`: how many retries a call tree has left, and when to retry
+ * - `nested failures`: the server reports that an error is that of a nested call
  * - `criticality`: which calls matter more
  * - `keepalive`: a silent peer is noticed while calls are open
  * - `go-away`: a closing server tells which calls it has not taken
@@ -38,6 +39,7 @@ export type Promised =
   | "keys"
   | "once"
   | "retries"
+  | "nested failures"
   | "criticality"
   | "keepalive"
   | "go-away"
