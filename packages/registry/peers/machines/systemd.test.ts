@@ -2,7 +2,7 @@ import { addHost, ownAddress } from "./own-network.ts"; // before everything els
 import assert from "node:assert/strict";
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { mkdirSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -36,7 +36,7 @@ after(() => {
 
 test("the documented unit serves, comes back after a crash, and is restarted without a failed call", {
   timeout,
-}, async () => {
+}, async ({ signal }) => {
   const { files } = program;
   await program.bundle("server.js", join(folder, "server.js"));
   const key = randomBytes(32);
@@ -58,10 +58,7 @@ test("the documented unit serves, comes back after a crash, and is restarted wit
       .map((line) => line.split(/=(.*)/s) as [string, string]),
   );
   start([...two, process.execPath, join(folder, "server.js")], { ...settings, HOST: "10.2.0.2" });
-  start(
-    [...one, "unshare", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc", "sh", "-c", systemdAsChild],
-    {},
-  );
+  const systemctl = await startSystemd(one, signal);
   await systemctl("enable", "--now", "quotes");
 
   const seeds = settings["SEEDS"]?.split(" ");
@@ -83,25 +80,29 @@ test("the documented unit serves, comes back after a crash, and is restarted wit
 
   await systemctl("kill", "--signal=SIGKILL", "quotes");
   await sleep(500);
-  while ((await systemctl("is-active", "quotes").catch(() => "")) !== "active\n") await sleep(100);
+  while ((await systemctl("is-active", "quotes").catch(() => "")) !== "active\n")
+    await sleep(100, undefined, { signal });
   await systemctl("stop", "quotes");
-  await systemctl("exit");
 });
 
-function start([command, ...args]: readonly [string, ...string[]], variables: Readonly<Record<string, string>>): void {
-  children.push(
-    spawn(command, args, { env: { ...environment, ...variables }, stdio: ["ignore", "ignore", "inherit"] }),
-  );
+function start(
+  [command, ...args]: readonly [string, ...string[]],
+  variables: Readonly<Record<string, string>>,
+): ChildProcess {
+  const child = spawn(command, args, { env: { ...environment, ...variables }, stdio: ["ignore", "ignore", "inherit"] });
+  children.push(child);
+  return child;
 }
 
-/** Gives a command to systemd, which sometimes hangs up on a caller whose process id it cannot see. */
-async function systemctl(...args: readonly string[]): Promise<string> {
-  for (;;) {
-    try {
-      return (await run("systemctl", ["--user", ...args], { env: environment })).stdout;
-    } catch (error) {
-      if (!/endpoint is not connected|Failed to connect/.test(String(error))) throw error;
-      await sleep(100);
-    }
-  }
+/** Starts systemd on a host, and returns the function that runs `systemctl` there. */
+async function startSystemd(host: readonly [string, ...string[]], signal: AbortSignal) {
+  const { pid } = start(
+    [...host, "unshare", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc", "sh", "-c", systemdAsChild],
+    {},
+  );
+  // From outside these namespaces, systemd cannot see the caller's process id, and sometimes hangs up.
+  const namespaces = [`--pid=/proc/${pid}/ns/pid_for_children`, `--mount=/proc/${pid}/ns/mnt`];
+  while (!existsSync(`${runtimeFolder}/systemd/private`)) await sleep(100, undefined, { signal });
+  return async (...args: readonly string[]): Promise<string> =>
+    (await run("nsenter", [...namespaces, "systemctl", "--user", ...args], { env: environment, signal })).stdout;
 }
