@@ -13,7 +13,11 @@ const small = `profile { name: "Ada L." score: 3.25 weight: 61.5 active: true ag
 
 /** Installs h2load, the load generator of nghttp2, and protoc, which encodes its request. */
 export function installH2load(): Promise<void> {
-  return installDebianPackages({ h2load: "nghttp2-client", protoc: "protobuf-compiler" });
+  return installDebianPackages({
+    h2load: "nghttp2-client",
+    protoc: "protobuf-compiler",
+    "/usr/include/google/protobuf": "libprotobuf-dev",
+  });
 }
 
 /** Calls `Echo` with h2load. It ignores `grpc-status`, so the bytes of the replies are counted instead. */
