@@ -23,6 +23,8 @@ const reopenShare = 2 / 3;
  * by itself, and a shorter queue would reject calls that can be served.
  */
 const backlogShare = 0.9;
+/** Not even critical calls queue for more than this fraction of their timeout, since they would expire. */
+const maxQueueShare = 0.95;
 
 /** Reports the unary calls of a server to one {@link MethodLimiter} per method. */
 export class MethodLimiters {
@@ -98,12 +100,18 @@ interface Limit {
   periodRunning: number;
 }
 
+function maxQueueMs({ isLasting, targetMs, timeoutMs }: Limit, criticality: 0 | 1 | 2): number {
+  const usualMs = isLasting ? targetMs : backlogShare * timeoutMs;
+  return Math.min(usualMs * shareByCriticality[criticality], maxQueueShare * timeoutMs);
+}
+
 /**
  * An adaptive concurrency limit for one unary method. There is no limit until goodput collapses. Then, by Little's law,
- * as many handlers may run as complete in 40 % of the callers' timeout, or more for slow handlers. The limit is lifted
- * when it rejects no more calls, or if it does not restore goodput. Has no timers.
+ * as many handlers may run as complete in 90 % of the callers' timeout while the backlog drains. If the overload lasts,
+ * that falls to 40 %, or more for slow handlers. The limit is lifted when it rejects no more calls, or if it does not
+ * restore goodput. Has no timers.
  */
-class MethodLimiter {
+export class MethodLimiter {
   /** Handlers that are running, including those whose call has timed out. */
   running = 0;
   inTime = 0;
@@ -123,8 +131,7 @@ class MethodLimiter {
     if (limit === undefined) return undefined;
     if (nowMs - limit.overloadedAtMs > calmTimeouts * limit.timeoutMs || !this.#adjust(limit, nowMs))
       return this.#lift();
-    const queueMs = limit.isLasting ? limit.targetMs : backlogShare * limit.timeoutMs;
-    const maxRunning = limit.capacity * queueMs * shareByCriticality[criticality];
+    const maxRunning = limit.capacity * maxQueueMs(limit, criticality);
     // A call with less time left, such as a retry, needs a shorter queue, and a call with more time can wait longer.
     const timeShare = (deadlineMs - nowMs) / limit.timeoutMs;
     // A backlog in which calls with little time left expire is no evidence against calls with much more.
