@@ -14,7 +14,7 @@ import { assertIdempotencyKey, idempotencyKeyOf, orEmptyStruct, untraced } from 
 import type { Route, RoutePick } from "../endpoints/route.ts";
 import type { Waiter, WaitQueue } from "../endpoints/waiters.ts";
 import { checkOptionsOfCall, criticalityOf, metadataOf } from "../options/call-options.ts";
-import { budgetForNestedCall, budgetForServer } from "../policies/retry-budget.ts";
+import { CallRetries } from "../policies/call-retries.ts";
 import { type ErrorKind, errorKindOf, resultOf } from "../policies/retry-policy.ts";
 import type { ClientCall } from "./client-call.ts";
 import { withTraceMetadata } from "./observed-call.ts";
@@ -37,10 +37,7 @@ export class Dispatcher implements OutgoingCall, Waiter {
   /** The metadata to send, with the credentials of this attempt. */
   metadata: Metadata | undefined;
   attempt = 0;
-  /** The part of the retry budget that the server of this attempt may spend on nested calls. */
-  retriesLent = 0;
-  /** The rest of the call's retry budget. */
-  retriesLeft: number;
+  readonly retries: CallRetries;
   /** The group of endpoints in use: that of the call's tag, or the untagged one. */
   route: Route;
   wait: Wait | undefined = undefined;
@@ -64,10 +61,6 @@ export class Dispatcher implements OutgoingCall, Waiter {
   /** For a hedge, the id of the endpoint that the first attempt went to. */
   #avoid: ReadonlySet<string> | undefined = undefined;
   #retrier: Retrier | undefined = undefined;
-  /** Whether this is a nested call whose parent had no retries left to share. It gets one retry of its own. */
-  #lacksShare = false;
-  /** Whether a server has spent retries of this call on its nested calls. */
-  #serverHasRetried = false;
 
   /**
    * @param first the dispatcher that this one hedges
@@ -80,7 +73,7 @@ export class Dispatcher implements OutgoingCall, Waiter {
     if (options !== undefined && first === undefined) checkOptionsOfCall(method, options, wasDelayed);
     this.call = call;
     this.method = plan.sentMethod;
-    this.retriesLeft = plan.retry.callBudget;
+    this.retries = new CallRetries(plan.retry.callBudget);
     this.route = plan.route;
     this.request = plan.streamsInput ? request : orEmptyStruct(request, method.request);
     // An interceptor that was added since may have changed the request.
@@ -96,6 +89,10 @@ export class Dispatcher implements OutgoingCall, Waiter {
 
   get leftMs(): number {
     return this.call.leftMs;
+  }
+
+  get retriesLent(): number {
+    return this.retries.forServer;
   }
 
   get traceparent(): string | undefined {
@@ -144,20 +141,14 @@ export class Dispatcher implements OutgoingCall, Waiter {
     if (call.observed !== undefined || parent?.traceparent !== undefined) {
       this.metadata = this.#metadataWithoutCredentials = withTraceMetadata(call, this.metadata);
     }
-    if (parent === undefined) return;
-    this.retriesLeft = budgetForNestedCall(parent.retries.left);
-    parent.retries.left -= this.retriesLeft;
-    this.#lacksShare = this.retriesLeft === 0;
-    if (this.#lacksShare) this.retriesLeft = 1;
+    if (parent !== undefined) this.retries.takeFrom(parent.retries);
   }
 
   /** Spends a retry on a dispatcher for a hedge, which prefers another endpoint and gets half of the retries left. */
   fork(): Dispatcher {
     const second = new Dispatcher(this.call, this);
     this.call.plan.core.inFlight++;
-    this.retriesLeft--;
-    second.retriesLeft = Math.floor(this.retriesLeft / 2);
-    this.retriesLeft -= second.retriesLeft;
+    this.retries.shareWith(second.retries);
     second.attempt = this.attempt;
     second.route = this.route;
     // The caller may have changed the request object.
@@ -270,8 +261,7 @@ export class Dispatcher implements OutgoingCall, Waiter {
     const { core, streams } = plan;
     this.#state = "sent";
     this.attempt++;
-    this.retriesLent = budgetForServer(this.retriesLeft);
-    this.retriesLeft -= this.retriesLent;
+    this.retries.beginAttempt();
     this.connection = connection;
     this.sentAtMs = core.turn.now();
     // Latency is reported to the balancer, unless it would include connection setup or the lifetime of a stream.
@@ -390,10 +380,8 @@ export class Dispatcher implements OutgoingCall, Waiter {
   onFailure(failure: CallFailure): void {
     if (this.#state !== "sent") return;
     const result = resultOf(failure);
-    // Without a share, a deeper call has used a retry of its own. If each caller above did too, retries would multiply.
-    const isPassedOn = failure.error.raisedBy === "nested call" && this.retriesLent === 0;
-    if (isPassedOn && (this.#lacksShare || this.#serverHasRetried)) this.retriesLeft = 0;
-    this.#endAttempt(failure.handled === "no" ? undefined : failure.retriesReturned);
+    const isPassedOn = failure.error.raisedBy === "nested call";
+    this.#endAttempt(failure.handled === "no" ? undefined : failure.retriesReturned, isPassedOn);
     this.call.streams?.onAttemptFailed(failure.sentRequests);
     this.trailers = failure.error.metadata;
     this.#reportOutcome(result, result === "failed" ? undefined : errorKindOf(failure.error));
@@ -405,13 +393,9 @@ export class Dispatcher implements OutgoingCall, Waiter {
     this.#retry(failure);
   }
 
-  /** Takes back the retries that the server did not spend: as many as it reported, or else all. */
-  #endAttempt(retriesReturned: number | undefined): void {
+  #endAttempt(retriesReturned: number | undefined, isPassedOn = false): void {
     this.#state = "unsent";
-    const unused = Math.max(0, Math.min(retriesReturned ?? Infinity, this.retriesLent));
-    if (unused < this.retriesLent) this.#serverHasRetried = true;
-    this.retriesLeft += unused;
-    this.retriesLent = 0;
+    this.retries.endAttempt(retriesReturned, isPassedOn);
   }
 
   // Retrying.
@@ -424,10 +408,6 @@ export class Dispatcher implements OutgoingCall, Waiter {
   prepareRetry(): void {
     this.requestBytes ??= this.stream?.takeRequestBytes();
     this.call.streams?.startTimeout();
-  }
-
-  spendRetry(): void {
-    this.retriesLeft--;
   }
 
   /** Takes back the count of the last attempt, for a transparent retry (gRFC A6). */
@@ -463,7 +443,7 @@ export class Dispatcher implements OutgoingCall, Waiter {
     if (this.#state === "over") return;
     const { parent, plan } = this.call;
     this.#state = "over";
-    if (parent !== undefined && !this.#lacksShare) parent.retries.left += this.retriesLeft;
+    if (parent !== undefined) this.retries.returnTo(parent.retries);
     if (--plan.core.inFlight === 0) plan.core.onIdle?.();
   }
 

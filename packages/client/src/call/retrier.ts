@@ -149,8 +149,8 @@ export class Retrier {
       this.#wasFree = true;
       return undefined;
     }
-    const why = this.#call.plan.budget.withdrawFor(dispatcher.retriesLeft);
-    if (why === undefined) dispatcher.spendRetry();
+    const why = this.#call.plan.budget.withdrawFor(dispatcher.retries.left);
+    if (why === undefined) dispatcher.retries.spend();
     return why;
   }
 

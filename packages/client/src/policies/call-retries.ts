@@ -1,0 +1,68 @@
+import { budgetForNestedCall, budgetForServer } from "./retry-budget.ts";
+
+/** The retries that a handler has left for its nested calls. */
+interface ParentRetries {
+  left: number;
+}
+
+/**
+ * One call's part of the retry budget that a tree of calls shares, so that retries do not multiply from level to level.
+ * A nested call takes its part from its parent, and passes half of it to the server of each attempt. Unused retries go
+ * back the same way.
+ */
+export class CallRetries {
+  /** The retries that the call itself may still make. */
+  left: number;
+  /** The retries that the server of the current attempt may spend on nested calls. */
+  forServer = 0;
+  /** Whether this is a nested call whose parent had no retries left to share. It gets one retry of its own. */
+  #lacksShare = false;
+  /** Whether a server has spent retries of this call on its nested calls. */
+  #serverHasRetried = false;
+
+  constructor(left: number) {
+    this.left = left;
+  }
+
+  /** Replaces the call's own budget with a part of its parent's. */
+  takeFrom(parent: ParentRetries): void {
+    const share = budgetForNestedCall(parent.left);
+    parent.left -= share;
+    this.#lacksShare = share === 0;
+    this.left = this.#lacksShare ? 1 : share;
+  }
+
+  returnTo(parent: ParentRetries): void {
+    if (!this.#lacksShare) parent.left += this.left;
+  }
+
+  spend(): void {
+    this.left--;
+  }
+
+  /** Spends a retry on a hedge, which gets half of the rest. */
+  shareWith(hedge: CallRetries): void {
+    this.spend();
+    hedge.left = Math.floor(this.left / 2);
+    this.left -= hedge.left;
+  }
+
+  beginAttempt(): void {
+    this.forServer = budgetForServer(this.left);
+    this.left -= this.forServer;
+  }
+
+  /**
+   * Takes back the retries that the server did not spend: as many as it has `returned`, or else all.
+   *
+   * @param isPassedOn whether the server failed with the error of one of its nested calls
+   */
+  endAttempt(returned: number | undefined, isPassedOn: boolean): void {
+    // Without a share, a deeper call has used a retry of its own. If each caller above did too, retries would multiply.
+    if (isPassedOn && this.forServer === 0 && (this.#lacksShare || this.#serverHasRetried)) this.left = 0;
+    const unused = Math.max(0, Math.min(returned ?? Infinity, this.forServer));
+    if (unused < this.forServer) this.#serverHasRetried = true;
+    this.left += unused;
+    this.forServer = 0;
+  }
+}
