@@ -11,6 +11,7 @@ import {
   maxEjected,
   outliers,
 } from "./ejection.ts";
+import { ErrorRates } from "./error-rates.ts";
 import { LatencyEstimator, type LatencyOptions } from "./latency.ts";
 import { LoadTracker, loopDelayMs, serverInFlight } from "./load.ts";
 import { levels, Backend } from "./backend.ts";
@@ -23,16 +24,6 @@ const defaultPanicThreshold = 0.5;
 const minPicksPerReading = 64;
 /** The longest interval between clock reads, in picks. Reached only while reads are less than 1 ms apart. */
 const maxPicksPerReading = 8_192;
-
-/** Weight of a response in the moving average of a backend's error rate. */
-const errorWeight = 1 / 8;
-/** By how much a backend's error rate must exceed another's for its application errors to be penalized. */
-const minErrorExcess = 0.7;
-/** Weight of a response in the moving average of the whole pool's error rate. */
-const poolErrorWeight = 1 / 64;
-/** The range of a backend's error rate at which denied calls begin to be penalized: from 2 to 13 errors in a row. */
-const minDeniedRate = 0.2;
-const maxDeniedRate = 0.8;
 
 /** Options of a pool: clock, random number generator, latency estimation and outlier ejection. */
 export interface PoolOptions extends LatencyOptions {
@@ -128,8 +119,7 @@ export class PoolCore<E extends Endpoint> implements Pool<E> {
   readonly #panicThreshold: number;
   #byId = new Map<string, Backend<E>>();
   #sweepAtMs: number = Number.POSITIVE_INFINITY;
-  /** Moving average of the fraction of all backends' responses that are errors. */
-  #errorRate = 0;
+  readonly #errorRates = new ErrorRates();
 
   constructor(options: PoolOptions = {}) {
     const { panicThreshold = defaultPanicThreshold } = options;
@@ -266,10 +256,10 @@ export class PoolCore<E extends Endpoint> implements Pool<E> {
     const { result, error, untimed, elapsedMs } = outcome;
     if (result === "ok") backend.successes += 1;
     if (result === "failed") backend.failures += 1;
-    if (error !== undefined || result === "ok") this.#updateErrorRates(backend, error === undefined ? 0 : 1);
+    if (error !== undefined || result === "ok") this.#errorRates.record(backend, error !== undefined);
     if (result === "failed" || error === "fault") {
       this.latency.recordFailure(backend, untimed === true ? 0 : elapsedMs, nowMs);
-    } else if (error !== undefined && this.#deservesPenalty(backend, error)) {
+    } else if (error !== undefined && this.#errorRates.isOutlier(backend, error, this)) {
       this.latency.recordError(backend, untimed === true ? 0 : elapsedMs, nowMs);
     } else if (result === "ok") {
       if (untimed === true) backend.failureStreak = 0;
@@ -278,27 +268,6 @@ export class PoolCore<E extends Endpoint> implements Pool<E> {
     } else if (result === "cancelled" && untimed !== true) this.latency.recordLowerBound(backend, elapsedMs, nowMs);
     if (outcome.load !== undefined) this.load.record(backend, outcome.load, nowMs);
     if (nowMs >= this.dueAtMs) this.#runDue();
-  }
-
-  #updateErrorRates(backend: Backend<E>, sample: 0 | 1): void {
-    backend.errorRate += errorWeight * (sample - backend.errorRate);
-    this.#errorRate += poolErrorWeight * (sample - this.#errorRate);
-  }
-
-  #deservesPenalty(backend: Backend<E>, error: "denied" | "application"): boolean {
-    if (error === "application") return this.#hasExcessErrors(backend);
-    // Healthy servers also see expired tokens, so the backend must have over twice the usual share of errors.
-    return backend.errorRate >= Math.min(maxDeniedRate, minDeniedRate + 2 * this.#errorRate);
-  }
-
-  /** Whether a backend responds with errors far more often than the other backends that get calls. */
-  #hasExcessErrors(backend: Backend<E>): boolean {
-    if (backend.errorRate < minErrorExcess) return false;
-    // A random sample of one keeps this independent of the pool's size.
-    const { backends } = this;
-    const index = this.rng.below(Math.max(1, backends.length - 1));
-    const other = backends[index] === backend ? backends.at(-1) : backends[index];
-    return other?.hasLatency === true && backend.errorRate - other.errorRate >= minErrorExcess;
   }
 
   /** Ends ejections whose time is over, and looks for outliers if a sweep is due. */
