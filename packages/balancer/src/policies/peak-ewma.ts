@@ -15,8 +15,6 @@ import { TwoChoicesSelector } from "./two-choices.ts";
 const untimedMs = 5_000;
 const untimedFadeMs = 1_000;
 
-/** After this many consecutive failures, an endpoint is avoided like a distant one. */
-const brokenStreak = 3;
 /** Most pairs of endpoints that one pick draws in search of an endpoint that is not far slower than the last one. */
 const maxDraws = 4;
 
@@ -51,7 +49,7 @@ class PeakEwmaSelector<E extends Endpoint> implements Selector<E> {
     let best = this.#twoChoices.select(criteria);
     if (best === undefined || this.#count <= 2) return best;
     for (let draws = 1; !best.isProbeDue; draws += 1) {
-      if (previous === undefined || !isFarSlower(best, previous) || !criteria.admits(previous)) {
+      if (previous === undefined || !isFarSlower(best, previous, pool) || !criteria.admits(previous)) {
         if (best.hasLatency) this.#previous = best;
         break;
       }
@@ -64,13 +62,18 @@ class PeakEwmaSelector<E extends Endpoint> implements Selector<E> {
 }
 
 /**
- * Whether `one` is slower than `other` even at its best. Queues, and a mix of quick and slow calls, make the latencies
- * of equal backends differ widely, but not their shortest ones.
+ * Whether `one` is slower than `other` even at its best, or by its penalty. Queues, and a mix of quick and slow calls,
+ * make the latencies of equal backends differ widely, but not their shortest ones.
  */
-function isFarSlower<E extends Endpoint>(one: Backend<E>, other: Backend<E>): boolean {
+function isFarSlower<E extends Endpoint>(one: Backend<E>, other: Backend<E>, pool: PoolCore<E>): boolean {
   if (other.failureStreak > 0) return false;
-  if (one.failureStreak >= brokenStreak) return true;
-  return one.responseCount > 0 && one.shortestMs > other.latencyMs && !areSimilar(one.shortestMs, other.latencyMs);
+  let oneMs = one.responseCount > 0 ? one.shortestMs : 0;
+  let otherMs = other.latencyMs;
+  if (one.isPenalized) {
+    oneMs = Math.max(oneMs, pool.latency.penaltyLeftMs(one, pool.nowMs));
+    otherMs = Math.max(otherMs, pool.latency.penaltyLeftMs(other, pool.nowMs));
+  }
+  return oneMs > otherMs && !areSimilar(oneMs, otherMs);
 }
 
 function isBetter<E extends Endpoint>(one: Backend<E>, other: Backend<E>, pool: PoolCore<E>): boolean {
