@@ -90,3 +90,18 @@ test("an error response that shows a fault counts only by default", () => {
   assert.deepEqual(openings("AAAAA", unknown), [5]);
   assert.deepEqual(openings("AAAAA", unknown, new Breaker({ failures: 5 })), []);
 });
+
+test("a burst of timeouts opens the breaker only if the other endpoint answers well within the deadline", () => {
+  const opens = (otherMs: number) => {
+    const { pool, ejected } = rig(1);
+    const breaker = new Breaker();
+    breaker.update(2, new Set());
+    for (let nowMs = 1_000; nowMs < 1_020; nowMs++) {
+      const took = (ms: number) => ({ sentAtMs: nowMs - ms, nowMs, deadlineMs: nowMs - ms + 1_000 });
+      breaker.record(attempt("a", "failed", took(1_000)), pool);
+      breaker.record(attempt("b", "ok", took(otherMs)), pool);
+    }
+    return ejected.length > 0;
+  };
+  assert.deepEqual([opens(100), opens(900)], [true, false]);
+});

@@ -43,16 +43,23 @@ export class EjectionTrials {
     return (this.#triedId = id);
   }
 
-  record({ id, result, isFault, sentAtMs, nowMs, deadlineMs }: AttemptReport): void {
+  /** Counts the result of an attempt. Returns whether it was a trial call that restored its endpoint. */
+  record({ id, result, isFault, sentAtMs, nowMs, deadlineMs }: AttemptReport): boolean {
     const elapsedMs = nowMs - sentAtMs;
     const isSuccess = result === "ok" && !isFault;
     if (isSuccess && elapsedMs < this.#quickestMs) this.#quickestMs = elapsedMs;
     const isSlow = elapsedMs > slowShare * (deadlineMs - sentAtMs) && elapsedMs > slowFactor * this.#quickestMs;
-    if (id === this.#triedId) {
-      this.#triedId = undefined;
-      if (isSuccess && this.#ejectedIds().includes(id)) this.#pool.restore(id);
-    } else if (isFault || isSlow) this.#addStrain(nowMs);
+    if (id === this.#triedId) return this.#endTrial(id, isSuccess);
+    if (isFault || isSlow) this.#addStrain(nowMs);
     else if (result === "ok" && this.#strain > 0) this.#strain -= relief;
+    return false;
+  }
+
+  #endTrial(id: string, isSuccess: boolean): boolean {
+    this.#triedId = undefined;
+    if (!isSuccess || !this.#ejectedIds().includes(id)) return false;
+    this.#backoff = 1;
+    return this.#pool.restore(id);
   }
 
   #addStrain(nowMs: number): void {

@@ -203,8 +203,8 @@ export class Route implements WaitQueue {
 
   /** Reports an attempt's result to the circuit breaker. Returns whether the breaker opened. */
   record(attempt: AttemptReport): boolean {
-    this.#trials?.record(attempt);
     const breaker = this.#breaker;
+    if (this.#trials?.record(attempt) === true) breaker?.startOver(attempt.nowMs);
     return breaker !== undefined && breaker.record(attempt, this.#pool as PolicyBalancer["pool"], this.#failing.size);
   }
 

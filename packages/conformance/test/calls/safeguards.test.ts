@@ -171,6 +171,31 @@ for (const breaker of [undefined, { failures: 5 }, { openMs: 30_000 }]) {
   });
 }
 
+test("a server is not ejected for the calls that it took over from an ejected server", async (t) => {
+  const { answerAfter, connect, serve } = createFleet(t);
+  let [isBroken, delayMs] = [true, 10];
+  await serve("a", () => (isBroken ? Promise.reject(new Error("A bug")) : ((delayMs = 1_500), "a")));
+  await serve("b", () => answerAfter(delayMs, "b"));
+  const client = connect(["a", "b"], { balancer: roundRobin });
+  await client.send(40);
+  assert.deepEqual(client.ejected(), ["a:1"]);
+  // Until a is back, b is overloaded. The calls of that time go on to time out while a answers.
+  [isBroken, delayMs] = [false, 3_000];
+  assert.ok(countOf(await client.send(120, () => ({ timeoutMs: 2_000 })), "deadline_exceeded") >= 40);
+  assert.deepEqual(client.ejected(), []);
+});
+
+test("two servers that fail every other call are avoided, even if the balancer draws both", async (t) => {
+  const { answerAfter, connect, serve } = createFleet(t);
+  for (const name of ["a", "b"]) {
+    let count = 0;
+    await serve(name, () => (count++ % 2 === 0 ? Promise.reject(new Error("A bug")) : answerAfter(20, "ok")));
+  }
+  await serve("c", () => answerAfter(20, "ok"));
+  const failures = countOf(await connect(["a", "b", "c"]).send(600), "internal");
+  assert.ok(failures < 30, `${failures} of 600 calls`);
+});
+
 test("a nested call stops waiting for a lost server in time for its handler to answer", async (t) => {
   const { clock, connect, serve } = createFleet(t);
   const stopped = await serve("ads", () => "an ad");
