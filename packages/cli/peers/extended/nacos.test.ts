@@ -16,5 +16,5 @@ test("the commands find servers in a namespace and group of Nacos", { timeout: 2
   await checkCommands(`nacos:${server}`, ["--prefix", "shop/team"]);
   assert.equal((await pipit(["instances", `nacos:${server}`])).errors, "No services are registered");
   const { errors } = await pipit(["instances", `nacos:${server}`], "", { PIPIT_REGISTRY_PASSWORD: "secret" });
-  assert.match(errors, /user and password must be set together/);
+  assert.match(errors, /PIPIT_REGISTRY_USER and PIPIT_REGISTRY_PASSWORD must be set together/);
 });
