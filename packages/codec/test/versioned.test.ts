@@ -163,3 +163,7 @@ test("in a rolling deployment, a fallback and a reverse alias let the old schema
   assert.deepEqual(encode(value), c.versioned(Old).encode(value));
   assert.deepEqual(decode(c.versioned(New).encode({ customer: "Zoë", status: "draft" })), value);
 });
+
+test("an earlier version that is itself versioned is refused, with the remedy", () => {
+  assert.throws(() => c.versioned(c.string, { earlier: [c.versioned(c.string) as never] }), /pass the codec inside/);
+});

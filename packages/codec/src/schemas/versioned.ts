@@ -103,6 +103,9 @@ function versionOf(label: string, schema: Schema, decoder: Decoder<unknown>): Ve
 }
 
 function earlierVersion(label: string, given: Schema | HasDef, codec: CodecOf<Types>): Version {
+  if (!isCodec(given) && typeof (given as Partial<VersionedCodec<unknown>> | null)?.decode === "function") {
+    throw new CodecError("schema", `${label} has no schema. If it is a result of versioned(), pass the codec inside`);
+  }
   try {
     const schema = isCodec(given) ? schemaOf(given["~def"]) : given;
     return versionOf(label, schema, readerOf(codec, schema));
