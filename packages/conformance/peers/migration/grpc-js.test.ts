@@ -1,5 +1,6 @@
 // Shows what docs/migrating-from-grpc-js.md says. In every pair of results, grpc-js comes first and Pipit second.
 import assert from "node:assert/strict";
+import { Readable } from "node:stream";
 import { test, type TestContext } from "node:test";
 import { fileURLToPath } from "node:url";
 import { callbackify, promisify } from "node:util";
@@ -21,11 +22,14 @@ instrumentation.disable();
 const guide = readGuide("migrating-from-grpc-js.md");
 const protoFile = fileURLToPath(new URL("sample.proto", import.meta.url));
 const notFound = { code: 5, details: "No such user" };
+const detailsName = "grpc-status-details-bin";
+/** `google.rpc.Status { code: 5, details: [{ type_url: "t/a.B" }] }` */
+const richStatus = Buffer.from("08051a070a05742f612e42", "hex");
 
 /** `call` is the call of grpc-js, or the context of Pipit. */
 type Handler = (request: Untyped, call: Untyped) => unknown;
 
-test("each client of the guide works with each server", async (t) => {
+test("each client of the guide works with each server, and the metadata example prints its trailers", async (t) => {
   const folder = projectOf(t, guide.replaceAll("0.0.0.0", "127.0.0.1").replaceAll("50051", String(await freePort())));
   const shell = new Shell(t);
   const node = (file: string): string =>
@@ -39,6 +43,7 @@ test("each client of the guide works with each server", async (t) => {
     }
     await server.kill();
   }
+  assert.deepEqual((await shell.run(node("metadata.ts"), folder)).trim().split("\n").toSorted(), ["1", "Ada", "acme"]);
 });
 
 test("the guide's interceptor converts numeric codes, and still hides other errors", async (t) => {
@@ -51,6 +56,48 @@ test("the guide's interceptor converts numeric codes, and still hides other erro
   await assert.rejects(client.send({}), notFound);
   await assert.rejects(client.list({}).toArray(), notFound);
   await assert.rejects(client.send({ paid: true }), { code: js.status.INTERNAL });
+});
+
+test("the guide's interceptor keeps trailers, also those of a nested grpc-js call", async (t) => {
+  const { grpcErrors } = await import(`${projectOf(t, guide)}/grpc-errors.ts`);
+  const trailers = js.Metadata.fromHttp2Headers({
+    field: ["a", "b"],
+    "id-bin": "AP8=",
+    [detailsName]: richStatus.toString("base64"),
+  });
+  const fail = (): Promise<never> => failNotFound(trailers);
+  const backend = jsClient(t, await jsServer(t, fail));
+  for (const handler of [fail, () => backend.send({})]) {
+    const { server, port } = await pipitServer(t, handler);
+    server.use(grpcErrors);
+    const { code, metadata } = await jsClient(t, port).send({}).catch(caught);
+    assert.deepEqual([code, metadata.get("field"), metadata.get("id-bin")], [5, ["a, b"], [Buffer.from([0, 255])]]);
+    assert.deepEqual(metadata.get(detailsName), [richStatus]);
+  }
+});
+
+test("Pipit rejects the values that grpc-js converts or drops, and accepts the guide's replacements", async (t) => {
+  const [old, ported] = await clients(t, (request) => request);
+  const cases: [name: string, wrong: unknown, right: unknown][] = [
+    ["limit", "5", 5],
+    ["limit", 1.5, 1],
+    ["toCode", 5, "5"],
+    ["status", "STATUS_BANNED", "banned"],
+    ["status", "STATUS_BANNED", 2],
+    ["data", "aGk=", Buffer.from("aGk=", "base64")],
+    ["names", { 7: "Ada" }, new Map([[7, "Ada"]])],
+  ];
+  for (const [name, wrong, right] of cases) {
+    await assert.rejects(ported.send({ [name]: wrong }), { code: "invalid_argument", message: new RegExp(name) });
+    const [before, after] = await answers(
+      t,
+      () => ({ [name]: wrong }),
+      () => ({ [name]: right }),
+    );
+    assert.deepEqual(after, before);
+  }
+  assert.deepEqual(await old.send({ rowVersion: 1 }), {});
+  await assert.rejects(ported.send({ rowVersion: 1 }), /rowVersion/);
 });
 
 testDifferences(guide, {
@@ -90,6 +137,8 @@ testDifferences(guide, {
   "`oneof`": async (t) => {
     const [before, after] = await received(t, { card: "42" });
     assert.deepEqual([before.card, after.card, after.payment], ["42", undefined, { type: "card", value: "42" }]);
+    const [old, ported] = await received(t, { bankAccount: "7" }, { keepCase: true, oneofs: true });
+    assert.deepEqual([old.payment, ported.payment.type], ["bank_account", "bankAccount"]);
   },
   "Map with integer keys": async (t) => {
     assert.deepEqual(await field(t, "names", { 7: "Ada" }), [{ 7: "Ada" }, new Map([[7, "Ada"]])]);
@@ -153,13 +202,20 @@ testDifferences(guide, {
     const { serverMessage, details } = await ported.send({}).catch(caught);
     assert.deepEqual([serverMessage, details], ["No such user", undefined]);
   },
+  "Text of a local error, such as a cancellation": async (t) => {
+    const [old, ported] = await clients(t, () => ({}));
+    const stream = old.list({});
+    stream.cancel();
+    await assert.rejects(stream.toArray(), { details: /cancelled/i });
+    const { message, serverMessage } = await ported.send({}, { signal: AbortSignal.abort() }).catch(caught);
+    assert.match(message, /cancelled|aborted/i);
+    assert.equal(serverMessage, undefined);
+  },
   "Rich error details": async (t) => {
-    // google.rpc.Status { code: 5, details: [{ type_url: "t/a.B" }] }
-    const [name, status] = ["grpc-status-details-bin", Buffer.from("08051a070a05742f612e42", "hex")];
-    const metadata = js.Metadata.fromHttp2Headers({ [name]: status.toString("base64") });
+    const metadata = js.Metadata.fromHttp2Headers({ [detailsName]: richStatus.toString("base64") });
     const both = await clients(t, () => failNotFound(metadata));
     const [before, after] = await Promise.all(both.map((client) => client.send({}).catch(caught)));
-    assert.deepEqual([before.metadata.get(name), after.metadata?.get(name)], [[status], undefined]);
+    assert.deepEqual([before.metadata.get(detailsName), after.metadata?.get(detailsName)], [[richStatus], undefined]);
     assert.equal(after.details[0].typeUrl, "t/a.B");
   },
   "Long error text": async (t) => {
@@ -179,6 +235,27 @@ testDifferences(guide, {
       [[], undefined],
     );
   },
+  "Metadata that is sent twice": async (t) => {
+    const [before, after] = await callsWith(t, { role: ["a", "b"] });
+    assert.deepEqual([before.metadata.get("role"), after.metadata.getAll("role")], [["a, b"], ["a", "b"]]);
+  },
+  "Name of the method": async (t) => {
+    const [before, after] = await answers(
+      t,
+      (_, call) => ({ toCode: call.getPath() }),
+      (_, context) => ({ toCode: context.method.name }),
+    );
+    assert.deepEqual([before.toCode, after.toCode], ["/migration.Samples/Send", "send"]);
+  },
+  "Deadline in a handler": async (t) => {
+    const ports = await servers(
+      t,
+      (_, call) => ({ paid: call.getDeadline() > Date.now() }),
+      (_, context) => ({ paid: context.deadlineMs > Date.now(), limit: Math.sign(context.remainingMs()) }),
+    );
+    const replies = ports.map((port) => jsClient(t, port).send({}, { deadline: Date.now() + 60_000 }));
+    assert.deepEqual(await Promise.all(replies), [{ paid: true }, { limit: 1 }]);
+  },
   "`user-agent` and `grpc-*` metadata": async (t) => {
     const [before, after] = await callsWith(t, { "grpc-tenant": "acme" });
     assert.deepEqual(before.metadata.getMap(), { "grpc-tenant": "acme", "user-agent": after.userAgent });
@@ -188,6 +265,33 @@ testDifferences(guide, {
     const [old, ported] = await clients(t, reportDeadline);
     assert.equal(await timeGiven(old.send({})), Infinity);
     assert.ok((await timeGiven(ported.send({}))) <= 10_000);
+  },
+  "Call to a server that has just stopped": async (t) => {
+    const { server, port } = await pipitServer(t, () => ({}), undefined, await freePort());
+    const [old, ported] = [jsClient(t, port), pipitClient(t, port)];
+    await Promise.all([old.send({}), ported.send({})]);
+    await server.close();
+    await assert.rejects(ported.send({}, { waitForReady: false }), { code: "unavailable" });
+    const waiting = ported.send({}, { timeoutMs: 60_000 });
+    await assert.rejects(old.send({}), { code: js.status.UNAVAILABLE });
+    await pipitServer(t, () => ({ toCode: "restarted" }), undefined, port);
+    assert.equal((await waiting).toCode, "restarted");
+  },
+  "Start of a server stream": async (t) => {
+    const orders: string[][] = [];
+    for (const connect of [jsClient, pipitClient]) {
+      const handler = t.mock.fn<Handler>(() => ({}));
+      const client = connect(t, (await pipitServer(t, handler)).port);
+      const stream = client.list({ toCode: "stream" });
+      await client.send({ toCode: "unary" });
+      await client.send({ toCode: "unary" });
+      await Readable.from(stream).toArray();
+      orders.push(handler.mock.calls.map((call) => call.arguments[0].toCode));
+    }
+    assert.deepEqual(
+      orders.map((order) => order.at(-1)),
+      ["unary", "stream"],
+    );
   },
   "Nested call, even if not awaited": async (t) => {
     const [old, ported] = await clients(t, reportDeadline);
@@ -321,13 +425,13 @@ function contract(int64?: "string"): Untyped {
   return loadProto(protoFile, { int64 })["migration.Samples"];
 }
 
-async function pipitServer(t: TestContext, send: Handler, int64?: "string"): Promise<Untyped> {
+async function pipitServer(t: TestContext, send: Handler, int64?: "string", fixedPort = 0): Promise<Untyped> {
   async function* list(request: unknown, context: unknown): AsyncGenerator {
     yield await send(request, context);
   }
   const server = createServer({ onError() {} }).handle(contract(int64), { send, list } as Untyped);
   t.after(() => server.close({ graceMs: 0 }));
-  const { host, port } = await server.listen({ transport: grpc() });
+  const { host, port } = await server.listen({ port: fixedPort, transport: grpc() });
   return { server, host, port };
 }
 
