@@ -1,14 +1,19 @@
 import { defineConfig } from "vitepress";
 import { anchorOf } from "../../scripts/support/links.ts";
+import { miniSearch } from "../search.ts";
 import { sidebar } from "../sidebar.ts";
 
 const linkOf = (file: string): string => `/${file.replace(/(^|\/)README\.md$/, "$1")}`;
 
 // Examples have lines of up to 120 characters, and the default column shows about 80.
+// The rest of a wrapped line is indented, so that it does not look like another command.
 const wideLayout = `
 html:root { --vp-layout-max-width: 1720px; --vp-code-font-size: 13px; }
 #app .VPDoc .content-container { max-width: none; }
-@media (min-width: 960px) { #app .vp-doc pre code { white-space: pre-wrap; } }`;
+@media (min-width: 960px) {
+  #app .vp-doc pre code { white-space: pre-wrap; }
+  #app .vp-doc pre .line { display: inline-block; vertical-align: top; padding-left: 8ch; text-indent: -8ch; }
+}`;
 
 export default defineConfig({
   title: "Pipit",
@@ -43,25 +48,6 @@ export default defineConfig({
       items: pages.map(([text, file]) => ({ text, link: linkOf(file) })),
     })),
     outline: [2, 3],
-    search: {
-      provider: "local",
-      options: {
-        detailedView: true,
-        miniSearch: {
-          searchOptions: {
-            // These functions are sent to the browser as text, so they use no outer name.
-            // Short terms get no fuzzy matching, which would find "gRPC" for "tRPC" and "reach" for "React".
-            fuzzy: (term: string) => (term.length > 5 ? 0.2 : false),
-            // Guides rank above examples and reference pages.
-            boostDocument: (id: string) =>
-              /^\/(?:reference|apps|examples|libs|packages|CONTRIBUTING|docs\/(?:options|decisions|glossary|upgrade-notes|benchmarks|architecture|wires|wire-protocol|codec-format|membership))/.test(
-                id,
-              )
-                ? 0.3
-                : 1,
-          },
-        },
-      },
-    },
+    search: { provider: "local", options: { detailedView: true, miniSearch } },
   },
 });

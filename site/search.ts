@@ -1,0 +1,29 @@
+// VitePress sends these functions to the browser as text, so they use no outer name.
+
+/** How MiniSearch indexes and ranks the sections of the site. `npm run test:docs` scores it on everyday questions. */
+export const miniSearch = {
+  options: {
+    // "Next.js" is also indexed as "nextjs".
+    tokenize: (text: string): string[] => text.replace(/\b(\w+)[.-]js\b/g, "$& $1js").match(/[\p{L}\p{N}]+/gu) ?? [],
+    // The stem lets "retry" find "retries" and "retried". The whole word is kept for queries that are partly typed.
+    processTerm: (term: string): string[] => {
+      const word = term.toLowerCase();
+      return [...new Set([word, word.replace(/(?<=.{4})(?:ie[sd]?|y?ing|y|e[sd]?|(?<![sj])s)$/, "")])];
+    },
+  },
+  searchOptions: {
+    // A query uses only the same stem, so that each of its words counts once.
+    processTerm: (term: string): string =>
+      term.toLowerCase().replace(/(?<=.{4})(?:ie[sd]?|y?ing|y|e[sd]?|(?<![sj])s)$/, ""),
+    // Short terms get no fuzzy matching, which would find "gRPC" for "tRPC" and "NestJS" for "nextjs".
+    fuzzy: (term: string): number | false => (term.length > 6 ? 0.2 : false),
+    boost: { title: 4, text: 1, titles: 1 },
+    // Guides rank above examples and reference pages, and a guide's introduction ranks above its other sections.
+    boostDocument: (id: string, _term: string, section?: { titles?: readonly string[] }): number => {
+      const reference =
+        /^\/(?:reference|apps|examples|libs|packages|CONTRIBUTING|docs\/(?:options|decisions|glossary|upgrade-notes|benchmarks|architecture|wires|wire-protocol|codec-format|membership))/;
+      if (reference.test(id)) return 0.3;
+      return section?.titles?.length === 0 ? 1.3 : 1;
+    },
+  },
+};
