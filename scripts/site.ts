@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { after, test, type TestContext } from "node:test";
 import { openPage, type Page } from "nodes/browser";
 import { filesUnder } from "../tooling/repository.ts";
+import { questions } from "./support/search-questions.ts";
 import { buildSite, serveSite, siteFile } from "./support/site.ts";
 
 await buildSite();
@@ -81,11 +82,49 @@ test("a search finds the guide first, and an exported name in the API reference"
     }
   }));
 
+test("the sections that answer the everyday questions exist", () => {
+  const missing = questions
+    .flatMap(([, , answers]) => answers)
+    .filter((each) => !exists(new URL(linkTo(each), origin)));
+  assert.deepEqual(missing, []);
+});
+
+test("the first three search results answer nine in ten everyday questions", (t) =>
+  visit(t, "/", { name: "questions", scheme: "light", width: 1400 }, async (page) => {
+    await page.getByRole("button", { name: "Search" }).click();
+    const missed: string[] = [];
+    for (const [question, query, answers] of questions) {
+      const found = await firstResults(page, query);
+      if (!answers.some((each) => found.includes(linkTo(each))))
+        missed.push(`${question} "${query}" finds ${found.join(", ")}`);
+    }
+    const report = [`${questions.length - missed.length} of ${questions.length} answered`, ...missed];
+    for (const line of report) t.diagnostic(line);
+    assert.ok(missed.length <= questions.length / 10, report[0]);
+  }));
+
 test("a name in the API index opens its page", (t) =>
   visit(t, "/reference.html", { name: "index", scheme: "light", width: 1400 }, async (page) => {
     await page.getByRole("link", { name: "ServerOptions", exact: true }).click();
     await page.locator("h1", { hasText: "Interface ServerOptions" }).waitFor();
   }));
+
+function linkTo(section: string): string {
+  return `/docs/${section.replace("#", ".html#")}`;
+}
+
+/** Types a query into the open search box, and returns the links of the first three results. */
+async function firstResults(page: Page, query: string): Promise<(string | null)[]> {
+  const input = page.locator("#localsearch-input");
+  const items = page.locator(".results > li");
+  // The search is debounced, so the previous query's results must disappear first.
+  await input.clear();
+  await items.first().waitFor({ state: "detached" });
+  await input.fill(query);
+  await items.first().waitFor();
+  const links = await page.locator(".results a.result").all();
+  return Promise.all(links.slice(0, 3).map((link) => link.getAttribute("href")));
+}
 
 function exists({ pathname, hash }: URL): boolean {
   const html = pages.get(pathname.replace(/\/$/, "/index.html"));
