@@ -54,7 +54,8 @@ test("docs/errors.md has every code", () => {
 });
 
 test("every message that docs/troubleshooting.md quotes is in the sources", () => {
-  const table = /## A client cannot connect\n([^#]*)/.exec(textOf("docs/troubleshooting.md"))?.[1] ?? "";
+  const table =
+    /## Connection refused and other connection errors\n([^#]*)/.exec(textOf("docs/troubleshooting.md"))?.[1] ?? "";
   const quoted = [...table.matchAll(/^\| `([^`]+)`/gm)].flatMap(([, message = ""]) => message.split("…"));
   assert.ok(quoted.length > 0);
   const sources = [
