@@ -13,7 +13,7 @@ const tradeOffs: Readonly<Record<number, RegExp>> = {
   // Each client learns by itself which servers fail.
   48: /^9\d\.\d % are served despite capacity$/,
   // A broken server takes load off an overloaded one.
-  135: /^breaker costs \d\.\d points$/,
+  135: /^breaker costs [56]\.\d points$/,
 };
 
 /** Searches the scenarios of these seeds: odd ones over the native protocol, and even ones over gRPC. */
