@@ -49,7 +49,7 @@ async function totalBytes(items: AsyncIterable<Message>): Promise<number> {
 
 /** The workloads, each of which checks what arrives. */
 function workloadsOf(client: PipitClient) {
-  const far = client.service(Far);
+  const far = client.service(Far, { timeoutMs: 300_000 });
   const call = async (up: number, down = 0) => assert.equal((await far.ask(message(up, down))).data.length, down);
   return {
     call,
@@ -68,10 +68,14 @@ function workloadsOf(client: PipitClient) {
   };
 }
 
-/** A server and its clients, on a network whose only limit is its latency. */
-async function distantServer(transport: MakeTransport, limits: ServerOptions["limits"] = {}) {
+/** A server and its clients, on a network whose only limit by default is its latency. */
+async function distantServer(
+  transport: MakeTransport,
+  limits: ServerOptions["limits"] = {},
+  link: object = { windowBytes: 64e6 },
+) {
   const clock = virtualClock();
-  const network = simulatedNetwork({ clock, latencyMs: roundTripMs / 2, windowBytes: 64e6 });
+  const network = simulatedNetwork({ clock, latencyMs: roundTripMs / 2, ...link });
   const server = createServer({ clock, limits }).handle(Far, {
     ask: ({ size }) => message(size),
     download: ({ count, size }) => times(count, () => message(size)),
@@ -196,4 +200,22 @@ for (const name of ["native", "webSocket"] as const) {
       assert.equal(far.server.stats().calls.started, 201);
     });
   }
+}
+
+for (const name of ["native", "webSocket"] as const) {
+  test(`on a slow link, long replies and the items of busy streams take turns [${name}]`, async () => {
+    await using far = await distantServer(transports[name], {}, { bytesPerSecond: 200_000 });
+    const { clock, client, roundTrips } = far;
+    for (const [load, work] of [
+      [() => client.download(60, 65_536), () => client.call(0, 300_000)],
+      [() => client.call(0, 3_000_000), () => client.download(4, 65_536)],
+    ] as const) {
+      const loads = Promise.all(times(8, load));
+      await clock.advance(10 * roundTripMs);
+      // A ninth of the link would carry the work in about 120 round trips. The load takes ten times as long.
+      const count = await roundTrips(work);
+      await clock.runUntil(loads);
+      assert.ok(count <= 120, `${count} round trips`);
+    }
+  });
 }

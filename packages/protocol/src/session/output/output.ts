@@ -52,6 +52,8 @@ export class Output {
   #draining: Writer[] | undefined;
   /** Whether a sender met backpressure, so that {@link OutputHost.onRoom} must be called when it ends. */
   #waitsForRoom = false;
+  /** Whether stream items have had a turn since a waiting long message last sent a chunk. */
+  #isBulkDue = false;
   #isPaced = true;
 
   constructor(pool: SlabPool, host: OutputHost, end: "client" | "server") {
@@ -120,6 +122,9 @@ export class Output {
     if (pace === undefined) return;
     pace.returned(number, nowMs);
     this.#markIfDue(pace);
+    // Items are written before the next flush, and may take all the capacity. Long messages then get the next turn.
+    if (this.#isBulkDue) this.#resumeBulk();
+    else this.#isBulkDue = this.hasBulk && this.#waitsForRoom && pace.roomBytes > 0;
     if (this.#bulk.length > 0) this.#buffer.schedule();
     this.#offerRoom();
   }
@@ -270,12 +275,7 @@ export class Output {
   /** Handles the socket's drain event: recycles write buffers, resumes large messages and wakes blocked senders. */
   onDrain(): void {
     while (this.#draining?.[0] !== undefined) this.#pool.give(this.#draining.pop() as Writer);
-    const { stream } = this.#buffer;
-    if (stream !== undefined && this.#bulk.length > 0) {
-      // The frame that announces a message may still be buffered, and must precede its chunks.
-      this.#flushSlab(stream);
-      this.#sendChunks(stream);
-    }
+    this.#resumeBulk();
     this.#offerRoom();
   }
 
@@ -284,6 +284,15 @@ export class Output {
     this.#bulk.length = 0;
     this.#draining = undefined;
     return this.#buffer.close();
+  }
+
+  /** Sends chunks of long messages without waiting for the next flush. */
+  #resumeBulk(): void {
+    const { stream, isEncoding } = this.#buffer;
+    if (stream === undefined || isEncoding || this.#bulk.length === 0) return;
+    // The frame that announces a message may still be buffered, and must precede its chunks.
+    this.#flushSlab(stream);
+    this.#sendChunks(stream);
   }
 
   #markIfDue(pace: Pace): void {
@@ -338,6 +347,7 @@ export class Output {
       const before = bulk.sent;
       const parts = nextParts(bulk, maxChunks);
       this.chunkWrites++;
+      this.#isBulkDue = false;
       pace.sent(bulk.sent - before, this.#host);
       if (pace.isMarkDue) parts.push(markFrame(pace.mark(this.#host.nowMs())));
       if (first !== undefined) parts.unshift(first);
