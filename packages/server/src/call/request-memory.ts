@@ -4,7 +4,13 @@
  * its running calls hold more than is free. That leaves room for other handlers, which they may be calling. Short
  * requests do not wait: they share a reserve, so that one client's large requests cannot stall all others.
  */
-import { deadlockMs, type Holder, MemoryAccount, startDeadlockChecks } from "@pipit/connection/unstable";
+import {
+  deadlockMs,
+  type Holder,
+  MemoryAccount,
+  startDeadlockChecks,
+  type WaitingRequest,
+} from "@pipit/connection/unstable";
 import { type Clock, type IncomingCall, RpcError, streamsOutput } from "@pipit/core";
 import { type ChargedCall, decodedBytesSoFar, getOrInsert, heapStatistics } from "@pipit/core/internal";
 import type { ServerCall } from "./server-call.ts";
@@ -46,11 +52,13 @@ class Charge implements ChargedCall, StreamActivity {
     return streamsOutput(this.call.method) || this.call.hasDependents;
   }
 
+  /** Whether the call is a stream that produces no item, and waits for no nested call. */
+  get isIdle(): boolean {
+    return this.call.core.clock.now() - this.askedAtMs >= deadlockMs && !this.call.hasDependents;
+  }
+
   get isStuck(): boolean {
-    const { call } = this;
-    const { clock } = call.core;
-    const isIdle = clock.now() - this.askedAtMs >= deadlockMs && !call.hasDependents;
-    return isIdle || waitGraph(clock).waitsForMemory(call);
+    return this.isIdle || waitGraph(this.call.core.clock).waitsForMemory(this.call);
   }
 
   get mayAwaitCancellation(): boolean {
@@ -208,9 +216,13 @@ function runWaiting(): void {
 }
 
 /** Refuses a handler's waiting calls if the calls that hold the heap are stuck or overdue. */
-function startHeapChecks(heap: HandlerHeap, { core, entry }: ServerCall): () => void {
+function startHeapChecks(heap: HandlerHeap, { core, entry, incoming }: ServerCall): () => void {
+  const { memory: account } = incoming.source;
   function* holders(): Generator<Holder> {
-    for (const { call, heapBytes, sequence, isStuck, mayNeverEnd } of decoded) {
+    // Nested calls that wait for the memory budget are not stuck if other calls will free it.
+    const graph = mayBudgetStayHeld(account) ? waitGraph(core.clock) : createWaitGraph([]);
+    for (const { call, heapBytes, sequence, isIdle, mayNeverEnd } of decoded) {
+      const isStuck = isIdle || graph.waitsForMemory(call);
       // A handler's own bytes count twice, as in its share of the heap.
       yield { sequence, bytes: heapBytes * (call.entry === entry ? 2 : 1), isStuck, mayNeverEnd };
     }
@@ -225,15 +237,30 @@ function startHeapChecks(heap: HandlerHeap, { core, entry }: ServerCall): () => 
   });
 }
 
+/** Whether calls that are stuck, or have not started, hold a connection's share of the memory budget: half of it. */
+function mayBudgetStayHeld(memory: object | undefined): boolean {
+  const stalled = budgetCharges().filter((charge) => !charge.call.handlerStarted || charge.isStuck);
+  const stalledBytes = stalled.reduce((sum, { bytes }) => sum + bytes, 0);
+  return !(memory instanceof MemoryAccount) || stalledBytes > memory.limitBytes / 2;
+}
+
+function budgetCharges(): Charge[] {
+  return MemoryAccount.chargedCalls().filter((charge) => charge instanceof Charge);
+}
+
+/** The graph of all waits, for the heap and for the memory budget. */
 function waitGraph(clock: Clock): WaitGraph {
   return getOrInsert(graphs, clock, () => {
     clock.after(graphLifeMs, () => graphs.delete(clock), { background: true });
-    const undecoded = Array.from(waitingHandlers).flatMap(({ waiting }) => Array.from(waiting.keys(), requestOf));
-    const running = MemoryAccount.chargedCalls().flatMap((charge) =>
-      charge instanceof Charge && charge.call.handlerStarted ? [charge.call] : [],
-    );
-    return new WaitGraph([...MemoryAccount.waitingRequests(), ...undecoded], running);
+    return createWaitGraph(MemoryAccount.waitingRequests());
   });
+}
+
+/** The graph of the waits for the heap, and of the given waits for the memory budget. */
+function createWaitGraph(unreceived: Iterable<WaitingRequest>): WaitGraph {
+  const undecoded = Array.from(waitingHandlers).flatMap(({ waiting }) => Array.from(waiting.keys(), requestOf));
+  const running = budgetCharges().flatMap(({ call }) => (call.handlerStarted ? [call] : []));
+  return new WaitGraph([...unreceived, ...undecoded], running);
 }
 
 function deadlock(resource: string, option: string): RpcError {
