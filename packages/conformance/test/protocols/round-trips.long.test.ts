@@ -11,6 +11,7 @@ import { webSocketOver } from "../support/web-socket-client.ts";
 import type { MakeTransport } from "../support/world.ts";
 
 const roundTripMs = 100;
+const fastLink = { windowBytes: 64e6 };
 const itemBytes = 50_000;
 const filler = new Uint8Array(4_000_000);
 
@@ -69,11 +70,7 @@ function workloadsOf(client: PipitClient) {
 }
 
 /** A server and its clients, on a network whose only limit by default is its latency. */
-async function distantServer(
-  transport: MakeTransport,
-  limits: ServerOptions["limits"] = {},
-  link: object = { windowBytes: 64e6 },
-) {
+async function distantServer(transport: MakeTransport, limits: ServerOptions["limits"] = {}, link: object = fastLink) {
   const clock = virtualClock();
   const network = simulatedNetwork({ clock, latencyMs: roundTripMs / 2, ...link });
   const server = createServer({ clock, limits }).handle(Far, {

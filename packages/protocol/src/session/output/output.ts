@@ -113,6 +113,7 @@ export class Output {
   countItem(bytes: number): void {
     const pace = (this.#pace ??= new Pace());
     pace.sent(bytes, this.#host);
+    this.#isBulkDue = this.hasBulk;
     this.#markIfDue(pace);
   }
 
@@ -124,7 +125,6 @@ export class Output {
     this.#markIfDue(pace);
     // Items are written before the next flush, and may take all the capacity. Long messages then get the next turn.
     if (this.#isBulkDue) this.#resumeBulk();
-    else this.#isBulkDue = this.hasBulk && this.#waitsForRoom && pace.roomBytes > 0;
     if (this.#bulk.length > 0) this.#buffer.schedule();
     this.#offerRoom();
   }
