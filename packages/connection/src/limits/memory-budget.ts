@@ -139,12 +139,19 @@ export class MemoryAccount {
     return pools.server.calls.map(({ call }) => call);
   }
 
-  /** The requests that wait for memory at all servers, except on connections that are receiving an earlier one. */
-  static *waitingRequests(): Generator<WaitingRequest> {
+  /**
+   * The requests that wait for memory at all servers, except on connections that are receiving an earlier one.
+   * @param keptBytes leaves out the requests that are sure to get memory once calls hold no more than this
+   */
+  static *waitingRequests(keptBytes: number = Number.POSITIVE_INFINITY): Generator<WaitingRequest> {
     for (const account of pools.server.waiting) {
       const { server, parent } = account;
       if (account.#own.granted > 0) continue;
-      for (const { call } of account.#requests()) yield { server, method: call?.method, parent };
+      for (const { call, purpose } of account.#requests()) {
+        const heldBytes = keptBytes + (purpose === "call" ? 0 : pools.server.unreadBytes);
+        // They may all be the connection's own bytes, which count twice.
+        if (2 * heldBytes > account.limitBytes) yield { server, method: call?.method, parent };
+      }
     }
   }
 

@@ -216,11 +216,10 @@ function runWaiting(): void {
 }
 
 /** Refuses a handler's waiting calls if the calls that hold the heap are stuck or overdue. */
-function startHeapChecks(heap: HandlerHeap, { core, entry, incoming }: ServerCall): () => void {
-  const { memory: account } = incoming.source;
+function startHeapChecks(heap: HandlerHeap, { core, entry }: ServerCall): () => void {
   function* holders(): Generator<Holder> {
     // Nested calls that wait for the memory budget are not stuck if other calls will free it.
-    const graph = mayBudgetStayHeld(account) ? waitGraph(core.clock) : createWaitGraph([]);
+    const graph = createWaitGraph(MemoryAccount.waitingRequests(stalledBudgetBytes()));
     for (const { call, heapBytes, sequence, isIdle, mayNeverEnd } of decoded) {
       const isStuck = isIdle || graph.waitsForMemory(call);
       // A handler's own bytes count twice, as in its share of the heap.
@@ -237,11 +236,10 @@ function startHeapChecks(heap: HandlerHeap, { core, entry, incoming }: ServerCal
   });
 }
 
-/** Whether calls that are stuck, or have not started, hold a connection's share of the memory budget: half of it. */
-function mayBudgetStayHeld(memory: object | undefined): boolean {
+/** The part of the memory budget that is held by calls which are stuck, or have not started. */
+function stalledBudgetBytes(): number {
   const stalled = budgetCharges().filter((charge) => !charge.call.handlerStarted || charge.isStuck);
-  const stalledBytes = stalled.reduce((sum, { bytes }) => sum + bytes, 0);
-  return !(memory instanceof MemoryAccount) || stalledBytes > memory.limitBytes / 2;
+  return stalled.reduce((sum, { bytes }) => sum + bytes, 0);
 }
 
 function budgetCharges(): Charge[] {
