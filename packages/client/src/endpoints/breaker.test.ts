@@ -105,3 +105,14 @@ test("a burst of timeouts opens the breaker only if the other endpoint answers w
   };
   assert.deepEqual([opens(100), opens(900)], [true, false]);
 });
+
+test("two of three endpoints that fail at once are ejected, even if the third is always slow", () => {
+  const { pool, ejected } = rig(1);
+  const breaker = new Breaker();
+  breaker.update(3, new Set());
+  for (let round = 0; round < 5; round++) {
+    for (const id of ["a", "b"]) breaker.record(attempt(id, "failed", { deadlineMs: 1_000 }), pool);
+    breaker.record(attempt("c", "ok", { nowMs: 600, deadlineMs: 1_000 }), pool);
+  }
+  assert.equal(ejected.length, 2);
+});
