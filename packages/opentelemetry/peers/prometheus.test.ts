@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { createServer as createHttpServer } from "node:http";
+import { createServer as createHttpServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -9,7 +9,7 @@ import { after, before, test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { metrics } from "@opentelemetry/api";
-import { PrometheusExporter } from "@opentelemetry/exporter-prometheus";
+import { PrometheusExporter, PrometheusSerializer } from "@opentelemetry/exporter-prometheus";
 import { MeterProvider } from "@opentelemetry/sdk-metrics";
 import { NodeTracerProvider } from "@opentelemetry/sdk-trace-node";
 import { startTelemetry } from "@pipit/opentelemetry";
@@ -52,7 +52,7 @@ before(async () => {
   new NodeTracerProvider().register();
   const exporter = new PrometheusExporter({ preventServerStart: true });
   metrics.setGlobalMeterProvider(new MeterProvider({ readers: [exporter] }));
-  const page = createHttpServer((request, response) => exporter.getMetricsRequestHandler(request, response));
+  const page = createHttpServer(sharedPage(exporter));
   await new Promise<void>((resolve) => page.listen(0, "127.0.0.1", resolve));
   closing.push(() => page.close());
   await trouble();
@@ -98,6 +98,19 @@ test("each alert would begin, since what it is about has happened", async () => 
   assert.equal(rules.length, 7);
   for (const { name, query } of rules) for (const job of Object.keys(jobs)) await hasData(name, query, job);
 });
+
+/** The event loop delay is that since the last collection, so scrapes in quick succession share one collection. */
+function sharedPage(exporter: PrometheusExporter): RequestListener {
+  let page = Promise.resolve("");
+  let collectedAtMs = -Infinity;
+  return (_request, response) => {
+    if (performance.now() - collectedAtMs > 500) {
+      collectedAtMs = performance.now();
+      page = exporter.collect().then(({ resourceMetrics }) => new PrometheusSerializer().serialize(resourceMetrics));
+    }
+    void page.then((text) => response.setHeader("content-type", "text/plain").end(text));
+  };
+}
 
 /** Waits for a result, and if a job is given, for one of it, since rates need two readings. */
 async function hasData(what: string, query: string, job?: string): Promise<void> {
