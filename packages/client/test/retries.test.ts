@@ -66,3 +66,13 @@ test("each call adds its ratio to the retry budget", async () => {
   failAttempts();
   assert.equal(client.stats().calls.retries, 2);
 });
+
+test("a transport that copies a call by spreading it gets the attempt's number and retry budget", async () => {
+  const { clock, client, transport } = scriptedClient();
+  const reply = client.call(get, "a");
+  await clock.advance(1);
+  const { attempt, retriesLent } = { ...transport.last.calls[0] };
+  assert.deepEqual({ attempt, retriesLent }, { attempt: 1, retriesLent: 1 });
+  transport.last.answer("b");
+  await clock.runUntil(reply);
+});

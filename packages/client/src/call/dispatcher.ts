@@ -37,6 +37,8 @@ export class Dispatcher implements OutgoingCall, Waiter {
   /** The metadata to send, with the credentials of this attempt. */
   metadata: Metadata | undefined;
   attempt = 0;
+  /** Not a getter, because a custom transport may copy the call with `{ ...call }`. */
+  retriesLent = 0;
   readonly retries: CallRetries;
   /** The group of endpoints in use: that of the call's tag, or the untagged one. */
   route: Route;
@@ -89,10 +91,6 @@ export class Dispatcher implements OutgoingCall, Waiter {
 
   get leftMs(): number {
     return this.call.leftMs;
-  }
-
-  get retriesLent(): number {
-    return this.retries.forServer;
   }
 
   get traceparent(): string | undefined {
@@ -261,7 +259,7 @@ export class Dispatcher implements OutgoingCall, Waiter {
     const { core, streams } = plan;
     this.#state = "sent";
     this.attempt++;
-    this.retries.beginAttempt();
+    this.retriesLent = this.retries.beginAttempt();
     this.connection = connection;
     this.sentAtMs = core.turn.now();
     // Latency is reported to the balancer, unless it would include connection setup or the lifetime of a stream.
@@ -395,7 +393,8 @@ export class Dispatcher implements OutgoingCall, Waiter {
 
   #endAttempt(retriesReturned: number | undefined, isPassedOn = false): void {
     this.#state = "unsent";
-    this.retries.endAttempt(retriesReturned, isPassedOn);
+    this.retries.endAttempt(this.retriesLent, retriesReturned, isPassedOn);
+    this.retriesLent = 0;
   }
 
   // Retrying.

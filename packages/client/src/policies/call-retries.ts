@@ -1,4 +1,15 @@
-import { budgetForNestedCall, budgetForServer } from "./retry-budget.ts";
+/** Most retries that a nested call takes from its parent: the wire format's limit. A parent may hold Infinity. */
+const maxNestedBudget = 255;
+
+/** Returns how many of a call's `left` retries its server may spend on nested calls: half, rounded down. */
+export function budgetForServer(left: number): number {
+  return Math.floor(left / 2);
+}
+
+/** Returns how many of its parent's `left` retries a nested call takes: half, rounded up. */
+export function budgetForNestedCall(left: number): number {
+  return Math.min(maxNestedBudget, Math.ceil(left / 2));
+}
 
 /** The retries that a handler has left for its nested calls. */
 interface ParentRetries {
@@ -13,8 +24,6 @@ interface ParentRetries {
 export class CallRetries {
   /** The retries that the call itself may still make. */
   left: number;
-  /** The retries that the server of the current attempt may spend on nested calls. */
-  forServer = 0;
   /** Whether this is a nested call whose parent had no retries left to share. It gets one retry of its own. */
   #lacksShare = false;
   /** Whether a server has spent retries of this call on its nested calls. */
@@ -47,22 +56,24 @@ export class CallRetries {
     this.left -= hedge.left;
   }
 
-  beginAttempt(): void {
-    this.forServer = budgetForServer(this.left);
-    this.left -= this.forServer;
+  /** Returns the retries that the attempt's server may spend on nested calls. */
+  beginAttempt(): number {
+    const forServer = budgetForServer(this.left);
+    this.left -= forServer;
+    return forServer;
   }
 
   /**
    * Takes back the retries that the server did not spend: as many as it has `returned`, or else all.
    *
+   * @param forServer the result of {@link beginAttempt}
    * @param isPassedOn whether the server failed with the error of one of its nested calls
    */
-  endAttempt(returned: number | undefined, isPassedOn: boolean): void {
+  endAttempt(forServer: number, returned: number | undefined, isPassedOn: boolean): void {
     // Without a share, a deeper call has used a retry of its own. If each caller above did too, retries would multiply.
-    if (isPassedOn && this.forServer === 0 && (this.#lacksShare || this.#serverHasRetried)) this.left = 0;
-    const unused = Math.max(0, Math.min(returned ?? Infinity, this.forServer));
-    if (unused < this.forServer) this.#serverHasRetried = true;
+    if (isPassedOn && forServer === 0 && (this.#lacksShare || this.#serverHasRetried)) this.left = 0;
+    const unused = Math.max(0, Math.min(returned ?? Infinity, forServer));
+    if (unused < forServer) this.#serverHasRetried = true;
     this.left += unused;
-    this.forServer = 0;
   }
 }

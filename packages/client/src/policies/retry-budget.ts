@@ -10,19 +10,6 @@ export interface RetryBudgetOptions {
   readonly windowMs?: number | undefined;
 }
 
-/** Most retries that a nested call takes from its parent: the wire format's limit. A parent may hold Infinity. */
-const maxNestedBudget = 255;
-
-/** Returns how many of a call's `left` retries its server may spend on nested calls: half, rounded down. */
-export function budgetForServer(left: number): number {
-  return Math.floor(left / 2);
-}
-
-/** Returns how many of its parent's `left` retries a nested call takes: half, rounded up. */
-export function budgetForNestedCall(left: number): number {
-  return Math.min(maxNestedBudget, Math.ceil(left / 2));
-}
-
 /** Number of time slices into which the retry budget's sliding window is divided. */
 const sliceCount = 10;
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Code, type Handled, type Idempotency, RpcError } from "@pipit/core";
-import { budgetForNestedCall, budgetForServer } from "./retry-budget.ts";
+import { budgetForNestedCall, budgetForServer } from "./call-retries.ts";
 import { judgeRetry, type RetrySituation } from "./retry-policy.ts";
 
 interface Case {
