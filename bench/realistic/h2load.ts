@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { installDebianPackages } from "../../tooling/debian-packages.ts";
 import { run } from "../../tooling/run.ts";
-import { protoPath } from "./install.ts";
+import { protocPackages, protoPath } from "./install.ts";
 import { type Caller, coreOf } from "./processes.ts";
 import type { Load } from "./workloads.ts";
 
@@ -13,11 +13,7 @@ const small = `profile { name: "Ada L." score: 3.25 weight: 61.5 active: true ag
 
 /** Installs h2load, the load generator of nghttp2, and protoc, which encodes its request. */
 export function installH2load(): Promise<void> {
-  return installDebianPackages({
-    h2load: "nghttp2-client",
-    protoc: "protobuf-compiler",
-    "/usr/include/google/protobuf": "libprotobuf-dev",
-  });
+  return installDebianPackages({ h2load: "nghttp2-client", ...protocPackages });
 }
 
 /** Calls `Echo` with h2load. It ignores `grpc-status`, so the bytes of the replies are counted instead. */

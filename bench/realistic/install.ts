@@ -11,6 +11,12 @@ import { hashOf, installedTool, installOnce } from "../../tooling/tools.ts";
 
 const here = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
 
+/** The Debian packages of protoc and of the well-known types, by a file that each installs. */
+export const protocPackages: Readonly<Record<string, string>> = {
+  protoc: "protobuf-compiler",
+  "/usr/include/google/protobuf": "libprotobuf-dev",
+};
+
 /** The path of the service definition. */
 export const protoPath = here("bench.proto");
 
@@ -80,7 +86,7 @@ function buildOnce(name: string, commands: readonly (readonly [string, ...string
   const hash = hashOf([protoPath, ...files.map((file) => here(`${name}/${file}`))]);
   return installOnce(`bench-${name}-${hash}`, async (cwd) => {
     console.error(`Building the program in bench/realistic/${name}, which takes some minutes once`);
-    await installDebianPackages({ protoc: "protobuf-compiler", "/usr/include/google/protobuf": "libprotobuf-dev" });
+    await installDebianPackages(protocPackages);
     cpSync(here(name), cwd, { recursive: true });
     cpSync(protoPath, join(cwd, "bench.proto"));
     let result: RunResult | undefined;
