@@ -12,24 +12,21 @@ import { checkAgainstModel, type Draw, type ModelledRegistry } from "./registry-
 const seed = Number(process.env["PIPIT_SEED"] ?? 1);
 const services = ["s1", "s2", "s3"];
 const idCount = 5;
-const timeout = 300_000;
 
-test("memoryRegistry agrees with a model over 10^5 random operations", { timeout }, () =>
-  checkAgainstModel(writable(memoryRegistry()), seed),
-);
+test("memoryRegistry agrees with a model over 10^5 random operations", () =>
+  checkAgainstModel(writable(memoryRegistry()), seed));
 
-test("gossipRegistry agrees with a model over 10^5 random operations", { timeout }, () =>
-  checkAgainstModel(writable(gossipRegistry()), seed),
-);
+test("gossipRegistry agrees with a model over 10^5 random operations", () =>
+  checkAgainstModel(writable(gossipRegistry()), seed));
 
-test("staticRegistry agrees with a model over 10^5 random operations", { timeout }, () => {
+test("staticRegistry agrees with a model over 10^5 random operations", () => {
   const registry = staticRegistry({ s1: ["h:1", "h:2"], s2: [{ id: "x", host: "h", port: 1, weight: 3 }] });
   const texts: Record<string, string> = { s1: "h:1 1 1 up, h:2 1 1 up", s2: "x 1 3 up", s3: "" };
   const mutate = async (): Promise<void> => {};
   return checkAgainstModel({ registry, services, mutate, expected: (service) => texts[service] as string }, seed);
 });
 
-test("dnsRegistry agrees with a model over 10^5 random operations", { timeout }, () => {
+test("dnsRegistry agrees with a model over 10^5 random operations", () => {
   const [resolver, clock] = [fakeResolver(), fakeClock()];
   resolver.ttl = 30;
   const registry = dnsRegistry({ resolver, clock, names: (service) => `${service}:1` });
