@@ -129,6 +129,7 @@ for (const name of proxyNames) {
         t.diagnostic(
           `${client.name} to ${server.name}: ${load.calls} ok, ${load.failures.length} failed ${messages.join("; ")}`,
         );
+        if (server === pipit && load.failures.length > 0) t.diagnostic(deployment.proxy.log);
         // A call may fail, but it never hangs or has a wrong result.
         assert.doesNotMatch(load.failures.join("\n"), /AssertionError|deadline/i);
         return load.failures;
