@@ -81,39 +81,21 @@ export async function openPort(
   for (const wire of wires) wire.prepare?.(options.acceptor);
   const port = new Port(wires, options);
   const { maxConnections = Number.POSITIVE_INFINITY } = options;
-  const listen = (): Promise<ByteListener> =>
-    streams.listen(where, (stream) => void port.accept(stream), {
-      maxStreams: maxConnections + maxRejected,
-      alpn: wires.flatMap(({ alpn = [] }) => alpn),
-    });
-  try {
-    port.bytes = await listen();
-  } catch (error) {
-    // A server may replace another one of this process without awaiting its `close()`.
-    const previous = [...closingPorts].find((closing) => closing.isAt(where));
-    if (previous === undefined) throw error;
-    await previous.stopListening();
-    port.bytes = await listen();
-  }
+  port.bytes = await streams.listen(where, (stream) => void port.accept(stream), {
+    maxStreams: maxConnections + maxRejected,
+    alpn: wires.flatMap(({ alpn = [] }) => alpn),
+  });
   return port;
 }
 
 /** The most connections that a closing port still accepts: about the length of Node's listen backlog. */
 const maxBacklog = 512;
 
-/** How long a closing port may delay its go-aways to HTTP/2 proxies, in milliseconds. */
-const maxProxyDelayMs = 1000;
-
-/** The draining ports that still listen, to empty their backlog. */
-const closingPorts = new Set<Port>();
-
 class Port implements Listener {
   bytes: ByteListener | undefined;
   readonly #wires: readonly Wire[];
   readonly #options: ListenOptions;
   readonly #connections = new Set<WireConnection>();
-  /** The connections of HTTP/2 proxies. Undefined if the port has never had one. */
-  #proxies: WeakSet<WireConnection> | undefined;
   /** Streams whose peers are being authenticated. */
   readonly #authenticating = new Set<ByteStream>();
   /** The number of connections that are being rejected because of `maxConnections`. */
@@ -144,10 +126,6 @@ class Port implements Listener {
     return this.#connections.size;
   }
 
-  isAt({ port, path }: ListenAddress): boolean {
-    return path === undefined ? port === this.port : this.address === `unix:${path}`;
-  }
-
   /** A peer connected: authenticates it, then serves it. */
   async accept(stream: ByteStream): Promise<void> {
     const { acceptor, maxConnections = Number.POSITIVE_INFINITY } = this.#options;
@@ -176,7 +154,6 @@ class Port implements Listener {
       ...this.#options,
       caller,
       isListening: () => this.#isListening,
-      onProxy: () => void (this.#proxies ??= new WeakSet()).add(connection),
       onGone: () => {
         this.#connections.delete(connection);
         onGone();
@@ -204,50 +181,35 @@ class Port implements Listener {
   }
 
   async drain(): Promise<void> {
-    const drained = this.#proxies && (await this.#closeBehindProxy(this.#proxies));
     this.#draining = true;
     const isHttp1 = this.#wires.some(({ alpn }) => alpn?.includes("http/1.1"));
-    const closed = isHttp1 ? this.#closeAfterBacklog() : this.stopListening();
-    for (const connection of this.#connections) if (drained?.has(connection) !== true) connection.drain();
+    const closed = isHttp1 ? this.#closeAfterBacklog() : this.#stopListening();
+    for (const connection of this.#connections) connection.drain();
     await closed;
     if (this.#connections.size > 0) await new Promise<void>((resolve) => this.#onEmpty.push(resolve));
   }
 
   /**
-   * Stops listening before any proxy gets a go-away. A proxy would replace its connections at once, and so refill the
-   * backlog just before the port closes. Drains the other connections without delay, and returns them.
-   */
-  async #closeBehindProxy(proxies: WeakSet<WireConnection>): Promise<ReadonlySet<WireConnection>> {
-    const direct = [...this.#connections].filter((connection) => !proxies.has(connection));
-    for (const connection of direct) connection.drain();
-    const cancel = this.#options.clock.after(maxProxyDelayMs, () => void this.stopListening());
-    await this.#closeAfterBacklog().finally(cancel);
-    return new Set(direct);
-  }
-
-  /**
-   * Stops listening once no connection waits to be accepted. An HTTP client may have sent a request on each, and
+   * Stops listening once no connection waits to be accepted. An HTTP/1.1 client may have sent a request on each, and
    * could not tell from a reset that it did not run. Node accepts one connection per event loop turn.
    */
   async #closeAfterBacklog(): Promise<void> {
-    closingPorts.add(this);
-    for (let turns = 0, quietTurns = 0; this.#isListening && quietTurns < 2 && turns < maxBacklog; turns++) {
+    for (let turns = 0, quietTurns = 0; quietTurns < 2 && turns < maxBacklog; turns++) {
       const before = this.#acceptCount;
       await new Promise<void>((resolve) => this.#options.clock.after(0, resolve));
       quietTurns = this.#acceptCount === before ? quietTurns + 1 : 0;
     }
-    await this.stopListening();
+    await this.#stopListening();
   }
 
-  stopListening(): Promise<void> | undefined {
+  #stopListening(): Promise<void> | undefined {
     this.#isListening = false;
-    closingPorts.delete(this);
     return this.bytes?.close();
   }
 
   destroy(): void {
     this.#draining = true;
-    void this.stopListening();
+    void this.#stopListening();
     for (const connection of Array.from(this.#connections)) connection.destroy();
     for (const stream of this.#authenticating) stream.destroy();
   }

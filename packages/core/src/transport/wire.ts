@@ -40,8 +40,6 @@ export interface ServeOptions extends ListenOptions {
   onGone(): void;
   /** Whether the port still accepts connections, as it does for a moment after it has begun to drain. */
   readonly isListening?: (() => boolean) | undefined;
-  /** @internal Reports that the peer is an HTTP/2 proxy. A closing port drains its connection last. */
-  readonly onProxy?: (() => void) | undefined;
 }
 
 /** A connection that a {@link Wire} serves. */

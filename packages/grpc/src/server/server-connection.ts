@@ -61,7 +61,6 @@ export class GrpcServerConnection extends Http2ServerConnection implements Healt
   isPipitPeer = false;
   #compressedHeaders: HeaderBlock | undefined = undefined;
   #needsNotice = false;
-  #hasHadRequest = false;
   readonly #context: TransportContext;
   readonly #others: OtherRequests | undefined;
   readonly #stopAging: (() => void) | undefined;
@@ -167,8 +166,6 @@ export class GrpcServerConnection extends Http2ServerConnection implements Healt
 
   onRequest(stream: Http2Stream, headers: RequestHeaders, hasBody: boolean): void {
     const { session } = this;
-    if (!this.#hasHadRequest && !this.isPipitPeer && isForwarded(headers)) this.options.onProxy?.();
-    this.#hasHadRequest = true;
     // Handlers of cancelled calls keep running, and count until they return.
     if (this.source.running >= this.options.limits.maxStreams) return session.reset(stream, ErrorCode.refusedStream);
     const { route } = (headers.note ??= this.#resolve(headers)) as Resolution;
@@ -263,9 +260,4 @@ function timeoutOf(fields: readonly string[], { timeoutField }: Formats): number
   if (timeout !== undefined) return parseTimeout(timeout);
   const ms = timeoutField === undefined ? undefined : fieldOf(fields, timeoutField);
   return ms === undefined ? Number.POSITIVE_INFINITY : parseTimeout(`${ms}m`);
-}
-
-/** Whether a request has a header that reverse proxies add. */
-function isForwarded({ fields }: RequestHeaders): boolean {
-  return ["forwarded", "x-forwarded-for", "x-forwarded-proto"].some((name) => fieldOf(fields, name) !== undefined);
 }
