@@ -7,7 +7,8 @@
 // - `protocols`: tiny calls, large messages and streams over each protocol, with Pipit on both ends.
 // - `startup`: from the import to the first reply, beside grpc-js.
 //
-// `--against CHECKOUT` compares the rows of the first three tables with another built checkout.
+// `--against CHECKOUT` compares the rows of the first three tables with another built checkout. Add `--runs 7`: at a fixed
+// call rate, two processes of the same build can differ by a third, even over many rounds.
 // The programs run on Node 24, or on the binary in PIPIT_BENCH_NODE. PIPIT_BENCH_NODE_FLAGS passes flags to it, such as `--cpu-prof`.
 import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
@@ -157,12 +158,17 @@ async function compareCheckouts(checkout: string): Promise<void> {
   const names = choose(values.only, [...loads.keys()]);
   const rows: string[][] = [];
   for (const [name, { pace, setUp }] of [...loads].filter(([name]) => names.includes(name))) {
-    const setups: Setup[] = [];
-    for (const folder of folders) setups.push(await setUp(folder));
-    const [ours, theirs] = (await measure(setups, pace, { ...longer, together: true })) as [Measurement, Measurement];
-    rows.push([name, short(ours.cpuUs), short(theirs.cpuUs), short(ours.cpuUs / theirs.cpuUs)]);
+    const runs: [ours: Measurement, theirs: Measurement][] = [];
+    while (runs.length < Number(values.runs)) {
+      const setups: Setup[] = [];
+      for (const folder of folders) setups.push(await setUp(folder));
+      runs.push((await measure(setups, pace, { ...longer, together: true })) as [Measurement, Measurement]);
+    }
+    const cpuUs = (side: 0 | 1): string => short(median(runs.map((run) => run[side].cpuUs)));
+    const ratios = runs.map(([ours, theirs]) => ours.cpuUs / theirs.cpuUs);
+    rows.push([name, cpuUs(0), cpuUs(1), short(median(ratios)), ratios.map((ratio) => short(ratio)).join(" ")]);
   }
-  printTable(["row", "this checkout, CPU µs", "the other", "ratio"], rows);
+  printTable(["row", "this checkout, CPU µs", "the other", "median ratio", "each run"], rows);
 }
 
 /** Whether `part` is a single feature that `together` includes. */
