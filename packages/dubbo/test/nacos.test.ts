@@ -117,6 +117,20 @@ test("a new client skips a disabled provider, but not one that registers only by
   await untilCalled(reader, [2, 3]);
 });
 
+test("providers leave if they are disabled while the client loads their metadata", { timeout }, async (t) => {
+  const scene = await openScene(t);
+  for (const port of [1, 2, 3]) await scene.start(port);
+  const sendMetadata = scene.nacos.hold(/"dataId":"shop"/);
+  await scene.reader.watch(suiteService)[Symbol.asyncIterator]().next();
+  await untilCalled(scene.reader, [1, 2, 3]);
+  for (const port of [1, 2]) scene.disable(port, true);
+  // Pushes arrive in order, so a client that lists this provider has also heard of the disabled ones.
+  await scene.open({ application: "shop", registerMode: "interface" }).register(provider("z", suiteService, 4));
+  for await (const { instances } of scene.reader.watch(suiteService)) if (instances.some(({ id }) => id === "z")) break;
+  sendMetadata();
+  await untilCalled(scene.reader, [3, 4]);
+});
+
 test("a sole provider leaves, although the console has saved the id of its predecessor", { timeout }, async (t) => {
   const scene = await openScene(t);
   await scene.start(1);

@@ -73,7 +73,7 @@ function followSources(
     onIgnored: watch.onIgnored,
     onEntries(entries, leaving = new Set()) {
       // A provider whose metadata is still loading was not removed.
-      const removed = waiting.size === 0 ? removals?.next(entries) : undefined;
+      const removed = removals?.next(entries, waiting.size === 0);
       listener.onEntries(entries, new Set([...leaving, ...(removed ?? [])]));
       rules.addApplications(entries.flatMap(({ instance }) => instance.metadata["application"] ?? []));
     },

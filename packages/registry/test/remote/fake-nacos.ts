@@ -73,6 +73,7 @@ export class FakeNacos {
   readonly #servers: Server[] = [];
   readonly #pushes = new Map<string, NodeJS.Timeout>();
   #time = 0;
+  #held: { readonly pattern: RegExp; readonly responses: (() => void)[] } | undefined;
 
   /** Listens on loopback, and returns the options that lead a registry there. */
   async listen(
@@ -97,6 +98,16 @@ export class FakeNacos {
 
   pushToAll(type: string, body: object = {}): void {
     for (const { push } of this.#clients.values()) push?.(type, body);
+  }
+
+  /** Delays the responses to the requests that match, until the returned function is called. */
+  hold(pattern: RegExp): () => void {
+    const responses: (() => void)[] = [];
+    this.#held = { pattern, responses };
+    return () => {
+      this.#held = undefined;
+      for (const respond of responses) respond();
+    };
   }
 
   disconnectAll(): void {
@@ -171,11 +182,15 @@ export class FakeNacos {
           if (headers[":path"] !== "/Request/request") continue;
           const hasToken = [...this.tokens].some((token) => message.includes(token));
           const answer = this.#answer(client, type, body as Fields, hasToken);
-          send(
-            "Response",
-            typeof answer === "number" ? { resultCode: 500, errorCode: answer } : { resultCode: 200, ...answer },
-          );
-          stream.end();
+          const respond = (): void => {
+            send(
+              "Response",
+              typeof answer === "number" ? { resultCode: 500, errorCode: answer } : { resultCode: 200, ...answer },
+            );
+            stream.end();
+          };
+          if (this.#held?.pattern.test(JSON.stringify(body))) this.#held.responses.push(respond);
+          else respond();
         }
       });
     });
