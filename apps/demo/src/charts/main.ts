@@ -84,7 +84,7 @@ await runProcess(async ({ settings, client }) => {
   return {
     serve: (server) => server.handle(Charts, handlers),
     start() {
-      const tickets = client.service(NonConformance);
+      const tickets = client.service(NonConformance, { waitForReady: true });
       opening = openTickets({ owner: settings.id, store, tickets, changes, signal: stopping.signal });
     },
     async stop() {

@@ -32,6 +32,8 @@ export function chartsOf(client: PipitClient): Client<typeof Charts> {
   // #region sharding
   return client.service(Charts, {
     balancer: ringHash,
+    // At the start, gossip may not have announced an instance yet.
+    waitForReady: true,
     // No hedges, because another instance would first have to take over the characteristic.
     methods: { record: { hedge: false } },
   });

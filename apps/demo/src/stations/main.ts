@@ -56,7 +56,7 @@ async function run(
 ): Promise<void> {
   try {
     // After a restart the station continues where it was. The charts may not run yet, so it waits for them.
-    const { sources } = await charts.sources({}, { signal, waitForReady: true, timeoutMs: 60_000 });
+    const { sources } = await charts.sources({}, { signal, timeoutMs: 60_000 });
     progress.acknowledged = recorded(sources);
     progress.measured = progress.acknowledged;
     await streamStation({ source, inspection, progress, signal });
