@@ -8,7 +8,7 @@ import { nacosRegistry } from "@pipit/registry/nacos";
 import { suiteService } from "../../registry/test/registry-suite.ts";
 import { FakeNacos } from "../../registry/test/remote/fake-nacos.ts";
 import { untilListed } from "../../registry/test/remote/reader-suite.ts";
-import { leaseScene, removalSuite, untilCalled } from "../../registry/test/removal-suite.ts";
+import { leaseScene, removalSuite, stoppedClock, untilCalled } from "../../registry/test/removal-suite.ts";
 
 const timeout = 120_000;
 const [users, orders] = ["org.acme.Users", "org.acme.Shop$Orders"];
@@ -96,7 +96,15 @@ async function openScene(t: TestContext) {
   nacos.pushDelayMs = 5;
   const scene = leaseScene(t, (options) => open({ ...options, application: "shop" }), { protocols: ["tri"] });
   const disable = (port: number, isOut: boolean): void => nacos.editInConsole("shop", port, { enabled: !isOut });
-  return { ...scene, nacos, open, disable };
+  /** Adds a provider by interface. Pushes arrive in order, so a client that lists it has heard of all earlier changes. */
+  async function addAndList(port: number, reader = scene.reader) {
+    await open({ application: "shop", registerMode: "interface" }).register(provider(`z${port}`, suiteService, port));
+    for await (const { instances } of reader.watch(suiteService)) {
+      const ports = instances.map((instance) => instance.port);
+      if (ports.includes(port)) return ports.sort((a, b) => a - b);
+    }
+  }
+  return { ...scene, nacos, open, disable, addAndList };
 }
 
 removalSuite("setServing of a Dubbo provider in Nacos", openScene);
@@ -124,11 +132,41 @@ test("providers leave if they are disabled while the client loads their metadata
   await scene.reader.watch(suiteService)[Symbol.asyncIterator]().next();
   await untilCalled(scene.reader, [1, 2, 3]);
   for (const port of [1, 2]) scene.disable(port, true);
-  // Pushes arrive in order, so a client that lists this provider has also heard of the disabled ones.
-  await scene.open({ application: "shop", registerMode: "interface" }).register(provider("z", suiteService, 4));
-  for await (const { instances } of scene.reader.watch(suiteService)) if (instances.some(({ id }) => id === "z")) break;
+  await untilCalled(scene.reader, [3]);
   sendMetadata();
-  await untilCalled(scene.reader, [3, 4]);
+  assert.deepEqual(await scene.addAndList(4), [3, 4]);
+});
+
+test("providers stay if they return from an outage by interface before their application", { timeout }, async (t) => {
+  const scene = await openScene(t);
+  for (const port of [1, 2, 3]) await scene.start(port);
+  await scene.reader.watch(suiteService)[Symbol.asyncIterator]().next();
+  await untilCalled(scene.reader, [1, 2, 3]);
+  // On a new connection, a hidden instance looks like one that has not registered again.
+  for (const port of [1, 2, 3]) scene.disable(port, true);
+  scene.nacos.disconnectAll();
+  await untilCalled(scene.open(), [1, 2, 3]);
+  await scene.addAndList(4);
+  await scene.open({ application: "shop", registerMode: "instance" }).register(provider("first", suiteService, 5));
+  await untilCalled(scene.reader, [1, 2, 3, 4, 5]);
+});
+
+test("providers stay if most move to metadata that cannot be read, until they are disabled", { timeout }, async (t) => {
+  const scene = await openScene(t);
+  for (const port of [1, 2, 3]) {
+    const registry = scene.open({ application: "shop", registerMode: "instance" });
+    await registry.register(provider(`p${port}`, suiteService, port));
+  }
+  const events: string[] = [];
+  const reader = scene.open({ clock: stoppedClock, onEvent: ({ type }) => events.push(type) });
+  await reader.watch(suiteService)[Symbol.asyncIterator]().next();
+  await untilCalled(reader, [1, 2, 3]);
+  for (const port of [1, 2])
+    scene.nacos.editInConsole("shop", port, { metadata: { "dubbo.metadata.revision": "new" } });
+  while (!events.includes("entryIgnored")) await sleep(5, undefined, { signal: t.signal });
+  assert.deepEqual(await scene.addAndList(4, reader), [1, 2, 3, 4]);
+  scene.disable(1, true);
+  await untilCalled(reader, [2, 3, 4]);
 });
 
 test("a sole provider leaves, although the console has saved the id of its predecessor", { timeout }, async (t) => {

@@ -77,6 +77,11 @@ export function readInstance(application: string, record: Record<keyof InstanceR
   };
 }
 
+/** The `host:port` addresses of all of an instance's protocols. */
+export function addressesOf({ host, ports }: ApplicationInstance): string[] {
+  return ports.map((port) => `${host}:${port}`);
+}
+
 /** The ports in an instance's `dubbo.endpoints`. An instance is usable without them, so malformed JSON gives none. */
 function endpointPorts(json: unknown): number[] {
   try {

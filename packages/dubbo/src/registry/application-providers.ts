@@ -1,5 +1,5 @@
 import { systemClock } from "@pipit/core";
-import { type ApplicationInstance, type ApplicationService, urlsOf } from "./application-instance.ts";
+import { addressesOf, type ApplicationInstance, type ApplicationService, urlsOf } from "./application-instance.ts";
 import { encodeUrl } from "./dubbo-url.ts";
 import type { MetadataReader } from "./metadata-reader.ts";
 import type { ProviderStore, StoreWatch } from "./provider-store.ts";
@@ -7,14 +7,24 @@ import type { ProviderStore, StoreWatch } from "./provider-store.ts";
 /** Delay before a failed metadata request is retried, in milliseconds. */
 const retryMs = 5_000;
 
+/** What is known of a service's providers under one application. */
+export interface ApplicationState {
+  /** The encoded provider URLs of the service. */
+  readonly urls: readonly string[];
+  /** The application's instances; undefined until the registry has listed them. */
+  readonly instances: readonly ApplicationInstance[] | undefined;
+  /** The addresses of instances that may be providers too, because their metadata is loading or cannot be read. */
+  readonly pending: readonly string[];
+  readonly isLoading: boolean;
+}
+
 /** Options of {@link ApplicationProviders}. */
 export interface ApplicationProvidersOptions {
   readonly store: ProviderStore;
   readonly metadata: MetadataReader;
   readonly application: string;
   readonly service: string;
-  /** Receives the provider URLs of the service. `isComplete` is false while metadata is still loading. */
-  readonly onUrls: (urls: readonly string[], isComplete: boolean, instances: readonly ApplicationInstance[]) => void;
+  readonly onState: (state: ApplicationState) => void;
   readonly watch: StoreWatch;
 }
 
@@ -56,9 +66,10 @@ export class ApplicationProviders {
     const revisions = new Set(instances.map(({ revision }) => revision));
     for (const revision of this.#services.keys()) if (!revisions.has(revision)) this.#services.delete(revision);
     for (const revision of revisions) if (!this.#services.has(revision)) void this.#load(revision);
-    const { service, onUrls } = this.#options;
+    const { service, onState } = this.#options;
     const urls = instances.flatMap((one) => urlsOf(one, this.#services.get(one.revision) ?? [], service));
-    onUrls(urls.map(encodeUrl), this.#loading.size === 0, instances);
+    const pending = instances.filter(({ revision }) => this.#services.get(revision) === undefined).flatMap(addressesOf);
+    onState({ urls: urls.map(encodeUrl), instances, pending, isLoading: this.#loading.size > 0 });
   }
 
   async #load(revision: string): Promise<void> {

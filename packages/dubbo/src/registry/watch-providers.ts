@@ -1,8 +1,8 @@
 import { setMaxListeners } from "node:events";
 import { RegistryRefusal, type WatchListener } from "@pipit/registry/driver";
 import { Removals } from "@pipit/registry/internal";
-import { type ApplicationInstance, applicationsIn } from "./application-instance.ts";
-import { ApplicationProviders } from "./application-providers.ts";
+import { applicationsIn } from "./application-instance.ts";
+import { ApplicationProviders, type ApplicationState } from "./application-providers.ts";
 import { DisabledProviders } from "./disabled-providers.ts";
 import type { MetadataReader } from "./metadata-reader.ts";
 import type { Override } from "./override.ts";
@@ -62,8 +62,7 @@ function followSources(
   watch: StoreWatch,
 ): void {
   let byInterface: readonly string[] = [];
-  /** The service's provider URLs under each Dubbo 3 application. */
-  const byApplication = new Map<string, readonly string[]>();
+  const byApplication = new Map<string, ApplicationState>();
   /** The sources that have not loaded. */
   const waiting = new Set(["providers", "configurators", "mapping"]);
   let isRefused = false;
@@ -72,8 +71,8 @@ function followSources(
   const list = new ProviderList(service, consumer, {
     onIgnored: watch.onIgnored,
     onEntries(entries, leaving = new Set()) {
-      // A provider whose metadata is still loading was not removed.
-      const removed = removals?.next(entries, waiting.size === 0);
+      const pending = [disabled, ...byApplication.values()].flatMap((source) => source?.pending ?? []);
+      const removed = removals?.next(entries, new Set(pending));
       listener.onEntries(entries, new Set([...leaving, ...(removed ?? [])]));
       rules.addApplications(entries.flatMap(({ instance }) => instance.metadata["application"] ?? []));
     },
@@ -85,7 +84,8 @@ function followSources(
     // Publish no list before it is known which providers are disabled, by an override rule or under their application.
     if (watch.signal.aborted || waiting.has("configurators")) return;
     if (disabled !== undefined && !isRefused && (waiting.has("mapping") || !disabled.isLoaded)) return;
-    const all = [disabled?.filter(byInterface) ?? byInterface, ...byApplication.values()].flat();
+    const enabled = disabled?.filter(byInterface) ?? byInterface;
+    const all = [enabled, ...Array.from(byApplication.values(), ({ urls }) => urls)].flat();
     if (all.length > 0) list.update(all);
     // If no application has a usable provider, Java also falls back to those that are listed by interface.
     else if (waiting.size === 0) list.update(byInterface);
@@ -114,17 +114,13 @@ function followSources(
   const onMapping = (mapping: string): void => {
     for (const application of applicationsIn(mapping)) {
       if (byApplication.has(application)) continue;
-      const onUrls = (
-        urls: readonly string[],
-        isComplete: boolean,
-        instances?: readonly ApplicationInstance[],
-      ): void => {
-        byApplication.set(application, urls);
-        disabled?.setInstances(application, instances);
-        notify(`application ${application}`, isComplete);
+      const onState = (state: ApplicationState): void => {
+        byApplication.set(application, state);
+        disabled?.setInstances(application, state.instances);
+        notify(`application ${application}`, !state.isLoading);
       };
-      onUrls([], false);
-      runForApplications(new ApplicationProviders({ store, metadata, application, service, onUrls, watch }).run());
+      onState({ urls: [], instances: undefined, pending: [], isLoading: true });
+      runForApplications(new ApplicationProviders({ store, metadata, application, service, onState, watch }).run());
     }
     notify("mapping");
   };

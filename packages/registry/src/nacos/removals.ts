@@ -7,20 +7,25 @@ import type { RemoteEntry } from "../driver/index.ts";
  * connection has not restarted, and one that lists an instance has not expired them all, so such a list is trusted.
  */
 export class Removals {
-  /** The ids in the last complete list that was not empty, and in the incomplete lists since. */
-  #listed = new Set<string>();
+  /** The `host:port` of each instance that was listed and has not been removed since, by id. */
+  #known = new Map<string, string>();
 
   /**
-   * Takes the next list, and returns the ids of the instances that it removes. An incomplete list removes none, but
-   * clients call its instances, so a later list can remove them.
+   * Takes the next list, and returns the ids of the instances that it removes.
+   *
+   * @param pending the `host:port` addresses whose absence from this list proves nothing; a later list can remove them
    */
-  next(entries: readonly RemoteEntry[], isComplete: boolean = true): ReadonlySet<string> {
-    if (!isComplete || entries.length === 0) {
-      for (const { instance } of entries) this.#listed.add(instance.id);
-      return new Set();
+  next(entries: readonly RemoteEntry[], pending: ReadonlySet<string> = new Set()): ReadonlySet<string> {
+    const removed = new Set<string>();
+    if (entries.length === 0) return removed;
+    const known = new Map(entries.map(({ instance: { id, host, port } }) => [id, `${host}:${port}`]));
+    const listed = new Set(known.values());
+    for (const [id, address] of this.#known) {
+      if (known.has(id)) continue;
+      if (pending.has(address) && !listed.has(address)) known.set(id, address);
+      else removed.add(id);
     }
-    const before = this.#listed;
-    this.#listed = new Set(entries.map(({ instance }) => instance.id));
-    return new Set([...before].filter((id) => !this.#listed.has(id)));
+    this.#known = known;
+    return removed;
   }
 }
