@@ -5,6 +5,7 @@ import type { TlsSettings } from "../remote/tls.ts";
 import { FrameReader } from "../support/frame-reader.ts";
 import { builtin } from "../system/builtin.ts";
 import type { Clock } from "../system/clock.ts";
+import { afterReads } from "../system/system-clock.ts";
 import { holdProcess } from "../system/system-hold.ts";
 import { decodePayload, encodePayload, type Payload, prefixBytes } from "./payload.ts";
 
@@ -120,7 +121,9 @@ export class NacosConnection {
   close(reason: Error = new Error(`${this.#address} closed the connection`)): void {
     if (this.#reason !== undefined) return;
     this.#reason = reason;
-    this.#session.destroy();
+    // After a GOAWAY, Node 20 reports each refused stream from inside a native loop over them. Destroying the session
+    // there frees the other streams, and crashes the process. A microtask would still run inside that loop.
+    afterReads(() => this.#session.destroy());
     this.#end(reason);
   }
 
@@ -138,6 +141,7 @@ export class NacosConnection {
       .request(headers)
       .on("error", (error: Error) => this.close(error.cause instanceof Error ? error.cause : error))
       .on("data", (chunk: Buffer) => {
+        if (this.#reason !== undefined) return;
         try {
           for (const message of reader.push(chunk)) onMessage(decodePayload(message));
         } catch (error) {
