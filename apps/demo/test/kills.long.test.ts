@@ -88,7 +88,7 @@ test("while stations, inspections and charts are killed, every measurement is re
     for (let i = 0; i < 300 && alarms !== opened; i++) {
       await sleep(100);
       alarms = (await charts.list({})).charts.reduce((sum, { alarmCount }) => sum + alarmCount, 0);
-      opened = (await client.service(NonConformance).list({})).counts.open;
+      opened = (await client.service(NonConformance).list({}, { waitForReady: true })).counts.open;
     }
     const { sources } = await charts.sources({});
     const result = audit(sources);

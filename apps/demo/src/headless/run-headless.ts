@@ -86,7 +86,7 @@ async function summarize(
     if (kind === "stations" && state === "running") supervisor.drain(id);
   }
   const charts = chartsOf(client);
-  const tickets = client.service(NonConformance);
+  const tickets = client.service(NonConformance, { waitForReady: true });
   const endMs = performance.now() + settleMs;
   let [alarms, opened] = [0, -1];
   while (alarms !== opened && performance.now() < endMs) {

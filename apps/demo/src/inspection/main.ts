@@ -8,6 +8,9 @@ import { judge } from "./judge.ts";
 
 /* The main file of an instance of the inspection: `demo.Inspection`. */
 
+/** How long a batch may take, in milliseconds. That includes the start of the charts on a busy machine. */
+const recordTimeoutMs = 60_000;
+
 await runProcess(({ settings, client }) => {
   const plan = readControlPlan(settings.planPath);
   const charts = chartsOf(client);
@@ -26,7 +29,10 @@ await runProcess(({ settings, client }) => {
               deadlineMs: Number.POSITIVE_INFINITY,
               retries: { left: 3 },
             };
-            return charts.record({ characteristic, measurements: batch }, { hashKey: characteristic, context: outer });
+            return charts.record(
+              { characteristic, measurements: batch },
+              { hashKey: characteristic, context: outer, timeoutMs: recordTimeoutMs },
+            );
           });
           let recorded = 0;
           try {
