@@ -103,6 +103,7 @@ async function openScene(t: TestContext) {
       const ports = instances.map((instance) => instance.port);
       if (ports.includes(port)) return ports.sort((a, b) => a - b);
     }
+    throw new Error("The watch has ended");
   }
   return { ...scene, nacos, open, disable, addAndList };
 }
@@ -149,6 +150,34 @@ test("providers stay if they return from an outage by interface before their app
   await scene.addAndList(4);
   await scene.open({ application: "shop", registerMode: "instance" }).register(provider("first", suiteService, 5));
   await untilCalled(scene.reader, [1, 2, 3, 4, 5]);
+});
+
+test("disabled providers leave again once their application is back from an outage", { timeout }, async (t) => {
+  const scene = await openScene(t);
+  for (const port of [1, 2, 3]) await scene.start(port);
+  await scene.reader.watch(suiteService)[Symbol.asyncIterator]().next();
+  await untilCalled(scene.reader, [1, 2, 3]);
+  for (const port of [1, 2]) scene.disable(port, true);
+  await untilCalled(scene.reader, [3]);
+  scene.disable(3, true);
+  scene.nacos.disconnectAll();
+  await untilCalled(scene.reader, [1, 2, 3]);
+  await scene.open({ application: "shop", registerMode: "instance" }).register(provider("first", suiteService, 4));
+  await untilCalled(scene.reader, [3, 4]);
+});
+
+test("ports that only the metadata names stay if its next revision cannot be read", { timeout }, async (t) => {
+  const scene = await openScene(t);
+  await scene.open({ application: "shop", registerMode: "instance" }).register(provider("p", suiteService, 1));
+  const services = { one: { name: suiteService, protocol: "tri", port: 2 } };
+  scene.nacos.write("old", "shop", JSON.stringify({ services }));
+  const setRevision = (revision: string) =>
+    scene.nacos.editInConsole("shop", 1, { metadata: { "dubbo.metadata.revision": revision } });
+  setRevision("old");
+  await scene.reader.watch(suiteService)[Symbol.asyncIterator]().next();
+  await untilCalled(scene.reader, [2]);
+  setRevision("new");
+  assert.deepEqual(await scene.addAndList(4), [2, 4]);
 });
 
 test("providers stay if most move to metadata that cannot be read, until they are disabled", { timeout }, async (t) => {

@@ -1,6 +1,6 @@
 import { systemClock } from "@pipit/core";
 import { addressesOf, type ApplicationInstance, type ApplicationService, urlsOf } from "./application-instance.ts";
-import { encodeUrl } from "./dubbo-url.ts";
+import { type DubboUrl, encodeUrl } from "./dubbo-url.ts";
 import type { MetadataReader } from "./metadata-reader.ts";
 import type { ProviderStore, StoreWatch } from "./provider-store.ts";
 
@@ -34,6 +34,8 @@ export class ApplicationProviders {
   #instances: readonly ApplicationInstance[] = [];
   /** Exported services by metadata revision; undefined until loaded. */
   readonly #services = new Map<string, readonly ApplicationService[] | undefined>();
+  /** The provider URLs in each instance's last readable metadata, by `host:port`. */
+  #lastUrls = new Map<string, readonly DubboUrl[]>();
   readonly #loading = new Set<string>();
   readonly #retries = new Set<() => void>();
   #hasEnded = false;
@@ -66,10 +68,26 @@ export class ApplicationProviders {
     const revisions = new Set(instances.map(({ revision }) => revision));
     for (const revision of this.#services.keys()) if (!revisions.has(revision)) this.#services.delete(revision);
     for (const revision of revisions) if (!this.#services.has(revision)) void this.#load(revision);
-    const { service, onState } = this.#options;
-    const urls = instances.flatMap((one) => urlsOf(one, this.#services.get(one.revision) ?? [], service));
-    const pending = instances.filter(({ revision }) => this.#services.get(revision) === undefined).flatMap(addressesOf);
-    onState({ urls: urls.map(encodeUrl), instances, pending, isLoading: this.#loading.size > 0 });
+    this.#options.onState({ ...this.#findProviders(), instances, isLoading: this.#loading.size > 0 });
+  }
+
+  #findProviders(): Pick<ApplicationState, "urls" | "pending"> {
+    const before = this.#lastUrls;
+    this.#lastUrls = new Map();
+    const urls: string[][] = [];
+    const pending: string[][] = [];
+    for (const instance of this.#instances) {
+      const address = `${instance.host}:${instance.port}`;
+      const services = this.#services.get(instance.revision);
+      const last =
+        services === undefined ? (before.get(address) ?? []) : urlsOf(instance, services, this.#options.service);
+      this.#lastUrls.set(address, last);
+      // The metadata may name ports that the instance does not.
+      if (services === undefined)
+        pending.push([...addressesOf(instance), ...last.map(({ host, port }) => `${host}:${port}`)]);
+      else urls.push(last.map(encodeUrl));
+    }
+    return { urls: urls.flat(), pending: pending.flat() };
   }
 
   async #load(revision: string): Promise<void> {

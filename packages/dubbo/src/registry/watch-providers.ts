@@ -1,14 +1,18 @@
 import { setMaxListeners } from "node:events";
+import { getOrInsert } from "@pipit/core/internal";
 import { RegistryRefusal, type WatchListener } from "@pipit/registry/driver";
 import { Removals } from "@pipit/registry/internal";
 import { applicationsIn } from "./application-instance.ts";
 import { ApplicationProviders, type ApplicationState } from "./application-providers.ts";
-import { DisabledProviders } from "./disabled-providers.ts";
+import { DisabledProviders, type EnabledAddresses } from "./disabled-providers.ts";
 import type { MetadataReader } from "./metadata-reader.ts";
 import type { Override } from "./override.ts";
 import { ProviderList } from "./provider-list.ts";
 import type { ServiceSettings } from "./provider-options.ts";
 import type { ProviderStore, StoreWatch } from "./provider-store.ts";
+
+/** Outlasts a connection, since a registry watches again with the same listener. */
+const enabledByListener = new WeakMap<WatchListener, EnabledAddresses>();
 
 /** Options of {@link watchProviders}. */
 export interface WatchProvidersOptions {
@@ -66,7 +70,8 @@ function followSources(
   /** The sources that have not loaded. */
   const waiting = new Set(["providers", "configurators", "mapping"]);
   let isRefused = false;
-  const [disabled, removals] = store.hidesDisabled ? [new DisabledProviders(), new Removals()] : [];
+  const lastEnabled = getOrInsert(enabledByListener, listener, (): EnabledAddresses => new Map());
+  const [disabled, removals] = store.hidesDisabled ? [new DisabledProviders(lastEnabled), new Removals()] : [];
   const consumer = { ...settings, overrides: [] };
   const list = new ProviderList(service, consumer, {
     onIgnored: watch.onIgnored,
