@@ -1,29 +1,34 @@
 // `npm test` lets turbo run the `test` script of every workspace, and adds up their counts.
 // `npm test -- PATH… [--name PATTERN] [--repeat N]` runs the test files whose path contains one of PATH, without turbo's
 // cache; N times, to find flaky tests. Files named `*.long.test.ts` run only if a PATH contains `.long`.
+// `--task test:long` does either for the files of another of turbo's test tasks.
 import { parseArgs, stripVTControlCharacters } from "node:util";
 import { run } from "../tooling/run.ts";
 import { runTests } from "./support/run-tests.ts";
-import { testFiles } from "./support/test-files.ts";
+import { filesOfTask, testFiles } from "./support/test-files.ts";
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
-  options: { name: { type: "string" }, repeat: { type: "string", default: "1" } },
+  options: { name: { type: "string" }, repeat: { type: "string", default: "1" }, task: { type: "string" } },
 });
-const ok = process.argv.length > 2 ? await runSelected() : await runAll();
+const isSelection = positionals.length > 0 || values.name !== undefined || values.repeat !== "1";
+const ok = isSelection ? await runSelected() : await runAll(values.task ?? "test");
 if (!ok) process.exitCode = 1;
 
 async function runSelected(): Promise<boolean> {
-  const files = testFiles(positionals);
+  const files = values.task === undefined ? testFiles(positionals) : filesOfTask(values.task, positionals);
   if (files.length > 0) return runTests(files, { name: values.name, repeat: Number(values.repeat) });
   console.error(`No test file has ${positionals.map((part) => `"${part}"`).join(" or ")} in its path`);
   return false;
 }
 
-async function runAll(): Promise<boolean> {
-  // Each task already runs its files on all cores. A second task fills the gaps.
-  const flags = ["--continue", "--concurrency=2", "--log-order=stream", "--log-prefix=task"];
-  const result = await run("turbo", ["run", "test", "test:scripts", ...flags], { show: true });
+async function runAll(task: string): Promise<boolean> {
+  // Each task already runs its files on all cores. A second task fills the gaps, but would starve the long tests' clusters.
+  const tasks = task === "test" ? [task, "test:scripts", "--concurrency=2"] : [task, "--concurrency=1"];
+  const flags = ["--continue", "--log-order=stream", "--log-prefix=task"];
+  // Part of each task's hash: a result from one version of Node says nothing about another.
+  const env = { PIPIT_TEST_RUNTIME: `${process.version} ${process.platform}` };
+  const result = await run("turbo", ["run", ...tasks, ...flags], { env, show: true });
   const lines = stripVTControlCharacters(result.output).replaceAll(/^\S+: /gm, "");
   const totals = new Map<string, number>();
   for (const [, what = "", count] of lines.matchAll(/^# ([a-z]+) (\d+)$/gm)) {
@@ -31,7 +36,8 @@ async function runAll(): Promise<boolean> {
   }
   for (const line of lines.match(/^(SKIPPED|not ok) .*/gm) ?? []) console.log(line);
   for (const [what, count] of totals) console.log(`# ${what} ${count}`);
-  const [ran, found] = [totals.get("files"), testFiles().length];
-  if (ran !== found) console.log(`not ok: ${ran} of ${found} test files ran. Does every workspace have a test script?`);
+  const [ran, found] = [totals.get("files"), filesOfTask(task).length];
+  if (ran !== found)
+    console.log(`not ok: ${ran} of ${found} test files ran. Does every workspace have a ${task} script?`);
   return result.ok && ran === found;
 }

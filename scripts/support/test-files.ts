@@ -20,3 +20,16 @@ export function testFiles(
     .filter((path) => !path.includes("/extended/") || parts.some((part) => part.includes("/extended")))
     .filter((path) => parts.length === 0 || parts.some((part) => path.includes(part)));
 }
+
+/** Turbo's test tasks. Each is a script of the workspaces that have such tests. */
+export const testTasks: readonly string[] = ["test", "test:long", "test:long:extended"];
+
+/** The files of one of {@link testTasks}, or those of them with one of `parts` in their path. */
+export function filesOfTask(task: string, parts: readonly string[] = []): string[] {
+  return testFiles(parts, true).filter((path) => taskOf(path) === task);
+}
+
+function taskOf(path: string): string {
+  if (path.includes(".long.extended.")) return "test:long:extended";
+  return path.includes(".long.") ? "test:long" : "test";
+}

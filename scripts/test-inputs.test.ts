@@ -1,0 +1,65 @@
+// Turbo skips a test task whose inputs have not changed. A file that is missing from the inputs could break a test unnoticed.
+import assert from "node:assert/strict";
+import { posix } from "node:path";
+import { test } from "node:test";
+import { root } from "../tooling/repository.ts";
+import { run } from "../tooling/run.ts";
+import { filesUsed } from "./support/files-used.ts";
+import { filesOfTask, testTasks } from "./support/test-files.ts";
+
+interface Task {
+  readonly taskId: string;
+  readonly task: string;
+  readonly command: string;
+  readonly directory: string;
+  readonly inputs: Readonly<Record<string, string>>;
+  readonly dependencies: readonly string[];
+}
+
+const { ok, output } = await run("turbo", ["run", ...testTasks, "--dry=json"], { cwd: root });
+assert.ok(ok, output);
+const plan: Task[] = JSON.parse(output.slice(output.indexOf("{"), output.lastIndexOf("}") + 1)).tasks;
+const folderOf = (task: Task) => `${task.directory.replaceAll("\\", "/")}/`;
+
+/** The files in a task's hash: its own inputs, and those of the tasks that it depends on. */
+function inputsOf(start: Task) {
+  const reached = new Set([start]);
+  for (const { dependencies } of reached) {
+    for (const task of plan) if (dependencies.includes(task.taskId)) reached.add(task);
+  }
+  return new Set(
+    [...reached].flatMap((task) => Object.keys(task.inputs).map((path) => posix.join(folderOf(task), path))),
+  );
+}
+
+const tasks = plan
+  .filter(({ task }) => testTasks.includes(task))
+  .map((task) => ({ ...task, files: filesOfTask(task.task, [folderOf(task)]) }))
+  .filter(({ files }) => files.length > 0)
+  .map((task) => ({ ...task, hashed: inputsOf(task) }));
+const rerunBy = (path: string) => tasks.filter(({ hashed }) => hashed.has(path)).map(({ taskId }) => taskId);
+
+for (const { taskId, command, files, hashed } of tasks) {
+  test(`${taskId} has a script, and its tests use only files among its inputs`, () => {
+    assert.match(command, /scripts\/test\.ts/);
+    const missing = [...filesUsed(["scripts/test.ts", ...files])].filter(([path]) => !hashed.has(path));
+    assert.equal(
+      missing.length,
+      0,
+      `Add to the task's inputs in turbo.json:\n${missing.map(([path, user]) => `${path}, used by ${user}`).join("\n")}`,
+    );
+  });
+}
+
+test("the check follows imports across packages, and finds files that a test reads", () => {
+  const used = filesUsed(["packages/protocol/test/wire-session.test.ts"]);
+  assert.ok(used.has("packages/codec/src/kinds/optional.ts"));
+  assert.ok(used.has("docs/wire-protocol.md"));
+});
+
+test("a test file, a benchmark or a page of the manual does not rerun unrelated tests", () => {
+  assert.deepEqual(rerunBy("packages/codec/test/vectors.test.ts"), ["@pipit/codec#test"]);
+  assert.deepEqual(rerunBy("packages/codec/test/declarations.long.test.ts"), ["@pipit/codec#test:long"]);
+  assert.deepEqual(rerunBy("scripts/bench.ts"), []);
+  assert.deepEqual(rerunBy("docs/glossary.md"), ["@pipit/cli#test"]);
+});
