@@ -44,18 +44,18 @@ const aPing = frame(FrameType.ping, 0, 0, Buffer.alloc(8));
 
 const abuses: readonly Abuse[] = [
   {
-    name: "a header block in more frames than 8",
+    name: "a header block in more frames than 16",
     send(stranger) {
       stranger.send(frame(FrameType.headers, Flag.endStream, 1, Buffer.of(0x82)));
-      for (let i = 0; i < 8; i++) stranger.send(frame(FrameType.continuation, 0, 1, Buffer.of(0x86)));
+      for (let i = 0; i < 16; i++) stranger.send(frame(FrameType.continuation, 0, 1, Buffer.of(0x86)));
     },
     code: enhanceYourCalm,
   },
   {
-    name: "a header block of more than 32 KiB",
+    name: "a header block of more than 128 KiB",
     send(stranger) {
       stranger.send(frame(FrameType.headers, Flag.endStream, 1, Buffer.alloc(16_384, 0x82)));
-      for (let i = 0; i < 2; i++) stranger.send(frame(FrameType.continuation, 0, 1, Buffer.alloc(16_384, 0x82)));
+      for (let i = 0; i < 8; i++) stranger.send(frame(FrameType.continuation, 0, 1, Buffer.alloc(16_384, 0x82)));
     },
     code: enhanceYourCalm,
   },
@@ -218,7 +218,7 @@ const abuses: readonly Abuse[] = [
     },
   },
   {
-    name: "responses that are held by a closed window",
+    name: "responses that are held by a closed connection window",
     limits: { maxUnsentBytes: 100_000 },
     serve: ({ session, stream }) => {
       session.sender.sendHeaders(stream, new HeaderBlock([":status", "200"]), [], false);
@@ -228,7 +228,6 @@ const abuses: readonly Abuse[] = [
       session.sender.endData(stream, start, true);
     },
     async send(stranger, { clock, requests }) {
-      stranger.send(frame(FrameType.settings, 0, 0, Buffer.of(0, Setting.initialWindowSize, 0, 0, 0, 0)));
       for (let i = 0; i < 10; i++) stranger.send(stranger.request(2 * i + 1));
       await clock.advance(100);
       // The gRPC layer delays the calls: see flow-control.long.test.ts.

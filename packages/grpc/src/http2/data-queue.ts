@@ -30,8 +30,10 @@ export class DataQueue {
   maxFrameBytes: number = defaultMaxFrameBytes;
   /** Total bytes of DATA that wait in the queue to be sent. */
   heldBytes = 0;
-  /** The part of {@link heldBytes} that belongs to streams whose reader may pause. */
-  pausableBytes = 0;
+  /** The part of {@link heldBytes} that belongs to single replies, and not to streams whose reader may pause. */
+  replyBytes = 0;
+  /** The part of {@link replyBytes} whose stream window is open, so that it waits for the connection. */
+  creditedReplyBytes = 0;
   /** Total number of DATA frames dequeued for sending so far. */
   takenFrames = 0;
   /** Streams with an open stream window whose next message is long, in sending order. */
@@ -53,7 +55,7 @@ export class DataQueue {
   /** Queues at least one byte for a stream. The queue takes ownership of `data`, and of the buffer that it views. */
   add(stream: Http2Stream, data: Uint8Array, buffer?: Writer): void {
     if (buffer !== undefined) buffers.set(data, buffer);
-    const unsent = (stream.unsent ??= { parts: [], offset: 0, bytes: 0, end: undefined });
+    const unsent = (stream.unsent ??= { parts: [], offset: 0, bytes: 0, creditedBytes: 0, end: undefined });
     unsent.parts.push(data);
     unsent.bytes += data.length;
     this.#hold(stream, data.length);
@@ -62,7 +64,9 @@ export class DataQueue {
 
   /** Updates whether a stream's queued DATA is eligible for sending. Call when its send window has changed. */
   onWindow(stream: Http2Stream): void {
-    const message = stream.unsent?.parts[0];
+    const { unsent } = stream;
+    if (unsent !== undefined && !stream.isPausable) this.#setCredited(unsent, stream.sendWindow > 0 ? unsent.bytes : 0);
+    const message = unsent?.parts[0];
     // SETTINGS can shrink a window.
     if (message === undefined || stream.sendWindow <= 0) this.#unschedule(stream);
     else (message.length > maxShortBytes ? this.#long : this.#short).add(stream);
@@ -72,6 +76,7 @@ export class DataQueue {
   drop(stream: Http2Stream): void {
     if (stream.unsent === undefined) return;
     this.#hold(stream, -stream.unsent.bytes);
+    this.#setCredited(stream.unsent, 0);
     stream.unsent = undefined;
     this.#unschedule(stream);
   }
@@ -115,7 +120,12 @@ export class DataQueue {
 
   #hold(stream: Http2Stream, bytes: number): void {
     this.heldBytes += bytes;
-    if (stream.isPausable) this.pausableBytes += bytes;
+    if (!stream.isPausable) this.replyBytes += bytes;
+  }
+
+  #setCredited(unsent: Unsent, bytes: number): void {
+    this.creditedReplyBytes += bytes - unsent.creditedBytes;
+    unsent.creditedBytes = bytes;
   }
 
   #count(stream: Http2Stream, unsent: Unsent, size: number): void {
@@ -128,7 +138,10 @@ export class DataQueue {
       unsent.parts.shift();
       unsent.offset = 0;
     }
-    if (unsent.bytes === 0) stream.unsent = undefined;
+    if (unsent.bytes === 0) {
+      this.#setCredited(unsent, 0);
+      stream.unsent = undefined;
+    }
     this.takenFrames++;
   }
 }

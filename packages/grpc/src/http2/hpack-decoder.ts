@@ -22,6 +22,12 @@ const maxTableBytes = 4096;
 /** A header list that exceeds the limit by this factor is a connection error, and is not decoded further. */
 const fatalSizeFactor = 4;
 
+/**
+ * Request headers of up to this many bytes are never a connection error. Proxies ignore the announced limit, and send
+ * the requests of all their clients on one connection.
+ */
+const toleratedRequestBytes = 128 * 1024;
+
 /** Bytes that a client accepts for the status of a response (code, message and details), on top of its list limit. */
 export const maxStatusBytes: number = 192 * 1024;
 
@@ -96,7 +102,7 @@ export class HpackDecoder implements TextObserver {
    * servers put stack traces and whole requests into error messages.
    */
   get maxBlockBytes(): number {
-    return this.#isClient ? 4 * 1024 * 1024 : 2 * this.#maxListBytes;
+    return this.#isClient ? 4 * 1024 * 1024 : Math.max(2 * this.#maxListBytes, toleratedRequestBytes);
   }
 
   /**
@@ -149,8 +155,9 @@ export class HpackDecoder implements TextObserver {
   #read<T>(bytes: Uint8Array, start: number, end: number, interpret: Interpret<T>): T {
     const fields: string[] = [];
     let listBytes = 0;
-    // For a client, only a list that is much larger than its block, an HPACK bomb, is fatal.
-    const fatalBytes = this.#maxListBytes * fatalSizeFactor + (this.#isClient ? 2 * (end - start) : 0);
+    let textBytes = 0;
+    // Only a list that is much larger than its block, an HPACK bomb, is fatal.
+    const fatalBytes = this.#maxListBytes * fatalSizeFactor + 2 * (end - start);
     let metadataRoom = this.#maxListBytes;
     let statusRoom = maxStatusBytes;
     let isTruncated = false;
@@ -171,7 +178,9 @@ export class HpackDecoder implements TextObserver {
       if (index === forbiddenIndex) this.isPlain = false;
       if (isAdded) this.#add(name, value);
       listBytes += name.length + value.length + fieldOverheadBytes;
-      if (listBytes > fatalBytes) {
+      // A proxy may split one `cookie` header into a field per cookie (RFC 9113, section 8.2.3).
+      textBytes += value.length + (name === "cookie" ? 1 : name.length);
+      if (listBytes > fatalBytes && (this.#isClient || textBytes > toleratedRequestBytes)) {
         throw new Http2Fault(ErrorCode.enhanceYourCalm, `Header list too large: at least ${listBytes} bytes`);
       }
       const isStatus = this.#isClient && statusNames.has(name);

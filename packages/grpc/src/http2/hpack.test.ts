@@ -132,7 +132,7 @@ test("a list above the limit is cut, and one far above it is refused", () => {
   const bomb = (count: number): Buffer => Buffer.alloc(count, 0xbe);
   const isCut = decoder.decode(bomb(5), 0, 5, (fields, cut) => ({ count: fields.length / 2, cut }));
   assert.deepEqual(isCut, { count: 3, cut: true });
-  assert.throws(() => decode(decoder, bomb(100)), { code: 11 });
+  assert.throws(() => decode(decoder, bomb(131)), { code: 11 });
 });
 
 test("what the encoder writes, the decoder reads, whatever the peer's table and its changes", () => {

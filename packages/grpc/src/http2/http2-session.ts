@@ -287,9 +287,14 @@ export abstract class Http2Session implements FrameSink, StallTarget, SenderHost
     if (!stream.closed && !stream.localEnded) this.onHalfEnded(stream);
   }
 
-  /** Handles a stream error: sends RST_STREAM and notifies the handler. */
+  /** Handles a stream error of the peer. */
   protected failStream(stream: Http2Stream, code: number, reason: string): void {
     this.flood.countControl(this.receivedAtMs);
+    this.abort(stream, code, reason);
+  }
+
+  /** Resets an open stream with RST_STREAM, and notifies its handler. */
+  abort(stream: Http2Stream, code: number, reason: string): void {
     this.sender.writeReset(stream.id, code);
     this.#abandon(stream, code, reason);
   }

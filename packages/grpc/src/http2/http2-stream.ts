@@ -38,6 +38,8 @@ export interface Unsent {
   /** Number of bytes of the first queued buffer, `parts[0]`, that have already been sent. */
   offset: number;
   bytes: number;
+  /** The part of the queue's `creditedReplyBytes` that this stream accounts for. */
+  creditedBytes: number;
   end: BodyEnd | undefined;
 }
 

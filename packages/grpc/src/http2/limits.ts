@@ -16,13 +16,14 @@ export interface Http2Limits {
   /** Largest frame accepted, in bytes (at least 16 KiB). A larger frame closes the connection. Default 1 MiB. */
   readonly maxFrameBytes: number;
   /**
-   * Maximum size of received headers, in bytes, counting 32 extra per field. Longer lists are truncated; a request
-   * with four times the limit closes the connection. Default 16 KiB.
+   * Maximum size of received headers, in bytes, counting 32 extra per field. Longer lists are truncated. A request's
+   * header block closes the connection above 128 KiB, or twice the limit if that is more. Default 16 KiB.
    */
   readonly maxHeaderListBytes: number;
   /**
    * Maximum bytes of DATA blocked by flow control or by a peer that does not read. Above the limit, a server
-   * delays new calls, and closes the connection after 30 s without progress. Default 16 MiB.
+   * delays new calls, and closes the connection after 30 s without progress. Streams that have used up their own
+   * window may hold eight times as much. Default 16 MiB.
    */
   readonly maxUnsentBytes: number;
   /**

@@ -13,6 +13,7 @@ import type { Http2Host, Http2SessionOptions } from "./http2-session.ts";
 import type { Http2Stream } from "./http2-stream.ts";
 import { acknowledgeKeepalive, keepalivePayload } from "./keepalive-ping.ts";
 import { Http2ServerSession, type RequestAcceptor } from "./server-session.ts";
+import { StalledReplies } from "./stalled-replies.ts";
 
 /** The payload of the pings that follow the first GOAWAY. Their acks show that the client has read the GOAWAY. */
 const drainPing = new TextEncoder().encode("draining");
@@ -37,6 +38,8 @@ export abstract class Http2ServerConnection
    * clients built on nghttp2, such as Node's, acknowledge a ping before they send their queued requests.
    */
   #drainAcks = 0;
+  /** Created on first use, to keep the memory of idle connections low. */
+  #stalledReplies: StalledReplies | undefined = undefined;
 
   constructor(stream: ByteStream, options: ServeOptions, http2: Omit<Http2SessionOptions, "host">) {
     super(stream, options);
@@ -128,10 +131,13 @@ export abstract class Http2ServerConnection
   }
 
   protected flush(): void {
-    this.session.sender.flush();
+    const { session } = this;
+    session.sender.flush();
+    if (session.hasExcessReplies) (this.#stalledReplies ??= new StalledReplies(session, this.options.clock)).start();
   }
 
   protected endCalls(reason: RpcError): void {
+    this.#stalledReplies?.stop();
     this.session.end(this.fault?.code ?? ErrorCode.cancel, reason.message);
   }
 

@@ -10,6 +10,9 @@ const resetsPerSecond = 100;
 /** Maximum remembered ids of streams that the server closed first. Late frames on them, or older ids, are ignored. */
 const maxClosedEarly = 1024;
 
+/** How many times `maxUnsentBytes` may wait for the readers of individual streams. */
+const unreadFactor = 8;
+
 /** Receives the requests of a connection. */
 export interface RequestAcceptor {
   /**
@@ -59,10 +62,29 @@ export class Http2ServerSession extends Http2Session {
     return this.#busyCount;
   }
 
-  /** Whether the unsent DATA exceeds `maxUnsentBytes`. Message streams do not count, since readers may pause. */
+  /** The most DATA, in bytes, that may wait for slow or paused readers before new calls are affected. */
+  get maxUnreadBytes(): number {
+    return this.limits.maxUnsentBytes * unreadFactor;
+  }
+
+  /**
+   * Whether so many single replies are unsent that new calls must wait. Replies without stream credit have the larger
+   * allowance: behind a proxy, they wait for one slow caller, and not for the connection.
+   */
+  get isBackedUp(): boolean {
+    const { replyBytes, creditedReplyBytes } = this.sender.queue;
+    return creditedReplyBytes > this.limits.maxUnsentBytes || replyBytes > this.maxUnreadBytes;
+  }
+
+  /** Whether the allowance for slow readers is exceeded, and single replies have a large part in that. */
+  get hasExcessReplies(): boolean {
+    const { heldBytes, replyBytes } = this.sender.queue;
+    return heldBytes > this.maxUnreadBytes && replyBytes > this.limits.maxUnsentBytes;
+  }
+
+  /** Whether too many replies are unsent, and some of them wait for the connection itself. */
   override get unfinished(): boolean {
-    const { heldBytes, pausableBytes } = this.sender.queue;
-    return heldBytes - pausableBytes > this.limits.maxUnsentBytes;
+    return this.sender.queue.creditedReplyBytes > (this.hasExcessReplies ? 0 : this.limits.maxUnsentBytes);
   }
 
   override receive(chunk: Uint8Array, nowMs: number): void {

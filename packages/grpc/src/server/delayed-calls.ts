@@ -4,12 +4,6 @@ import { startPeerTimeout } from "@pipit/core/internal";
 import type { Http2Stream } from "../http2/http2-stream.ts";
 import type { Http2ServerSession } from "../http2/server-session.ts";
 
-/**
- * New calls with a response stream wait while unsent DATA, even for paused readers, exceeds `maxUnsentBytes` × this.
- * Since readers may stay paused, these calls are refused after a while.
- */
-const pausedFactor = 8;
-
 /** The payload of the ping that starts a check for paused readers. */
 const checkPing = new TextEncoder().encode("readers?");
 
@@ -57,7 +51,7 @@ export class DelayedCalls {
   resume(): void {
     if (this.#calls === undefined) return;
     for (const call of this.#calls) {
-      if (this.#session.unfinished) return;
+      if (this.#session.isBackedUp) return;
       if (this.#mustWait(call.method)) continue;
       this.delete(call);
       call.resume();
@@ -99,7 +93,7 @@ export class DelayedCalls {
     this.#isAcknowledged = false;
     const calls = Array.from(this.#calls ?? []).filter((call) => streamsOutput(call.method));
     if (calls.length === 0) return;
-    if (hasAnyEnded || pausedBytes <= this.#maxUnsentBytes * pausedFactor) return this.#startCheck();
+    if (hasAnyEnded || pausedBytes <= this.#session.maxUnreadBytes) return this.#startCheck();
     const text = "Too many replies wait for paused readers on this connection (limits.maxUnsentBytes of the server)";
     for (const call of calls) call.refuse?.(new RpcError("resource_exhausted", text));
   }
@@ -107,6 +101,6 @@ export class DelayedCalls {
   #mustWait(method: Method): boolean {
     const { heldBytes } = this.#session.sender.queue;
     if (heldBytes <= this.#maxUnsentBytes || method.kind === "oneway") return false;
-    return this.#session.unfinished || (streamsOutput(method) && heldBytes > this.#maxUnsentBytes * pausedFactor);
+    return this.#session.isBackedUp || (streamsOutput(method) && heldBytes > this.#session.maxUnreadBytes);
   }
 }
