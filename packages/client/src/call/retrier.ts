@@ -64,6 +64,7 @@ export class Retrier {
     const route = isPinned ? dispatcher.route : dispatcher.chooseRoute(isRejected ? this.#tried : undefined);
     const instance = dispatcher.connection?.server;
     const untried = plan.endpointId === undefined && route.hasUntried(this.#tried, plan.method);
+    if (untried && !isPinned) dispatcher.retries.allowFailover();
     const unreachable = !wasReached(dispatcher.connection);
     const verdict = judgeRetry({
       failure,

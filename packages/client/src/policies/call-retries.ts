@@ -28,6 +28,8 @@ export class CallRetries {
   #lacksShare = false;
   /** Whether a server has spent retries of this call on its nested calls. */
   #serverHasRetried = false;
+  /** The retries that a passed-on error has suspended. Only {@link allowFailover} gives them back. */
+  #suspended = 0;
 
   constructor(left: number) {
     this.left = left;
@@ -43,6 +45,12 @@ export class CallRetries {
 
   returnTo(parent: ParentRetries): void {
     if (!this.#lacksShare) parent.left += this.left;
+  }
+
+  /** Gives back the suspended retries, for an endpoint that was not tried yet: its own dependency may work. */
+  allowFailover(): void {
+    this.left += this.#suspended;
+    this.#suspended = 0;
   }
 
   spend(): void {
@@ -71,7 +79,10 @@ export class CallRetries {
    */
   endAttempt(forServer: number, returned: number | undefined, isPassedOn: boolean): void {
     // Without a share, a deeper call has used a retry of its own. If each caller above did too, retries would multiply.
-    if (isPassedOn && forServer === 0 && (this.#lacksShare || this.#serverHasRetried)) this.left = 0;
+    if (isPassedOn && forServer === 0 && (this.#lacksShare || this.#serverHasRetried)) {
+      if (!this.#lacksShare) this.#suspended += this.left;
+      this.left = 0;
+    }
     const unused = Math.max(0, Math.min(returned ?? Infinity, forServer));
     if (unused < forServer) this.#serverHasRetried = true;
     this.left += unused;

@@ -34,7 +34,33 @@ export const nestedRetryGuarantee: Guarantee = (it) => {
       assert.equal(error.code, "unavailable");
       assert.ok(ran.length >= 2 && ran.length <= 8, `${ran.length} attempts`);
     });
+
+    it(`a safe call reaches the third instance if two others ${way} the error of their dependency`, async (world) => {
+      const asked: string[] = [];
+      const leaf = await replica(world, "leaf", [], down);
+      const { safe } = world.client(leaf, { retry }).service(Probe);
+      const answer = () =>
+        asked.length === 3 ? request : safe(request).catch((error) => Promise.reject(passOn(error)));
+      const instances: string[] = [];
+      for (const name of ["a", "b", "c"]) instances.push(await replica(world, name, asked, answer));
+      assert.deepEqual(await world.run(world.client(instances, { retry }).service(Probe).safe(request)), request);
+      assert.equal(new Set(asked.map((attempt) => attempt[0])).size, 3);
+    });
   }
+
+  it("the last of five services gets at most eight attempts if each of the others has four instances", {
+    needs: ["nested failures"],
+  }, async (world) => {
+    const ran: string[] = [];
+    let instances = [await replica(world, "leaf", ran, down)];
+    for (let level = 0; level < 4; level++) {
+      const { safe } = world.client(instances, { retry }).service(Probe);
+      instances = [];
+      while (instances.length < 4) instances.push(await replica(world, "", [], () => safe(request)));
+    }
+    await world.run(failure(world.client(instances, { retry }).service(Probe).safe(request)));
+    assert.ok(ran.length >= 2 && ran.length <= 8, `${ran.length} attempts`);
+  });
 
   it("each parallel nested call may retry once, within the service's budget, if it may repeat at all", async (world) => {
     const ran: string[] = [];
