@@ -17,7 +17,7 @@ export interface ValidationIssue {
 export const maxIssuesInMessage = 8;
 /** Longer messages are truncated, since a validator may quote the value. */
 const maxMessageLength = 200;
-/** Leaves room for the error's message in gRPC's trailers, which many clients limit to 8 KiB. */
+/** The size of the detail. A gRPC server shortens it further, to the room that the error's other headers leave. */
 const maxDetailBytes = 2560;
 /** Connect sends errors in the body, which has room for the issues of a large form. */
 const maxConnectDetailBytes = 8192;
@@ -64,24 +64,34 @@ export function badRequestOf(detail: ErrorDetail | undefined): BadRequest | unde
 }
 
 /**
- * Encodes the issues of a request, in their order, as an error detail of bounded size. If they do not all fit, further
- * issues of a field give way to the first issue of another field.
+ * Encodes the issues of a request as an error detail of bounded size.
  *
  * @param protocol the name of the call's protocol, which decides the size
  */
 export function issuesDetail(issues: readonly StandardIssue[], protocol?: string): ErrorDetail {
+  const violations = issues.slice(0, maxViolations).map((issue) => {
+    const message = messageOf(issue.message);
+    const description = message.length > maxMessageLength ? `${message.slice(0, maxMessageLength)}…` : message;
+    return { field: issuePath(issue).replace(/^\$\.?/, ""), description };
+  });
+  return badRequestDetail(violations, protocol === "connect" ? maxConnectDetailBytes : maxDetailBytes);
+}
+
+/**
+ * Encodes field violations, in their order, in at most `maxBytes`. If they do not all fit, further violations of a
+ * field give way to the first violation of another field.
+ */
+export function badRequestDetail(fieldViolations: BadRequest["fieldViolations"], maxBytes: number): ErrorDetail {
   const fields = new Set<string>();
-  const violations = issues.slice(0, maxViolations).map((issue, index) => {
-    const field = issuePath(issue).replace(/^\$\.?/, "");
+  const violations = fieldViolations.map(({ field, description }, index) => {
     const isFurther = fields.has(field) && index >= maxIssuesInMessage;
     fields.add(field);
-    return { field, message: messageOf(issue.message), index, isFurther };
+    return { field, description, index, isFurther };
   });
   violations.sort((a, b) => Number(a.isFurther) - Number(b.isFurther));
-  let bytesLeft = protocol === "connect" ? maxConnectDetailBytes : maxDetailBytes;
+  let bytesLeft = maxBytes;
   const encodedByIndex: Uint8Array[] = [];
-  for (const { field, message, index } of violations) {
-    const description = message.length > maxMessageLength ? `${message.slice(0, maxMessageLength)}…` : message;
+  for (const { field, description, index } of violations) {
     if (field.length + description.length > bytesLeft) continue;
     const violation = writeField(1, concatBytes(writeText(1, field), writeText(2, description)));
     if (violation.length > bytesLeft) continue;

@@ -5,6 +5,7 @@ import { errorNameField, listBytesOf } from "../calls/call-fields.ts";
 import type { MethodFormat } from "../formats/formats.ts";
 import { cutMessage, maxTextBytes, statusToFields } from "../rules/status.ts";
 import { encodeStatusDetails, receivedStatus, typeOf } from "../rules/status-details.ts";
+import { shortenedValidationStatus } from "./validation-status.ts";
 
 /** Encoded details up to this size, in bytes, are sent whatever the client's limit. */
 const smallDetailsBytes = 3000;
@@ -32,6 +33,8 @@ export function errorTrailers(
   const given = trailers?.get("grpc-status-details-bin");
   const received = isForwarded && error.details !== undefined ? receivedStatus.get(error.details) : undefined;
   const details = received ?? encodeDetails(error, format) ?? (typeof given === "string" ? undefined : given);
+  const shortened = shortenedValidationStatus(error, details, others);
+  if (shortened !== undefined) return [...shortened, ...others];
   const left = room - Math.ceil(((details?.length ?? 0) * 4) / 3);
   if (details === undefined || details.length <= smallDetailsBytes || left >= maxTextBytes) {
     return [...statusToFields(code, message, details, Math.max(maxTextBytes, isForwarded ? left : 0)), ...others];
