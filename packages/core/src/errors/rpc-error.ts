@@ -48,6 +48,8 @@ export interface RpcErrorOptions {
     | "credentials"
     | "closed client"
     | undefined;
+  /** @internal The entries of `metadata` that are the headers of a proxy's error page. A server does not send them. */
+  readonly proxyHeaders?: Metadata | undefined;
 }
 
 /** The optional properties of an `RpcError`. Each is set only if it has a value, since loggers print them all. */
@@ -106,6 +108,8 @@ export class RpcError<Name extends string | undefined = string | undefined, Data
   declare readonly retryAfterMs: number | undefined;
   /** @internal Not enumerable, since it concerns only the client's retries and circuit breaker. */
   declare readonly raisedBy?: RpcErrorOptions["raisedBy"];
+  /** @internal Not enumerable, since it only repeats `metadata`. */
+  declare readonly proxyHeaders?: Metadata | undefined;
 
   constructor(code: Code, message: string, options: RpcErrorOptions = {}) {
     super(message, options.cause === undefined ? undefined : { cause: options.cause });
@@ -114,6 +118,8 @@ export class RpcError<Name extends string | undefined = string | undefined, Data
     const known = this as { -readonly [N in (typeof optionalNames)[number]]?: unknown };
     for (const name of optionalNames) if (options[name] !== undefined) known[name] = options[name];
     if (options.raisedBy !== undefined) Object.defineProperty(this, "raisedBy", { value: options.raisedBy });
+    if (options.proxyHeaders !== undefined)
+      Object.defineProperty(this, "proxyHeaders", { value: options.proxyHeaders });
     Object.defineProperty(this, brand, { value: true });
   }
 
@@ -140,7 +146,8 @@ export class RpcError<Name extends string | undefined = string | undefined, Data
 
   /**
    * Copies the error with a new message and more properties. Those missing from `options` are kept, except the
-   * `details` and `serverMessage` of a nested call, which may be confidential.
+   * `details` and `serverMessage` of a nested call, which may be confidential. The headers of a proxy's error page stay
+   * in `metadata`, but a server sends them only if `options.metadata` has them.
    */
   static with(error: RpcError, message: string, options: RpcErrorOptions): RpcError {
     const copy = new RpcError(error.code, message, Object.assign({}, options, kept(error, options)));
@@ -183,6 +190,7 @@ function kept(error: RpcError, options: RpcErrorOptions): RpcErrorOptions {
     error: options.error ?? error.error,
     data: options.data ?? error.data,
     metadata: options.metadata ?? error.metadata,
+    proxyHeaders: options.metadata ? undefined : error.proxyHeaders,
     handled: options.handled ?? error.handled,
     retryAfterMs: options.retryAfterMs ?? error.retryAfterMs,
     raisedBy: options.raisedBy ?? error.raisedBy,

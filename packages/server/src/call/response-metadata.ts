@@ -1,5 +1,5 @@
 import { type IncomingCall, maxMetadataBytes, Metadata, RpcError } from "@pipit/core";
-import { isSealed } from "@pipit/core/internal";
+import { eachValue, isSealed } from "@pipit/core/internal";
 
 /** Sends the response headers of a failing call, unless they are empty, were sent already, or cannot be sent. */
 export function sendBeforeError(metadata: Metadata | undefined, incoming: IncomingCall): void {
@@ -18,8 +18,19 @@ export function trailersWith(
   trailers: Metadata | undefined,
   incoming: IncomingCall,
 ): Metadata | undefined {
-  const all = trailers && error.metadata ? new Metadata(trailers).setAll(error.metadata) : (trailers ?? error.metadata);
+  const metadata = withoutProxyHeaders(error);
+  const all = trailers && metadata ? new Metadata(trailers).setAll(metadata) : (trailers ?? metadata);
   return [all, trailers].find((each) => each !== undefined && each.byteLength <= limitOf(incoming));
+}
+
+/** An error's metadata without the headers of a backend proxy's error page, such as its cookies and upstream names. */
+function withoutProxyHeaders({ metadata, proxyHeaders }: RpcError): Metadata | undefined {
+  if (metadata === undefined || proxyHeaders === undefined) return metadata;
+  let own: Metadata | undefined;
+  for (const [name, value] of eachValue(metadata)) {
+    if (!proxyHeaders.getAll(name).includes(value)) (own ??= new Metadata()).append(name, value);
+  }
+  return own;
 }
 
 /** Returns response headers or trailers. @throws RpcError `internal` if they exceed the size limit */
