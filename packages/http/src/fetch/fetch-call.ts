@@ -33,10 +33,13 @@ import {
 } from "../rules/heartbeats.ts";
 import { metadataOf, splitTrailers } from "../rules/metadata.ts";
 import {
+  explanationOf,
   type FailedCall,
   foreignError,
   type HttpResponse,
   isConnectMediaType,
+  maxExplanationBytes,
+  mayExplainOutage,
   readErrorBody,
   type ReportedStatus,
   serverFailure,
@@ -208,6 +211,9 @@ export class FetchCall {
     if (!hasParameter(contentType, lateMetadataParameter)) this.#reportMetadata(headers);
     if (!isStream) this.#trailers = metadataOf(trailers);
     const mediaType = mediaTypeOf(contentType);
+    if (mayExplainOutage({ status, fields })) {
+      throw foreignError({ status, fields }, `HTTP status ${status}${await readExplanation(read)}`, this.#metadata);
+    }
     if (status !== 200) {
       const body = mediaType === "application/json" ? await read(maxErrorBytes + 1) : new Uint8Array();
       throw this.#statusError({ status, fields }, body, maxErrorBytes);
@@ -330,6 +336,20 @@ export class FetchCall {
     callListener(() => this.#options.onEnd?.({ metadata: this.#metadata, trailers: this.#trailers, record, error }));
     return error;
   }
+}
+
+/** How long an error waits for a proxy's explanation, in milliseconds. It normally arrives with the headers. */
+const explanationTimeoutMs = 100;
+
+/** Reads a proxy's explanation. The status has decided the error, so a body that stalls or breaks is ignored. */
+function readExplanation(read: ReadBytes): Promise<string> {
+  return new Promise((resolve) => {
+    const stopTimeout = startPeerTimeout(systemClock, explanationTimeoutMs, () => resolve(""), { background: false });
+    read(maxExplanationBytes + 1)
+      .then(explanationOf)
+      .finally(stopTimeout)
+      .then(resolve, () => resolve(""));
+  });
 }
 
 function pathOf({ service, name }: Method): string {

@@ -4,7 +4,7 @@ import { type Handled, type Metadata, RpcError, type RpcErrorOptions } from "@pi
 import { httpStatusError } from "@pipit/core/internal";
 import { codeFromName } from "./codes.ts";
 import { type ConnectStatus, errorFromJson } from "./errors.ts";
-import { parseRetryAfterMs } from "./headers.ts";
+import { mediaTypeOf, parseRetryAfterMs } from "./headers.ts";
 
 /** The status of a response, and its headers as alternating lower-case names and values. */
 export interface HttpResponse {
@@ -39,6 +39,26 @@ export interface FailedCall {
 export function foreignError({ status, fields }: HttpResponse, text: string, metadata: Metadata | undefined): RpcError {
   const retryAfterMs = parseRetryAfterMs(fieldOf(fields, "retry-after"));
   return httpStatusError(status, text + hintFor(status), { metadata, retryAfterMs });
+}
+
+/** The longest body, in bytes, that counts as a proxy's explanation. */
+export const maxExplanationBytes = 256;
+
+/**
+ * Whether the body may be a proxy's explanation of an outage, such as Envoy's "no healthy upstream". Bodies with other
+ * statuses may quote the request's token or an application's exception.
+ */
+export function mayExplainOutage({ status, fields }: HttpResponse): boolean {
+  return [429, 502, 503, 504].includes(status) && mediaTypeOf(fieldOf(fields, "content-type")) === "text/plain";
+}
+
+/**
+ * A proxy's explanation, as a suffix for the error's message; empty unless it is one short line of plain text. It must
+ * not become the error's `serverMessage`, which `RpcError.forward` sends on, since it can name internal addresses.
+ */
+export function explanationOf(body: Uint8Array): string {
+  const text = body.length > maxExplanationBytes ? "" : new TextDecoder().decode(body).trim();
+  return /^(?!<)[ -~]+$/.test(text) ? `: ${text}` : "";
 }
 
 function hintFor(status: number): string {

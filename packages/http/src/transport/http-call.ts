@@ -12,7 +12,14 @@ import {
 import { parseJson } from "../rules/errors.ts";
 import { ConnectHeader, formatTimeoutMs, isProtocolHeader, mediaTypeOf } from "../rules/headers.ts";
 import { splitTrailers } from "../rules/metadata.ts";
-import { foreignError, type HttpResponse, readErrorBody, type ReportedStatus } from "../rules/responses.ts";
+import {
+  explanationOf,
+  foreignError,
+  type HttpResponse,
+  mayExplainOutage,
+  readErrorBody,
+  type ReportedStatus,
+} from "../rules/responses.ts";
 import type { Exchange, ExchangeFailure, ExchangeHandler, HttpConnection, RequestTemplate } from "./exchange.ts";
 
 /** The most bytes that are read of a response whose status is not 200. JSON may also fill a higher receive limit. */
@@ -49,6 +56,7 @@ export abstract class HttpClientCall implements OutgoingStream, ExchangeHandler 
   /** Why a JSON error could not be read, so that only its status gives the code. */
   #unreadReason: string | undefined;
   #errorJson: object | undefined;
+  #proxyExplanation = "";
 
   /** @throws RpcError `invalid_argument` if headers cannot carry the metadata or the idempotency key */
   constructor(owner: CallOwner, call: OutgoingCall, template: RequestTemplate) {
@@ -183,13 +191,13 @@ export abstract class HttpClientCall implements OutgoingStream, ExchangeHandler 
     return wasOpen;
   }
 
-  /** The error for a response that is not in the call's protocol, such as a proxy's error page. Omits the page. */
+  /** The error for a response that is not in the call's protocol, such as a proxy's error page. */
   protected foreignResponse(protocol: string): RpcError {
     const { status, fields } = this.response;
     const type = fieldOf(fields, "content-type");
     const what = `HTTP status ${status}${type === undefined ? "" : `, ${type.slice(0, 100)}`}`;
     const reason = this.#unreadReason ?? `The response is not from a ${protocol} server`;
-    return foreignError(this.response, `${reason}: ${what}`, responseMetadata(fields));
+    return foreignError(this.response, `${reason}: ${what}${this.#proxyExplanation}`, responseMetadata(fields));
   }
 
   get #maxBytes(): number {
@@ -218,6 +226,8 @@ export abstract class HttpClientCall implements OutgoingStream, ExchangeHandler 
     try {
       const isOk = this.response.status === 200;
       if (!isOk && this.#isJson) this.#parseError(body);
+      else if (!isOk && !(body instanceof RpcError) && mayExplainOutage(this.response))
+        this.#proxyExplanation = explanationOf(body);
       if (!(body instanceof RpcError)) this.onBody(body);
       else if (isOk) this.fail(body, "yes");
       else this.onBody(new Uint8Array(0));
