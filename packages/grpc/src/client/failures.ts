@@ -31,7 +31,9 @@ export function resetFailure(
   const handled = refused ? "no" : "maybe";
   // Servers reset a stream at its deadline, which can be noticed before the caller's own timer fires.
   const status = !refused && leftMs <= 0 ? "deadline_exceeded" : (resetCodes[code] ?? "internal");
-  const error = new RpcError(status, `${reason}: ${nameOfError(code)}`, { handled });
+  // Proxies reset a stream with these codes when its server is gone, or one of their timeouts has passed.
+  const raisedBy = code === ErrorCode.internalError || code === ErrorCode.noError ? "failing proxy" : undefined;
+  const error = new RpcError(status, `${reason}: ${nameOfError(code)}`, { handled, raisedBy });
   // After GOAWAY the server may be restarting, which takes a backoff.
   return { error, handled, refused, streamRefused: refused && state !== "draining" };
 }
