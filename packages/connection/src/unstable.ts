@@ -42,6 +42,7 @@ export {
   fieldOf,
   neverRetryMs,
   noMethodText,
+  acrossProxyAttempts,
   parseFailureHeaders,
   pushbackHeader,
 } from "./messages/failure-headers.ts";

@@ -1,5 +1,13 @@
 // For `@pipit/http`, whose protocols share gRPC's rules and HTTP/2 connections. Any release may change these exports.
-export { CallFields, failureFields, isPipitAgent, noFields, noMethodText, replyFields } from "./calls/call-fields.ts";
+export {
+  CallFields,
+  failureFields,
+  isPipitAgent,
+  noFields,
+  noMethodText,
+  proxyRetryFields,
+  replyFields,
+} from "./calls/call-fields.ts";
 export type { ConnectionContext, InboundFlow } from "./calls/connection-context.ts";
 export { MessageIntake, type MessageReceiver, secondMessage } from "./calls/message-intake.ts";
 export type { AwaitedMessage } from "./calls/stalled-messages.ts";

@@ -1,4 +1,4 @@
-import type { Handled } from "@pipit/core";
+import type { Handled, Method } from "@pipit/core";
 import { parseCount, parseHandled, PipitHeader } from "./pipit-headers.ts";
 
 /** The header that says how many milliseconds to wait before a retry. */
@@ -11,6 +11,7 @@ export const neverRetryMs: number = Number.MAX_SAFE_INTEGER;
 export interface FailureHeaders {
   readonly handled: Handled | undefined;
   readonly isRefused: boolean;
+  readonly isProxyRetry?: boolean | undefined;
   readonly retryAfterMs: number | undefined;
   readonly raisedBy?: "nested call" | undefined;
 }
@@ -28,10 +29,20 @@ export function parseFailureHeaders(fields: readonly string[]): FailureHeaders {
   return {
     handled: parseHandled(handled),
     isRefused: handled === "refused",
+    isProxyRetry: fieldOf(fields, PipitHeader.proxyRetried) !== undefined,
     raisedBy: fieldOf(fields, PipitHeader.nestedFailure) === "1" ? "nested call" : undefined,
     // A negative or malformed pushback forbids retries (gRFC A6), so it becomes longer than any call.
     retryAfterMs: pushback === undefined ? undefined : parseCount(pushback, neverRetryMs),
   };
+}
+
+/**
+ * Extends a server's report to all attempts of a proxy. A refusal speaks only for the last, so a call that must not be
+ * repeated may have run. The client decides this, since it may override the idempotency, or the server lack the method.
+ */
+export function acrossProxyAttempts<T extends FailureHeaders>(headers: T, { idempotency }: Method): T {
+  const mayHaveRun = headers.isProxyRetry === true && idempotency === "none";
+  return mayHaveRun ? { ...headers, handled: "maybe", isRefused: false } : headers;
 }
 
 /**

@@ -14,6 +14,8 @@ export const PipitHeader = {
   tag: "pipit-tag",
   /** Header that says whether the handler of a failed call ran: a {@link Handled}, or `refused`. */
   handled: "pipit-handled",
+  /** Header of a call that did not run on this server, but that a proxy had tried before, perhaps on another. */
+  proxyRetried: "pipit-proxy-retried",
 } as const;
 
 /** The fields of an incoming call that are read from request headers. */

@@ -491,4 +491,6 @@ export interface IncomingCall {
   fail(error: RpcError, trailers: Metadata | undefined, retriesReturned: number): void;
   /** Rejects the call before any interceptor, store or handler saw it, so that the client can retry transparently. */
   refuse(error: RpcError): void;
+  /** @internal Sets whether a proxy may repeat the call on another server if it fails. Initially it may. */
+  allowProxyRetry?(isAllowed: boolean): void;
 }

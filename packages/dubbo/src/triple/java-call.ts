@@ -105,6 +105,10 @@ export class JavaCall implements IncomingCall {
     this.#call.refuse(error);
   }
 
+  allowProxyRetry(isAllowed: boolean): void {
+    this.#call.allowProxyRetry?.(isAllowed);
+  }
+
   accept(): void {
     this.#call.accept();
   }

@@ -28,6 +28,7 @@ export { noMethodText } from "@pipit/connection/unstable";
 
 const field = {
   attempt: "grpc-previous-rpc-attempts",
+  proxyAttempt: "x-envoy-attempt-count",
   traceparent: "traceparent",
 } as const;
 
@@ -168,18 +169,29 @@ export function replyFields(trailers: Metadata | undefined, retriesUsed: number)
   return fields;
 }
 
-/** Builds a failed call's trailers other than the status: metadata, retries used, pushback, and if the handler ran. */
+/** The field to add to a report that no handler ran, if the request's headers say that a proxy has retried it. */
+export function proxyRetryFields(request: readonly string[]): readonly string[] {
+  return parseCount(fieldOf(request, field.proxyAttempt), 1) > 1 ? [PipitHeader.proxyRetried, "1"] : noFields;
+}
+
+/**
+ * Builds a failed call's trailers other than the status: metadata, retries used, pushback, and if the handler ran.
+ *
+ * @param request the request's headers
+ */
 export function failureFields(
   error: RpcError,
   trailers: Metadata | undefined,
   retriesUsed: number,
   isRefused: boolean,
   isPipitClient: boolean,
+  request: readonly string[] = noFields,
 ): string[] {
   // Trailers that gRPC cannot carry are skipped, so that the call's error still reaches the caller.
   const fields = [...metadataToFields(trailers, true), ...replyFields(undefined, retriesUsed)];
   const handled = formatHandled(error, isRefused, isPipitClient);
   if (handled !== undefined) fields.push(PipitHeader.handled, handled);
+  if (handled === "refused" || handled === "no") fields.push(...proxyRetryFields(request));
   if (isPipitClient && error.raisedBy === "nested call") fields.push(PipitHeader.nestedFailure, "1");
   const { retryAfterMs } = error;
   if (retryAfterMs !== undefined)
@@ -195,9 +207,9 @@ export interface EndFields extends FailureHeaders {
 }
 
 export function readEndFields(fields: readonly string[]): EndFields {
-  const { handled, isRefused, raisedBy, retryAfterMs } = parseFailureHeaders(fields);
+  const { handled, isRefused, isProxyRetry, raisedBy, retryAfterMs } = parseFailureHeaders(fields);
   const metadata = fieldsToMetadata(fields);
   const retriesUsed = parseCount(fieldOf(fields, PipitHeader.retriesUsed), 0);
   const errorName = fieldOf(fields, errorNameField);
-  return { metadata, retriesUsed, handled, isRefused, errorName, raisedBy, retryAfterMs };
+  return { metadata, retriesUsed, handled, isRefused, isProxyRetry, errorName, raisedBy, retryAfterMs };
 }

@@ -10,7 +10,13 @@ import {
   RpcError,
   streamsOutput,
 } from "@pipit/core";
-import { decodeReply, deferItem, type MessageFormat, rawMessages } from "@pipit/connection/unstable";
+import {
+  acrossProxyAttempts,
+  decodeReply,
+  deferItem,
+  type MessageFormat,
+  rawMessages,
+} from "@pipit/connection/unstable";
 import { ErrorCode } from "../http2/frames.ts";
 import type { ResponseHeaders, Trailers } from "../http2/headers.ts";
 import { fieldOf } from "../rules/header-fields.ts";
@@ -305,7 +311,8 @@ export class GrpcClientCall implements OutgoingStream, StreamHandler, MessageRec
         ? readEnd(this.#isTrailersOnly ? (this.#headers as ResponseHeaders).fields : [])
         : (trailers.note ??= readEnd(trailers.fields));
     const { status, fields } = end as CallEnd;
-    if (status?.code !== undefined) return this.#failWith(status, fields, trailers);
+    if (status?.code !== undefined)
+      return this.#failWith(status, acrossProxyAttempts(fields, this.#call.method), trailers);
     if ((trailers ?? this.#headers)?.isTruncated === true) return this.#fail(tooLong("trailers"), "maybe", false);
     if (status === undefined) return this.#fail(new RpcError("unknown", withoutStatus), "maybe", false);
     if (this.intake?.isPartial === true)

@@ -57,6 +57,7 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
   /** Whether the call is still in progress. */
   open = true;
   #hasSentHeaders = false;
+  #allowsProxyRetry = true;
   /** The helper that compresses replies, and sends them and the trailers in order. Undefined without compression. */
   #compressed: CompressedMessages | undefined = undefined;
   /** The request of a call with a single request message. */
@@ -341,17 +342,29 @@ export class GrpcServerCall implements IncomingCall, StreamHandler, MessageRecei
     this.#endWith(fields);
   }
 
+  allowProxyRetry(isAllowed: boolean): void {
+    this.#allowsProxyRetry = isAllowed;
+  }
+
+  /** Sends the headers of a call that must not be repeated. Proxies retry only until a response has begun. */
+  beforeFailure(): void {
+    if (this.open && !this.#allowsProxyRetry && !this.#hasSentHeaders) this.#sendHeaders(noFields);
+  }
+
   fail(error: RpcError, trailers: Metadata | undefined, retriesReturned: number): void {
     if (!this.open) return;
     const retriesUsed = this.retriesLent - retriesReturned;
-    const fields = failureFields(error, trailers, retriesUsed, false, this.#route.isPipitClient);
+    const { isPipitClient, headers } = this.#route;
+    const fields = failureFields(error, trailers, retriesUsed, false, isPipitClient, headers.fields);
+    if (error.handled !== "no") this.beforeFailure();
     if (trailers === undefined || isTolerated(fields, this.context)) this.#failWith(error, trailers, fields);
     else this.fail(error, undefined, retriesReturned);
   }
 
   refuse(error: RpcError): void {
-    if (this.open)
-      this.#failWith(error, undefined, failureFields(error, undefined, 0, true, this.#route.isPipitClient));
+    if (!this.open) return;
+    const { isPipitClient, headers } = this.#route;
+    this.#failWith(error, undefined, failureFields(error, undefined, 0, true, isPipitClient, headers.fields));
   }
 
   #write(message: unknown): void {

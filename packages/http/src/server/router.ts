@@ -1,7 +1,14 @@
 import { PipitHeader, probeStatus } from "@pipit/connection/unstable";
 import { type CallAcceptor, type ListenOptions, type Method, RpcError, streamsInput, streamsOutput } from "@pipit/core";
 import { methodPath, untraced, warn } from "@pipit/core/internal";
-import { CallFields, failureFields, fieldOf, noMethodText, TransportContext } from "@pipit/grpc/internal";
+import {
+  CallFields,
+  failureFields,
+  fieldOf,
+  noMethodText,
+  proxyRetryFields,
+  TransportContext,
+} from "@pipit/grpc/internal";
 import { serverFormat } from "../formats/contract-formats.ts";
 import type { Dialect } from "../formats/http-formats.ts";
 import { ConnectHeader, mediaTypeOf } from "../rules/headers.ts";
@@ -71,7 +78,8 @@ export class Router {
     // Connect's clients must derive their code from the status, so only Pipit's get an error object.
     if (!isPipitClient(exchange.fields)) return exchange.respond(httpStatus, [...fields, ...plainText], `${message}\n`);
     const code = httpStatus === 403 ? "permission_denied" : "unimplemented";
-    respondWithError(exchange, { httpStatus, code, message, details: [] }, [...fields, PipitHeader.handled, "refused"]);
+    const refusal = [...fields, PipitHeader.handled, "refused", ...proxyRetryFields(exchange.fields)];
+    respondWithError(exchange, { httpStatus, code, message, details: [] }, refusal);
   }
 
   /** Whether headers exceed `limits.maxMetadataBytes`. Without that option, a mounted handler has its host's limit. */
@@ -223,9 +231,13 @@ export function prepare({ formats, hasProto, services, other }: HttpSettings, se
 function refuse(exchange: Exchange, protocol: CallProtocol, error: RpcError, httpStatus?: number): void {
   const { code, message } = error;
   const isPipit = isPipitClient(exchange.fields);
-  const fields = failureFields(error, undefined, 0, true, isPipit);
+  const fields = failureFields(error, undefined, 0, true, isPipit, exchange.fields);
   const responder = createResponder(exchange, protocol);
-  if (isPipit && isShutdownRefusal(error)) responder.sendHeaders([ConnectHeader.draining, "1"]);
+  if (isPipit && isShutdownRefusal(error)) {
+    // The fetch client decides by the headers whether to resend, and a stream has `fields` in its body.
+    const retried = protocol.framing === "none" ? [] : proxyRetryFields(exchange.fields);
+    responder.sendHeaders([ConnectHeader.draining, "1", ...retried]);
+  }
   responder.end({ code, message, details: [], httpStatus }, fields);
 }
 

@@ -105,9 +105,16 @@ function bytesDigest(request: unknown): string | undefined {
   }
 }
 
+/** A proxy must not repeat a call whose effects may last, since the next server may not know its key. */
+function allowProxyRetry({ incoming }: ServerCall, isAllowed: boolean): void {
+  if (incoming.idempotencyKey !== undefined) incoming.allowProxyRetry?.(isAllowed);
+}
+
 /** Fails a call after a store error. The cause may name a database address, so it is only logged. */
 function endWithStoreError(call: ServerCall, error: unknown): void {
   if (isRpcError(error) && error.cause !== undefined) call.core.reportError(call, error.cause, call.core.createId());
+  // With this code, a store reports that it has rolled the call back.
+  if (isRpcError(error) && error.code === "unavailable") allowProxyRetry(call, true);
   endWithThrown(call, error);
 }
 
@@ -118,6 +125,8 @@ function followClaim(call: ServerCall, claim: ReplyClaim, takeRequest: () => unk
     case "claimed": {
       const held = committing(call, claim);
       call.setClaim(held);
+      // If a shutdown cancels the call, only a transaction undoes its work.
+      allowProxyRetry(call, claim.transaction !== undefined);
       // The call may have ended during the claim. Release it then, so that a retry can claim it.
       if (call.open || claim.release === undefined) runHandler(call, takeRequest);
       else held.fail(new RpcError("unavailable", "The call ended before its idempotency key was claimed"));
@@ -125,6 +134,7 @@ function followClaim(call: ServerCall, claim: ReplyClaim, takeRequest: () => unk
     }
     case "replied":
     case "running":
+      allowProxyRetry(call, false);
       replay(call, claim.reply, takeRequest);
       return;
     case "mismatch":
@@ -181,8 +191,10 @@ function committing(call: ServerCall, claim: Extract<ReplyClaim, { type: "claime
     if (isThenable(kept)) awaitHook(call, kept, give, (error: unknown) => endWithStoreError(call, error));
     else give();
   };
-  const keep = (stored: StoredReply, give: () => void, thrown?: unknown): void =>
+  const keep = (stored: StoredReply, give: () => void, thrown?: unknown): void => {
+    allowProxyRetry(call, !call.handlerStarted);
     settle(() => claim.commit(stored, thrown), give);
+  };
   const fail = (error: RpcError, thrown: unknown = error): void => {
     const give = (): void => endWith(call, error);
     // A rejection before the handler is not stored: its cause may pass, or concern only this caller. Nor is the error
@@ -198,6 +210,7 @@ function committing(call: ServerCall, claim: Extract<ReplyClaim, { type: "claime
       return keep(stored, give, thrown);
     }
     call.barHandler();
+    allowProxyRetry(call, true);
     settle(() => claim.release?.(), give);
   };
   return {

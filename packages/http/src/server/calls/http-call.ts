@@ -263,6 +263,7 @@ export class HttpCall implements IncomingCall, ExchangeHandler, MessageSink {
       retriesUsed,
       isRefused,
       isPipitClient(this.#exchange.fields),
+      this.#exchange.fields,
     );
     const declared = dialect === "contract" ? format.errors.get(error.error ?? "") : undefined;
     const all = allDetails(error, format);
