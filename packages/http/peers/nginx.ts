@@ -20,7 +20,7 @@ const Shop = service("proxies.Shop", {
 async function deploy() {
   const feed = channel<{ text: string }>();
   const signals: AbortSignal[] = [];
-  const serve = async (backend: number, port = 0) => {
+  const serve = async (backend: number) => {
     const server = createServer().handle(Shop, {
       echo({ text }, { metadata, trailers, error }) {
         trailers.set("seen", metadata.text("x-user") ?? "");
@@ -34,7 +34,7 @@ async function deploy() {
         return length;
       },
     });
-    return { server, port: (await server.listen({ port, transport: http() })).port };
+    return { server, port: (await server.listen({ transport: http() })).port };
   };
   const backends = [await serve(0), await serve(1)];
   const proxy = await ReverseProxy.start(
@@ -52,7 +52,7 @@ async function deploy() {
     await proxy[Symbol.asyncDispose]();
   };
   const [plain, secure] = [clients[0].service(Shop), clients[1].service(Shop)];
-  return { plain, secure, backends, serve, feed, signals, [Symbol.asyncDispose]: dispose };
+  return { plain, secure, backends, feed, signals, [Symbol.asyncDispose]: dispose };
 }
 
 test("nginx balances calls, with metadata, declared errors, large messages and request streams, also over TLS", async () => {
@@ -83,25 +83,6 @@ test("nginx with gzip passes on each item of a stream before the next exists, an
   }
   await items.return?.();
   await until(() => signals[0]?.aborted === true);
-});
-
-test("a rolling restart behind nginx fails no call, although none is idempotent", async () => {
-  await using deployment = await deploy();
-  const { plain, backends, serve } = deployment;
-  const seen = new Set<number>();
-  const stop = new AbortController();
-  const work = async (): Promise<void> => {
-    while (!stop.signal.aborted) seen.add((await plain.echo({ text: "x" })).backend);
-  };
-  const restart = async (): Promise<void> => {
-    await until(() => seen.size === 2);
-    for (const [i, { server, port }] of backends.entries()) {
-      await server.close();
-      backends[i] = await serve(10 + i, port);
-      await until(() => seen.has(10 + i));
-    }
-  };
-  await Promise.all([...Array.from({ length: 4 }, work), restart().finally(() => stop.abort())]);
 });
 
 test("nginx's error page is unavailable, and a stream that loses its server fails", async () => {

@@ -1,6 +1,6 @@
 // Part of `npm run test:proxies`: two servers are replaced under load, behind nginx and HAProxy over HTTP/1.1.
 import assert from "node:assert/strict";
-import { once } from "node:events";
+import { EventEmitter, once } from "node:events";
 import { createServer as createHttpServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import { test } from "node:test";
@@ -15,7 +15,7 @@ import { until } from "../../grpc/peers/proxies/load.ts";
 import { type ProxyName, ReverseProxy } from "../../grpc/peers/proxies/proxies.ts";
 
 const Nothing = struct({});
-const Shop = service("proxies.Shop", { order: unary(Nothing, u32), watch: serverStream(Nothing, u32) });
+const Shop = service("proxies.Shop", { order: unary(struct({ call: u32 }), u32), watch: serverStream(Nothing, u32) });
 const timeoutMs = 60_000;
 const workersPerClient = 6;
 
@@ -23,13 +23,14 @@ interface Backend {
   readonly port: number;
   stop(): Promise<unknown>;
 }
-type Start = (id: number, port: number) => Promise<Backend>;
+type Start = (server: Server, port: number) => Promise<Backend>;
 
-const work = (id: number): Promise<number> => sleep(10, id);
-
-function createShop(id: number): Server {
+function createShop(id: number, onAccepted: (call: number) => void): Server {
   return createServer({ overloadProtection: false }).handle(Shop, {
-    order: () => work(id),
+    order({ call }) {
+      onAccepted(call);
+      return sleep(10, id);
+    },
     async *watch() {
       yield id;
       yield* channel<number>();
@@ -58,21 +59,13 @@ async function startApp(port: number, listener: RequestListener): Promise<Backen
   return { port: (app.address() as AddressInfo).port, stop };
 }
 
-const plainNode: Start = (id, port) =>
-  startApp(port, (request, response) => {
-    request.resume();
-    void work(id).then((reply) => response.setHeader("content-type", "application/json").end(String(reply)));
-  });
-
-const onPort: Start = async (id, port) => {
-  const server = createShop(id);
+const onPort: Start = async (server, port) => {
   return { port: (await server.listen({ port, transport: http() })).port, stop: () => server.close() };
 };
 
 /** @param hasStream whether an endless stream makes the server take its whole grace period */
 function mounted(closesFirst: "application" | "Pipit", hasStream: boolean): Start {
-  return async (id, port) => {
-    const server = createShop(id);
+  return async (server, port) => {
     const app = await startApp(port, httpHandler(server).node);
     const items = createFetchClient(Shop, { url: `http://127.0.0.1:${app.port}` }).watch({});
     if (hasStream) await items.next();
@@ -84,82 +77,98 @@ function mounted(closesFirst: "application" | "Pipit", hasStream: boolean): Star
   };
 }
 
-/** Replaces both servers while each kind of client calls them. Returns the messages of the failed calls. */
+interface Failure {
+  readonly message: string;
+  /** Whether the call reached a handler. */
+  readonly wasAccepted: boolean;
+}
+
+/** Replaces both servers while each kind of client calls them. */
 async function restart(
   name: ProxyName,
   start: Start,
-  hasThirdParty = true,
-): Promise<{ calls: number; failures: string[] }> {
-  const backends = [await start(0, 0), await start(1, 0)];
+  hasThirdParty: boolean,
+): Promise<{ calls: number; failures: Failure[] }> {
+  const accepted = new Set<number>();
+  const arrivals = new EventEmitter();
+  const shop = (id: number): Server =>
+    createShop(id, (call) => {
+      accepted.add(call);
+      arrivals.emit(String(id));
+    });
+  const backends = [await start(shop(0), 0), await start(shop(1), 0)];
   const ports = backends.map(({ port }) => port);
   await using proxy = await ReverseProxy.start(name, ports);
   const url = `http://127.0.0.1:${proxy.ports.plain}/rpc`;
   await using client = createClient({ target: url, transport: http(), defaults: { timeoutMs } });
-  const thirdParty = async (): Promise<number> => {
-    const init = { method: "POST", headers: { "content-type": "application/json" }, body: "{}" };
+  const thirdParty = async (request: { call: number }): Promise<number> => {
+    const init = { method: "POST", headers: { "content-type": "application/json" }, body: JSON.stringify(request) };
     const response = await fetch(`${url}/proxies.Shop/order`, init);
     const text = await response.text();
     if (!response.ok) throw new Error(`HTTP status ${response.status}`);
     return Number(text);
   };
   const [full, small] = [client.service(Shop), createFetchClient(Shop, { url, timeoutMs })];
-  const callers = [() => full.order({}), () => small.order({}), ...(hasThirdParty ? [thirdParty] : [])];
-  await until(async () => (await thirdParty()) >= 0);
+  const callers = [full.order, small.order, ...(hasThirdParty ? [thirdParty] : [])];
+  await until(async () => (await thirdParty({ call: 0 })) >= 0);
 
-  const result = { calls: 0, failures: [] as string[] };
+  let calls = 0;
+  const errors = new Map<number, Error>();
   const seen = new Set<number>();
   const stop = new AbortController();
-  const load = async (call: () => Promise<number>): Promise<void> => {
-    for (; !stop.signal.aborted; result.calls++) {
-      await call().then(
+  const load = async (order: typeof thirdParty): Promise<void> => {
+    while (!stop.signal.aborted) {
+      const call = ++calls;
+      await order({ call }).then(
         (id) => seen.add(id),
-        (error: Error) => result.failures.push(error.message),
+        (error: Error) => errors.set(call, error),
       );
     }
   };
   const replaceAll = async (): Promise<void> => {
-    await until(() => seen.size === 2 && result.calls > 200);
+    await until(() => seen.size === 2 && calls > 200);
     for (const [i, backend] of backends.entries()) {
+      // The server stops while it has a call to lose.
+      await once(arrivals, String(i), { signal: AbortSignal.timeout(timeoutMs) });
       await backend.stop();
-      backends[i] = await start(10 + i, backend.port);
+      backends[i] = await start(shop(10 + i), backend.port);
       await until(() => seen.has(10 + i));
     }
   };
-  const workers = callers.flatMap((call) => Array.from({ length: workersPerClient }, () => load(call)));
+  const workers = callers.flatMap((order) => Array.from({ length: workersPerClient }, () => load(order)));
   await Promise.all([...workers, replaceAll().finally(() => stop.abort())]);
   await Promise.all(backends.map((backend) => backend.stop()));
-  return result;
+  const failures = Array.from(errors, ([call, { message }]) => ({ message, wasAccepted: accepted.has(call) }));
+  return { calls, failures };
 }
 
-/** Whether a call failed because node:http closed a connection on which the proxy had just sent a request. */
-const isLostByNode = (message: string): boolean =>
-  /status 502|fetch failed|Network error|closed the connection/.test(message);
+/** Whether a call was sent on a connection that was just closing: an idle one, or one in the listen backlog. */
+const isLostInTransit = ({ message, wasAccepted }: Failure): boolean =>
+  !wasAccepted && /status 502|fetch failed|Network error|closed the connection/.test(message);
+
+const deployments = [
+  { how: "on a port", start: onPort },
+  { how: "mounted, with a stream", start: mounted("application", true) },
+  { how: "mounted", start: mounted("application", false) },
+  // Other clients do not retry the calls that arrive while the last accepted ones end.
+  { how: "mounted, with a stream, closed first", start: mounted("Pipit", true), hasThirdParty: false },
+  { how: "mounted, closed first", start: mounted("Pipit", false), hasThirdParty: false },
+];
 
 for (const [proxy, name] of [
   ["nginx", "HTTP/1.1 load balancer"],
   ["HAProxy", "HTTP/1.1 behind HAProxy"],
 ] as const) {
-  test(`a rolling restart behind ${proxy} fails calls only as it fails those of plain node:http`, async (t) => {
-    const countFailures = async (how: string, start: Start, hasThirdParty = true): Promise<number> => {
+  for (const { how, start, hasThirdParty = true } of deployments) {
+    test(`a rolling restart behind ${proxy} loses no accepted call, and rejects none [${how}]`, async (t) => {
       const { calls, failures } = await restart(name, start, hasThirdParty);
-      t.diagnostic(`${how}: ${failures.length} of ${calls} calls failed`);
+      t.diagnostic(`${failures.length} of ${calls} calls failed`);
       assert.deepEqual(
-        failures.filter((message) => !isLostByNode(message)),
+        failures.filter((failure) => !isLostInTransit(failure)),
         [],
-        how,
       );
-      return failures.length;
-    };
-    const plain = await countFailures("plain node:http", plainNode);
-    assert.ok((await countFailures("on a port", onPort)) <= plain);
-    const counts = [
-      await countFailures("mounted, with a stream", mounted("application", true)),
-      await countFailures("mounted", mounted("application", false)),
-      // Other clients do not retry the calls that arrive while the last accepted ones end.
-      await countFailures("mounted, with a stream, closed first", mounted("Pipit", true), false),
-      await countFailures("mounted, closed first", mounted("Pipit", false), false),
-    ];
-    // These never reached Pipit: the application's own `close` loses them, by chance. Each of the two can cost a caller one call.
-    assert.ok(Math.max(...counts) <= 2 * 3 * workersPerClient);
-  });
+      // Each of the two restarts can cost each worker of the three clients one call.
+      assert.ok(failures.length <= 2 * 3 * workersPerClient);
+    });
+  }
 }

@@ -4,21 +4,27 @@ import { setTimeout } from "node:timers/promises";
 import type { Client, Handler } from "../differential/implementations.ts";
 import { type Kind, kinds, type Message, streamsReplies, streamsRequests } from "../differential/workload.ts";
 
+let lastCallId = 0;
+/** The ids of the calls that have reached a backend's handler. */
+const accepted = new Set<number>();
+
 /** Replies three times to each request. `id` names the backend, and the data is that of the request plus a count. */
-export function backend(id: number): Handler {
+export function backend(id: number, onRequest?: () => Promise<void> | undefined): Handler {
   return async function* (requests) {
     let count = 0;
-    for await (const { data } of requests) {
+    for await (const { id: callId, data } of requests) {
+      accepted.add(callId);
+      await onRequest?.();
       for (let i = 0; i < 3; i++) yield { id, data: Buffer.concat([data, Buffer.of(++count)]) };
     }
   };
 }
 
 /** Makes one call, checks that no message was lost or repeated, and returns the backend's id. */
-export async function checkedCall(client: Client, kind: Kind, bytes = 100): Promise<number> {
+export async function checkedCall(client: Client, kind: Kind, bytes = 100, callId = 0): Promise<number> {
   const sent = Array.from({ length: streamsRequests(kind) ? 4 : 1 }, (_, i) => Buffer.alloc(bytes, i));
   function* requests(): Generator<Message> {
-    for (const data of sent) yield { id: 0, data };
+    for (const data of sent) yield { id: callId, data };
   }
   const replies: Message[] = [];
   for await (const reply of client.call(kind, requests())) replies.push(reply);
@@ -44,15 +50,24 @@ export async function until(check: () => boolean | Promise<boolean>): Promise<vo
 
 /** Keeps two calls of each kind open on every client. */
 export class Load {
-  readonly failures: Error[] = [];
   /** The ids of the backends that have replied. */
   readonly backends: Set<number> = new Set();
   calls = 0;
   #isRunning = true;
+  readonly #errors = new Map<number, Error>();
   readonly #loops: readonly Promise<void>[];
 
   constructor(clients: readonly Client[]) {
     this.#loops = clients.flatMap((client) => [...kinds, ...kinds].map((kind) => this.#loop(client, kind)));
+  }
+
+  get failures(): Error[] {
+    return [...this.#errors.values()];
+  }
+
+  /** The failures of the calls that had reached a handler. */
+  get acceptedFailures(): Error[] {
+    return [...this.#errors].filter(([callId]) => accepted.has(callId)).map(([, error]) => error);
   }
 
   /** Waits until this many further calls have succeeded. */
@@ -68,11 +83,12 @@ export class Load {
 
   async #loop(client: Client, kind: Kind): Promise<void> {
     while (this.#isRunning) {
+      const callId = ++lastCallId;
       try {
-        this.backends.add(await checkedCall(client, kind));
+        this.backends.add(await checkedCall(client, kind, 100, callId));
         this.calls++;
       } catch (error) {
-        this.failures.push(error as Error);
+        this.#errors.set(callId, error as Error);
         await setTimeout(10);
       }
     }

@@ -17,7 +17,14 @@ const byPath: Routing = { host: "api.example", pathPrefix: "/stock" };
 
 /** Starts a proxy and four backends: 0 and 1 serve the orders, 2 the stock, and 3 is spare. */
 async function deploy(name: ProxyName, clientSide: Implementation, serverSide: Implementation) {
-  const servers = await Promise.all([0, 1, 2, 3].map((id) => serverSide.serve(backend(id))));
+  /** By backend, what the handler of its next request awaits. */
+  const holds = new Map<number, () => Promise<void>>();
+  const runHold = (id: number): Promise<void> | undefined => {
+    const hold = holds.get(id);
+    holds.delete(id);
+    return hold?.();
+  };
+  const servers = await Promise.all([0, 1, 2, 3].map((id) => serverSide.serve(backend(id, () => runHold(id)))));
   const ports = servers.map(({ port }) => port);
   const proxy = await ReverseProxy.start(name, ports);
   const closeables: { close(): unknown }[] = [];
@@ -40,7 +47,7 @@ async function deploy(name: ProxyName, clientSide: Implementation, serverSide: I
     await dispose();
     throw new Error(`${name} did not start: ${proxy.log}`, { cause });
   }
-  return { proxy, servers, ports, connect, serverSide, [Symbol.asyncDispose]: dispose };
+  return { proxy, servers, ports, connect, serverSide, holds, [Symbol.asyncDispose]: dispose };
 }
 
 type Deployment = Awaited<ReturnType<typeof deploy>>;
@@ -54,10 +61,17 @@ const disruptions: Readonly<Record<string, (deployment: Deployment, load: Load) 
       await load.pass(200);
     }
   },
-  async "a rolling restart of the backends"({ servers, ports, serverSide }, load) {
+  async "a rolling restart of the backends"({ servers, ports, serverSide, holds }, load) {
     for (const i of [0, 1]) {
-      await (servers[i] as Server).drain();
-      await load.pass(100);
+      // The server stops while it has a call to lose, which stays open until many others have ended.
+      let drained: Promise<unknown> | undefined;
+      holds.set(i, () => {
+        drained = (servers[i] as Server).drain();
+        return load.pass(50);
+      });
+      await until(() => drained !== undefined);
+      await drained;
+      await load.pass(50);
       servers[i] = await serverSide.serve(backend(10 + i), ports[i]);
       await until(() => load.backends.has(10 + i));
     }
@@ -115,8 +129,10 @@ for (const name of proxyNames) {
   }
 
   for (const [what, disrupt] of Object.entries(disruptions)) {
-    test(`${name}: in ${what}, a Pipit server loses no call, and a Pipit client only if grpc-js does`, async (t) => {
-      const failuresOf = async (client: Implementation, server: Implementation): Promise<readonly Error[]> => {
+    for (const [client, server] of pairs.filter((pair) => pair.includes(pipit))) {
+      const outcome =
+        server === pipit || what === "a reload" ? "loses no accepted call" : "gets no wrong result and never hangs";
+      test(`${name}: in ${what}, ${client.name} calling ${server.name} ${outcome}`, async (t) => {
         await using deployment = await deploy(name, client, server);
         const load = new Load(deployment.connect(byHost));
         try {
@@ -126,22 +142,19 @@ for (const name of proxyNames) {
           await load.stop();
         }
         const messages = [...new Set(load.failures.map(({ message }) => message.replace(/ \(peers\..*/, "")))];
-        t.diagnostic(
-          `${client.name} to ${server.name}: ${load.calls} ok, ${load.failures.length} failed ${messages.join("; ")}`,
-        );
+        t.diagnostic(`${load.calls} ok, ${load.failures.length} failed ${messages.join("; ")}`);
         if (server === pipit && load.failures.length > 0) t.diagnostic(deployment.proxy.log);
         // A call may fail, but it never hangs or has a wrong result.
         assert.doesNotMatch(load.failures.join("\n"), /AssertionError|deadline/i);
-        return load.failures;
-      };
-      for (const client of [pipit, grpcJs]) assert.deepEqual(await failuresOf(client, pipit), []);
-      const failures = await failuresOf(pipit, grpcJs);
-      // A grpc-js server loses calls in races, so its own client gets several runs to lose one too.
-      for (let runs = failures.length === 0 ? 1 : 6; runs > 0; runs--) {
-        if ((await failuresOf(grpcJs, grpcJs)).length > 0) return;
-      }
-      assert.deepEqual(failures, []);
-    });
+        if (what === "a reload") assert.deepEqual(load.failures, []);
+        // A grpc-js server loses calls by chance as it stops, also those of its own client.
+        if (server !== pipit) return;
+        assert.deepEqual(load.acceptedFailures, []);
+        // A closing port resets the connections in its listen backlog. The server itself must not reject a call.
+        for (const { message } of load.failures) assert.match(message, /\b50[023]\b/);
+        assert.doesNotMatch(deployment.proxy.log, /upstream (sent goaway|rejected)/);
+      });
+    }
   }
 }
 
