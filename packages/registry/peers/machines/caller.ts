@@ -1,3 +1,4 @@
+import { EventEmitter, once } from "node:events";
 import { createClient, type Registry } from "pipit";
 import { Quotes } from "./documented-program.ts";
 
@@ -9,6 +10,7 @@ export class Caller {
   readonly #client: ReturnType<typeof createClient>;
   readonly #running = new Set<Promise<void>>();
   readonly #timer: NodeJS.Timeout;
+  readonly #replies = new EventEmitter();
   #calls = 0;
   #errors: unknown[] = [];
 
@@ -16,6 +18,17 @@ export class Caller {
     this.#registry = registry;
     this.#client = createClient({ target: { registry } });
     this.#timer = setInterval(() => this.#call(), 1_000 / callsPerSecond);
+  }
+
+  /** Waits for the next reply from the server with this `HOSTNAME`. */
+  async untilAnsweredBy(hostName: string, signal: AbortSignal): Promise<void> {
+    await once(this.#replies, `ACME ${hostName}`, { signal });
+  }
+
+  /** Waits for the calls that run, and returns the errors so far. */
+  async errors(): Promise<unknown[]> {
+    await Promise.all(this.#running);
+    return [...this.#errors];
   }
 
   /** Waits for the calls that run, and closes the registry. */
@@ -32,7 +45,7 @@ export class Caller {
   #call(): void {
     this.#calls += 1;
     const call = this.#client.call(Quotes.methods.price, "ACME").then(
-      () => {},
+      (reply) => void this.#replies.emit(reply),
       (error: unknown) => void this.#errors.push(error),
     );
     this.#running.add(call);

@@ -36,12 +36,16 @@ after(() => {
 
 test("the documented unit serves, comes back after a crash, and is restarted without a failed call", {
   timeout,
-}, async ({ signal }) => {
+}, async (t) => {
+  const { signal } = t;
   const { files } = program;
   await program.bundle("server.js", join(folder, "server.js"));
   const key = randomBytes(32);
   const settingsText = (files.get("quotes.env") as string).replace(/<.*>/, key.toString("base64"));
-  writeFileSync(join(folder, "quotes.env"), settingsText);
+  /** Sets the name that the unit's next process puts in its replies. */
+  const nameNextProcess = (name: string): void =>
+    writeFileSync(join(folder, "quotes.env"), `${settingsText}\nHOSTNAME=${name}\n`);
+  nameNextProcess("first");
   const unit = (files.get("quotes.service") as string)
     .replaceAll("/opt/quotes", folder)
     .replaceAll("/usr/bin/node", process.execPath);
@@ -57,31 +61,37 @@ test("the documented unit serves, comes back after a crash, and is restarted wit
       .split("\n")
       .map((line) => line.split(/=(.*)/s) as [string, string]),
   );
-  start([...two, process.execPath, join(folder, "server.js")], { ...settings, HOST: "10.2.0.2" });
+  start([...two, process.execPath, join(folder, "server.js")], { ...settings, HOST: "10.2.0.2", HOSTNAME: "two" });
   const systemctl = await startSystemd(one, signal);
   await systemctl("enable", "--now", "quotes");
 
   const seeds = settings["SEEDS"]?.split(" ");
   const registry = gossipRegistry({ host: ownAddress, seeds, keys: [key], member: false });
-  const untilServedBy = async (count: number): Promise<void> => {
-    for await (const { instances } of registry.watch("example.Quotes")) {
-      if (instances.filter(({ state }) => state === "up").length === count) return;
+  t.after(() => registry.close());
+  /** Waits until a server on `host` is up whose generation is later than `previous`, and returns that generation. */
+  const untilUp = async (host: string, previous = -1): Promise<number> => {
+    for await (const { instances } of registry.watch("example.Quotes", { signal })) {
+      const found = instances.find((each) => each.host === host && each.state === "up" && each.generation > previous);
+      if (found !== undefined) return found.generation;
     }
+    throw new Error(`No new server came up on ${host}`);
   };
-  await untilServedBy(2);
+  const first = await untilUp("10.2.0.1");
+  await untilUp("10.2.0.2");
   const caller = new Caller(registry);
-  await sleep(1_000);
+  t.after(() => caller.stop());
+  for (const name of ["two", "first"]) await caller.untilAnsweredBy(name, signal);
+
+  nameNextProcess("restarted");
   await systemctl("restart", "quotes");
-  await untilServedBy(2);
-  await sleep(1_000);
+  const restarted = await untilUp("10.2.0.1", first);
+  await caller.untilAnsweredBy("restarted", signal);
+  assert.deepEqual(await caller.errors(), []);
 
-  const { failed, firstError } = await caller.stop();
-  assert.equal(failed, 0, firstError);
-
+  nameNextProcess("recovered");
   await systemctl("kill", "--signal=SIGKILL", "quotes");
-  await sleep(500);
-  while ((await systemctl("is-active", "quotes").catch(() => "")) !== "active\n")
-    await sleep(100, undefined, { signal });
+  await untilUp("10.2.0.1", restarted);
+  await caller.untilAnsweredBy("recovered", signal);
   await systemctl("stop", "quotes");
 });
 
