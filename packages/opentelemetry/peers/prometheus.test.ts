@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { createServer as createHttpServer, type RequestListener } from "node:http";
+import { createServer as createHttpServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -27,8 +27,9 @@ import {
 import { freePort } from "../../../tooling/free-port.ts";
 
 /*
- * Everything that the alerts are about happens to one process at once, with the real SDK, and a real Prometheus reads it. Then each query of the
- * dashboard has data, and each alert would begin: with the names that the process gives, and with those that metrics have which come by OTLP.
+ * Everything that the alerts are about happens to one process at once, with the real SDK. Two pages of its metrics are recorded, and
+ * a real Prometheus reads them in turn. Then each query of the dashboard has data, and each alert would begin:
+ * with the names that the process gives, and with those that metrics have which come by OTLP.
  */
 
 /** Two jobs that read the same page, and how the second one renames metrics: with their units, and without `_total`, which a collector may leave out. */
@@ -46,17 +47,21 @@ const Queue = service("shop.Queue", { wait: unary(string, string) });
 const isOver = new AbortController();
 const closing: (() => unknown)[] = [];
 let prometheus: string;
+/** By job, the time of a successful scrape of the last page. Later scrapes may time out, which marks series as stale. */
+const readAt = new Map<string | undefined, string>();
 
 before(async () => {
   startTelemetry();
   new NodeTracerProvider().register();
   const exporter = new PrometheusExporter({ preventServerStart: true });
   metrics.setGlobalMeterProvider(new MeterProvider({ readers: [exporter] }));
-  const page = createHttpServer(sharedPage(exporter));
-  await new Promise<void>((resolve) => page.listen(0, "127.0.0.1", resolve));
-  closing.push(() => page.close());
-  await trouble();
-  prometheus = await startPrometheus((page.address() as AddressInfo).port);
+  const causeTrouble = await trouble();
+  const record = async (): Promise<string> => {
+    await causeTrouble();
+    return new PrometheusSerializer().serialize((await exporter.collect()).resourceMetrics);
+  };
+  // Rates need two readings.
+  await replay([await record(), await record()]);
 });
 
 after(async () => {
@@ -84,46 +89,63 @@ test("each query of the dashboard returns data", async () => {
     for (const job of Object.keys(jobs)) {
       const query = expr.replaceAll("$__rate_interval", "4m").replaceAll("$job", job);
       assert.doesNotMatch(query, /\$/);
-      await hasData(title, query);
+      await hasData(title, query, job);
     }
   }
   const job = templating.list.find(({ name }) => name === "job")?.query as { query: string };
   const [, metric = ""] = /^label_values\((.+), job\)$/.exec(job.query) ?? [];
-  await hasData("the list of services", metric);
+  for (const name of Object.keys(jobs)) await hasData("the list of services", metric, name);
 });
 
 test("each alert would begin, since what it is about has happened", async () => {
   const { data } = await ask<{ groups: { rules: { name: string; query: string }[] }[] }>("rules?type=alert");
   const rules = data.groups.flatMap((group) => group.rules);
   assert.equal(rules.length, 7);
-  for (const { name, query } of rules) for (const job of Object.keys(jobs)) await hasData(name, query, job);
+  for (const { name, query } of rules)
+    for (const job of Object.keys(jobs)) await hasData(name, `(${query}) and on (job) recorded_page`, job);
 });
 
-/** The event loop delay is that since the last collection, so scrapes in quick succession share one collection. */
-function sharedPage(exporter: PrometheusExporter): RequestListener {
-  let page = Promise.resolve("");
-  let collectedAtMs = -Infinity;
-  return (_request, response) => {
-    if (performance.now() - collectedAtMs > 500) {
-      collectedAtMs = performance.now();
-      page = exporter.collect().then(({ resourceMetrics }) => new PrometheusSerializer().serialize(resourceMetrics));
-    }
-    void page.then((text) => response.setHeader("content-type", "text/plain").end(text));
-  };
+/** Starts Prometheus, and serves each page until every job has stored it. */
+async function replay(pages: readonly string[]): Promise<void> {
+  let current = 0;
+  const server = createHttpServer((_request, response) => {
+    response.setHeader("content-type", "text/plain").end(`recorded_page ${current}\n${pages[current]}`);
+  });
+  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  closing.push(() => server.close());
+  prometheus = await startPrometheus((server.address() as AddressInfo).port);
+  for (const page of pages.keys()) {
+    current = page;
+    await until(`every job has read page ${page}`, async () => {
+      const samples = await evaluate(`timestamp(recorded_page) and recorded_page == ${page}`);
+      for (const { metric, value } of samples) readAt.set(metric.job, value[1]);
+      return samples.length === Object.keys(jobs).length;
+    });
+  }
 }
 
-/** Waits for a result, and if a job is given, for one of it, since rates need two readings. */
-async function hasData(what: string, query: string, job?: string): Promise<void> {
-  const untilMs = performance.now() + 20_000;
-  for (;;) {
-    const { data } = await ask<{ result: { metric: { job?: string }; value: [number, string] }[] }>(
-      `query?query=${encodeURIComponent(query)}`,
-    );
-    const ofJob = data.result.filter(({ metric }) => job === undefined || metric.job === job);
-    if (ofJob.some(({ value }) => !Number.isNaN(Number(value[1])))) return;
-    if (performance.now() > untilMs) assert.fail(`${what}: no data of ${job ?? "any job"} for ${query}`);
-    await pause(500);
+async function until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
+  for (let tries = 0; !(await holds()); tries++) {
+    assert.ok(tries < 1200, `Gave up waiting until ${what}`);
+    await pause(100);
   }
+}
+
+/** Asserts that a query has a result for the job, at the time when that job read the last page. */
+async function hasData(what: string, query: string, job: string): Promise<void> {
+  const samples = await evaluate(query, readAt.get(job));
+  assert.ok(
+    samples.some(({ metric, value }) => (metric.job ?? job) === job && !Number.isNaN(Number(value[1]))),
+    `${what}: no data of ${job} for ${query}`,
+  );
+}
+
+/** @param time in seconds. Default: now. */
+async function evaluate(query: string, time = "") {
+  const { data } = await ask<{ result: { metric: { job?: string }; value: [number, string] }[] }>(
+    `query?query=${encodeURIComponent(query)}&time=${time}`,
+  );
+  return data.result;
 }
 
 async function ask<T>(path: string): Promise<{ data: T }> {
@@ -163,15 +185,13 @@ async function startPrometheus(target: number): Promise<string> {
     server.kill();
     await ended;
   });
-  for (let tries = 0; ; tries++) {
-    const isReady = await fetch(`http://${address}/-/ready`).then(
+  await until("Prometheus is ready", () =>
+    fetch(`http://${address}/-/ready`).then(
       ({ ok }) => ok,
       () => false,
-    );
-    if (isReady) return `http://${address}`;
-    if (tries > 200) throw new Error("Prometheus does not start");
-    await pause(100);
-  }
+    ),
+  );
+  return `http://${address}`;
 }
 
 async function listening(server: Server): Promise<string> {
@@ -186,10 +206,9 @@ function client(target: string | string[]): PipitClient {
   return made;
 }
 
-/** Servers that fail, are full, are away, or block, and clients that call them until the test is over. */
-async function trouble(): Promise<void> {
-  const quiet = { onError: () => undefined };
-  const good = () => createServer(quiet).handle(Shop, { price: (text) => text });
+/** Starts servers that fail, are full, or are away. Returns a function that calls them and blocks the event loop. */
+async function trouble(): Promise<() => Promise<void>> {
+  const quiet = { onError: () => undefined, overloadProtection: false } as const;
   const bad = createServer(quiet).handle(Shop, {
     price() {
       throw new Error("A bug");
@@ -204,12 +223,7 @@ async function trouble(): Promise<void> {
   const full = createServer({ ...quiet, maxConcurrentCalls: 1, maxQueueWaitMs: 120_000 }).handle(Queue, {
     wait: (text, { signal }) => new Promise((resolve) => signal.addEventListener("abort", () => resolve(text))),
   });
-  const several = client([
-    await listening(bad),
-    await listening(good()),
-    await listening(good()),
-    await listening(good()),
-  ]);
+  const failing = client(await listening(bad));
   const retrying = client(await listening(flaky));
   const queueing = client(await listening(full));
   const away = client(`127.0.0.1:${await freePort()}`);
@@ -217,13 +231,22 @@ async function trouble(): Promise<void> {
   const ignore = (): undefined => undefined;
   for (let count = 0; count < 5; count++) void queueing.call(Queue.methods.wait, "", patient).catch(ignore);
   void away.call(Shop.methods.price, "", patient).catch(ignore);
-  const load = async (): Promise<void> => {
-    while (!isOver.signal.aborted) {
-      await Promise.allSettled([several, retrying, away].map((one) => one.call(Shop.methods.price, "")));
-      const untilMs = performance.now() + 150;
-      while (performance.now() < untilMs);
-      await pause(50);
-    }
+  const long = { timeoutMs: 120_000 };
+  return async () => {
+    await assert.rejects(failing.call(Shop.methods.price, "", long), { code: "internal" });
+    await retrying.call(Shop.methods.price, "", long);
+    await assert.rejects(away.call(Shop.methods.price, "", long), { code: "unavailable" });
+    await until("calls are queued", () => full.stats().queued > 0);
+    await blockEventLoop();
+    await until("the absent server is avoided", () =>
+      away.stats().endpoints.some(({ state }) => state === "transient_failure"),
+    );
   };
-  void load();
+}
+
+/** Blocks between two samples of the event loop delay, which are 20 ms apart. */
+async function blockEventLoop(): Promise<void> {
+  await pause(50);
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1000);
+  await pause(50);
 }
