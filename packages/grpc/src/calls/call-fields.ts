@@ -185,7 +185,7 @@ export function failureFields(
   retriesUsed: number,
   isRefused: boolean,
   isPipitClient: boolean,
-  request: readonly string[] = noFields,
+  request: readonly string[],
 ): string[] {
   // Trailers that gRPC cannot carry are skipped, so that the call's error still reaches the caller.
   const fields = [...metadataToFields(trailers, true), ...replyFields(undefined, retriesUsed)];

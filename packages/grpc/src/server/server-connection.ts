@@ -115,6 +115,11 @@ export class GrpcServerConnection extends Http2ServerConnection implements Healt
     if (!this.isEnded) this.delayed.resume();
   }
 
+  protected override shutDown(reason: RpcError): void {
+    for (const { handler } of this.session.allStreams()) if (handler instanceof GrpcServerCall) handler.beforeFailure();
+    super.shutDown(reason);
+  }
+
   protected override endCalls(reason: RpcError): void {
     super.endCalls(reason);
     this.messages.memory.close();
@@ -201,7 +206,8 @@ export class GrpcServerConnection extends Http2ServerConnection implements Healt
     if (answer instanceof HeaderBlock) return session.sender.sendHeaders(stream, answer, [], true);
     const status = statusToFields(answer?.code ?? "internal", answer?.message ?? "", undefined);
     const isPipitClient = isPipitAgent(headers.fields);
-    if (answer?.code === "unimplemented") status.push(...failureFields(answer, undefined, 0, true, isPipitClient));
+    if (answer?.code === "unimplemented")
+      status.push(...failureFields(answer, undefined, 0, true, isPipitClient, headers.fields));
     session.sender.sendHeaders(stream, this.okHeaders, status, true);
     if (answer?.message !== noMethodText(headers.path)) return;
     const { traceparent } = new CallFields(headers.fields);

@@ -1,5 +1,5 @@
 import { jsonVariants } from "@pipit/codec/internal";
-import { parseFailureHeaders } from "@pipit/connection/unstable";
+import { acrossProxyAttempts, parseFailureHeaders, PipitHeader } from "@pipit/connection/unstable";
 import {
   type Code,
   type ErrorDetail,
@@ -165,6 +165,7 @@ export class FetchCall {
       const delayMs = repeatDelaysMs[repeats];
       // No status proves that a call did not run, since a proxy or a handler may have chosen it.
       if (delayMs === undefined || !response.headers.has(ConnectHeader.draining)) return response;
+      if (this.#method.idempotency === "none" && response.headers.has(PipitHeader.proxyRetried)) return response;
       this.#handled = "no";
       response.body?.cancel().catch(() => undefined);
       this.#throwIfFailed();
@@ -305,7 +306,7 @@ export class FetchCall {
   }
 
   #serverError(status: ReportedStatus, fields: readonly string[]): RpcError {
-    const trailers = { ...parseFailureHeaders(fields), metadata: this.#trailers };
+    const trailers = { ...acrossProxyAttempts(parseFailureHeaders(fields), this.#method), metadata: this.#trailers };
     const declared = declaredError(this.#method, status.details);
     const call = { path: pathOf(this.#method), hasReplied: this.#handled === "yes", declared };
     const { error, handled } = serverFailure(status, trailers, call);

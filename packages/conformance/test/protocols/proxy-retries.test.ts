@@ -1,0 +1,148 @@
+// What servers and clients do about a proxy that retries calls. `npm run test:proxies` checks it with Envoy.
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { connect, constants, createServer as createHttp2Server, type ServerHttp2Stream } from "node:http2";
+import type { AddressInfo } from "node:net";
+import { test, type TestContext } from "node:test";
+import type { ReplyStore } from "@pipit/server";
+import { tcpStreams } from "@pipit/transport-tcp";
+import {
+  createClient,
+  createServer,
+  resumeStream,
+  RpcError,
+  type ServerOptions,
+  serverStream,
+  service,
+  string,
+  unary,
+} from "pipit";
+import { protocols } from "../support/protocols.ts";
+
+const methods = {
+  pay: unary(string, string, { idempotency: "once" }),
+  send: unary(string, string),
+  find: unary(string, string, { idempotency: "safe" }),
+};
+const Shop = service("test.Shop", methods);
+const NewerShop = service("test.Shop", {
+  ...methods,
+  refund: unary(string, string),
+  watch: serverStream(string, string),
+});
+
+function fail(): never {
+  throw new RpcError("unavailable", "No receipt");
+}
+
+async function listen(t: TestContext, onStream: (stream: ServerHttp2Stream, headers: object) => void): Promise<string> {
+  const proxy = createHttp2Server().on("stream", (stream, headers) =>
+    onStream(
+      stream.on("error", () => {}),
+      headers,
+    ),
+  );
+  await once(proxy.listen(0, "127.0.0.1"), "listening");
+  t.after(() => void proxy.close());
+  return `127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+}
+
+for (const name of ["grpc", "triple"] as const) {
+  /** Serves `pay` behind a relay. `isRetriable` makes a call, and tells whether it failed before a response began. */
+  async function deploy(t: TestContext, pay: () => Promise<string>, options?: ServerOptions, added?: object) {
+    const transport = protocols[name].transport(tcpStreams());
+    const server = createServer({ onError() {}, ...options }).handle(Shop, { pay, send: fail, find: fail });
+    const session = connect(`http://127.0.0.1:${(await server.listen({ transport })).port}`).on("error", () => {});
+    let hasBegun = false;
+    const target = await listen(t, (down, headers) => {
+      const up = down.pipe(session.request({ ...headers, ...added }));
+      hasBegun = false;
+      up.resume().on("error", () => {});
+      up.on("response", (response) => (hasBegun = response["grpc-status"] === undefined));
+      up.on("close", () => down.respond({ ":status": 503 }, { endStream: true }));
+    });
+    const client = createClient({ target, transport, retries: false });
+    t.after(() => (session.close(), Promise.all([client.close(), server.close({ graceMs: 0 })])));
+    const isRetriable = async (): Promise<boolean> => {
+      await assert.rejects(client.service(Shop).pay("", { idempotencyKey: "order 1" }), { code: "unavailable" });
+      return !hasBegun;
+    };
+    return { server, isRetriable };
+  }
+
+  const transactional = (commit: () => void): ReplyStore => ({
+    claim: () => ({ type: "claimed", transaction: {}, commit, release() {} }),
+  });
+
+  test(`${name}: a proxy cannot retry a once call that ran, or its duplicate`, async (t) => {
+    const inDoubt = () => Promise.reject(new RpcError("unavailable", "No receipt", { handled: "maybe" }));
+    for (const { isRetriable } of [
+      await deploy(t, fail),
+      await deploy(t, inDoubt),
+      await deploy(t, fail, { replyStore: transactional(() => {}) }),
+      await deploy(t, fail, {}, { "user-agent": "third party" }),
+    ]) {
+      assert.deepEqual([await isRetriable(), await isRetriable()], [false, false]);
+    }
+  });
+
+  test(`${name}: a proxy can retry a once call that was rolled back, did not run, or has no key`, async (t) => {
+    const intercepted = await deploy(t, fail);
+    intercepted.server.use(fail);
+    for (const { isRetriable } of [
+      await deploy(t, fail, { replyStore: transactional(fail) }),
+      await deploy(t, fail, { replyStore: { claim: fail } }),
+      intercepted,
+      await deploy(t, fail, {}, { "pipit-key": undefined }),
+    ]) {
+      assert.equal(await isRetriable(), true);
+    }
+  });
+
+  test(`${name}: a proxy can retry a once call that a shutdown cut off only if it has a transaction`, async (t) => {
+    for (const replyStore of [undefined, transactional(() => {})]) {
+      const pay = (): Promise<string> => new Promise(() => setImmediate(() => void server.close({ graceMs: 0 })));
+      const { server, isRetriable } = await deploy(t, pay, { replyStore });
+      assert.equal(await isRetriable(), replyStore !== undefined);
+    }
+  });
+}
+
+for (const name of ["grpc", "triple", "http1", "http2"] as const) {
+  for (const cause of ["a full server", "authorize"]) {
+    test(`${name}: after a proxy's retry, a rejection by ${cause} does not prove that a none call did not run`, async (t) => {
+      const transport = protocols[name].transport(tcpStreams());
+      const events = new EventTarget();
+      const hold = (): Promise<string> => new Promise(() => events.dispatchEvent(new Event("full")));
+      const options = cause === "authorize" ? { authorize: () => false } : { maxConcurrentCalls: 1, maxQueuedCalls: 0 };
+      const server = createServer(options).handle(Shop, { pay: hold, send: hold, find: hold });
+      const target = `127.0.0.1:${(await server.listen({ transport })).port}`;
+      const client = createClient({ target, transport, retries: false, defaults: { timeoutMs: 60_000 } });
+      t.after(() => Promise.all([server.close({ graceMs: 0 }), client.close()]));
+      const shop = client.service(NewerShop);
+      await Promise.race([once(events, "full"), shop.send("").catch(() => {})]);
+      const handled = (attempt: string): Promise<unknown[]> => {
+        const metadata = { "x-envoy-attempt-count": attempt };
+        const calls = [shop.send, shop.pay, shop.find].map((call) => call("", { metadata }));
+        return Promise.all(calls.map((call) => call.catch((error: RpcError) => error.handled)));
+      };
+      assert.deepEqual(await handled("2"), ["maybe", "no", "no"]);
+      assert.deepEqual(await handled("1"), ["no", "no", "no"]);
+    });
+  }
+}
+
+for (const name of ["grpc", "triple", "http2"] as const) {
+  test(`${name}: resumeStream goes on after a proxy's reset, but not after a protocol error`, async (t) => {
+    const resets = [constants.NGHTTP2_INTERNAL_ERROR, constants.NGHTTP2_NO_ERROR, constants.NGHTTP2_PROTOCOL_ERROR];
+    const target = await listen(t, (stream) => stream.resume().close(resets.shift()));
+    await using client = createClient({ target, transport: protocols[name].transport(tcpStreams()) });
+    const codes: string[] = [];
+    const items = resumeStream(client.service(NewerShop).watch, () => "", {
+      backoff: { baseMs: 1 },
+      onRestart: ({ code }) => void codes.push(code),
+    });
+    await assert.rejects(items.next(), { code: "internal", message: /protocol.?error/i });
+    assert.deepEqual(codes, ["internal", "internal"]);
+  });
+}

@@ -1,0 +1,43 @@
+// Requests that a server rejects before they become calls, after a proxy has tried them on another server.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { tcpStreams } from "@pipit/transport-tcp";
+import { createClient, createServer, serverStream, service, string, unary } from "pipit";
+import { httpHandler } from "pipit/http";
+import { createFetchClient } from "pipit/http/client";
+import { protocols } from "../support/protocols.ts";
+
+const Shop = service("test.Shop", {
+  send: unary(string, string),
+  find: unary(string, string, { idempotency: "safe" }),
+  watch: serverStream(string, string),
+});
+const retried = { metadata: { "x-envoy-attempt-count": "2" } };
+
+for (const name of ["grpc", "triple", "http1", "http2"] as const) {
+  test(`${name}: after a proxy's retry, an unknown method does not prove that a none call did not run`, async () => {
+    const transport = protocols[name].transport(tcpStreams());
+    await using server = createServer();
+    await using client = createClient({ target: `127.0.0.1:${(await server.listen({ transport })).port}`, transport });
+    const shop = client.service(Shop);
+    await assert.rejects(shop.send("", retried), { code: "unimplemented", handled: "maybe" });
+    await assert.rejects(shop.find("", retried), { code: "unimplemented", handled: "no" });
+    await assert.rejects(shop.send(""), { code: "unimplemented", handled: "no" });
+  });
+}
+
+test("after a proxy's retry, the fetch client does not resend a none call that a closed server refused", async () => {
+  const server = createServer().handle(Shop, { send: () => "", find: () => "", async *watch() {} });
+  const handler = httpHandler(server);
+  await server.close();
+  let requests = 0;
+  const shop = createFetchClient(Shop, {
+    url: "http://localhost",
+    fetch: (url, init) => (requests++, handler.fetch(new Request(url, init))),
+  });
+  await assert.rejects(shop.send("", retried), { code: "unavailable", handled: "maybe" });
+  await assert.rejects(shop.watch("", retried).next(), { code: "unavailable", handled: "maybe" });
+  assert.equal(requests, 2);
+  await assert.rejects(shop.find("", retried), { code: "unavailable", handled: "no" });
+  assert.equal(requests, 5);
+});
