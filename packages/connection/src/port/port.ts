@@ -102,6 +102,7 @@ class Port implements Listener {
   #rejected = 0;
   #acceptCount = 0;
   #draining = false;
+  #isDestroyed = false;
   #isListening = true;
   #onEmpty: (() => void)[] = [];
 
@@ -128,6 +129,8 @@ class Port implements Listener {
 
   /** A peer connected: authenticates it, then serves it. */
   async accept(stream: ByteStream): Promise<void> {
+    // A transport's own handshake may end after the port has closed.
+    if (this.#isDestroyed) return stream.destroy();
     const { acceptor, maxConnections = Number.POSITIVE_INFINITY } = this.#options;
     debugLog?.(`connection from ${stream.peer.address}: accepted`);
     this.#acceptCount++;
@@ -144,6 +147,7 @@ class Port implements Listener {
       } finally {
         this.#authenticating.delete(stream);
       }
+      if (this.#isDestroyed) return;
     }
     const connection = this.#connect(stream, identity, () => undefined);
     if (this.#draining) connection.drain();
@@ -208,8 +212,9 @@ class Port implements Listener {
   }
 
   destroy(): void {
-    this.#draining = true;
+    this.#isDestroyed = true;
     void this.#stopListening();
+    this.bytes?.destroyPending?.();
     for (const connection of Array.from(this.#connections)) connection.destroy();
     for (const stream of this.#authenticating) stream.destroy();
   }

@@ -129,6 +129,8 @@ export interface ByteListener {
   readonly port: number;
   /** Accepts no more streams. Those accepted before stay open. */
   close(): Promise<void>;
+  /** @internal After `close`, ends the connections that have not become streams yet, such as pending TLS handshakes. */
+  destroyPending?(): void;
 }
 
 /** Opens and accepts byte streams. TCP, Unix sockets, memory and the simulated network implement it. */

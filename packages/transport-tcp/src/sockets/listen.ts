@@ -44,7 +44,7 @@ export async function listen(
   await bind(server, bindAddress);
   // Later errors are failed accepts, such as EMFILE. They are transient, so keep listening.
   server.on("error", () => undefined);
-  return listenerOf(server, bindAddress);
+  return { ...listenerOf(server, bindAddress), destroyPending: () => acceptor?.destroy() };
 }
 
 async function bind(server: Server, bindAddress: BindAddress): Promise<void> {

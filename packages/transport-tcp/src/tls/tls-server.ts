@@ -57,6 +57,9 @@ export class TlsAcceptor {
   readonly #report: ReportTlsError;
   /** Sockets in the second half of their handshake timeout, each with the function that cancels it. */
   readonly #slowHandshakes = new WeakMap<TLSSocket, () => void>();
+  /** The accepted TCP sockets whose handshake has not finished. */
+  readonly #pending = new Set<Socket>();
+  #isDestroyed = false;
   #named: ReadonlyMap<string, TlsMaterial> = new Map();
   #main: TlsMaterial;
 
@@ -89,6 +92,7 @@ export class TlsAcceptor {
       ...alpnOptions(alpn, portAlpn),
     });
     this.#server.on("secureConnection", (socket) => {
+      this.#pending.delete(tcpSocketOf(socket));
       this.#slowHandshakes.get(socket)?.();
       socket.allowHalfOpen = true;
       this.#reportIgnored(socket);
@@ -118,6 +122,8 @@ export class TlsAcceptor {
   accept(socket: Socket): void {
     addressOf(socket);
     socket.on("error", () => undefined);
+    this.#pending.add(socket);
+    socket.once("close", () => this.#pending.delete(socket));
     const cancelTimeout = this.#destroyAfter(this.#handshakeTimeoutMs, socket);
     socket.once("data", (first: Buffer) => {
       socket.pause();
@@ -128,6 +134,12 @@ export class TlsAcceptor {
       socket.unshift(first);
       void this.#startHandshake(socket, cancelTimeout);
     });
+  }
+
+  /** Ends the pending handshakes, without reporting them as failures. Secured sockets stay open. */
+  destroy(): void {
+    this.#isDestroyed = true;
+    for (const socket of this.#pending) socket.destroy();
   }
 
   async #startHandshake(socket: Socket, cancelTimeout: () => void): Promise<void> {
@@ -158,6 +170,7 @@ export class TlsAcceptor {
   }
 
   #reportFailure(error: Error, peerAddress: string | undefined, certificateFault?: string): void {
+    if (this.#isDestroyed) return;
     const event = { type: "handshake", error: streamError(peerAddress ?? "a client", error), peerAddress } as const;
     this.#report(event, certificateFault);
   }
@@ -201,9 +214,14 @@ function certificateError(code: string): Error {
  * Returns the peer's address, even after close. A closed TLS socket loses its address, but the underlying socket caches
  * it once read, which `accept` does. This is the only way to report whose certificate was rejected.
  */
-function addressOf(socket: Socket & { readonly _parent?: Socket | null }): string | undefined {
-  const { remoteAddress, remotePort } = socket.remoteAddress === undefined ? (socket._parent ?? socket) : socket;
+function addressOf(socket: Socket): string | undefined {
+  const { remoteAddress, remotePort } = socket.remoteAddress === undefined ? tcpSocketOf(socket) : socket;
   return remoteAddress === undefined ? undefined : formatAddress(plainIp(remoteAddress), remotePort ?? 0);
+}
+
+/** The socket that a TLS socket wraps, or else the socket itself. */
+function tcpSocketOf(socket: Socket & { readonly _parent?: Socket | null }): Socket {
+  return socket._parent ?? socket;
 }
 
 function isHttp(first: Buffer): boolean {
