@@ -14,7 +14,7 @@ import {
 import { processWide } from "@pipit/core/internal";
 import { type CallDurations, Durations } from "./call-durations.ts";
 import { CallScope } from "./call-scope.ts";
-import { type CallNames, namesOf, withEndpointTag } from "./conventions.ts";
+import { type CallNames, isError, namesOf, withEndpointTag } from "./conventions.ts";
 import { LazyInstruments } from "./instruments.ts";
 import { endClientSpan, endServerSpan, startSpan } from "./spans.ts";
 import { nowMs } from "./system-time.ts";
@@ -172,6 +172,7 @@ class ServerRecorder implements ServerCallWatch {
   /** The OpenTelemetry context that is active in the handler. */
   readonly #scope: Scope;
   readonly #startedMs: number = nowMs();
+  #hasException = false;
 
   /** Creates the telemetry state of one server call. @param span undefined if tracing is skipped for the call */
   constructor(instruments: LazyInstruments, names: CallNames, span: Span | undefined, caller: Scope) {
@@ -186,10 +187,13 @@ class ServerRecorder implements ServerCallWatch {
   }
 
   onError(error: unknown): void {
+    this.#hasException = true;
     this.#span?.recordException(error as Error);
   }
 
-  onEnd(call: Context, code: Code | undefined): void {
+  onEnd(call: Context, code: Code | undefined, error?: RpcError): void {
+    // `onError` is not called for an `RpcError` that the handler created.
+    if (error?.cause !== undefined && isError("server", code) && !this.#hasException) this.onError(error.cause);
     const seconds = (nowMs() - this.#startedMs) / 1000;
     this.#instruments.recordCall("server", this.#names, code, seconds, this.#scope);
     if (this.#span !== undefined) endServerSpan(this.#span, call, code);

@@ -437,6 +437,24 @@ test("durations by method and outcome, further attempts, and gauges of clients, 
   assert.equal(all.get("pipit.server.connections")?.dataPoints[0]?.value, 17);
 });
 
+test("a server span records the cause of a thrown RpcError, unless the code blames the caller", async () => {
+  const { shop } = await start({
+    price({ text }: { text: "internal" | "data_loss" | "not_found" }) {
+      throw new RpcError(text, "No price", { cause: new Error(`cause of ${text}`) });
+    },
+  });
+  await inSpan("buy", async () => {
+    for (const text of ["internal", "data_loss", "not_found"]) await assert.rejects(shop.price({ text }));
+  });
+  const exceptions = spans
+    .getFinishedSpans()
+    .flatMap(({ kind, events }) => events.map(({ attributes }) => [kind, attributes?.["exception.message"]]));
+  assert.deepEqual(exceptions, [
+    [SpanKind.SERVER, "cause of internal"],
+    [SpanKind.SERVER, "cause of data_loss"],
+  ]);
+});
+
 test("a call with other metadata keeps its trace, and needs no propagator", async (t) => {
   const { shop } = await start({ price: (request: { text: string }) => request });
   const call = () => inSpan("buy", () => shop.price({ text: "" }, { metadata: { authorization: "Bearer x" } }));

@@ -39,6 +39,30 @@ export const unexpectedErrorGuarantee: Guarantee = (it) => {
     assert.equal(log[0]?.failure.method.name, "plain");
   });
 
+  for (const name of ["plain", "once", "items"] as const) {
+    it(`the cause of an RpcError from ${name} reaches observers, but neither onError nor the caller`, {
+      needs: name === "items" ? ["streams"] : [],
+    }, async (world) => {
+      const cause = new Error("password of root is hunter2");
+      const fail = () => Promise.reject(new RpcError("internal", "The payment failed", { cause }));
+      const causes: unknown[] = [];
+      const onError = mock.fn();
+      const onEnd = (_call: Context, _code: unknown, error?: RpcError): void => void causes.push(error?.cause);
+      const server = world
+        .server({ onError, observer: { serverCall: () => ({ onError, onEnd }) } })
+        .handle(Probe, { [name]: fail } as never);
+      const client = world.client(await world.listen(server));
+      const error =
+        name === "items"
+          ? (await world.run(collect(client.call(Probe.methods.items, { text: "" })))).error
+          : await world.run(failure(client.call(Probe.methods[name], { text: "" })));
+      assert.equal(error?.code, "internal");
+      assert.doesNotMatch(inspect(error, { depth: 5 }), /hunter2/);
+      assert.deepEqual(causes, [cause]);
+      assert.equal(onError.mock.callCount(), 0);
+    });
+  }
+
   it("calls end, and free their places, even if onError throws or rejects", async (world) => {
     const heard: string[] = [];
     const listen = (warning: Error): void => void heard.push(warning.message);

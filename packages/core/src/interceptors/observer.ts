@@ -86,6 +86,9 @@ export interface ServerCallWatch {
   /**
    * Called last, when the call was answered, rejected or cancelled. A cancelled handler may still be running. `code` is
    * absent on success. Runs in any async context, except that a mounted server keeps that of the call's request.
+   *
+   * @param error the error with which the server answered, including its `cause`, which the caller does not get. Absent
+   *   on success, and if a cancellation or the deadline interrupted the call.
    */
-  onEnd?(call: Context, code: Code | undefined): void;
+  onEnd?(call: Context, code: Code | undefined, error?: RpcError): void;
 }

@@ -88,13 +88,13 @@ export function warnIfRejected(returned: unknown): void {
 }
 
 /** Calls an observer's `onEnd` hook, if there is one. */
-export function tellWatchEnd<C, E>(
-  watch: { onEnd?(call: C, outcome: E): void } | undefined,
+export function tellWatchEnd<C, E extends unknown[]>(
+  watch: { onEnd?(call: C, ...outcome: E): void } | undefined,
   call: C,
-  outcome: E,
+  ...outcome: E
 ): void {
   try {
-    warnIfRejected(watch?.onEnd?.(call, outcome));
+    warnIfRejected(watch?.onEnd?.(call, ...outcome));
   } catch (error) {
     warn(error);
   }
@@ -138,7 +138,7 @@ function together(observers: readonly Observer[]): Observer | undefined {
             fn,
           )(),
         onError: (error, id) => notifyAll(watches, (watch) => watch.onError?.(error, id)),
-        onEnd: (ended, code) => notifyAll(watches, (watch) => watch.onEnd?.(ended, code)),
+        onEnd: (ended, code, error) => notifyAll(watches, (watch) => watch.onEnd?.(ended, code, error)),
       };
     },
   };

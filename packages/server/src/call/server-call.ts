@@ -99,6 +99,8 @@ export class ServerCall extends RequestContext implements Context, CallContext, 
   #scope: AsyncScope;
   #open = true;
   #failedWith: Code | undefined;
+  /** The error with which the call was answered, unless it was cancelled. */
+  #error: RpcError | undefined;
   #cancelled: RpcError | undefined;
   /** `barred`: the call's idempotency key was released before the handler started, so it must not start any more. */
   #handler: "pending" | "started" | "barred" = "pending";
@@ -424,6 +426,7 @@ export class ServerCall extends RequestContext implements Context, CallContext, 
       return this.fail(this.core.toCallerError(this, unsendable(error, thrown)));
     }
     this.#failedWith = error.code;
+    if (this.#cancelled === undefined) this.#error = error;
     this.#finish();
   }
 
@@ -431,6 +434,7 @@ export class ServerCall extends RequestContext implements Context, CallContext, 
   refuse(error: RpcError): void {
     if (!this.#open) return;
     this.#failedWith = error.code;
+    this.#error = error;
     this.incoming.refuse(error);
     this.#finish();
   }
@@ -458,8 +462,8 @@ export class ServerCall extends RequestContext implements Context, CallContext, 
     if (hooks === undefined) return;
     this.#observed = undefined;
     // A timer, a socket or another user's call may have ended the call, and the current context is theirs.
-    if (this.environment === undefined) tellWatchEnd(hooks, this, this.#failedWith);
-    else this.#scope.runInAsyncScope(() => tellWatchEnd(hooks, this, this.#failedWith));
+    if (this.environment === undefined) tellWatchEnd(hooks, this, this.#failedWith, this.#error);
+    else this.#scope.runInAsyncScope(() => tellWatchEnd(hooks, this, this.#failedWith, this.#error));
   }
 
   /** Completes an admitted call whose handler has ended or will never run. Does nothing the second time. */
