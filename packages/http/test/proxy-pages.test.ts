@@ -33,9 +33,9 @@ async function behind(t: TestContext, respond: (response: ServerResponse) => voi
   };
 }
 
-/** The headers and body that the caller of a handler gets, if the handler throws `error`. */
-async function sentFor(error: RpcError): Promise<string> {
-  const server = createServer({ onError() {} }).handle(Stock, { find: () => Promise.reject(error) });
+/** The headers and body that the caller of a handler gets, if the handler throws `thrown`. */
+async function sentFor(thrown: RpcError): Promise<string> {
+  const server = createServer({ onError() {} }).handle(Stock, { find: () => Promise.reject(thrown) });
   const { port } = await server.listen({ transport: http() });
   const request = { method: "POST", headers: { "content-type": "application/json" }, body: '""' };
   const response = await fetch(`http://127.0.0.1:${port}/pages.Stock/find`, request);
