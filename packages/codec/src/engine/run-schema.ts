@@ -39,7 +39,7 @@ export function runSchemas(schemas: readonly StandardSchemaV1[], value: unknown,
 export function runSchema(schema: StandardSchemaV1, value: unknown, options: RunOptions = {}): Validation {
   // A server's transports get a placeholder schema of Pipit's, which must leave the choice to the real one.
   if (!hasForms(value) || schema["~standard"].vendor === "pipit") return runOnce(schema, value, options);
-  const forms = formsOf(value);
+  const forms = formsOf(value, schema["~standard"].vendor);
   const proceed = (result: StandardResult<unknown>): Validation => {
     if (result.issues === undefined) return result;
     const next = forms.next(result.issues);

@@ -3,7 +3,8 @@
  *
  * - A small bigint is a number, as CBOR's integers make it, unless the schema needs the bigint.
  * - Over JSON, an `undefined` property is absent, as `JSON.stringify` makes it, unless the schema needs the key.
- *   Otherwise `{ ...row, ...patch }` would erase the fields that a form left empty.
+ *   Otherwise `{ ...row, ...patch }` would erase the fields that a form left empty. A refinement never gets such a key,
+ *   because one that counts keys would then accept an empty form.
  *
  * Decoders return bigints and omit such properties, and record here what the other forms need.
  */
@@ -69,8 +70,10 @@ export function completeForm(message: unknown, bigintsAs: "number" | "bigint"): 
 /**
  * Yields the forms of a decoded message in the order in which a validator tries them. `next` takes the issues of the
  * previous form, and skips the forms that would have the same issues.
+ *
+ * @param vendor the validator's library, as Standard Schema names it
  */
-export function* formsOf(message: unknown): Generator<unknown, void, Issues> {
+export function* formsOf(message: unknown, vendor: string): Generator<unknown, void, Issues> {
   const value = unbox(message);
   function* withKeys(keys: KeysByObject): Generator<unknown, Issues, Issues> {
     const issues = yield copyForm(value, keys, hasBigints(message));
@@ -78,9 +81,24 @@ export function* formsOf(message: unknown): Generator<unknown, void, Issues> {
     return mayNeedBigints ? yield copyForm(value, keys, false) : issues;
   }
   const needed = new Map<object, Set<string>>();
-  if (!addNeededKeys(needed, value, yield* withKeys(needed))) return;
+  const mayNeedKey = (issue: StandardIssue): boolean =>
+    // Effect's issues have no code, but the path of a missing key always ends in that key.
+    vendor === "effect" ? !hasKeys(valueAt(value, issue)) : !isRefinement(issue);
+  const needsMore = (issues: Issues): boolean => addNeededKeys(needed, value, issues.filter(mayNeedKey));
+  if (!needsMore(yield* withKeys(needed))) return;
   // A validator that stops at its first issue names one key per run, so the last form has them all.
-  if (addNeededKeys(needed, value, yield* withKeys(needed))) yield* withKeys(omittedKeys);
+  if (needsMore(yield* withKeys(needed))) yield* withKeys(omittedKeys);
+}
+
+/** Whether an issue of Zod, Valibot or ArkType says that a value has the right structure, but fails a further check. */
+function isRefinement(issue: unknown): boolean {
+  const { code, kind, errors, issues } = Object(issue) as Readonly<Record<string, unknown>>;
+  // A union lists the issues of each branch, or in Valibot those of the branches that came closest.
+  const branches: unknown[] = Array.isArray(errors) ? errors : Array.isArray(issues) ? [issues] : [];
+  return (
+    ["custom", "too_small", "predicate", "validation", "transformation"].includes((code ?? kind) as string) ||
+    branches.some((branch) => [branch].flat().every(isRefinement))
+  );
 }
 
 /** Whether a value is a bigint that CBOR's integers do not distinguish from a number. */
@@ -116,7 +134,7 @@ function valueAt(message: unknown, { path = [] }: StandardIssue, onOmittedKey?: 
   for (const part of path) {
     const key = typeof part === "object" ? part?.key : part;
     // Validators differ in how they name the items of a `Map` or `Set`.
-    if (!Array.isArray(value) && !isPlain(value)) break;
+    if (!hasKeys(value)) break;
     if (!Object.hasOwn(value, key)) {
       if (omittedKeys.get(value)?.includes(key as string) !== true) break;
       onOmittedKey?.(value, key as string);
@@ -148,6 +166,10 @@ function copyForm(value: unknown, keys: KeysByObject, usesNumbers: boolean): unk
 function childrenOf(value: unknown): unknown[] {
   if (Array.isArray(value) || value instanceof Map || value instanceof Set) return [...(value as unknown[])];
   return isPlain(value) ? Object.values(value) : [];
+}
+
+function hasKeys(value: unknown): value is object {
+  return Array.isArray(value) || isPlain(value);
 }
 
 function isPlain(value: unknown): value is object {

@@ -4,6 +4,7 @@ import { test } from "node:test";
 import { any, checked, record, serverStream, service, struct, unary } from "pipit";
 import * as v from "valibot";
 import { z } from "zod";
+import { assertEmptyFormRejected } from "../support/empty-form.ts";
 import { isJson, overEveryTransport, withoutUndefined } from "../support/every-transport.ts";
 import type { Untyped } from "../support/random-schemas.ts";
 
@@ -61,6 +62,25 @@ test("a refinement that requires at least one value rejects a patch that has onl
   return overEveryTransport(setup, (client: Untyped) =>
     assert.rejects(client.save({ email: undefined }), { code: "invalid_argument" }),
   );
+});
+
+test("over JSON, a refinement that requires at least one key rejects an empty form", async () => {
+  const hasKey = (patch: object): boolean => Object.keys(patch).length > 0;
+  const [Z, V] = [z.object({ email: z.string().optional() }), v.object({ email: v.optional(v.string()) })];
+  const ValibotPatch = v.pipe(V, v.minEntries(1));
+  await assertEmptyFormRejected([
+    Z.refine(hasKey),
+    Z.refine(async (patch) => hasKey(patch), { path: ["email"] }),
+    z.union([Z.refine(hasKey), Z.refine(hasKey), z.string()]),
+    ValibotPatch,
+    v.union([ValibotPatch, ValibotPatch, v.string()]),
+  ]);
+});
+
+test("a union gets a required undefined property, although another branch fails a refinement", async () => {
+  const Other = z.object({ id: z.number(), name: z.string().min(9) });
+  const sent = { name: "Ada", key: undefined };
+  await assertArrives(Other.or(z.object({ name: z.string(), key: z.undefined() })), sent, sent);
 });
 
 test("an optional undefined property does not make a refinement run twice", () => {
