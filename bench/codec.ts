@@ -4,11 +4,13 @@
 // including shared records and native add-ons. The goal follows in brackets.
 // Pipit encodes with `{ copy: false }`, into shared memory as calls and the fastest peers do. The columns "with copy" show its default.
 //
+// - `--only defaults` compares constant defaults with function defaults.
 // - `--mixed` measures how much slower Pipit is in a process that uses many types.
 // - `--interpreter` and `--any` measure Pipit without generated code, and without a schema.
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
+import { printAbsentDefaults } from "./codec/absent-defaults.ts";
 import { dataSets } from "./codec/data-sets.ts";
 import { anyGoal, goals, interpreterGoal, mixedLoss, objectSets } from "./codec/goals.ts";
 import { pipitName } from "./codec/pipit.ts";
@@ -46,8 +48,11 @@ const grownHeap = ["--min-semi-space-size=16", ...roomyHeap];
 /** The peers in the table of times, each in its fastest mode for objects. */
 const timedPeers = ["msgpackr records", "cbor-x records", "protobufjs", "avsc", "bebop", "JSON", "v8"];
 const wanted = dataSets.filter(({ name }) => only?.includes(name) !== false);
-if (wanted.length === 0) {
-  console.error(`No data set is called "${values.only}": there are ${dataSets.map(({ name }) => name).join(", ")}`);
+const wantsDefaults = only?.includes("defaults") !== false;
+if (wanted.length === 0 && !wantsDefaults) {
+  console.error(
+    `No data set is called "${values.only}": there are ${dataSets.map(({ name }) => name).join(", ")}, defaults`,
+  );
   process.exit(2);
 }
 
@@ -57,7 +62,10 @@ console.log(
 if (values.mixed) await mixed();
 else if (values.interpreter) await interpreter();
 else if (values.any) await withoutSchema();
-else await compiled();
+else {
+  if (wanted.length > 0) await compiled();
+  if (wantsDefaults) printAbsentDefaults(pace);
+}
 
 async function compiled(): Promise<void> {
   const rows: string[][] = [];

@@ -2,8 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { runInNewContext } from "node:vm";
 import { decodedSize } from "../bytes/decoded-size.ts";
-import { array, bytes, implicit, optional, struct, u32 } from "../index.ts";
+import { any, array, bytes, implicit, optional, struct, u32 } from "../index.ts";
 import { copyDefault } from "./copy-default.ts";
+import { defaultCopier } from "./default-copier.ts";
 
 const copyOf = <T>(value: T): T => copyDefault(value) as T;
 
@@ -85,4 +86,40 @@ test("copies of a default count against the decoder's memory limit", (t) => {
   const message = Rows.encode(Array.from({ length: 1000 }, (_, id) => ({ id })));
   decodedSize.wordsLeft = 100_000;
   assert.throws(() => Rows.decode(message), { code: "limit" });
+});
+
+test("a flat default is inspected once, and its copies still follow later changes", (t) => {
+  const [list, object]: [unknown[], Record<string, unknown>] = [[1], { a: 1, b: null }];
+  const Row = struct({ list: optional(any, { default: list }), object: optional(any, { default: object }) });
+  const read = () => Row.decode(Row.encode({})) as { list: typeof list; object: typeof object };
+  const first = read();
+  const { mock } = t.mock.method(Reflect, "ownKeys");
+  const second = read();
+  mock.restore();
+  assert.equal(mock.callCount(), 0);
+  assert.ok(first.list !== second.list && first.object !== second.object);
+  const added = { deep: true };
+  list.push(added);
+  Object.assign(object, { added });
+  assert.deepEqual(read(), { list, object });
+  assert.ok(![...read().list, ...Object.values(read().object)].includes(added));
+});
+
+test("a flat default that is used often keeps its keys, its memory charge and later changes", (t) => {
+  t.after(() => (decodedSize.wordsLeft = Infinity));
+  for (const key of ["b", '"}\n', "__proto__", Symbol("b")]) {
+    const object: Record<PropertyKey, unknown> = { a: 1, [key]: 2 };
+    const copy = defaultCopier(object);
+    assert.equal(new Set(Array.from({ length: 2000 }, copy)).size, 2000);
+    decodedSize.wordsLeft = 7;
+    assert.throws(copy);
+    decodedSize.wordsLeft = Infinity;
+    for (const change of [() => (object[key] = 3), () => (object[key] = []), () => delete object[key]]) {
+      change();
+      assert.deepEqual(copy(), object);
+      if (Array.isArray(object[key])) assert.notEqual((copy() as typeof object)[key], object[key]);
+    }
+    Object.assign(object, { other: 1 });
+    assert.deepEqual(copy(), object);
+  }
 });

@@ -78,7 +78,8 @@ function copyProperties(from: object, to: object, copyPart: (part: unknown) => u
 /** The result of {@link isShared} for each object in a default. */
 const sharing = /* @__PURE__ */ new WeakMap<object, boolean>();
 
-function isShared(value: object): boolean {
+/** Whether decoded values share an object, because it is deeply frozen or cannot be copied. */
+export function isShared(value: object): boolean {
   let result = sharing.get(value);
   if (result !== undefined) return result;
   result = isDeeplyFrozen(value, new Set());

@@ -2,7 +2,7 @@ import { chargedDefault } from "../engine/default-size.ts";
 import { assertOptions } from "../engine/assert-options.ts";
 import { childDef, type OptionalDef } from "../engine/children.ts";
 import { makeField } from "../engine/codec.ts";
-import { copyDefault } from "../engine/copy-default.ts";
+import { defaultCopier } from "../engine/default-copier.ts";
 import { syncResult } from "../engine/sync-result.ts";
 import type { ChildCodec, Infer, OptionalField } from "../engine/types.ts";
 
@@ -32,7 +32,7 @@ export function optional<C extends ChildCodec>(
     makeDefault =
       typeof value === "function"
         ? chargedDefault(() => syncResult("Option default", (value as () => unknown)()))
-        : Object.assign(typeof value === "object" ? () => copyDefault(value) : () => value, { isConstant: true });
+        : Object.assign(defaultCopier(value), { isConstant: true });
   }
   const def: OptionalDef = {
     kind: "optional",
