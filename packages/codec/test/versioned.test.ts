@@ -114,7 +114,7 @@ function edited(random: Random, schema: c.Schema): c.Schema {
       (field) => ({ ...field, name }),
       (field) => ({ ...field, name, aliases: [field.name, ...(field.aliases ?? [])] }),
       (field) => ({ ...field, optional: true }),
-      (field) => ({ name: field.name, of: field.of }),
+      (field) => ({ name: field.name, of: field.of, aliases: field.aliases ?? [] }),
     );
     return { ...part, fields };
   };

@@ -1,6 +1,6 @@
 import { childrenOf, type Schema } from "../engine/schema.ts";
+import { type Composite, unwrapperOf } from "./schema-refs.ts";
 
-type Composite = Exclude<Schema, string>;
 type Enumeration = Extract<Schema, { readonly type: "enumeration" }>;
 
 /**
@@ -33,20 +33,6 @@ export function enumConflicts(writer: Schema, reader: Schema): string[] {
   };
   compare(writer, reader, "$");
   return conflicts;
-}
-
-/** Returns a function that looks through `ref` and `nullable` in the parts of `root`. Leaf types give `undefined`. */
-function unwrapperOf(root: Schema): (part: Schema | undefined) => Composite | undefined {
-  const byId = new Map<number | undefined, Composite>();
-  const collect = (part: Schema): void => {
-    if (typeof part === "object" && part.type !== "ref") byId.set(part.id, part);
-    childrenOf(part).forEach(collect);
-  };
-  collect(root);
-  return function unwrap(part): Composite | undefined {
-    if (typeof part !== "object") return undefined;
-    return part.type === "ref" ? unwrap(byId.get(part.id)) : part.type === "nullable" ? unwrap(part.of) : part;
-  };
 }
 
 /** Describes each name that has another number in `to`, and each number that has only other names there. */

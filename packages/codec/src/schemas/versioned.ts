@@ -1,14 +1,19 @@
 /** Messages that name their schema, as in Avro's single-object encoding (docs/codec-format.md, section 10). */
 import { CodecError, isCodecError } from "../bytes/codec-error.ts";
+import { toCodecError } from "../bytes/fault.ts";
 import { allocate } from "../bytes/writer.ts";
 import { assertOptions } from "../engine/assert-options.ts";
 import { declarationOf } from "../engine/children.ts";
+import { planOf } from "../engine/plan.ts";
 import { type Schema, schemaOf } from "../engine/schema.ts";
 import type { CodecOf, Decoder, Types } from "../engine/types.ts";
 import { assertBytes } from "../engine/values.ts";
+import { warnOnce } from "../engine/warn-once.ts";
+import { storingEncoder } from "./computed-defaults.ts";
 import { enumConflicts } from "./enum-conflicts.ts";
 import { fingerprintOf } from "./fingerprint.ts";
-import { type HasDef, isCodec, readerOf } from "./reader-of.ts";
+import { followRenames, type Renamed } from "./follow-renames.ts";
+import { type HasDef, isCodec, readerOf, writerDef } from "./reader-of.ts";
 
 /** The first bytes of a versioned message. 0xc1 is never valid in UTF-8, so no text or JSON starts with it. */
 const marker = [0xc1, 0x01];
@@ -18,8 +23,8 @@ const prefixBytes = 10;
 /** Options of {@link versioned}. */
 export interface VersionedOptions {
   /**
-   * The other schemas that stored messages were written with, in any order. Each is a codec, or a saved `codec.schema`.
-   * Default: none.
+   * The other schemas that stored messages were written with. Each is a codec, or a saved `codec.schema`. The order
+   * matters only if a field name was reused: list the oldest first. Default: none.
    */
   readonly earlier?: readonly (Schema | HasDef)[] | undefined;
 }
@@ -28,7 +33,7 @@ export interface VersionedOptions {
 export interface VersionedCodec<T, I = T> {
   /**
    * Encodes `value` after a 10-byte prefix that identifies the schema. The result owns its memory. It is a `Buffer` on
-   * Node, and a plain `Uint8Array` in browsers.
+   * Node, and a plain `Uint8Array` in browsers. If an absent field's default is a function, its result is stored.
    *
    * @throws CodecError with the path of the part that does not match the schema
    */
@@ -38,8 +43,8 @@ export interface VersionedCodec<T, I = T> {
   /**
    * Decodes a message of any known version to a value of the current schema.
    *
-   * @throws CodecError `incompatible` for an unknown version, `malformed` for bytes without the prefix, or as the
-   *   codec's `decode` does
+   * @throws CodecError `incompatible` for an unknown version or ambiguous aliases, `malformed` for bytes without the
+   *   prefix, or as the codec's `decode` does
    */
   readonly decode: (bytes: Uint8Array) => T;
 }
@@ -50,13 +55,14 @@ interface Version {
   readonly label: string;
   readonly schema: Schema;
   readonly prefix: Uint8Array;
-  readonly decoder: Decoder<unknown>;
 }
+
+type BodyDecoder = Pick<Decoder<unknown>, "decode">;
 
 /**
  * Wraps a codec for values that outlive their schema, in a cache, database or queue. Each message starts with its
- * schema's fingerprint, and earlier versions are read through `readerOf`. It cannot detect a changed default, or an
- * optional field that was renamed without an alias.
+ * schema's fingerprint, and earlier versions are read by field name, following the aliases of all versions. It cannot
+ * detect a changed default, an optional field that was renamed without an alias, or the reuse of a removed field's name.
  *
  * @example
  * const StoredOrder = versioned(Order, { earlier: [OrderV1] });
@@ -67,22 +73,34 @@ export function versioned<X extends Types>(
   codec: CodecOf<X>,
   options: VersionedOptions = {},
 ): VersionedCodec<X["output"], X["input"]> {
-  const current = versionOf("the current schema", schemaOf(declarationOf(codec, "versioned")), codec);
+  const current = versionOf("the current schema", schemaOf(declarationOf(codec, "versioned")));
   if (Array.isArray(options) || !Array.isArray(options?.earlier ?? [])) {
     throw new TypeError("versioned takes the earlier versions as an option: { earlier: [OrderV1] }");
   }
   assertOptions("versioned", options, "earlier");
-  const versions = [current];
-  for (const [i, given] of (options.earlier ?? []).entries()) {
-    const version = earlierVersion(`earlier[${i}]`, given, codec);
-    for (const other of versions) {
-      if (other === current || startsWith(other.prefix, version.prefix)) assertSameEnums(version, other);
+  const earlier = Array.from(options.earlier ?? [], (given, i) => earlierVersion(`earlier[${i}]`, given));
+  const renamed = followRenames(
+    earlier.map(({ schema }) => schema),
+    current.schema,
+  );
+  const versions = [{ ...current, readAs: current.schema, decoder: codec as BodyDecoder }];
+  for (const [i, version] of earlier.entries()) {
+    const decoder = decoderOf(version, renamed[i] as Renamed, codec, current);
+    const readAs = (renamed[i] as Renamed).schema;
+    for (const other of versions.filter(({ prefix }) => startsWith(prefix, version.prefix))) {
+      assertSameEnums(version, other);
+      if (fingerprintOf({ schema: readAs }) === fingerprintOf({ schema: other.readAs })) continue;
+      warnOnce(
+        `versioned(): records of ${version.label} are read as those of ${other.label}, which has the same fingerprint, ` +
+          "although the aliases say that their fields differ. Do not reuse the names of these fields",
+      );
     }
-    versions.push(version);
+    versions.push({ ...version, readAs, decoder });
   }
+  const encodeBody = storingEncoder(codec);
   return {
     encode(value) {
-      const body = codec.encode(value, { copy: false });
+      const body = encodeBody(value);
       const bytes = allocate(prefixBytes + body.length);
       bytes.set(current.prefix);
       bytes.set(body, prefixBytes);
@@ -97,20 +115,57 @@ export function versioned<X extends Types>(
   };
 }
 
-function versionOf(label: string, schema: Schema, decoder: Decoder<unknown>): Version {
+function versionOf(label: string, schema: Schema): Version {
   const fingerprint = Array.from(fingerprintOf({ schema }).matchAll(/../g), ([digits]) => Number.parseInt(digits, 16));
-  return { label, schema, prefix: Uint8Array.of(...marker, ...fingerprint), decoder };
+  return { label, schema, prefix: Uint8Array.of(...marker, ...fingerprint) };
 }
 
-function earlierVersion(label: string, given: Schema | HasDef, codec: CodecOf<Types>): Version {
+function earlierVersion(label: string, given: Schema | HasDef): Version {
   if (!isCodec(given) && typeof (given as Partial<VersionedCodec<unknown>> | null)?.decode === "function") {
     throw new CodecError("schema", `${label} has no schema. If it is a result of versioned(), pass the codec inside`);
   }
-  try {
+  return withAdvice(label, () => {
     const schema = isCodec(given) ? schemaOf(given["~def"]) : given;
-    return versionOf(label, schema, readerOf(codec, schema));
+    // Throws if the schema is invalid.
+    planOf(writerDef(schema));
+    return versionOf(label, schema);
+  });
+}
+
+function decoderOf(version: Version, renamed: Renamed, codec: CodecOf<Types>, current: Version): BodyDecoder {
+  const { label } = version;
+  if (renamed.ambiguity !== undefined) {
+    const detail = `cannot read ${label}: ${renamed.ambiguity}. List all earlier versions, oldest first`;
+    warnOnce(`versioned(): ${detail}`);
+    return {
+      decode() {
+        throw new CodecError("incompatible", detail);
+      },
+    };
+  }
+  const readerFor = (schema: Schema): BodyDecoder => {
+    const reader = withAdvice(label, () => readerOf(codec, schema));
+    assertSameEnums({ ...version, schema }, current);
+    return reader;
+  };
+  try {
+    return readerFor(renamed.schema);
   } catch (error) {
     if (!isCodecError(error)) throw error;
+    // A version stays readable if the current schema alone can read it, as when a renamed field has a new type.
+    const reader = readerFor(version.schema);
+    warnOnce(`versioned(): ${label} is read without the aliases of other versions. With them, ${error.detail}`);
+    return reader;
+  }
+}
+
+/** Adds the version's label and a remedy to the errors of `work`. */
+function withAdvice<T>(label: string, work: () => T): T {
+  try {
+    return work();
+  } catch (thrown) {
+    if (thrown instanceof TypeError) throw thrown;
+    const error = toCodecError(thrown);
     const advice =
       error.code === "schema"
         ? "Pass a codec, or its saved schema after JSON.parse"

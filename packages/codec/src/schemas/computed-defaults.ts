@@ -1,0 +1,118 @@
+/** Stores the result of a default such as `() => new Date()`, which would otherwise differ at each read. */
+import { classNameOf } from "../bytes/codec-error.ts";
+import { fail } from "../bytes/fault.ts";
+import { Writer } from "../bytes/writer.ts";
+import { mayBeEmpty } from "../engine/generator-members.ts";
+import { interpretEncode } from "../engine/interpreter.ts";
+import { type Field, skipsNull } from "../engine/members.ts";
+import type { Node } from "../engine/node.ts";
+import { getOwn, setOwn } from "../engine/own-properties.ts";
+import { planOf } from "../engine/plan.ts";
+import { typeGraphOf } from "../engine/schema.ts";
+import { maxDepth } from "../engine/state.ts";
+import type { CodecOf, Types } from "../engine/types.ts";
+import { isInstance } from "../engine/values.ts";
+import { warnOnce } from "../engine/warn-once.ts";
+import type { StructNode } from "../kinds/struct.ts";
+import type { UnionNode } from "../kinds/union.ts";
+
+type Properties = Record<string, unknown>;
+
+/** Returns an encoder that writes computed defaults in place of absent fields. Its results share their memory. */
+export function storingEncoder(codec: CodecOf<Types>): (value: unknown) => Uint8Array {
+  const encode = (value: unknown): Uint8Array => codec.encode(value, { copy: false });
+  const computed = new Set<Field["makeDefault"]>();
+  for (const [field, makeDefault] of typeGraphOf(codec)?.defaults ?? [])
+    if (!makeDefault.isConstant && !field.implicit) computed.add(makeDefault);
+  if (computed.size === 0) return encode;
+
+  const root = planOf(codec["~def"]).node;
+  const isComputed = (field: Field): boolean => computed.has(field.makeDefault);
+  const fill = fillerOf(root, isComputed, (field) => field.makeDefault?.());
+  const fillValid = fillerOf(root, isComputed, validDefault);
+  return (value) => {
+    try {
+      return encode(fill(value));
+    } catch {
+      // This throws if the value is at fault, and not a default.
+      encode(value);
+      return encode(fillValid(value));
+    }
+  };
+}
+
+/** A default need not be a value of its type, as `Infinity` for a `u32`. Its field then stays absent. */
+function validDefault({ name, node, makeDefault }: Field): unknown {
+  try {
+    const value = makeDefault?.();
+    if (value !== undefined) interpretEncode({ node, hasText: true }, new Writer(), value);
+    return value;
+  } catch {
+    warnOnce(`versioned(): the default of "${name}" gave no valid ${node.kind} to store, so each read computes it`);
+    return undefined;
+  }
+}
+
+/** The types in `root` that have a matching field, at any depth. */
+function typesWith(root: Node, matches: (field: Field) => boolean): ReadonlySet<Node> {
+  const all = new Set([root]);
+  for (const node of all) for (const child of node.children) all.add(child);
+  const found = new Set([...all].filter((node) => (node as Partial<StructNode>).fields?.some(matches)));
+  for (const child of found) for (const node of all) if (node.children.includes(child)) found.add(node);
+  return found;
+}
+
+/** Returns a function that copies a value with its computed defaults. Invalid parts stay, for the encoder to report. */
+function fillerOf(
+  root: Node,
+  isComputed: (field: Field) => boolean,
+  compute: (field: Field) => unknown,
+): (value: unknown) => unknown {
+  const affected = typesWith(root, isComputed);
+
+  function fill(value: unknown, node: Node | undefined, outerDepth: number): unknown {
+    if (typeof value !== "object" || value === null || node === undefined || !affected.has(node)) return value;
+    const depth = outerDepth + (node.recursive ? 1 : 0);
+    if (depth > maxDepth) fail("depth", `nested deeper than ${maxDepth}`);
+    const child = (item: unknown, index = 0): unknown => fill(item, node.children[index], depth);
+    switch (node.kind) {
+      case "struct":
+        return fillStruct(value as Properties, node as StructNode, depth);
+      case "union": {
+        const { type, value: payload } = value as { type: string; value: unknown };
+        return { type, value: child(payload, (node as UnionNode).tags.indexOf(type)) };
+      }
+      case "nullable":
+        return child(value);
+      case "tuple":
+        return Array.isArray(value) ? Array.from(value, child) : value;
+      case "array":
+        return Array.isArray(value) ? Array.from(value, (item) => child(item)) : value;
+      case "set":
+        return isInstance(value, Set) ? new Set(Array.from(value, (item) => child(item))) : value;
+      case "map":
+        if (!isInstance(value, Map)) return value;
+        return new Map(Array.from(value, ([key, item]) => [child(key), child(item, 1)]));
+      case "record":
+        if (classNameOf(value) !== "Object") return value;
+        return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, child(item, 1)]));
+      default:
+        return value;
+    }
+  }
+
+  function fillStruct(value: Properties, { fields, isStrict }: StructNode, depth: number): object {
+    const isAbsent = ({ name }: Field): boolean => getOwn(value, name) === undefined;
+    if (classNameOf(value) !== "Object" && mayBeEmpty(fields) && fields.every(isAbsent)) return value;
+    // A `message` must still reject undeclared properties.
+    const copy = isStrict ? { ...value } : {};
+    for (const field of fields) {
+      const item = field.inherited ? getOwn(value, field.name) : value[field.name];
+      const needsDefault = (item === undefined || (item === null && skipsNull(field))) && isComputed(field);
+      setOwn(copy, field.name, needsDefault ? compute(field) : fill(item, field.node, depth));
+    }
+    return copy;
+  }
+
+  return (value) => fill(value, root, 0);
+}

@@ -1,0 +1,88 @@
+/** Gives the fields of earlier schemas their current names. Names do not affect the bytes. */
+import { childrenOf, type FieldSchema, type Schema } from "../engine/schema.ts";
+import { type Successors, traceFields } from "./field-history.ts";
+import { type Composite, typesById, unwrapperOf } from "./schema-refs.ts";
+
+/** The type that each version has in one position, such as the items of one list. */
+type Position = readonly (Schema | undefined)[];
+
+/** An earlier schema with the current field names. */
+export interface Renamed {
+  readonly schema: Schema;
+  /** Describes a field whose current name the aliases do not determine, if there is one. */
+  readonly ambiguity: string | undefined;
+}
+
+/** Follows each field through the aliases of all versions, which must be valid schemas. */
+export function followRenames(earlier: readonly Schema[], current: Schema): Renamed[] {
+  const versions = [...earlier, current];
+  const unwrappers = versions.map(unwrapperOf);
+  const numbers = new Map<Schema | undefined, number>();
+  const keyOf = (types: Position): string =>
+    types.map((type) => numbers.get(type) ?? numbers.set(type, numbers.size).size - 1).join();
+  const traces = new Map<string, Successors[]>();
+
+  return earlier.map((root, version) => {
+    const byId = typesById(root);
+    const ids = new Map<string, number>();
+    let isRenamed = false;
+    let ambiguity: string | undefined;
+
+    /** A type that is used in two positions may have two histories, and then gets two copies. */
+    function copy(given: Schema, position: Position): Schema {
+      if (typeof given === "string") return given;
+      const own = given.type === "ref" ? (byId.get(given.id) as Composite) : given;
+      const types = position.map((type, i) => unwrappers[i]?.(type));
+      const key = keyOf([own, ...types]);
+      if (ids.has(key)) return { type: "ref", id: ids.get(key) as number };
+      const id = ids.set(key, ids.size + 1).size;
+      return { ...own, id, ...copyMembers(own, types) };
+    }
+
+    function copyMembers(own: Composite, types: readonly (Composite | undefined)[]): object {
+      const itemsAt = (i: number): Position => types.map((type) => type && childrenOf(type)[i]);
+      const casesOf = (tag: string): Position =>
+        types.map((type) => (type?.type === "union" ? type.of.find((one) => one.tag === tag)?.of : undefined));
+      switch (own.type) {
+        case "struct":
+          return { fields: copyFields(own.fields, types) };
+        case "union":
+          return { of: own.of.map(({ tag, of }) => ({ tag, of: copy(of, casesOf(tag)) })) };
+        case "tuple":
+          return { of: own.of.map((item, i) => copy(item, itemsAt(i))) };
+        case "map":
+          return { key: copy(own.key, itemsAt(0)), of: copy(own.of, itemsAt(1)) };
+        case "nullable":
+          return { of: copy(own.of, types) };
+        case "array":
+        case "set":
+        case "record":
+          return { of: copy(own.of, itemsAt(0)) };
+        case "enumeration":
+        case "typedArray":
+        case "ref":
+          return {};
+      }
+    }
+
+    function copyFields(own: readonly FieldSchema[], types: readonly (Composite | undefined)[]): FieldSchema[] {
+      const structs = types.map((type) => (type?.type === "struct" ? type.fields : []));
+      const traced = traces.get(keyOf(types)) ?? traceFields(structs);
+      traces.set(keyOf(types), traced);
+      const taken = new Set<string>();
+      return own.map((field) => {
+        const [name, other] = traced[version]?.get(field.name) ?? [];
+        if (name === undefined) return { ...field, name: `${field.name} (removed)`, of: copy(field.of, []) };
+        if (other !== undefined) ambiguity ??= `its field "${field.name}" may now be "${name}" or "${other}"`;
+        if (taken.has(name)) ambiguity ??= `two of its fields may now be "${name}"`;
+        taken.add(name);
+        isRenamed ||= name !== field.name;
+        const position = structs.map((fields, i) => fields.find((one) => traced[i]?.get(one.name)?.has(name))?.of);
+        return { ...field, name, of: copy(field.of, position) };
+      });
+    }
+
+    const schema = copy(root, versions);
+    return { schema: isRenamed ? schema : root, ambiguity };
+  });
+}

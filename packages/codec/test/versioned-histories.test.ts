@@ -1,0 +1,235 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { below, pick, type Random, seededRandom } from "../fuzz/support/random.ts";
+import * as c from "../src/index.ts";
+
+type Codec = c.CodecOf<c.Types>;
+type Row = Record<string, unknown>;
+
+/** A field of the model. Its `id` stays the same through all edits, and the codec never sees it. */
+interface Field {
+  readonly id: number;
+  readonly name: string;
+  readonly aliases: readonly string[];
+  readonly type: Codec;
+  readonly isComputed: boolean;
+}
+
+function shuffled<T>(random: Random, items: readonly T[]): T[] {
+  const left = [...items];
+  return items.flatMap(() => left.splice(below(random, left.length), 1));
+}
+
+/**
+ * Thirteen versions, without the two edits that the manual lists as undetectable: no field gets a name that a removed
+ * field had before it, and no two versions have the same list of names for different fields.
+ */
+function randomHistory(random: Random, reusesNames: boolean): Field[][] {
+  const owners = new Map<string, number[]>();
+  const history: Field[][] = [];
+  let fields: Field[] = [];
+  let count = 0;
+  const nameFor = (id: number): string => {
+    const freed = [...owners]
+      .filter(([name]) => fields.every((field) => field.name !== name))
+      .filter(([, ids]) => ids.every((owner) => fields.some((field) => field.id === owner)));
+    const name = reusesNames && freed.length > 0 && below(random, 3) > 0 ? pick(random, freed)[0] : `n${count++}`;
+    owners.set(name, [...(owners.get(name) ?? []), id]);
+    return name;
+  };
+  const add = (): Field[] => {
+    const id = count++;
+    return [...fields, { id, name: nameFor(id), aliases: [], type: c.u16, isComputed: below(random, 2) === 0 }];
+  };
+  const change = (field: Field, to: Partial<Field>) => fields.map((one) => (one === field ? { ...one, ...to } : one));
+  const rename = (field: Field): Field[] =>
+    change(field, { name: nameFor(field.id), aliases: [...pick(random, [[], field.aliases]), field.name] });
+  const remove = ({ id }: Field): Field[] => {
+    const hasReusedName = [...owners.values()].some((ids) => ids.slice(0, -1).includes(id));
+    return fields.filter((field) => field.id !== id || hasReusedName || fields.length === 1);
+  };
+  const edits: ((field: Field) => Field[])[] = [
+    add,
+    add,
+    rename,
+    rename,
+    rename,
+    rename,
+    remove,
+    (field) => change(field, { aliases: [] }),
+    (field) => change(field, { type: c.u32 }),
+    () => shuffled(random, fields),
+  ];
+  for (let i = 0; i < 2; i++) fields = add();
+  history.push(fields);
+  const column = (version: Field[], key: "id" | "name"): string => version.map((field) => field[key]).join();
+  while (history.length <= 12) {
+    const next = pick(random, edits)(pick(random, fields));
+    const isLookalike = (old: Field[]): boolean =>
+      column(old, "name") === column(next, "name") && column(old, "id") !== column(next, "id");
+    if (!history.some(isLookalike)) history.push((fields = next));
+  }
+  return history;
+}
+
+/** The places where a struct can be: its codec and its value in a container, and the way back to the value. */
+const containers: [(of: Codec) => Codec, (row: Row) => unknown, (value: never) => Row | undefined][] = [
+  [(of) => of, (row) => row, (row) => row],
+  [(of) => c.array(c.nullable(of)), (row) => [null, row], ([, row]: Row[]) => row],
+  [(of) => c.tuple([c.array(of), of]), (row) => [[], row], ([, row]: Row[]) => row],
+  [(of) => c.set(of), (row) => new Set([row]), ([row]: Set<Row>) => row],
+  [(of) => c.record(of), (row) => ({ row }), ({ row }: { row: Row }) => row],
+  [(of) => c.map(c.u8, of), (row) => new Map([[1, row]]), (map: Map<number, Row>) => map.get(1)],
+  [(of) => c.union({ a: c.u8, b: of }), (value) => ({ type: "b", value }), ({ value }: { value: Row }) => value],
+  [
+    (of) => {
+      const List: Codec = c.struct({ next: c.optional(c.lazy(() => List)), row: c.optional(of) });
+      return List;
+    },
+    (row) => ({ next: { row } }),
+    ({ next }: { next: { row: Row } }) => next.row,
+  ],
+];
+
+/** Stores a record with each version, and reads the records so far with every fourth. Returns the values compared. */
+function checkHistory(seed: number, reusesNames: boolean, order: <T>(random: Random, list: T[]) => T[]): number {
+  const random = seededRandom(seed);
+  const [contain, wrap, unwrap] = pick(random, containers);
+  const records: { codec: Codec; bytes: Uint8Array; values: Map<number, number | undefined> }[] = [];
+  const computed = new Map<number, number>();
+  let [serial, compared] = [0, 0];
+  for (const [version, fields] of randomHistory(random, reusesNames).entries()) {
+    const byName = <T>(get: (field: Field) => T) => Object.fromEntries(fields.map((one) => [one.name, get(one)]));
+    const members = byName(({ id, type, isComputed }) =>
+      isComputed ? c.optional(type, { default: () => computed.set(id, ++serial).get(id) }) : c.optional(type),
+    );
+    const codec = contain(c.struct(members, { aliases: byName(({ aliases }) => aliases) }));
+    const earlier = order(
+      random,
+      records.map((record) => pick(random, [record.codec, record.codec.schema])),
+    );
+    const row = byName(() => pick(random, [undefined, ++serial]));
+    computed.clear();
+    const bytes = c.versioned(codec).encode(wrap(Object.freeze(row)));
+    records.push({ codec, bytes, values: new Map(fields.map(({ id, name }) => [id, row[name] ?? computed.get(id)])) });
+    if (version % 4 !== 0) continue;
+    const { decode } = c.versioned(codec, { earlier });
+    for (const [i, { bytes, values }] of [...records.entries(), ...records.entries()]) {
+      computed.clear();
+      const read = unwrap(decode(bytes) as never);
+      for (const { id, name } of fields) {
+        const expected = (values.has(id) ? values : computed).get(id);
+        assert.equal(read?.[name], expected, `seed ${seed}: version ${version} reads ${name} of version ${i}`);
+        compared++;
+      }
+    }
+  }
+  return compared;
+}
+
+test("after a dozen edits that reuse names, each read of each version's record gives the stored values", () => {
+  for (let seed = 1; seed <= 60; seed++) assert.ok(checkHistory(seed, true, (_, list) => list) > 50);
+});
+
+test("the earlier versions may also be listed newest first", () => {
+  for (let seed = 1; seed <= 20; seed++) assert.ok(checkHistory(seed, true, (_, list) => list.reverse()) > 50);
+});
+
+test("if no name is reused, the order of the earlier versions does not matter", () => {
+  for (let seed = 1; seed <= 30; seed++) assert.ok(checkHistory(seed, false, shuffled) > 50);
+});
+
+/** A struct of optional strings. `phone<tel` is the field `phone` with the alias `tel`. */
+function structOf(text: string, type: Codec = c.string): Codec {
+  const fields = text.split(" ").map((field) => field.split("<") as [string, ...string[]]);
+  const aliases = Object.fromEntries(fields.map(([name, ...others]) => [name, others]));
+  return c.struct(Object.fromEntries(fields.map(([name]) => [name, c.optional(type)])), { aliases });
+}
+
+function readFirst(versions: readonly Codec[], value: unknown, earlier = versions.slice(0, -1)): unknown {
+  return c.versioned(versions.at(-1) as Codec, { earlier }).decode(c.versioned(versions[0] as Codec).encode(value));
+}
+
+test("a reused name does not get the value of the field that was renamed, in either order of the list", () => {
+  for (const history of [
+    ["tel", "phone<tel", "mobile<phone tel"],
+    ["tel", "phone<tel", "mobile<phone phone"],
+    ["tel", "mobile<tel", "mobile tel", "mobile fax<tel"],
+  ]) {
+    const versions = history.map((text) => structOf(text));
+    for (const earlier of [versions.slice(0, -1), versions.slice(0, -1).reverse()])
+      assert.deepEqual(readFirst(versions, { tel: "555" }, earlier), { mobile: "555" }, String(history));
+  }
+  const removed = ["tel", "phone<tel", "id", "id phone"].map((text) => structOf(text));
+  assert.deepEqual(readFirst(removed, { tel: "555" }), {});
+});
+
+test("required fields are followed inside renamed fields, and each use of a shared struct has its own history", () => {
+  const Shared = structOf("a");
+  const versions = [
+    c.struct({ x: Shared, other: Shared }),
+    c.struct({ y: structOf("b<a"), other: structOf("d<a") }, { aliases: { y: ["x"] } }),
+    c.struct({ z: c.nullable(structOf("c<b")), other: structOf("d c") }, { aliases: { z: ["y"] } }),
+  ];
+  assert.deepEqual(readFirst(versions, { x: { a: "1" }, other: { a: "2" } }), { z: { c: "1" }, other: { d: "2" } });
+});
+
+test("a version stays readable, with a warning, if a field that was renamed twice has an incompatible type", (t) => {
+  const { mock } = t.mock.method(process, "emitWarning", () => undefined);
+  assert.deepEqual(readFirst([structOf("a", c.u8), structOf("b<a"), structOf("c<b")], { a: 1 }), {});
+  assert.match(String(mock.calls[0]?.arguments[0]), /earlier\[0\].*c: writer has u8, reader wants string/);
+});
+
+test("two versions with one fingerprint, whose fields have exchanged names, give a warning", (t) => {
+  const { mock } = t.mock.method(process, "emitWarning", () => undefined);
+  c.versioned(structOf("a<b"), { earlier: [structOf("a"), structOf("b<a")] });
+  assert.equal(mock.callCount(), 0);
+  c.versioned(structOf("a b<x"), { earlier: ["a b", "x<a b", "x a<b"].map((text) => structOf(text)) });
+  assert.match(String(mock.calls[0]?.arguments[0]), /earlier\[0\].*same fingerprint/);
+});
+
+test("a record is rejected if the list is out of order, and the aliases allow two readings", (t) => {
+  t.mock.method(process, "emitWarning", () => undefined);
+  const versions = ["a", "x<a", "y<a", "x y", "a id"].map((text) => structOf(text));
+  const [first, x, y, current, again] = versions as [Codec, Codec, Codec, Codec, Codec];
+  assert.throws(() => readFirst([first, current], { a: "1" }, [x, first, again, y]), /"a" may now be .*oldest first/);
+});
+
+test("constant and implicit defaults are not stored, nor are results that their type cannot hold", (t) => {
+  const { mock } = t.mock.method(process, "emitWarning", () => undefined);
+  const Job = c.struct({
+    id: c.optional(c.u8, { default: () => 7 }),
+    tries: c.optional(c.u8, { default: 3 }),
+    tags: c.implicit(c.array(c.string)),
+    timeLimit: c.optional(c.u32, { default: () => Infinity }),
+  });
+  assert.deepEqual(
+    [
+      ...c
+        .versioned(Job)
+        .encode({ id: null as never })
+        .subarray(10),
+    ],
+    [...Job.encode({ id: 7 })],
+  );
+  assert.match(String(mock.calls[0]?.arguments[0]), /default of "timeLimit"/);
+});
+
+test("computed defaults hide no invalid value, and lose no inherited getter", () => {
+  const Tree: Codec = c.message({
+    id: c.optional(c.u8, { default: () => 7 }),
+    children: c.optional(c.array(c.lazy(() => Tree))),
+  });
+  const { encode, decode } = c.versioned(Tree);
+  const cycle = { children: [] as unknown[] };
+  cycle.children.push(cycle, cycle);
+  assert.throws(() => encode(cycle), { code: "cycle" });
+  for (const invalid of [[], new Map(), Promise.resolve({}), { misspelt: 1 }, { children: [1] }])
+    assert.throws(() => encode(invalid), { code: "type" });
+  const entity: unknown = Object.create({
+    get children() {
+      return [{}];
+    },
+  });
+  assert.deepEqual(decode(encode(entity)), { id: 7, children: [{ id: 7 }] });
+});
