@@ -17,6 +17,7 @@ import {
 } from "./support/consumer.ts";
 import { readManifest } from "./support/manifest.ts";
 import { packPackages, packPipit, withDependencies } from "./support/packing.ts";
+import { checkPublicResults } from "./support/public-results.ts";
 import { examplesIn, writeExample } from "../tooling/readme-examples.ts";
 import { publicPackages, root } from "../tooling/repository.ts";
 import { type RunResult, run } from "../tooling/run.ts";
@@ -70,6 +71,7 @@ if (await report("pipit: install", install(project, [tarball]))) {
   linkPackages(project, ["@opentelemetry/api", "@types/node", "tsx"]);
   cpSync(join(root, "scripts/installed"), project, { recursive: true });
   await checkEntryPoints();
+  await checkPublicResults(project);
   await report("pipit: reads none of its files after the import", run("node", ["after-import.mjs"], { cwd: project }));
   await checkBundledNodeCopy();
   await checkCommand();

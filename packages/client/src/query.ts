@@ -1,1 +1,8 @@
 export { createQueries, type Queries, type QueriesOptions } from "./query/create-queries.ts";
+export type {
+  InfiniteQueryOptions,
+  MethodQueries,
+  MutationOptions,
+  QueryKey,
+  QueryOptions,
+} from "./query/method-queries.ts";

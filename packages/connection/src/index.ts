@@ -1,1 +1,2 @@
+export type { Listener } from "@pipit/core";
 export { listenTogether, openPort } from "./port/port.ts";

@@ -1,4 +1,5 @@
 /// <reference types="node" preserve="true" />
+export type { FetchClient } from "./fetch/fetch-client.ts";
 export { http, type HttpOptions } from "./http.ts";
 export { createLocalClient, type LocalClientOptions } from "./local-client.ts";
 export { type OpenApiDocument, type OpenApiOptions, toOpenApi } from "./openapi/to-open-api.ts";

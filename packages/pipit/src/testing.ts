@@ -4,6 +4,7 @@ import { memoryTransport, type VirtualClock, virtualClock } from "@pipit/simulat
 
 export {
   between,
+  type MemoryTransport,
   memoryTransport,
   type RunUntilOptions,
   seededRandom,
