@@ -1,8 +1,9 @@
 import { type IncomingCall, type Method, RpcError } from "@pipit/core";
-import { asReceived, describeIssues, emitWarning, messageOf, methodPath, type Validator } from "@pipit/core/internal";
+import { asReceived, emitWarning, messageOf, methodPath, type Validator } from "@pipit/core/internal";
 import { keepUndefined, omitted, requireSync } from "@pipit/codec/internal";
 import type { HandlerEntry } from "./handler-table.ts";
 import { findHiddenField } from "../validation/hidden-data.ts";
+import { IssuesError, withRequiredFields } from "../validation/required-fields.ts";
 import { type Receiver, stripFields } from "../validation/strip-fields.ts";
 
 /** The call that sends a message. `ServerCall` imports this file, so it cannot be named here. */
@@ -54,12 +55,13 @@ function messageToSend(
     incoming.roundTrip === undefined ? asReceived(method, part, value) : incoming.roundTrip(part, value);
   const validate = (value: unknown): unknown => {
     const result = requireSync(validator.validate(value));
-    if (result.issues !== undefined) throw new Error(describeIssues(result.issues));
+    if (result.issues !== undefined) throw new IssuesError(result.issues);
     return result.value;
   };
   const onTransformed = (sent: unknown, output: unknown): void => warnOfHiddenData(call.entry.method, sent, output);
+  const strip = (value: unknown): unknown => strippedMessage(value, { receive, validate, onTransformed });
   try {
-    return call.run(() => strippedMessage(message, { receive, validate, onTransformed }));
+    return call.run(() => withRequiredFields(message, strip));
   } catch (cause) {
     throw new InvalidReplyError(`Reply failed validation: ${messageOf(cause)}`, { cause });
   }

@@ -73,14 +73,15 @@ export function plainGraph(given: unknown, copies: Map<unknown, object> = new Ma
 }
 
 /** The result of `toJSON`, where an encoder would call it. */
-function dataOf(value: unknown): unknown {
+export function dataOf(value: unknown): unknown {
   if (!isObject(value) || Array.isArray(value) || ArrayBuffer.isView(value)) return value;
   const { toJSON } = value as Fields;
   const isBuiltIn = contentOf(value) !== value && !(value instanceof URL);
   return typeof toJSON === "function" && !isBuiltIn ? toJSON.call(value) : value;
 }
 
-function hasFields(value: unknown): value is Fields {
+/** Whether a value is an object literal or an instance of a class, and not of a built-in type. */
+export function hasFields(value: unknown): value is Fields {
   return Object.prototype.toString.call(value) === "[object Object]";
 }
 

@@ -1,4 +1,4 @@
-import { completeForm, hasForms } from "@pipit/codec/internal";
+import { completeForm, hasForms, issuePath } from "@pipit/codec/internal";
 import { contentOf, type Fields, isObject, isPlainObject, isSameValue } from "./same-value.ts";
 import { fieldsReadBy, plainGraph } from "./sendable-part.ts";
 import { isSentAsFields, type Part, readAll, TrackedMessage, without } from "./tracked-message.ts";
@@ -44,9 +44,27 @@ export function stripFields(given: unknown, receiver: Receiver): unknown {
   } catch {
     // The schema or the format requires one of the omitted fields.
   }
+  assertNoObjectAsText(received, output, []);
   const sent = isObject(message) ? searchFields(message, output, receiver) : message;
   receiver.onTransformed?.(sent, output);
   return sent;
+}
+
+/** Throws if the schema has coerced an object to text, although its `toString` is not sent, as with a `Decimal128`. */
+function assertNoObjectAsText(received: unknown, output: unknown, path: (string | number)[]): void {
+  if (!isObject(received) || ArrayBuffer.isView(received) || received === output) return;
+  if (output === "[object Object]" && isPlainObject(received)) {
+    const message = 'the schema turns an object into "[object Object]". Convert the value to a string in the handler';
+    throw new TypeError(`${issuePath({ path, message })}: ${message}`);
+  }
+  if (!isObject(output)) return;
+  const [members, results] = [contentOf(received), contentOf(output)];
+  for (const key of Array.isArray(members) ? members.keys() : Object.keys(members)) {
+    const member = members[key];
+    if (!isObject(member)) continue;
+    // A getter in the schema's output may throw.
+    assertNoObjectAsText(member, Object.getOwnPropertyDescriptor(results, key)?.value, [...path, key]);
+  }
 }
 
 /**

@@ -1,0 +1,101 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import * as v from "valibot";
+import { z } from "zod";
+import { z as z3 } from "zod/v3";
+import { assertNotSent, assertSent } from "../support/sent-reply.ts";
+
+class User {
+  readonly name: string;
+  readonly card = "4242";
+  readonly hash = "secret";
+  constructor(name: string) {
+    this.name = name;
+  }
+  get id(): string {
+    return `id of ${this.name}`;
+  }
+  get kind(): string {
+    return "user";
+  }
+  get boss(): User {
+    return new User("Bo");
+  }
+  get lazy(): string {
+    return assert.fail("The relation is not loaded");
+  }
+  toJSON(): object {
+    return { name: this.name, card: "**42" };
+  }
+}
+
+class Team {
+  readonly self = this;
+  get id(): string {
+    return "team";
+  }
+}
+
+const ada = new User("Ada");
+const { id } = ada;
+const text = z.string();
+const Id = z.object({ id: text });
+const Admin = Id.extend({ kind: z.literal("admin"), hash: text });
+const Member = Id.extend({ kind: z.literal("user"), hash: text.optional() });
+const Id3 = z3.object({ id: z3.string() });
+
+const cases: Readonly<Record<string, readonly [schema: object, value: unknown, sent: unknown]>> = {
+  "a mask stays": [Id.extend({ card: text }), ada, { id, card: "**42" }],
+  "optional fields are not read": [Id.extend({ hash: text.optional(), lazy: text.default("") }), ada, { id }],
+  "a loose object gets nothing more": [Id.loose(), ada, { id, ...ada.toJSON() }],
+  "a getter's entity is masked and stripped": [
+    z.object({ boss: Id.extend({ card: text }) }),
+    ada,
+    { boss: { id: "id of Bo", card: "**42" } },
+  ],
+  "a hidden field is sent only where it is required": [
+    z.tuple([Id.extend({ hash: text }), Id.extend({ hash: text.optional() })]),
+    [ada, ada],
+    [{ id, hash: "secret" }, { id }],
+  ],
+  "in a Map": [z.map(text, Id), new Map([["a", ada]]), new Map([["a", { id }]])],
+  "beside a back reference": [z.array(Id), [ada, new Team()], [{ id }, { id: "team" }]],
+  "before a transform": [Id.transform((user) => ({ key: user.id })), ada, { id }],
+  "a union reads least": [z.union([Id.extend({ hash: text }), z.null(), Id]), ada, { id }],
+  "a union drops what a failed member read": [
+    z.union([Admin, Member.extend({ boss: z.object({}) })]),
+    ada,
+    { id, kind: "user", boss: {} },
+  ],
+  "a discriminated union": [z.discriminatedUnion("kind", [Admin, Member]), ada, { id, kind: "user" }],
+  "Zod 3": [z3.array(z3.union([Id3.extend({ hash: z3.string() }), Id3])), [ada], [{ id }]],
+  Valibot: [v.array(v.object({ id: v.string(), hash: v.optional(v.string()) })), [ada], [{ id }]],
+};
+
+for (const [what, [schema, value, sent]] of Object.entries(cases)) {
+  test(`an entity's required getters are sent: ${what}`, () => assertSent(schema, value, sent));
+}
+
+test("a mask that the schema rejects is not replaced by the original", () =>
+  assertNotSent(Id.extend({ card: text.regex(/^\d+$/) }), ada, /\$\.card/));
+
+test("an element never gets the getters of another, if toJSON reorders an array", async () => {
+  const users = [ada, ada.boss];
+  const team = (order: User[]) => ({ users, toJSON: () => ({ users: order.map((user) => user.toJSON()) }) });
+  const Users = z.object({ users: z.array(Id) });
+  await assertSent(Users, team(users), { users: [{ id }, { id: "id of Bo" }] });
+  await assertNotSent(Users, team([ada.boss, ada]), /\$\.users\[0\]\.id/);
+});
+
+test("a required getter that throws, or never ends, fails the call", async () => {
+  await assertNotSent(z.object({ lazy: text }), ada, /not loaded/);
+  const Endless: z.ZodType = z.object({ boss: z.lazy(() => Endless) });
+  await assertNotSent(Endless, ada, /nested deeper/);
+});
+
+test('an object is not coerced to "[object Object]", but that text can be sent', async () => {
+  const Prices = z.array(z.object({ price: z.coerce.string() }));
+  await assertNotSent(Prices, [{ price: { toJSON: () => ({ digits: "1" }) } }], /\$\[0\]\.price: .*in the handler/);
+  const prices = [{ price: "[object Object]" }, { price: 1 }];
+  await assertSent(Prices, prices, prices);
+});
