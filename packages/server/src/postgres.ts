@@ -1,5 +1,7 @@
 import { type Code, isRpcError } from "@pipit/core";
+import { emitWarning } from "@pipit/core/internal";
 import { sha256Hex } from "./once/digest.ts";
+import { HandlerConnection, isSavepointGone, misuse } from "./once/handler-connection.ts";
 import {
   maxIdleMs,
   type PostgresConnection,
@@ -64,6 +66,13 @@ interface Row {
   readonly body: Uint8Array | null;
 }
 
+/** The role that claimed a call, and the id of its transaction. The handler may change both. */
+interface Session {
+  readonly role: string;
+  readonly xid: string;
+}
+const sessionColumns = "current_setting('role') AS role, txid_current()::text AS xid";
+
 /** A failed call's error, as stored in JSON in the reply table's `error` column. */
 interface StoredError {
   readonly code: Code;
@@ -78,7 +87,8 @@ interface StoredError {
  * Each call is one transaction on a pooled connection, which the handler gets as `context.transaction`. Its writes are
  * committed atomically with the reply, so a call whose server crashed has no effect and can run again elsewhere. An
  * error is stored as the reply, without the handler's writes; after a deadlock or serialization failure the call runs
- * again. The table `pipit_reply` is created if it is missing.
+ * again. An ORM's transaction on that connection becomes a savepoint. The table `pipit_reply` is created if it is
+ * missing.
  *
  * @example createServer({ replyStore: postgresReplyStore(new pg.Pool({ connectionTimeoutMillis: 5_000 })) });
  */
@@ -93,6 +103,8 @@ class PostgresReplyStore implements ReplyStore {
   /** The schema-qualified name of the PostgreSQL reply table, cached once the table is known to exist. */
   #table: string | undefined;
   #claims = 0;
+  /** The methods whose handlers were reported for committing the call's transaction. */
+  readonly #warned = new Set<string>();
 
   constructor(pool: PostgresPool, ttlMs: number, timeoutMs: number) {
     if (!(ttlMs > 0)) throw new RangeError(`Option ttlMs: expected more than 0, got ${ttlMs}`);
@@ -146,28 +158,38 @@ class PostgresReplyStore implements ReplyStore {
     const inserted = await connection
       .query(
         `INSERT INTO ${table} (id, call, digest, expires) VALUES ($1, $2, $3, now() + $4 * interval '1 ms')
-         ON CONFLICT DO NOTHING RETURNING current_setting('role') AS role`,
+         ON CONFLICT DO NOTHING RETURNING ${sessionColumns}`,
         [id, call, requestDigest, Math.min(keepMs, maxTtlMs)],
       )
-      .then(({ rows }) => rows[0] as { readonly role: string } | undefined, unlessConflict);
+      .then(({ rows }) => rows[0] as Session | undefined, unlessConflict);
     if (inserted !== undefined) {
       await connection.query("SET LOCAL lock_timeout = DEFAULT; SAVEPOINT pipit_handler");
       // Nothing else ends a handler's query on a dead connection.
       transaction.destroyAfter(Math.max(remainingMs, 0) + marginMs);
-      const release = (): Promise<void> =>
+      const lent = new HandlerConnection(connection);
+      const rollBack = (): Promise<void> =>
         transaction.run(() => connection.query("ROLLBACK")).then(() => transaction.end());
       return {
         type: "claimed",
-        transaction: connection,
-        async commit(reply, thrown) {
-          if (isConflict(thrown)) {
-            await release();
-            throw unavailable("The call's transaction was rolled back after a deadlock or serialization failure");
+        transaction: lent.proxy,
+        commit: async (reply, thrown) => {
+          const failure = lent.end(reply.type === "reply");
+          if (failure !== undefined || isConflict(thrown)) {
+            await rollBack();
+            throw (
+              failure ?? unavailable("The call's transaction was rolled back after a deadlock or serialization failure")
+            );
           }
-          await transaction.run(() => commit(connection, table, id, inserted.role, reply));
+          const wasAtomic = await transaction.run(() => commit(connection, table, id, inserted, reply));
           transaction.end();
+          if (wasAtomic || this.#warned.has(method)) return;
+          this.#warned.add(method);
+          emitWarning(`${method}: ${misuse.ended}`);
         },
-        release,
+        release() {
+          lent.end(false);
+          return rollBack();
+        },
       };
     }
     await connection.query("ROLLBACK");
@@ -201,23 +223,25 @@ async function prune(connection: PostgresConnection, table: string): Promise<voi
   );
 }
 
-/** Stores the reply and commits. `role` is the role that claimed the call, which the handler may have changed. */
+/** Stores the reply and commits. Returns false if the handler had already committed the call's transaction. */
 async function commit(
   connection: PostgresConnection,
   table: string,
   id: string,
-  role: string,
+  { role, xid }: Session,
   reply: StoredReply,
-): Promise<void> {
+): Promise<boolean> {
   let error: StoredError | undefined;
   if (reply.type === "error") {
     error = { code: reply.code, message: reply.message, error: reply.error };
-    await connection.query("ROLLBACK TO SAVEPOINT pipit_handler");
+    await connection.query("ROLLBACK TO SAVEPOINT pipit_handler").catch((cause: unknown) => {
+      throw isSavepointGone(cause) ? new TypeError(misuse.ended, { cause }) : cause;
+    });
   }
   const { rows } = await connection.query(
-    "SELECT current_setting('role') AS role, current_setting('transaction_read_only') AS read_only",
+    `SELECT ${sessionColumns}, current_setting('transaction_read_only') AS read_only`,
   );
-  const handler = rows[0] as { readonly role: string; readonly read_only: string };
+  const handler = rows[0] as Session & { readonly read_only: string };
   // SET TRANSACTION READ ONLY ends with the subtransaction in which it ran.
   if (handler.read_only === "on") await connection.query("RELEASE SAVEPOINT pipit_handler");
   const setRole = (to: string): Promise<unknown> => connection.query("SELECT set_config('role', $1, true)", [to]);
@@ -228,10 +252,11 @@ async function commit(
     error === undefined ? null : JSON.stringify(error),
     body ?? null,
   ]);
-  if (rowCount !== 1) throw new TypeError("A handler rolled back context.transaction, which only the server may end");
+  if (rowCount !== 1) throw new TypeError(misuse.rolledBack);
   // Deferred triggers run at the commit, and must not escape the handler's row-level security.
   if (handler.role !== role) await setRole(handler.role);
   await connection.query("COMMIT");
+  return handler.xid === xid;
 }
 
 function replyOf({ error, body }: Row): StoredReply | undefined {

@@ -1,0 +1,84 @@
+// Handlers send BEGIN, COMMIT and ROLLBACK themselves. ../extended/orm-transactions.test.ts has the real ORMs.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Client, type PoolClient } from "pg";
+import { startShop, succeeded } from "./two-clicks.ts";
+
+const { clickTwice } = await startShop();
+const insert = (item: string): string => `INSERT INTO paid VALUES ('${item}')`;
+const [a, b] = [insert("a"), insert("b")];
+
+/** A handler that runs statements, and catches all their errors. */
+const running =
+  (...statements: string[]) =>
+  async (connection: PoolClient): Promise<void> => {
+    for (const statement of statements) await connection.query(statement).catch(() => {});
+  };
+
+for (const [rows, ...statements] of [
+  [["b"], "begin work;", a, "ABORT", " START TRANSACTION ", b, "END;"],
+  [["a"], "BEGIN ISOLATION LEVEL READ COMMITTED, READ WRITE", a],
+  [["a"], a, "BEGIN READ ONLY"],
+  [["b"], "BEGIN READ ONLY", a, "ROLLBACK", b],
+  [["a", "b"], "BEGIN", a, "COMMIT", b, "ROLLBACK"],
+  [["b"], "BEGIN", a, "SELECT 1 / 0", "COMMIT", b],
+  [["b"], "BEGIN", "SAVEPOINT s", a, "ROLLBACK TO s", b, "COMMIT"],
+] as [string[], ...string[]][]) {
+  test(`a handler may run: ${statements.join(" | ")}`, async () => {
+    assert.deepEqual(await clickTwice(running(...statements)), succeeded(...rows));
+  });
+}
+
+for (const [cause, ...statements] of [
+  [/cannot overlap/, "BEGIN", a, "BEGIN", b, "COMMIT", "COMMIT"],
+  [/isolation level/, a, "BEGIN ISOLATION LEVEL SERIALIZABLE", "ROLLBACK", b],
+  [/rolled back context.transaction/, a, "ROLLBACK", b],
+] as [RegExp, ...string[]][]) {
+  test(`a call fails and commits nothing, although its handler catches: ${statements.join(" | ")}`, async () => {
+    const { results, rows, logged } = await clickTwice(running(...statements));
+    assert.deepEqual([results, rows], [["internal", "internal"], []]);
+    assert.match(logged, cause);
+  });
+}
+
+test("a handler that has committed the call's transaction can run transactions of its own", async () => {
+  for (const first of [[a, "COMMIT"], [`BEGIN; ${a}; COMMIT`]]) {
+    const { results, runs, rows, logged } = await clickTwice(running(...first, "BEGIN", b, "ROLLBACK"));
+    // The duplicate may find the committed claim before it has a reply, and then gets data_loss.
+    assert.deepEqual([results.includes("ok"), runs, rows, logged], [true, 1, ["a"], ""]);
+  }
+});
+
+test("other SQL that ends the transaction is named", async (t) => {
+  const warn = t.mock.method(process, "emitWarning", () => {});
+  await clickTwice(running("BEGIN", a, "COMMIT"));
+  assert.equal(warn.mock.callCount(), 0);
+  await clickTwice(running(`${a}; COMMIT`));
+  assert.match(String(warn.mock.calls[0]?.arguments[0]), /Shop\/buy: A handler ended context.transaction/);
+  const failed = await clickTwice((connection, soldOut) =>
+    connection.query("COMMIT AND CHAIN").then(() => Promise.reject(soldOut)),
+  );
+  assert.match(failed.logged, /A handler ended context.transaction/);
+});
+
+test("the connection is a Client whose query and release can be wrapped, and which is not released", async () => {
+  const seen: unknown[] = [];
+  const clicks = await clickTwice(async (connection) => {
+    assert.ok(connection instanceof Client);
+    const [query, release] = [connection.query.bind(connection), connection.release.bind(connection)];
+    Object.assign(connection, {
+      query: (text: string, values: unknown[]) => (seen.push(text), query(text, values)),
+      release: () => release(true),
+    });
+    connection.release();
+    await running("BEGIN", a, "ROLLBACK", "BEGIN", b, "COMMIT")(connection);
+  });
+  assert.deepEqual(clicks, succeeded("b"));
+  assert.deepEqual([seen.includes(b), seen.at(-1)], [true, "COMMIT"]);
+});
+
+test("a transaction cannot begin after its call has ended", async () => {
+  let kept: PoolClient | undefined;
+  await clickTwice(async (connection) => void (kept = connection));
+  await assert.rejects(async () => kept?.query("BEGIN"), /after its call had ended/);
+});

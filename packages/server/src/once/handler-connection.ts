@@ -1,0 +1,194 @@
+import type { PostgresConnection } from "./postgres-transaction.ts";
+
+/* Only whole statements match, as ORMs send them. Other SQL that ends the transaction is noticed at the commit. */
+const begin = /^(?:begin(?:\s+(?:work|transaction))?|start\s+transaction)(\s[a-z\s,]*)?;?$/i;
+const commit = /^(?:commit|end)(?:\s+(?:work|transaction))?\s*;?$/i;
+const rollback = /^(?:rollback|abort)(?:\s+(?:work|transaction))?\s*;?$/i;
+
+const savepoint = "SAVEPOINT pipit_nested";
+const undoSavepoint = `ROLLBACK TO ${savepoint}; RELEASE ${savepoint}`;
+
+/** The errors of handlers that misuse `context.transaction`. */
+export const misuse = {
+  rolledBack: "A handler rolled back context.transaction, which only the server may end",
+  ended:
+    "A handler ended context.transaction with its own COMMIT or ROLLBACK, so its writes are not atomic with the " +
+    "reply. Use the ORM's transaction method, or send BEGIN and COMMIT as queries of their own",
+  overlap:
+    "A handler sent BEGIN on context.transaction while another transaction was open. Transactions on one " +
+    "connection cannot overlap: await each one, and nest them through the ORM's transaction object",
+  isolation:
+    "A transaction on context.transaction cannot change the isolation level or DEFERRABLE. Set them on the pool, " +
+    'for example with options: "-c default_transaction_isolation=serializable"',
+  aborted: "A handler caught a database error inside a transaction, so its COMMIT has rolled that transaction back",
+  unfinished: "A handler returned while its ORM's transaction on context.transaction was still open. Await it",
+  late: "context.transaction was used after its call had ended",
+} as const;
+
+type Query = (...args: unknown[]) => unknown;
+
+/** The first argument of `query` in `pg`, unless it is a string. A cursor or a stream has `submit`. */
+interface QueryConfig {
+  readonly text?: unknown;
+  readonly callback?: unknown;
+  readonly submit?: unknown;
+}
+
+/**
+ * Lends a `once` call's connection to its handler. An ORM assumes that it owns the connection, so its BEGIN, COMMIT and
+ * ROLLBACK become a savepoint inside the call's transaction, and its `release()` does nothing.
+ */
+export class HandlerConnection {
+  /** The value of `context.transaction`. */
+  readonly proxy: PostgresConnection;
+  readonly #connection: PostgresConnection;
+  /** The state of the handler's own transaction. `detached`: the handler has ended the call's transaction instead. */
+  #state: "unused" | "open" | "closed" | "detached" = "unused";
+  /** Whether the open transaction began with a plain `query("BEGIN")`, which may leave the commit to the server. */
+  #mayStayOpen = false;
+  #hasEnded = false;
+  /** Once set, this error fails every further query, and the call, even if the handler catches it. */
+  #failure: TypeError | undefined;
+
+  constructor(connection: PostgresConnection) {
+    this.#connection = connection;
+    this.proxy = intercept(connection, (args, send) => this.#query(args, send));
+  }
+
+  /** Takes the connection back. Returns an error if the handler's result must not be committed. */
+  end(hasSucceeded: boolean): TypeError | undefined {
+    this.#hasEnded = true;
+    if (hasSucceeded && this.#state === "open" && !this.#mayStayOpen) this.#fail(misuse.unfinished);
+    const failure = this.#failure;
+    // Work that is still running, as after a rejected Promise.all, must not write behind the rollback.
+    if (!hasSucceeded && this.#state !== "unused") this.#fail(misuse.late);
+    return failure;
+  }
+
+  #query(args: readonly unknown[], send: () => unknown): unknown {
+    const [first] = args;
+    const config: QueryConfig = typeof first === "string" ? { text: first } : (first ?? {});
+    if (config.submit !== undefined) {
+      if (this.#failure !== undefined) throw this.#failure;
+      return send();
+    }
+    const text = typeof config.text === "string" ? config.text.trim() : "";
+    const result = this.#replace(text, typeof first === "string" && !Array.isArray(args[1]));
+    if (result === undefined) return send();
+    const callback = [...args, config.callback].find((one) => typeof one === "function") as Query | undefined;
+    if (callback === undefined) return result;
+    // oxlint-disable-next-line promise/no-callback-in-promise -- Knex uses the callback form of `query`
+    void result.then((value) => callback(null, value), callback);
+    return undefined;
+  }
+
+  /** Runs the replacement of a statement. Returns undefined if the statement is to be sent unchanged. */
+  #replace(text: string, isPlainCall: boolean): Promise<unknown> | undefined {
+    if (this.#failure !== undefined) return Promise.reject(this.#failure);
+    const beginning = begin.exec(text);
+    const isCommit = commit.test(text);
+    if (beginning === null && !isCommit && !rollback.test(text)) return undefined;
+    // By now, the connection may hold the transaction of another call.
+    if (this.#hasEnded) return Promise.reject(this.#fail(misuse.late));
+    if (this.#state === "detached") return undefined;
+    if (beginning !== null) return this.#begin(beginning[1]?.trim() ?? "", isPlainCall);
+    if (!isCommit) return this.#rollBack();
+    if (this.#state === "open") return this.#commit();
+    this.#state = "detached";
+    return undefined;
+  }
+
+  async #begin(modes: string, isPlainCall: boolean): Promise<unknown> {
+    // Savepoints form a stack, so rolling back one of two overlapping transactions would undo writes of the other.
+    if (this.#state === "open") throw this.#fail(misuse.overlap);
+    this.#state = "open";
+    this.#mayStayOpen = isPlainCall;
+    try {
+      // PostgreSQL accepts the current isolation level here, and ends READ ONLY with the savepoint.
+      return await this.#send("BEGIN", modes === "" ? savepoint : `${savepoint}; SET TRANSACTION ${modes}`);
+    } catch (error) {
+      this.#state = "closed";
+      if (sqlStateOf(error) === activeTransaction) throw this.#fail(misuse.isolation);
+      if (sqlStateOf(error) !== noTransaction || this.#hasEnded) throw error;
+      this.#state = "detached";
+      return this.#send("BEGIN", `BEGIN ${modes}`);
+    }
+  }
+
+  async #commit(): Promise<unknown> {
+    this.#state = "closed";
+    try {
+      return await this.#send("COMMIT", `RELEASE ${savepoint}`);
+    } catch (cause) {
+      if (sqlStateOf(cause) !== failedTransaction || this.#hasEnded) throw cause;
+      await this.#send("ROLLBACK", undoSavepoint);
+      throw new TypeError(misuse.aborted, { cause });
+    }
+  }
+
+  async #rollBack(): Promise<unknown> {
+    if (this.#state === "unused") throw this.#fail(misuse.rolledBack);
+    // A ROLLBACK after the COMMIT, as in a `finally` block, has nothing to undo.
+    const sql = this.#state === "open" ? undoSavepoint : "SELECT WHERE false";
+    this.#state = "closed";
+    return this.#send("ROLLBACK", sql);
+  }
+
+  /** Runs `sql`, and returns the result that `pg` gives for `command`. */
+  async #send(command: string, sql: string): Promise<unknown> {
+    await this.#connection.query(sql);
+    return { command, rowCount: null, oid: null, rows: [], fields: [] };
+  }
+
+  #fail(message: string): TypeError {
+    return (this.#failure ??= new TypeError(message));
+  }
+}
+
+/* https://www.postgresql.org/docs/current/errcodes-appendix.html */
+const activeTransaction = "25001";
+const noTransaction = "25P01";
+const failedTransaction = "25P02";
+const noSavepoint = "3B001";
+
+function sqlStateOf(error: unknown): unknown {
+  return (error as { readonly code?: unknown } | undefined)?.code;
+}
+
+/** Whether a statement failed because the transaction of its savepoint had ended. */
+export function isSavepointGone(error: unknown): boolean {
+  return sqlStateOf(error) === noTransaction || sqlStateOf(error) === noSavepoint;
+}
+
+/** Returns a proxy of `connection` whose queries go to `onQuery`, and which cannot release the connection. */
+function intercept(
+  connection: PostgresConnection,
+  onQuery: (args: readonly unknown[], send: () => unknown) => unknown,
+): PostgresConnection {
+  const originals = new WeakMap<object, Query>();
+  let release: unknown = (): void => {};
+  function intercepted(original: Query): Query {
+    const query: Query = (...args) => {
+      const send = (): unknown => original.apply(connection, args);
+      // If a handler has wrapped `query`, the caller is that wrapper, whose queries were already intercepted.
+      return Reflect.get(connection, "query") === original ? onQuery(args, send) : send();
+    };
+    originals.set(query, original);
+    return query;
+  }
+  return new Proxy(connection, {
+    get(_, key) {
+      const value: unknown = Reflect.get(connection, key);
+      if (key === "query") return intercepted(value as Query);
+      if (key === "release") return release;
+      // A method cannot reach private fields through a proxy.
+      const isMethod = typeof value === "function" && key !== "constructor" && !Object.hasOwn(connection, key);
+      return isMethod ? value.bind(connection) : value;
+    },
+    set(_, key, value: object) {
+      if (key !== "release") return Reflect.set(connection, key, originals.get(value) ?? value);
+      release = value;
+      return true;
+    },
+  });
+}
