@@ -47,6 +47,7 @@ export const sidebar: readonly Section[] = [
       ["Deployment", "docs/operations.md"],
       ["Timeouts and retries", "docs/resilience.md"],
       ["Idempotency keys", "docs/idempotency.md"],
+      ["Databases and ORMs", "docs/databases.md"],
       ["Failover and circuit breakers", "docs/failover.md"],
       ["Load shedding", "docs/load-shedding.md"],
       ["Service discovery", "docs/discovery.md"],
