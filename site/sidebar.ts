@@ -59,6 +59,7 @@ export const sidebar: readonly Section[] = [
       ["Command line", "docs/cli.md"],
       ["Troubleshooting", "docs/troubleshooting.md"],
       ["Proxies and ingresses", "docs/proxies.md"],
+      ["Envoy and Istio", "docs/envoy.md"],
       ["Versioning and upgrading", "docs/upgrading.md"],
     ],
   },
