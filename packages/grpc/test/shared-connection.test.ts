@@ -124,10 +124,25 @@ test("a client that reads too many replies in turn loses none", async () => {
 
 test("replies that wait for their turn on a slow connection stay, until the connection itself stalls", async () => {
   const { raw, grant, call, pass } = await connectProxy(false);
-  const [first, second] = [await call(160_000), await call(900_000)];
-  grant(first, 160_000);
+  const [first, second] = [await call(260_000), await call(900_000)];
+  grant(first, 260_000);
   await pass(70, () => grant(0, 1000));
   assert.deepEqual([raw.resetCode(second), raw.ended], [undefined, false]);
-  await pass(65);
+  await pass(95);
   assert.equal(raw.goAwayCode(), ErrorCode.enhanceYourCalm);
+});
+
+test("an unread reply that has used up the connection's window is reset alone", async () => {
+  const { raw, grant, call, statusOf, pass } = await connectProxy(false);
+  const unread = await call(300_000);
+  grant(unread, 65_535 - 1000);
+  await pass(1);
+  const other = await call(1);
+  await pass(29);
+  assert.equal(raw.resetCode(unread), undefined);
+  await pass(35);
+  assert.equal(raw.resetCode(unread), ErrorCode.enhanceYourCalm);
+  grant(0, 65_535);
+  await pass(70);
+  assert.deepEqual([statusOf(other), raw.ended], ["0", false]);
 });

@@ -84,7 +84,19 @@ export class Http2ServerSession extends Http2Session {
 
   /** Whether too many replies are unsent, and some of them wait for the connection itself. */
   override get unfinished(): boolean {
-    return this.sender.queue.creditedReplyBytes > (this.hasExcessReplies ? 0 : this.limits.maxUnsentBytes);
+    const { replyBytes, creditedReplyBytes } = this.sender.queue;
+    return creditedReplyBytes > 0 && replyBytes > this.limits.maxUnsentBytes;
+  }
+
+  /**
+   * Closes a stalled connection, unless resetting its unread replies may revive it: Envoy withholds connection credit
+   * for the DATA that their callers have not read.
+   */
+  override fault(message: string): void {
+    if (this.partial || this.sender.queue.connectionWindow > 0) return super.fault(message);
+    const unread = this.allStreams().filter(({ isPausable, unsent }) => !isPausable && unsent?.creditedBytes === 0);
+    for (const stream of unread) this.abort(stream, ErrorCode.enhanceYourCalm, message);
+    if (unread.length === 0) super.fault(message);
   }
 
   override receive(chunk: Uint8Array, nowMs: number): void {
