@@ -1,3 +1,6 @@
+import type { TestContext } from "node:test";
+import { checkNuxt, nuxtProbes } from "./host-nuxt.ts";
+
 /** How to build and start a recipe of docs/frameworks.md. */
 export interface Host {
   /** The recipe's heading. */
@@ -13,6 +16,8 @@ export interface Host {
   readonly hostUser?: string;
   /** Whether the recipe renders a greeting at `/`. */
   readonly hasPage?: boolean;
+  /** Runs further subtests, which need this host's scaffold. */
+  readonly check?: (t: TestContext, origin: string) => Promise<void>;
   /** The host's default limit on request bodies, if it is below Pipit's. */
   readonly maxBodyBytes?: number;
 }
@@ -95,10 +100,12 @@ export const hosts: Readonly<Record<string, Host>> = {
     scaffold: {
       "nuxt.config.ts":
         'export default { compatibilityDate: "2025-09-15", telemetry: false, devtools: { enabled: false } };',
-      "app/app.vue": "<template><p>Home</p></template>",
+      ...nuxtProbes,
     },
     build: "nuxt build",
     start: "node .output/server/index.mjs",
+    hasPage: true,
+    check: checkNuxt,
   },
   workers: {
     heading: "Cloudflare Workers",

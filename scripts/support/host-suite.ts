@@ -95,6 +95,8 @@ export async function checkHost(t: TestContext, { host, project, origin, running
     assert.equal(await ada.locator("h1").textContent(), "Hello, Ada!");
   });
 
+  await host.check?.(t, origin);
+
   await t.test("two users get a cookie each, and their concurrent calls see only their own", async () => {
     const callAs = async ([user, page]: [string, Page]): Promise<void> => {
       await page.evaluate(`probe.logIn("${user}")`);
