@@ -67,7 +67,7 @@ test("a refinement that requires at least one value rejects a patch that has onl
 test("over JSON, a refinement that requires at least one key rejects an empty form", async () => {
   const hasKey = (patch: object): boolean => Object.keys(patch).length > 0;
   const [Z, V] = [z.object({ email: z.string().optional() }), v.object({ email: v.optional(v.string()) })];
-  const ValibotPatch = v.pipe(V, v.minEntries(1));
+  const ValibotPatch = v.pipe(V, v.check<v.InferOutput<typeof V>>(hasKey));
   await assertEmptyFormRejected([
     Z.refine(hasKey),
     Z.refine(async (patch) => hasKey(patch), { path: ["email"] }),
