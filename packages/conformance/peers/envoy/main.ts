@@ -72,7 +72,15 @@ async function callRepeatedly(deployment: Deployment, action: Action): Promise<C
   return calls;
 }
 
-const setups = [
+interface Setup {
+  readonly name: string;
+  readonly policy: string | undefined;
+  /** The violations that the manual warns of. */
+  readonly repeats: readonly string[];
+  readonly repeatsAfterKill: readonly string[];
+}
+
+const setups: readonly Setup[] = [
   { name: "the manual's configuration", policy: undefined, repeats: [], repeatsAfterKill: [] },
   {
     name: "Istio's policy, narrowed as in the manual",
