@@ -3,15 +3,40 @@ import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { seededRandom } from "pipit/testing";
-import { type Alarm, NonConformance, Stations } from "../src/contracts/index.ts";
+import { type Alarm, NonConformance, Process, Stations } from "../src/contracts/index.ts";
 import { audit } from "../src/headless/audit.ts";
 import { chartsOf } from "../src/processes/connect.ts";
-import { startSystem } from "../src/supervisor/start-system.ts";
+import { startSystem, type System } from "../src/supervisor/start-system.ts";
 
 /* Real processes, killed at moments that nobody chose. What is counted at the end is what the databases hold. */
 
 const planPath = fileURLToPath(new URL("../data/line.json", import.meta.url));
 const none = { stations: 0, inspection: 0, charts: 0, "non-conformance": 0, operators: 0 };
+const patient = { waitForReady: true, timeoutMs: 60_000 };
+
+async function until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
+  for (let tries = 0; !(await holds()); tries++) {
+    assert.ok(tries < 1200, `Gave up waiting until ${what}`);
+    await sleep(50);
+  }
+}
+
+/** Waits until gossip tells this process of a generation of `id` later than `previous`, and returns it. */
+async function untilSeen({ registry }: System, id: string, previous = -1): Promise<number> {
+  for await (const { instances } of registry.watch(Process.name, { signal: AbortSignal.timeout(patient.timeoutMs) })) {
+    const found = instances.find((each) => each.id === id && each.state === "up" && each.generation > previous);
+    if (found !== undefined) return found.generation;
+  }
+  throw new Error(`Gossip announced no new process of ${id}`);
+}
+
+/** Kills the instances together, and waits until this process sees their successors. */
+async function killAndRevive(system: System, ...ids: readonly string[]): Promise<void> {
+  const generations = await Promise.all(ids.map((id) => untilSeen(system, id)));
+  for (const id of ids) system.supervisor.crash(id);
+  await Promise.all(ids.map((id) => system.supervisor.revive(id)));
+  await Promise.all(ids.map((id, i) => untilSeen(system, id, generations[i])));
+}
 
 function alarm(number: number): Alarm {
   return {
@@ -31,36 +56,33 @@ function alarm(number: number): Alarm {
 test("while instances are killed, each alarm gets one ticket and no call fails; when all were killed, all tickets are there", async () => {
   const system = await startSystem({ planPath, counts: { ...none, "non-conformance": 2 } });
   try {
-    const { supervisor, client } = system;
-    const tickets = client.service(NonConformance);
+    const ids = ["non-conformance-1", "non-conformance-2"];
+    for (const id of ids) await untilSeen(system, id);
+    const tickets = system.client.service(NonConformance, patient);
     const numbers = new Map<string, number>();
     const enough = new AbortController();
     const opening = (async () => {
       for (let i = 1; !enough.signal.aborted; i += 4) {
         const batch = [i, i + 1, i + 2, i + 3].map(alarm);
-        const opened = await Promise.all(batch.map((each) => tickets.open({ alarm: each }, { waitForReady: true })));
+        const opened = await Promise.all(batch.map((each) => tickets.open({ alarm: each })));
         for (const { alarmId, number } of opened) numbers.set(alarmId, number);
         await sleep(2);
       }
     })();
-    // A failure is looked at when the killing is over, and is no unhandled one until then.
+    // A failure is looked at between the kills, and is no unhandled one until then.
     opening.catch(() => {});
     const random = seededRandom(1);
-    for (let kill = 0; kill < 4; kill++) {
-      const id = `non-conformance-${(kill % 2) + 1}`;
-      await sleep(random.u32() % 300);
-      supervisor.crash(id);
-      await sleep(random.u32() % 100);
-      await supervisor.revive(id);
+    for (const id of [...ids, ...ids]) {
+      const goal = numbers.size + 30 + (random.u32() % 100);
+      await Promise.race([opening, until("more tickets are open", () => numbers.size >= goal)]);
+      await killAndRevive(system, id);
     }
     enough.abort();
     await opening;
-    assert.ok(numbers.size > 100, `only ${numbers.size} tickets were opened`);
     assert.equal(new Set(numbers.values()).size, numbers.size);
 
-    for (const id of ["non-conformance-1", "non-conformance-2"]) supervisor.crash(id);
-    await Promise.all(["non-conformance-1", "non-conformance-2"].map((id) => supervisor.revive(id)));
-    const { counts } = await tickets.list({}, { waitForReady: true });
+    await killAndRevive(system, ...ids);
+    const { counts } = await tickets.list({});
     assert.equal(counts.open, numbers.size);
   } finally {
     await system.close();
@@ -73,27 +95,23 @@ test("while stations, inspections and charts are killed, every measurement is re
   try {
     const { supervisor, client } = system;
     const charts = chartsOf(client);
-    const recorded = async (): Promise<number> =>
-      audit((await charts.sources({}, { waitForReady: true, timeoutMs: 30_000 })).sources).recorded;
+    const recorded = async (): Promise<number> => audit((await charts.sources({}, patient)).sources).recorded;
     for (const id of ["charts-1", "inspection-1", "stations-1", "charts-2", "inspection-2"]) {
       const before = await recorded();
-      supervisor.crash(id);
-      await supervisor.revive(id);
+      await killAndRevive(system, id);
       // It goes on before the next is killed.
-      while ((await recorded()) <= before + 20) await sleep(50);
+      await until("more measurements are recorded", async () => (await recorded()) > before + 20);
     }
-    const stations = (await client.service(Stations).progress({}, { waitForReady: true })).stations;
+    const stations = (await client.service(Stations).progress({}, patient)).stations;
     supervisor.drain("stations-1");
-    let [alarms, opened] = [0, -1];
-    for (let i = 0; i < 300 && alarms !== opened; i++) {
-      await sleep(100);
-      alarms = (await charts.list({})).charts.reduce((sum, { alarmCount }) => sum + alarmCount, 0);
-      opened = (await client.service(NonConformance).list({}, { waitForReady: true })).counts.open;
-    }
-    const { sources } = await charts.sources({});
+    await until("the station has stopped", () => supervisor.get("stations-1")?.state === "stopped");
+    await until("there are as many tickets as alarms", async () => {
+      const alarms = (await charts.list({}, patient)).charts.reduce((sum, { alarmCount }) => sum + alarmCount, 0);
+      return (await client.service(NonConformance).list({}, patient)).counts.open === alarms;
+    });
+    const { sources } = await charts.sources({}, patient);
     const result = audit(sources);
     assert.deepEqual([result.lost, result.doubled], [0, 0]);
-    assert.equal(opened, alarms);
     // What a station was told is recorded, is recorded.
     for (const { station, acknowledged } of stations) {
       for (const { lastSequence } of sources.filter((source) => source.station === station)) {
