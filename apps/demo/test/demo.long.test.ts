@@ -168,10 +168,14 @@ test("it says what it does, one address is printed, its page and status are serv
   assert.equal((await fetch(url)).status, 200);
   await run.said(/ status .+\n/);
   const [command = ""] = /^PIPIT_ADMIN_TOKEN_FILE=.+/m.exec(run.output()) ?? [];
-  const { stdout } = await promisify(exec)(`${command} --timeout-ms 60000`, {
-    cwd: new URL("../../../", import.meta.url),
-  });
-  assert.match(stdout, /^demo\.Inspection\n( +\S+ +- +serving +\d.*\n){3}/m);
+  const allServing = /^demo\.Inspection\n( +\S+ +- +serving +\d.*\n){3}/m;
+  const cwd = new URL("../../../", import.meta.url);
+  let status = "";
+  // The command lists the instances that gossip has announced so far.
+  for (let tries = 0; tries < 10 && !allServing.test(status); tries++) {
+    status = (await promisify(exec)(`${command} --timeout-ms 60000`, { cwd })).stdout;
+  }
+  assert.match(status, allServing);
   run.child.kill("SIGINT");
   assert.equal(await run.ended, 0, run.output());
   await assert.rejects(fetch(url));
