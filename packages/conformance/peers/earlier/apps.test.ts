@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { root } from "../../../../tooling/repository.ts";
 import { run } from "../../../../tooling/run.ts";
 import { copyApps } from "./app-processes.ts";
-import { releasesSince } from "./sources.ts";
+import { isTestedInFull, releasesSince } from "./sources.ts";
 
 /* The apps of earlier releases compile and run with today's packages. */
 
@@ -19,6 +19,8 @@ for (const release of releasesSince("71e2556f")) {
     const { ok, output } = await run("tsc", ["-p", folder]);
     assert.ok(ok, output);
   });
+
+  if (!isTestedInFull(release)) continue;
 
   // Their `--headless` checks and long tests are left out: they have fixed timeouts, which a busy machine exceeds.
   test(`the unit tests of the apps of ${release} pass`, async () => {

@@ -9,7 +9,7 @@ import { Releases } from "./releases.ts";
 
 /* Ordinary programs observe the same with every release since 1.0, except as listed in comparison/differences.ts. */
 
-const releases = await Releases.build(Object.values(versions).filter((release) => release !== "today"));
+const releases = new Releases(Object.values(versions).filter((release) => release !== "today"));
 after(() => releases[Symbol.asyncDispose]());
 const runners = await Promise.all(
   Object.entries(versions).map(async ([version, release]) => ({
@@ -37,11 +37,21 @@ async function observedDifferences(program: string, transport: string): Promise<
   return found;
 }
 
+/** Gives each version that is not listed the value of its predecessor. */
+function inEachVersion(since: Readonly<Record<string, unknown>>): ByVersion {
+  let value: unknown;
+  const entries = Object.keys(versions).map((version) => {
+    if (version in since) value = since[version];
+    return [version, value];
+  });
+  return Object.fromEntries(entries) as ByVersion;
+}
+
 function listedDifferences(program: string, transport: string): Record<string, ByVersion> {
   return Object.fromEntries(
     differences
       .filter((listed) => listed.programs.includes(program) && (listed.over?.includes(transport) ?? true))
-      .flatMap(({ observations, values }) => observations.map((name) => [name, values])),
+      .flatMap(({ observations, since }) => observations.map((name) => [name, inEachVersion(since)])),
   );
 }
 

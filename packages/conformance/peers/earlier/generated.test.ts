@@ -14,7 +14,7 @@ import { assertCompiles, assertPublishable, writeDeclarations } from "./surface.
 /* Modules that an earlier release generated compile and run with today's packages, beside regenerated modules. */
 
 const earlier = releasesSince("3e163e48");
-const releases = await Releases.build(earlier);
+const releases = new Releases(earlier);
 /** The modules are below `today`, so that they find today's declarations. */
 const folder = mkdtempSync(join(tmpdir(), "pipit-generated-"));
 after(async () => {

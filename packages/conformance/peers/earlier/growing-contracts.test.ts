@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Releases, type RunningProgram } from "./releases.ts";
-import { earlierReleases } from "./sources.ts";
+import { peersSince } from "./sources.ts";
 
 /** How often each client calls all methods in each stage. */
 const rounds = "4";
 
-for (const earlier of earlierReleases) {
+for (const earlier of peersSince("c1c03c3")) {
   test(`no call of ${earlier} or today fails while servers go to a newer contract and back`, {
     timeout: 240_000,
   }, async () => {
-    await using releases = await Releases.build([earlier]);
+    await using releases = new Releases([earlier]);
     const startServer = (version: string, port: unknown = 0): Promise<RunningProgram> =>
       releases.start("today", "crm-server", version, String(port));
     const servers = [await startServer("older"), await startServer("older")];

@@ -4,7 +4,7 @@ import { Releases } from "./releases.ts";
 
 /* The search for harm is able to find it: it finds what the safeguards of 5b9d9de3 are known to do. */
 
-const releases = await Releases.build(["5b9d9de3"]);
+const releases = new Releases(["5b9d9de3"]);
 after(() => releases[Symbol.asyncDispose]());
 
 const knownHarm = {

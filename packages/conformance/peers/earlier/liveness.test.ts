@@ -5,7 +5,7 @@ import { Releases } from "./releases.ts";
 
 /* The liveness simulation is able to find hangs: it finds those that 3e163e48 is known to have. */
 
-const releases = await Releases.build(["3e163e48"]);
+const releases = new Releases(["3e163e48"]);
 after(() => releases[Symbol.asyncDispose]());
 
 const knownHangs: Readonly<Record<string, Search>> = {

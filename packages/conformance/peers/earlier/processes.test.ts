@@ -1,13 +1,15 @@
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { run } from "../../../../tooling/run.ts";
+import type { StoredOrders } from "./programs/versioned.ts";
 import { Releases } from "./releases.ts";
-import { earlierReleases, pairsWithToday, releasesBefore } from "./sources.ts";
+import { earlierReleases, pairsWithToday, peersSince, releasesBefore, releasesSince } from "./sources.ts";
 
 /* Processes of earlier releases and of today work with each other, and read what the other has stored. */
 
-const pairs = pairsWithToday(earlierReleases);
-const releases = await Releases.build(earlierReleases);
+const peers = peersSince("c1c03c3");
+const pairs = pairsWithToday(peers);
+const releases = new Releases(earlierReleases);
 after(() => releases[Symbol.asyncDispose]());
 
 for (const [client, server] of pairs) {
@@ -62,6 +64,23 @@ for (const release of earlierReleases) {
   });
 }
 
+for (const [writer, reader] of pairsWithToday(releasesSince("c1c3c0d1"))) {
+  test(`${reader} reads the values that ${writer} stored with versioned`, async () => {
+    const { last: stored } = await releases.start(writer, "versioned");
+    const program = await releases.start(reader, "versioned");
+    const [written, own] = [stored, program.last] as [StoredOrders, StoredOrders];
+    assert.deepEqual([own.first, own.second], [written.first, written.second]);
+    const lines = [{ item: "Tee 🐦", count: 2 }];
+    assert.deepEqual(await program.request(written), {
+      upgraded: { id: 1, buyer: "Åda", state: "paid", lines, currency: "EUR" },
+      current: { id: 2, buyer: "Bob", state: "sent", lines, currency: "EUR", note: "Fragile" },
+      rolledBack: { id: 2, customer: "Bob", state: "open", lines, currency: "EUR" },
+      unlisted: "incompatible",
+      computed: { id: 3, tags: ["new"] },
+    });
+  });
+}
+
 for (const [first, second] of pairs) {
   test(`a member of ${second} joins a gossip cluster of ${first}, and all notice who leaves`, async () => {
     const a = await releases.start(first, "member", "a");
@@ -81,7 +100,7 @@ for (const [first, second] of pairs) {
   });
 }
 
-for (const release of earlierReleases) {
+for (const release of peers) {
   test(`a gossip client of ${release} follows a server out of rotation and back`, async () => {
     const old = await releases.start(release, "member", "old");
     const today = await releases.start("today", "member", "today", String(old.last));

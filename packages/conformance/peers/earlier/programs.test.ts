@@ -8,7 +8,7 @@ import { root } from "../../../../tooling/repository.ts";
 import { run } from "../../../../tooling/run.ts";
 import { stepsOf } from "../../../../tooling/tutorial.ts";
 import { Releases } from "./releases.ts";
-import { earlierReleases, releasesSince, sources } from "./sources.ts";
+import { earlierReleases, sources } from "./sources.ts";
 import { assertCompiles, writeDeclarations, writeSurfaceCheck } from "./surface.ts";
 
 /* Programs that were written for earlier releases compile and run with today's packages. */
@@ -19,7 +19,7 @@ after(() => rmSync(folder, { recursive: true, force: true }));
 writeFileSync(join(folder, "package.json"), '{ "type": "module" }');
 symlinkSync(join(root, "node_modules"), join(folder, "node_modules"));
 for (const release of [...earlierReleases, "today" as const]) await writeDeclarations(release, folder);
-const releases = await Releases.build([]);
+const releases = new Releases([]);
 after(() => releases[Symbol.asyncDispose]());
 
 const tutorial = "docs/tutorial.md";
@@ -69,8 +69,9 @@ for (const release of earlierReleases) {
 for (const [first, file] of [
   ["3e163e48", "mocks.ts"],
   ["5b9d9de3", "mocks-1.1.ts"],
+  ["c1c3c0d1", "mocks-1.2.ts"],
 ] as const) {
-  for (const release of [...releasesSince(first), "today"]) {
+  for (const release of [first, "today"]) {
     test(`the typed mocks of ${first} compile with ${release}`, async () => {
       const mocks = join(folder, release, file);
       cpSync(new URL(`programs/${file}`, import.meta.url), mocks);
@@ -97,4 +98,8 @@ test("helpers of today work with the mocks of 5b9d9de3", async () => {
     stored: ["mock"],
     listed: ["other"],
   });
+});
+
+test("versioned of today can replace its mock of c1c3c0d1", async () => {
+  assert.deepEqual((await releases.start("today", "mocks-1.2")).last, [{ name: "Ada" }, { name: "Ada" }]);
 });

@@ -6,12 +6,12 @@ import { run } from "../../../../tooling/run.ts";
 import type { ClientCommand } from "./programs/shop-client.ts";
 import type { Protocol } from "./programs/shop.ts";
 import { keys, startShops } from "./shops.ts";
-import { pairsWithToday, releasesSince } from "./sources.ts";
+import { pairsWithToday, peersSince } from "./sources.ts";
 
 /* Processes of earlier releases and of today call each other over every protocol. */
 
-const earlier = releasesSince("71e2556f");
-const shops = await startShops(earlier);
+const earlier = peersSince("71e2556f");
+const shops = startShops(earlier);
 after(() => shops[Symbol.asyncDispose]());
 
 const all: readonly Protocol[] = ["native", "grpc", "thrift", "thrift-compact", "dubbo", "triple"];

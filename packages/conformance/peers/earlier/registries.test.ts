@@ -5,17 +5,13 @@ import { startEtcd } from "../../../registry/peers/servers/etcd-server.ts";
 import { startZooKeeper } from "../../../registry/peers/servers/zookeeper-server.ts";
 import { FakeNacos } from "../../../registry/test/remote/fake-nacos.ts";
 import { Releases } from "./releases.ts";
-import { releasesSince } from "./sources.ts";
+import { peersSince, releasesSince } from "./sources.ts";
 
 /* Processes of earlier releases and of today read each other's entries in etcd, ZooKeeper, Consul and Nacos. */
 
 const earlier = releasesSince("71e2556f");
-const [releases, etcd, zookeeper, consul] = await Promise.all([
-  Releases.build(earlier),
-  startEtcd(),
-  startZooKeeper(),
-  startConsul(),
-]);
+const releases = new Releases(earlier);
+const [etcd, zookeeper, consul] = await Promise.all([startEtcd(), startZooKeeper(), startConsul()]);
 const nacos = new FakeNacos();
 after(async () => {
   await releases[Symbol.asyncDispose]();
@@ -40,7 +36,7 @@ interface View {
 }
 
 for (const release of earlier) {
-  const supported = registries.filter(({ since }) => releasesSince(since).includes(release));
+  const supported = registries.filter(({ since }) => peersSince(since).includes(release));
   for (const { kind, options } of supported) {
     test(`${kind} registry: servers of ${release} and of today find each other, and notice who pauses or leaves`, async () => {
       const where = [kind, `${kind}-${release}`, JSON.stringify(options)];
@@ -91,4 +87,26 @@ for (const release of earlier) {
       ]);
     });
   }
+}
+
+for (const release of peersSince("c1c3c0d1")) {
+  test(`nacos registry: ${release} and today read each other's state after the console has saved an older one`, async () => {
+    // The console edits the default namespace.
+    const where = ["nacos", "public", JSON.stringify(inNacos)];
+    const old = await releases.start(release, "registered", "old", ...where);
+    const today = await releases.start("today", "registered", "today", ...where);
+    const turns = [
+      { server: old, port: Number(old.last), client: today, remaining: "today" },
+      { server: today, port: Number(today.last), client: old, remaining: "old" },
+    ];
+    for (const { server, port, client, remaining } of turns) {
+      assert.deepEqual(await client.ask("calls 2"), ["old", "today"]);
+      await server.ask("false");
+      assert.deepEqual(await client.ask("calls 1"), [remaining]);
+      nacos.editInConsole("earlier.Names", port, { weight: 1 });
+      await server.ask("true");
+      assert.deepEqual(await client.ask("calls 2"), ["old", "today"], "the saved metadata says draining");
+    }
+    await Promise.all([old.stop(), today.stop()]);
+  });
 }

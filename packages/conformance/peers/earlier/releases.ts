@@ -1,15 +1,15 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { fileURLToPath } from "node:url";
-import { build } from "esbuild";
 import { root } from "../../../../tooling/repository.ts";
-import { entriesOf, packagesOf, type Release, sources } from "./sources.ts";
+import { buildPrograms } from "./build.ts";
+import type { Release } from "./sources.ts";
 
-const common = { bundle: true, format: "esm", platform: "node", target: "node20", logLevel: "error" } as const;
+/** The folders that `install.ts` has built. */
+const builds = JSON.parse(process.env["BUILDS"] ?? "{}") as Readonly<Record<Release | "programs", string>>;
 /** Node 20 has its WebSocket client behind a flag. */
 const webSocketFlags = "WebSocket" in globalThis ? [] : ["--experimental-websocket"];
 
@@ -21,13 +21,13 @@ export class Releases implements AsyncDisposable {
   readonly #folder = mkdtempSync(join(tmpdir(), "pipit-releases-"));
   readonly #running: RunningProgram[] = [];
 
-  /** Builds these releases, and today's. */
-  static async build(earlier: readonly Release[]): Promise<Releases> {
-    const releases = new Releases();
+  /** Copies the builds of these releases, and today's, so that a test can add programs to them. */
+  constructor(earlier: readonly Release[]) {
     // For third-party libraries. The packages of each release are in a nearer `node_modules`.
-    symlinkSync(join(root, "node_modules"), join(releases.#folder, "node_modules"));
-    await Promise.all([...earlier, "today" as const].map((release) => releases.#build(release)));
-    return releases;
+    symlinkSync(join(root, "node_modules"), join(this.#folder, "node_modules"));
+    for (const release of [...earlier, "today" as const]) {
+      for (const built of [builds[release], builds.programs]) cpSync(built, this.folder(release), { recursive: true });
+    }
   }
 
   /** The file of the command `pipit`. */
@@ -43,49 +43,14 @@ export class Releases implements AsyncDisposable {
     return started;
   }
 
-  async #build(release: Release): Promise<void> {
-    const from = sources[release];
-    const modules = join(this.folder(release), "node_modules");
-    const packages = packagesOf(release);
-    const entries = packages.flatMap(({ name, folder, entries: files }) =>
-      files.map(({ file }) => ({ in: join(from, folder, `${file}.ts`), out: join(name, file) })),
-    );
-    const command = { in: join(from, "packages/pipit/src/cli.ts"), out: "pipit/cli" };
-    await build({
-      ...common,
-      entryPoints: [...entries, command],
-      splitting: true,
-      conditions: ["pipit-source"],
-      alias: Object.fromEntries([...entriesOf(release)].map(([name, file]) => [name, join(from, `${file}.ts`)])),
-      external: ["@opentelemetry/api"],
-      outdir: modules,
-    });
-    for (const { name, entries: files } of packages) {
-      const exports = Object.fromEntries(files.map(({ path, file }) => [path, `./${file}.js`]));
-      writeFileSync(join(modules, name, "package.json"), JSON.stringify({ name, type: "module", exports }));
-    }
-    writeFileSync(join(this.folder(release), "package.json"), '{ "type": "module" }');
-    const programs = fileURLToPath(new URL("programs/", import.meta.url));
-    await this.add(
-      release,
-      readdirSync(programs).map((name) => join(programs, name)),
-    );
-  }
-
   /** The folder of a release. Programs in it find its packages. */
   folder(release: Release): string {
     return join(this.#folder, release);
   }
 
   /** Adds programs to the folder of a release, as JavaScript. */
-  async add(release: Release, programs: readonly string[], outbase?: string): Promise<void> {
-    await build({
-      ...common,
-      entryPoints: [...programs],
-      packages: "external",
-      outdir: this.folder(release),
-      ...(outbase === undefined ? {} : { outbase }),
-    });
+  add(release: Release, programs: readonly string[], outbase?: string): Promise<void> {
+    return buildPrograms(programs, this.folder(release), outbase);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

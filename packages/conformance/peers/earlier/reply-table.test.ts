@@ -4,12 +4,12 @@ import { Client } from "pg";
 import { startDatabase } from "../postgres/database.ts";
 import type { Protocol } from "./programs/shop.ts";
 import { keys, startShops } from "./shops.ts";
-import { pairsWithToday, releasesSince } from "./sources.ts";
+import { isTestedInFull, releasesSince } from "./sources.ts";
 
 /* Servers of earlier releases and of today share the reply table in PostgreSQL, as in an upgrade or a rollback. */
 
 const earlier = releasesSince("71e2556f");
-const shops = await startShops(earlier);
+const shops = startShops(earlier);
 const postgres = await startDatabase();
 const database = postgres.connection;
 const sql = new Client(database);
@@ -24,7 +24,10 @@ await sql.query("CREATE TABLE placed (key text)");
 const protocols: readonly Protocol[] = ["native", "grpc", "dubbo", "triple"];
 const callers = ["anonymous", "authenticated", "named by callerKey", "authorized by a token"] as const;
 
-for (const [writer, reader] of pairsWithToday(earlier)) {
+const upgrades = earlier.map((release) => [release, "today"] as const);
+const rollbacks = earlier.filter(isTestedInFull).map((release) => ["today", release] as const);
+
+for (const [writer, reader] of [...upgrades, ...rollbacks]) {
   for (const protocol of protocols) {
     for (const caller of callers) {
       test(`${protocol}: ${reader} replays what ${writer} stored for a caller who is ${caller}`, async () => {

@@ -12,8 +12,8 @@ export interface Shops extends AsyncDisposable {
   call(release: Release, command: ClientCommand): Promise<unknown>;
 }
 
-export async function startShops(earlier: readonly EarlierRelease[]): Promise<Shops> {
-  const releases = await Releases.build(earlier);
+export function startShops(earlier: readonly EarlierRelease[]): Shops {
+  const releases = new Releases(earlier);
   const running = new Map<string, RunningProgram>();
   const request = async (release: Release, program: string, command: object): Promise<unknown> => {
     const name = `${release}/${program}`;

@@ -11,6 +11,7 @@ export const commits = {
   "71e2556f": "71e2556f6e30112523c9226ebe52c74d706f72c0",
   "3e163e48": "3e163e48ceb019144082e51ce6bba06786a84169",
   "5b9d9de3": "5b9d9de30e821a94dd32f8a2d76438b33c115aff",
+  c1c3c0d1: "c1c3c0d18157a3d3c657211f6132bffc5dd4ea1e",
 } as const;
 
 export type EarlierRelease = keyof typeof commits;
@@ -26,6 +27,22 @@ export function releasesSince(first: EarlierRelease): readonly EarlierRelease[] 
 /** The releases before `first`: those that lack a feature which came with `first`. */
 export function releasesBefore(first: EarlierRelease): readonly EarlierRelease[] {
   return earlierReleases.slice(0, earlierReleases.indexOf(first));
+}
+
+/** `npm run test:extended` runs every test with every release. CI leaves out the pairs that show nothing new. */
+const isFullMatrix = process.env["RELEASE_MATRIX"] === "full";
+
+/**
+ * The releases whose processes meet today's: `first`, which has the oldest form of a protocol, and the latest release.
+ * The full matrix also has those between them.
+ */
+export function peersSince(first: EarlierRelease): readonly EarlierRelease[] {
+  return releasesSince(first).filter((release) => release === first || isTestedInFull(release));
+}
+
+/** Whether a release also gets the tests that mostly repeat those of its successor. In CI, only the latest does. */
+export function isTestedInFull(release: EarlierRelease): boolean {
+  return isFullMatrix || release === earlierReleases.at(-1);
 }
 
 /** The folder of the library that the apps of a release share. */
@@ -52,12 +69,12 @@ export interface PackageSource {
   readonly entries: readonly { readonly path: string; readonly file: string }[];
 }
 
-/** The packages of a release that have an entry point. */
-export function packagesOf(release: Release): readonly PackageSource[] {
-  const folders = readdirSync(join(sources[release], "packages")).map((name) => `packages/${name}`);
+/** The packages of a release's repository that have an entry point. */
+export function packagesIn(repository: string): readonly PackageSource[] {
+  const folders = readdirSync(join(repository, "packages")).map((name) => `packages/${name}`);
   return folders.flatMap((folder) => {
-    if (!existsSync(join(sources[release], folder, "package.json"))) return [];
-    const { name, exports = {} } = JSON.parse(readFileSync(join(sources[release], folder, "package.json"), "utf8")) as {
+    if (!existsSync(join(repository, folder, "package.json"))) return [];
+    const { name, exports = {} } = JSON.parse(readFileSync(join(repository, folder, "package.json"), "utf8")) as {
       readonly name: string;
       readonly exports?: Readonly<Record<string, { readonly "pipit-source"?: string }>>;
     };
@@ -69,9 +86,9 @@ export function packagesOf(release: Release): readonly PackageSource[] {
 }
 
 /** The source file of each entry point, relative to the repository and without `.ts`, by its import specifier. */
-export function entriesOf(release: Release): ReadonlyMap<string, string> {
+export function entriesIn(repository: string): ReadonlyMap<string, string> {
   return new Map(
-    packagesOf(release).flatMap(({ name, folder, entries }) =>
+    packagesIn(repository).flatMap(({ name, folder, entries }) =>
       entries.map(({ path, file }) => [name + path.slice(1), `${folder}/${file}`] as const),
     ),
   );

@@ -15,7 +15,7 @@ import {
 } from "pipit";
 import { type AppVersion, copyApps, startAppProcess } from "./app-processes.ts";
 import { Releases } from "./releases.ts";
-import { type EarlierRelease, type Release, releasesSince, sources } from "./sources.ts";
+import { type EarlierRelease, isTestedInFull, type Release, releasesSince, sources } from "./sources.ts";
 
 /*
  * Today's apps open the SQLite files that the apps of earlier releases left when they were killed, and lose nothing.
@@ -23,7 +23,7 @@ import { type EarlierRelease, type Release, releasesSince, sources } from "./sou
  */
 
 const earlier = releasesSince("71e2556f");
-const releases = await Releases.build(earlier);
+const releases = new Releases(earlier);
 const registries: GossipRegistry[] = [];
 after(async () => {
   await Promise.all(registries.map((registry) => registry.destroy()));
@@ -43,7 +43,7 @@ const values = new Map([
 for (const release of earlier) {
   const copy = copyApps(release);
   testUpgrade(release, copy, "today");
-  testUpgrade(release, copy, release);
+  if (isTestedInFull(release)) testUpgrade(release, copy, release);
 }
 
 /**

@@ -3,7 +3,7 @@ import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from
 import { dirname, join } from "node:path";
 import { root } from "../../../../tooling/repository.ts";
 import { run } from "../../../../tooling/run.ts";
-import { type EarlierRelease, entriesOf, packagesOf, type Release, releasesBefore, sources } from "./sources.ts";
+import { type EarlierRelease, entriesIn, packagesIn, type Release, releasesBefore, sources } from "./sources.ts";
 
 /** Types that programs make values of, or implement. All others they get from us. */
 const given =
@@ -47,7 +47,7 @@ export function writeSurfaceCheck(release: EarlierRelease, folder: string): stri
     "type Lost<Old, New> = { [K in keyof Old]: K extends keyof New ? (New[K] extends Old[K] ? never : K) : K }[keyof Old];",
     "type Keys<T> = T extends unknown ? keyof T : never;",
   ];
-  const [earlier, today] = [entriesOf(release), entriesOf("today")];
+  const [earlier, today] = [entriesIn(sources[release]), entriesIn(sources.today)];
   const typesOf = (specifier: string): string[] => {
     const declarations = readFileSync(join(folder, release, `${earlier.get(specifier)}.d.ts`), "utf8");
     const reexported = [...declarations.matchAll(/^export \* from "(.+)"/gmu)].map(([, from = ""]) => from);
@@ -94,11 +94,11 @@ export async function writeDeclarations(release: Release, folder: string): Promi
     stripInternal: true,
     noCheck: true,
   };
-  const files = [...entriesOf(release).values()].map((file) => join(from, `${file}.ts`));
+  const files = [...entriesIn(sources[release]).values()].map((file) => join(from, `${file}.ts`));
   writeFileSync(project, JSON.stringify({ extends: join(root, "tsconfig.base.json"), compilerOptions, files }));
   const { ok, output } = await run("tsc", ["-p", project]);
   if (!ok) throw new Error(output);
-  for (const { name, folder: own, entries } of packagesOf(release)) {
+  for (const { name, folder: own, entries } of packagesIn(from)) {
     const exports = Object.fromEntries(entries.map(({ path, file }) => [path, `./${file}.d.ts`]));
     writeFileSync(join(to, own, "package.json"), JSON.stringify({ name, type: "module", exports }));
     const link = join(to, "node_modules", name);

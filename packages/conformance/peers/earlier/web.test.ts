@@ -5,12 +5,12 @@ import type { WebCommand } from "./programs/web-client.ts";
 import type { Ports } from "./programs/web-server.ts";
 import { Web } from "./programs/web.ts";
 import { Releases, type RunningProgram } from "./releases.ts";
-import { pairsWithToday, type Release, releasesSince } from "./sources.ts";
+import { pairsWithToday, type Release, peersSince } from "./sources.ts";
 
 /* Processes of earlier releases and of today call each other over HTTP, WebSocket and UDP, and send the same JSON. */
 
-const earlier = releasesSince("3e163e48");
-const releases = await Releases.build(earlier);
+const earlier = peersSince("3e163e48");
+const releases = new Releases(earlier);
 after(() => releases[Symbol.asyncDispose]());
 
 const ports = {} as Record<Release, Ports>;

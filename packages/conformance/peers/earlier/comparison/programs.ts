@@ -1,6 +1,7 @@
 import { flowControlPrograms } from "./flow-control.ts";
 import { interceptorPrograms } from "./interceptors.ts";
 import type { Program } from "./program.ts";
+import { proxyPrograms } from "./proxies.ts";
 import { resiliencePrograms } from "./resilience.ts";
 import { valuePrograms } from "./values.ts";
 
@@ -10,4 +11,5 @@ export const programs: Readonly<Record<string, Program>> = {
   ...interceptorPrograms,
   ...flowControlPrograms,
   ...resiliencePrograms,
+  ...proxyPrograms,
 };

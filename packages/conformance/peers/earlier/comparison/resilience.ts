@@ -106,6 +106,18 @@ export const resiliencePrograms: Readonly<Record<string, Program>> = {
     return { result: await replyOrCode(first.read("")), "at most eight attempts": attempts <= 8 };
   }),
 
+  "two of three instances with a broken dependency": simulated(async (simulation) => {
+    await serve(simulation, "database", () => Promise.reject(new RpcError("unavailable", "The database is down")));
+    // The third instance to be asked is the healthy one, so that the result does not depend on the balancer.
+    const asked = new Set<string>();
+    const instance = (name: string): Handler => {
+      const database = simulation.connect(["database"]).service(Api);
+      return () => ([...asked.add(name)].indexOf(name) === 2 ? "ok" : database.read(""));
+    };
+    const api = await tier(simulation, { a: instance("a"), b: instance("b"), c: instance("c") });
+    return { result: await replyOrCode(api.read("")) };
+  }),
+
   "a stopped dependency": simulated(async (simulation) => {
     const timeout = { timeoutMs: 5000 };
     const ads = simulation.connect(["ads"]).service(Api);

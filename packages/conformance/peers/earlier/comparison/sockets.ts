@@ -4,7 +4,7 @@ import { createFetchClient, type FetchClient, webSocket } from "pipit/http/clien
 import type { Observations, Program } from "./program.ts";
 
 /** Long enough for a busy machine. */
-const timeoutMs = 120_000;
+export const timeoutMs = 120_000;
 
 const transports = {
   native: { scheme: "", create: tcp },

@@ -1,0 +1,61 @@
+// Prints orders as `versioned` stores them. Reads those that it is given as a line, and answers with their values.
+import { createInterface } from "node:readline";
+import { array, type CodecError, enumeration, optional, type Schema, string, struct, u32, versioned } from "pipit";
+
+/** Records in hexadecimal, and the saved schema of the first. */
+export interface StoredOrders {
+  readonly first: string;
+  readonly firstSchema: Schema;
+  readonly second: string;
+  /** A record whose field has a computed default. c1c3c0d1 omits that field, and later releases store it. */
+  readonly computed: string;
+}
+
+const Lines = array(struct({ item: string, count: u32 }));
+const currency = optional(string, { default: "EUR" });
+const OrderV1 = struct(
+  { id: u32, customer: string, state: enumeration(["open", "paid"], { fallback: "open" }), lines: Lines, currency },
+  { aliases: { customer: ["buyer"] } },
+);
+const OrderV2 = struct(
+  {
+    buyer: string,
+    id: u32,
+    state: enumeration(["open", "paid", "sent"]),
+    lines: Lines,
+    currency,
+    note: optional(string),
+  },
+  { aliases: { buyer: ["customer"] } },
+);
+const Tagged = versioned(struct({ id: u32, tags: optional(array(string), { default: () => ["new"] }) }));
+
+const lines = [{ item: "Tee 🐦", count: 2 }];
+const stored: StoredOrders = {
+  first: versioned(OrderV1).encode({ id: 1, customer: "Åda", state: "paid", lines }).toString("hex"),
+  firstSchema: OrderV1.schema,
+  second: versioned(OrderV2).encode({ id: 2, buyer: "Bob", state: "sent", lines, note: "Fragile" }).toString("hex"),
+  computed: Tagged.encode({ id: 3 }).toString("hex"),
+};
+console.log(JSON.stringify(stored));
+
+function valueOrCode(codec: { decode(bytes: Uint8Array): unknown }, hex: string): unknown {
+  try {
+    return codec.decode(Buffer.from(hex, "hex"));
+  } catch (error) {
+    return (error as CodecError).code;
+  }
+}
+
+for await (const line of createInterface(process.stdin)) {
+  const { first, firstSchema, second, computed } = JSON.parse(line) as StoredOrders;
+  const Order = versioned(OrderV2, { earlier: [firstSchema] });
+  const values = {
+    upgraded: valueOrCode(Order, first),
+    current: valueOrCode(Order, second),
+    rolledBack: valueOrCode(versioned(OrderV1, { earlier: [OrderV2] }), second),
+    unlisted: valueOrCode(versioned(OrderV1), second),
+    computed: valueOrCode(Tagged, computed),
+  };
+  console.log(JSON.stringify(values));
+}
