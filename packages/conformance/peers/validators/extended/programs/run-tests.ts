@@ -1,0 +1,11 @@
+// Runs the test files in its arguments with the validators in `VALIDATORS`.
+import { register } from "node:module";
+import { test } from "node:test";
+import { pathToFileURL } from "node:url";
+
+register("./resolve-hook.ts", import.meta.url);
+for (const file of process.argv.slice(2)) {
+  await import(pathToFileURL(file).href).catch((error: unknown) => {
+    test(`${file} loads`, () => Promise.reject(error));
+  });
+}

@@ -1,0 +1,59 @@
+/** The oldest releases that docs/validation.md names. */
+export const oldest = { zod3: "3.25.76", zod4: "4.0.0", valibot: "1.0.0" } as const;
+
+/** A run of the tests with one release of Zod, and with the oldest Valibot. */
+export interface Run {
+  readonly zod: string;
+  /** Selects the test files by their text. Default: all that use a validator. */
+  readonly only?: RegExp;
+  /** The tests that cannot pass, by the start of their names. Each must fail, and no other may. */
+  readonly failures: readonly string[];
+}
+
+/** Zod stops at the first issue from 4.6. */
+const needAbortEarly = [
+  "a request gets every issue up to 1,000 empty rows",
+  "Zod checks the maximum length of a large array before its items",
+  "values count at any depth and in any collection",
+];
+
+/** Zod implements Standard JSON Schema from 4.2. */
+const needJsonSchema = [
+  "OpenAPI describes Zod's dates and bigints as strings",
+  "numbers have a format that holds their range",
+  "maxItems closes a tuple",
+  "Zod's definitions become components",
+];
+
+/** These use `exactOptional`, or expect `z.undefined()` to require its key. */
+const needExactKeys = [
+  "a large valid request has the schema's usual output",
+  "a schema gets the undefined properties that it requires",
+];
+
+/** These are written with Zod 4's functions, options or messages. Their cases for `zod/v3` pass in the other runs. */
+const writtenForZod4 = [
+  "packages/codec/test/zod-is-sync.test.ts loads",
+  "packages/codec/test/zod-rejections.test.ts loads",
+  "packages/http/test/files.test.ts loads",
+  "packages/server/src/validation/strip-fields.test.ts loads",
+  "the issues after which Zod continues get a bounded number of messages",
+  "a bigint does not make a refinement run twice",
+  "curl can read the issues of an invalid request",
+  "the issues of an invalid request are bounded",
+  "requests are validated asynchronously, also by checked codecs",
+  "errors of servers, proxies and the network get their codes",
+];
+
+/** Zod 3 returns a promise when a refinement throws. */
+const needSyncExceptions = ["validators run on decoding, and their exceptions are not wrapped"];
+
+const beforeZod42 = [...needAbortEarly, ...needJsonSchema, ...needExactKeys];
+
+export const runs: readonly Run[] = [
+  { zod: oldest.zod3, failures: [...beforeZod42, ...writtenForZod4, ...needSyncExceptions] },
+  { zod: oldest.zod4, failures: beforeZod42 },
+  { zod: "4.2.0", only: /\btoOpenApi\b/u, failures: [] },
+  // Many tests cover both libraries, so only this run shows that all of them pass with the oldest Valibot.
+  { zod: "4.6.0", failures: [] },
+];
