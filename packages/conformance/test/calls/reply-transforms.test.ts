@@ -12,6 +12,7 @@ const secret = "s3cret-hash";
 const user = { name: "Ada", hash: secret };
 const User = z.object({ name: z.string(), hash: z.string() });
 const PublicUser = User.transform(({ name, hash }) => ({ name, hasPassword: hash !== "" }));
+const Product = z.object({ cents: z.number() });
 const mask = (text: string): string => `…${text.slice(-4)}`;
 
 function recordWarnings(t: TestContext): string[] {
@@ -39,6 +40,7 @@ const hiding: Record<string, [schema: unknown, value: unknown]> = {
   "replaces a field in a Map": [z.map(z.string(), PublicUser), new Map([["a", user]])],
   "replaces bytes": [z.object({ key: z.instanceof(Uint8Array) }).transform(() => ({})), { key: Uint8Array.of(1) }],
   "omits a required field": [User.transform(({ name }) => name), user],
+  "maps cents to a price": [Product.transform(({ cents }) => ({ price: cents / 100 })), { cents: 250 }],
   "filters rows": [z.array(User).transform((rows) => rows.slice(1)), [user]],
   "masks a field": [v.object({ hash: v.pipe(v.string(), v.transform(mask)) }), user],
   "masks the whole reply": [z.string().transform(mask), secret],
@@ -73,6 +75,7 @@ const harmless: Record<string, [schema: unknown, value: unknown]> = {
     ["", null],
   ],
   "renames fields": [User.transform(({ name, hash }) => ({ user: { name }, digest: hash })), user],
+  "adds a price to cents": [Product.transform((row) => ({ ...row, price: row.cents / 100 })), { cents: 250 }],
   "sorts a list": [texts.transform((list) => list.toSorted()), ["long", "a"]],
   "joins a list": [texts.transform((list) => list.join()), ["a", "b"]],
   "makes a Map of a record": [User.transform((row) => new Map(Object.entries(row))), user],

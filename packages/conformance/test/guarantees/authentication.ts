@@ -1,6 +1,7 @@
 // Who may call, and whose replies a caller gets: `identify`, `authorize`, and the scope of `once` keys.
 import assert from "node:assert/strict";
-import { type Context, type IdentifyRequest, RpcError } from "pipit";
+import { checked, type Context, type IdentifyRequest, type Method, RpcError, service, string, struct, unary } from "pipit";
+import { z } from "zod";
 import { Probe } from "../support/contracts.ts";
 import type { Guarantee } from "../support/suite.ts";
 import { collect, deferred, failure, outcome } from "../support/outcome.ts";
@@ -30,6 +31,34 @@ export const authentication: Guarantee = (it) => {
       assert.deepEqual([code, handled], ["unauthenticated", "no"]);
     }
     assert.deepEqual(seen, ["ada", "bob"]);
+  });
+
+  it("a guard recognizes a method by its identity, also with a validator or compression", async (world) => {
+    const Text = struct({ text: string });
+    // Transports get a copy of a method that has a validator, or whose options are overridden.
+    const variants = [
+      [Text, {}],
+      [Text, { compress: true }],
+      [checked(Text, z.object({ text: z.string() })), {}],
+    ] as const;
+    for (const [Request, options] of variants) {
+      const Vault = service(Probe.name, { safe: unary(Request, Text), plain: unary(Request, Text) });
+      const guard = (method: Method): true => {
+        if (method === Vault.methods.plain) throw new RpcError("permission_denied", "Admins only");
+        return true;
+      };
+      const servers = [
+        world.server({ identify: ({ method }) => guard(method) && "ada" }),
+        world.server({ authorize: guard }),
+        world.server().use((request, next) => guard(request.method) && next(request)),
+      ];
+      for (const server of servers) {
+        server.handle(Vault, { safe: () => empty, plain: () => empty }, options);
+        const vault = world.client(await world.listen(server)).service(Vault);
+        assert.deepEqual(await world.run(vault.safe(empty)), empty);
+        assert.equal((await world.run(failure(vault.plain(empty)))).code, "permission_denied");
+      }
+    }
   });
 
   it("identify guards streams and one-way calls too", { needs: ["metadata", "streams"] }, async (world) => {
