@@ -1,6 +1,16 @@
 // Who may call, and whose replies a caller gets: `identify`, `authorize`, and the scope of `once` keys.
 import assert from "node:assert/strict";
-import { checked, type Context, type IdentifyRequest, type Method, RpcError, service, string, struct, unary } from "pipit";
+import {
+  checked,
+  type Context,
+  type IdentifyRequest,
+  type Method,
+  RpcError,
+  service,
+  string,
+  struct,
+  unary,
+} from "pipit";
 import { z } from "zod";
 import { Probe } from "../support/contracts.ts";
 import type { Guarantee } from "../support/suite.ts";

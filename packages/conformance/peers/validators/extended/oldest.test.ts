@@ -31,7 +31,7 @@ describe(`with Valibot ${oldest.valibot}`, { concurrency: true }, () => {
       // With an inherited NODE_TEST_CONTEXT, the process would report in the runner's binary format.
       const env = { NODE_TEST_CONTEXT: "", VALIDATORS: JSON.stringify(validators) };
       const { ok, output } = await run("node", args, { env, timeoutMs: 800_000 });
-      assert.match(output, /^# pass \d{2}/mu);
+      assert.match(output.slice(-2000), /^# pass \d{2}/mu);
 
       const reports: readonly string[] = output.match(/(?<=^not ok \d+ - ).*(\n .*)*/gmu) ?? [];
       const unexpected = reports.filter((report) => !failures.some((name) => report.startsWith(name)));
