@@ -23,6 +23,8 @@ const releases = new Releases([]);
 after(() => releases[Symbol.asyncDispose]());
 
 const tutorial = "docs/tutorial.md";
+/** Left out, because its project needs Express, a bundler and a browser. */
+const webTutorial = "docs/web-tutorial.md";
 const programsRoot = join(folder, "today/programs");
 /** An example that several releases share runs once. */
 const seenExamples = new Set<string>();
@@ -35,7 +37,7 @@ for (const release of earlierReleases) {
     "README.md",
     ...readdirSync(join(from, "packages")).map((name) => `packages/${name}/README.md`),
     ...readdirSync(join(from, "docs")).map((name) => `docs/${name}`),
-  ].filter((path) => path.endsWith(".md") && path !== tutorial);
+  ].filter((path) => path.endsWith(".md") && path !== tutorial && path !== webTutorial);
   const examples = documents.flatMap((path) => examplesOf(path, textOf(path)));
   assert.ok(examples.length > 20, `${release} has only ${examples.length} examples`);
 

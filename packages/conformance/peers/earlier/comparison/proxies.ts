@@ -58,7 +58,9 @@ async function rewordedError(backendClient: "fetch" | "HTTP"): Promise<Observati
   const url = `http://${await listen(proxy)}`;
   await using client = createClient({ target: url, transport: http() });
   const backend = backendClient === "fetch" ? createFetchClient(Stock, { url }) : client.service(Stock);
-  const reword = (error: RpcError): Promise<never> => Promise.reject(RpcError.with(error, "Stock is unavailable", {}));
+  const reword = (error: RpcError): never => {
+    throw RpcError.with(error, "Stock is unavailable", {});
+  };
   await using server = createServer().handle(Stock, {
     find: (item) => backend.find(item, { timeoutMs }).catch(reword),
   });
