@@ -30,7 +30,7 @@ describe(`with Valibot ${oldest.valibot}`, { concurrency: true }, () => {
       const args = ["--conditions=pipit-source", "--import", "tsx", "--test-reporter=tap", program, ...selected];
       // With an inherited NODE_TEST_CONTEXT, the process would report in the runner's binary format.
       const env = { NODE_TEST_CONTEXT: "", VALIDATORS: JSON.stringify(validators) };
-      const { ok, output } = await run("node", args, { env, timeoutMs: 800_000 });
+      const { output } = await run("node", args, { env, timeoutMs: 800_000 });
       assert.match(output.slice(-2000), /^# pass \d{2}/mu);
 
       const reports: readonly string[] = output.match(/(?<=^not ok \d+ - ).*(\n .*)*/gmu) ?? [];
@@ -38,7 +38,7 @@ describe(`with Valibot ${oldest.valibot}`, { concurrency: true }, () => {
       const notFailed = failures.filter((name) => !reports.some((report) => report.startsWith(name)));
       assert.ok(unexpected.length === 0, unexpected.join("\n"));
       assert.deepEqual(notFailed, []);
-      assert.equal(ok, failures.length === 0, output.slice(-2000));
+      assert.match(output.slice(-2000), /^# cancelled 0$/mu);
     });
   }
 });

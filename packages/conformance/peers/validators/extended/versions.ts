@@ -13,7 +13,6 @@ export interface Run {
 /** Zod stops at the first issue from 4.6. */
 const needAbortEarly = [
   "a request gets every issue up to 1,000 empty rows",
-  "Zod checks the maximum length of a large array before its items",
   "values count at any depth and in any collection",
 ];
 
@@ -21,20 +20,27 @@ const needAbortEarly = [
 const needJsonSchema = [
   "OpenAPI describes Zod's dates and bigints as strings",
   "numbers have a format that holds their range",
-  "maxItems closes a tuple",
   "Zod's definitions become components",
 ];
+
+/** Zod 4.2 does not describe a tuple's length. */
+const needTupleLength = ["maxItems closes a tuple"];
+
+/** Zod 4.6.0 still checks an array's items first (docs/limits.md). */
+const needLengthFirst = ["Zod checks the maximum length of a large array before its items"];
 
 /** These use `exactOptional`, or expect `z.undefined()` to require its key. */
 const needExactKeys = [
   "a large valid request has the schema's usual output",
   "a schema gets the undefined properties that it requires",
+  "a union gets a required undefined property",
 ];
 
 /** These are written with Zod 4's functions, options or messages. Their cases for `zod/v3` pass in the other runs. */
 const writtenForZod4 = [
   "packages/codec/test/zod-is-sync.test.ts loads",
   "packages/codec/test/zod-rejections.test.ts loads",
+  "packages/conformance/test/calls/entity-replies.test.ts loads",
   "packages/http/test/files.test.ts loads",
   "packages/server/src/validation/strip-fields.test.ts loads",
   "the issues after which Zod continues get a bounded number of messages",
@@ -48,12 +54,19 @@ const writtenForZod4 = [
 /** Zod 3 returns a promise when a refinement throws. */
 const needSyncExceptions = ["validators run on decoding, and their exceptions are not wrapped"];
 
-const beforeZod42 = [...needAbortEarly, ...needJsonSchema, ...needExactKeys];
+/** With a refinement or transform, Zod 3 does not validate a duplicate (docs/idempotency.md). */
+const needSyncRefinements = [
+  "interceptors get a replay's message as a synchronous schema converts it",
+  "a replay is validated once if interceptors read its message, and else not at all",
+  "a replay on another server runs no async refinement that its calls have skipped",
+];
+
+const beforeZod42 = [...needLengthFirst, ...needTupleLength, ...needAbortEarly, ...needJsonSchema, ...needExactKeys];
 
 export const runs: readonly Run[] = [
-  { zod: oldest.zod3, failures: [...beforeZod42, ...writtenForZod4, ...needSyncExceptions] },
+  { zod: oldest.zod3, failures: [...beforeZod42, ...writtenForZod4, ...needSyncExceptions, ...needSyncRefinements] },
   { zod: oldest.zod4, failures: beforeZod42 },
-  { zod: "4.2.0", only: /\btoOpenApi\b/u, failures: [] },
-  // Many tests cover both libraries, so only this run shows that all of them pass with the oldest Valibot.
-  { zod: "4.6.0", failures: [] },
+  { zod: "4.2.0", only: /\btoOpenApi\b/u, failures: needTupleLength },
+  // Many tests cover both libraries, so only this run shows that those pass with the oldest Valibot.
+  { zod: "4.6.0", failures: needLengthFirst },
 ];
