@@ -152,6 +152,8 @@ for (const name of proxyNames) {
         assert.deepEqual(load.acceptedFailures, []);
         // A closing port resets the connections in its listen backlog. The server itself must not reject a call.
         for (const { message } of load.failures) assert.match(message, /\b50[023]\b/);
+        // Each of the two restarts can cost the calls that are open: two of each kind on both clients.
+        assert.ok(load.failures.length <= 2 * 2 * 2 * kinds.length, `${load.failures.length} calls failed`);
         assert.doesNotMatch(deployment.proxy.log, /upstream (sent goaway|rejected)/);
       });
     }
