@@ -10,15 +10,21 @@ import { filesOfTask, testTasks } from "./support/test-files.ts";
 interface Task {
   readonly taskId: string;
   readonly task: string;
+  readonly hash: string;
   readonly command: string;
   readonly directory: string;
   readonly inputs: Readonly<Record<string, string>>;
   readonly dependencies: readonly string[];
 }
 
-const { ok, output } = await run("turbo", ["run", ...testTasks, "--dry=json"], { cwd: root });
-assert.ok(ok, output);
-const plan: Task[] = JSON.parse(output.slice(output.indexOf("{"), output.lastIndexOf("}") + 1)).tasks;
+async function planFor(runtime: string): Promise<Task[]> {
+  const env = { PIPIT_TEST_RUNTIME: runtime };
+  const { ok, output } = await run("turbo", ["run", ...testTasks, "test:scripts", "--dry=json"], { cwd: root, env });
+  assert.ok(ok, output);
+  return JSON.parse(output.slice(output.indexOf("{"), output.lastIndexOf("}") + 1)).tasks;
+}
+
+const plan = await planFor("v20");
 const folderOf = (task: Task) => `${task.directory.replaceAll("\\", "/")}/`;
 
 /** The files in a task's hash: its own inputs, and those of the tasks that it depends on. */
@@ -62,4 +68,10 @@ test("a test file, a benchmark or a page of the manual does not rerun unrelated 
   assert.deepEqual(rerunBy("packages/codec/test/declarations.long.test.ts"), ["@pipit/codec#test:long"]);
   assert.deepEqual(rerunBy("scripts/bench.ts"), []);
   assert.deepEqual(rerunBy("docs/glossary.md"), ["@pipit/cli#test"]);
+});
+
+test("another runtime reruns every task", async () => {
+  const hashes = new Set((await planFor("v24")).map(({ hash }) => hash));
+  const cached = plan.filter(({ hash }) => hashes.has(hash)).map(({ taskId }) => taskId);
+  assert.deepEqual(cached, []);
 });

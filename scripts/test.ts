@@ -2,6 +2,7 @@
 // `npm test -- PATH… [--name PATTERN] [--repeat N]` runs the test files whose path contains one of PATH, without turbo's
 // cache; N times, to find flaky tests. Files named `*.long.test.ts` run only if a PATH contains `.long`.
 // `--task test:long` does either for the files of another of turbo's test tasks.
+import { existsSync } from "node:fs";
 import { parseArgs, stripVTControlCharacters } from "node:util";
 import { run } from "../tooling/run.ts";
 import { runTests } from "./support/run-tests.ts";
@@ -26,8 +27,10 @@ async function runAll(task: string): Promise<boolean> {
   // Each task already runs its files on all cores. A second task fills the gaps, but would starve the long tests' clusters.
   const tasks = task === "test" ? [task, "test:scripts", "--concurrency=2"] : [task, "--concurrency=1"];
   const flags = ["--continue", "--log-order=stream", "--log-prefix=task"];
-  // Part of each task's hash: a result from one version of Node says nothing about another.
-  const env = { PIPIT_TEST_RUNTIME: `${process.version} ${process.platform}` };
+  // Part of each task's hash: a result from one version of Node says nothing about another, and a run without
+  // Chromium skips the tests of pages.
+  const hasChromium = existsSync(process.env["CHROMIUM"] ?? "/usr/bin/chromium");
+  const env = { PIPIT_TEST_RUNTIME: `${process.version} ${process.platform} chromium=${hasChromium}` };
   const result = await run("turbo", ["run", ...tasks, ...flags], { env, show: true });
   const lines = stripVTControlCharacters(result.output).replaceAll(/^\S+: /gm, "");
   const totals = new Map<string, number>();
