@@ -2,32 +2,17 @@
  * Fast copies of flat defaults, such as `[]` or `{ retries: 3 }`. A program may change its default at any time, so each
  * copy checks that the values are still primitive.
  */
-import { compileCopy } from "#compiler";
 import { chargeMemory, objectWords } from "../bytes/decoded-size.ts";
 import { copyDefault, isShared } from "./copy-default.ts";
 
-type Copy = () => unknown;
-
-/** Generating code costs about as much as this many copies. */
-const copiesBeforeCompiling = 1000;
-
 /** Returns a function that copies `value` as {@link copyDefault} does, but inspects a flat value only on first use. */
-export function defaultCopier(value: unknown): Copy {
+export function defaultCopier(value: unknown): () => unknown {
   if (!isObject(value)) return () => value;
   let isFlat: boolean | undefined;
-  if (Array.isArray(value)) {
-    return () => {
-      isFlat ??= isFlatData(value, Array.prototype);
-      return isFlat ? copyArray(value) : copyDefault(value);
-    };
-  }
-  let copies = 0;
-  let compiled: Copy | undefined;
   return () => {
-    if (compiled !== undefined) return compiled() ?? copyObject(value);
-    if (!(isFlat ??= isFlatData(value, Object.prototype))) return copyDefault(value);
-    if (++copies === copiesBeforeCompiling) compiled = compileCopy(value);
-    return copyObject(value);
+    isFlat ??= isFlatData(value);
+    if (!isFlat) return copyDefault(value);
+    return Array.isArray(value) ? copyArray(value) : copyObject(value);
   };
 }
 
@@ -36,7 +21,8 @@ function isObject(value: unknown): value is object {
 }
 
 /** Whether an object needs a copy, and has only ordinary properties with primitive values. */
-function isFlatData(object: object, prototype: object): boolean {
+function isFlatData(object: object): boolean {
+  const prototype = Array.isArray(object) ? Array.prototype : Object.prototype;
   if (Object.getPrototypeOf(object) !== prototype || isShared(object)) return false;
   return Reflect.ownKeys(object).every((key) => {
     const { writable, enumerable, value } = Object.getOwnPropertyDescriptor(object, key) as PropertyDescriptor;

@@ -3,6 +3,3 @@ export const defaultCompiler = undefined;
 
 /** Zod's compiled validators are not worth the code that finds out where they are safe. */
 export const isSyncZod = (_schema: object): boolean => false;
-
-/** Defaults are copied without generated code. */
-export const compileCopy = (_object: object): undefined => undefined;
