@@ -164,6 +164,29 @@ test("a reused name does not get the value of the field that was renamed, in eit
   assert.deepEqual(readFirst(removed, { tel: "555" }), {});
 });
 
+test("a reused name does not get the value of a field that was renamed and then removed", () => {
+  const versions = ["tel", "phone<tel", "phone tel", "id tel"].map((text) => structOf(text));
+  assert.deepEqual(readFirst(versions, { tel: "555" }), {});
+});
+
+test("the reverse aliases and the future version of a rolling deployment do not disturb the order", () => {
+  const versions = ["tel<phone", "phone<tel", "phone tel id", "phone tel"].map((text) => structOf(text));
+  assert.deepEqual(readFirst(versions, { tel: "555" }), { phone: "555" });
+});
+
+test("a list that is out of order still reads the versions in which a reused name is unambiguous", (t) => {
+  t.mock.method(process, "emitWarning", () => undefined);
+  const versions = ["tel", "phone<tel", "phone<tel tel", "phone<tel tel id"].map((text) => structOf(text));
+  const [v1, v2, v3, v4] = versions as [Codec, Codec, Codec, Codec];
+  assert.deepEqual(readFirst([v3, v4], { phone: "1", tel: "2" }, [v2, v1, v3]), { phone: "1", tel: "2" });
+  assert.throws(() => readFirst([v1, v4], { tel: "1" }, [v2, v1, v3]), /"tel" may now be "phone" or "tel"/);
+});
+
+test("two fields can swap their names, and an alias that two fields share counts for the first", () => {
+  assert.deepEqual(readFirst([structOf("a b"), structOf("b<a a<b")], { a: "1", b: "2" }), { b: "1", a: "2" });
+  assert.deepEqual(readFirst([structOf("a"), structOf("x<a y<a")], { a: "1" }), { x: "1" });
+});
+
 test("required fields are followed inside renamed fields, and each use of a shared struct has its own history", () => {
   const Shared = structOf("a");
   const versions = [

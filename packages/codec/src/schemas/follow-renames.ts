@@ -69,15 +69,13 @@ export function followRenames(earlier: readonly Schema[], current: Schema): Rena
       const structs = types.map((type) => (type?.type === "struct" ? type.fields : []));
       const traced = traces.get(keyOf(types)) ?? traceFields(structs);
       traces.set(keyOf(types), traced);
-      const taken = new Set<string>();
+      const currentNames = new Set(structs.at(-1)?.flatMap(({ name, aliases = [] }) => [name, ...aliases]));
       return own.map((field) => {
         const [name, other] = traced[version]?.get(field.name) ?? [];
+        isRenamed ||= name === undefined ? currentNames.has(field.name) : name !== field.name;
         if (name === undefined) return { ...field, name: `${field.name} (removed)`, of: copy(field.of, []) };
         if (other !== undefined) ambiguity ??= `its field "${field.name}" may now be "${name}" or "${other}"`;
-        if (taken.has(name)) ambiguity ??= `two of its fields may now be "${name}"`;
-        taken.add(name);
-        isRenamed ||= name !== field.name;
-        const position = structs.map((fields, i) => fields.find((one) => traced[i]?.get(one.name)?.has(name))?.of);
+        const position = structs.map((fields, i) => fields.find((one) => traced[i]?.get(one.name)?.includes(name))?.of);
         return { ...field, name, of: copy(field.of, position) };
       });
     }

@@ -23,8 +23,8 @@ const prefixBytes = 10;
 /** Options of {@link versioned}. */
 export interface VersionedOptions {
   /**
-   * The other schemas that stored messages were written with. Each is a codec, or a saved `codec.schema`. The order
-   * matters only if a field name was reused: list the oldest first. Default: none.
+   * The other schemas that stored messages were written with. Each is a codec, or a saved `codec.schema`. List the
+   * oldest first: the order tells apart fields that have had the same name. Default: none.
    */
   readonly earlier?: readonly (Schema | HasDef)[] | undefined;
 }
