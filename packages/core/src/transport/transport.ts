@@ -74,6 +74,8 @@ export interface ConnectOptions extends EndOptions {
   readonly url?: string | undefined;
   /** Longest time until the connection is ready, in milliseconds. */
   readonly connectTimeoutMs: number;
+  /** @internal Whether a slow DNS lookup gets time beyond `connectTimeoutMs`. Called when that timeout expires. */
+  readonly awaitsLookup?: (() => boolean) | undefined;
 }
 
 /** Events of a connection, for its owner, the client's channel. */
