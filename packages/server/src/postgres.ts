@@ -167,11 +167,11 @@ class PostgresReplyStore implements ReplyStore {
       // Nothing else ends a handler's query on a dead connection.
       transaction.destroyAfter(Math.max(remainingMs, 0) + marginMs);
       const lent = new HandlerConnection(connection);
-      const rollBack = (): Promise<void> =>
-        transaction.run(() => connection.query("ROLLBACK")).then(() => transaction.end());
+      transaction.releaseThrough(lent);
+      const rollBack = (): Promise<void> => transaction.run(() => lent.query("ROLLBACK")).then(() => transaction.end());
       return {
         type: "claimed",
-        transaction: lent.proxy,
+        transaction: connection,
         commit: async (reply, thrown) => {
           const failure = lent.end(reply.type === "reply");
           if (failure !== undefined || isConflict(thrown)) {
@@ -180,7 +180,7 @@ class PostgresReplyStore implements ReplyStore {
               failure ?? unavailable("The call's transaction was rolled back after a deadlock or serialization failure")
             );
           }
-          const wasAtomic = await transaction.run(() => commit(connection, table, id, inserted, reply));
+          const wasAtomic = await transaction.run(() => commit(lent, table, id, inserted, reply));
           transaction.end();
           if (wasAtomic || this.#warned.has(method)) return;
           this.#warned.add(method);
@@ -225,7 +225,7 @@ async function prune(connection: PostgresConnection, table: string): Promise<voi
 
 /** Stores the reply and commits. Returns false if the handler had already committed the call's transaction. */
 async function commit(
-  connection: PostgresConnection,
+  connection: HandlerConnection,
   table: string,
   id: string,
   { role, xid }: Session,

@@ -1,10 +1,13 @@
 // Handlers send BEGIN, COMMIT and ROLLBACK themselves. ../extended/orm-transactions.test.ts has the real ORMs.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Client, type PoolClient } from "pg";
+import { Client, Pool, type PoolClient } from "pg";
+import { createClient, createServer } from "pipit";
+import { postgresReplyStore } from "pipit/server/postgres";
+import { Shop } from "./shop.ts";
 import { startShop, succeeded } from "./two-clicks.ts";
 
-const { clickTwice } = await startShop();
+const { database, clickTwice } = await startShop();
 const insert = (item: string): string => `INSERT INTO paid VALUES ('${item}')`;
 const [a, b] = [insert("a"), insert("b")];
 
@@ -77,8 +80,24 @@ test("the connection is a Client whose query and release can be wrapped, and whi
   assert.deepEqual([seen.includes(b), seen.at(-1)], [true, "COMMIT"]);
 });
 
-test("a transaction cannot begin after its call has ended", async () => {
-  let kept: PoolClient | undefined;
-  await clickTwice(async (connection) => void (kept = connection));
-  await assert.rejects(async () => kept?.query("BEGIN"), /after its call had ended/);
+test("state can be kept per connection, and a failed call's leftover work reaches no other call", async (t) => {
+  const pool = new Pool({ ...database.connection, max: 1 });
+  t.after(() => pool.end());
+  const connections: PoolClient[] = [];
+  pool.on("connect", (connection) => connections.push(connection));
+  await using server = createServer({ replyStore: postgresReplyStore(pool) }).handle(Shop, {
+    async buy(item, context) {
+      const index = connections.indexOf(context.transaction as PoolClient);
+      await connections[index]?.query("BEGIN");
+      await connections[index]?.query("ROLLBACK");
+      if (item === "none") throw context.error("soldOut", { item });
+      return `connection ${index}`;
+    },
+  });
+  await using client = createClient({ target: `127.0.0.1:${(await server.listen()).port}` });
+  const buy = (item: string) => client.service(Shop).buy(item, { timeoutMs: 60_000 });
+  assert.deepEqual([await buy("a"), await buy("b")], ["connection 0", "connection 0"]);
+  await assert.rejects(buy("none"), { error: "soldOut" });
+  await assert.rejects(async () => connections[0]?.query(a), /not queryable/);
+  assert.equal(await buy("c"), "connection 1");
 });

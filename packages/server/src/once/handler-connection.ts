@@ -1,3 +1,4 @@
+import { type Interception, interceptMethod } from "./intercept-method.ts";
 import type { PostgresConnection } from "./postgres-transaction.ts";
 
 /* Only whole statements match, as ORMs send them. Other SQL that ends the transaction is noticed at the commit. */
@@ -39,9 +40,10 @@ interface QueryConfig {
  * ROLLBACK become a savepoint inside the call's transaction, and its `release()` does nothing.
  */
 export class HandlerConnection {
-  /** The value of `context.transaction`. */
-  readonly proxy: PostgresConnection;
   readonly #connection: PostgresConnection;
+  readonly #releases: Interception;
+  #queries: Interception;
+  #isReleased = false;
   /** The state of the handler's own transaction. `detached`: the handler has ended the call's transaction instead. */
   #state: "unused" | "open" | "closed" | "detached" = "unused";
   /** Whether the open transaction began with a plain `query("BEGIN")`, which may leave the commit to the server. */
@@ -52,12 +54,29 @@ export class HandlerConnection {
 
   constructor(connection: PostgresConnection) {
     this.#connection = connection;
-    this.proxy = intercept(connection, (args, send) => this.#query(args, send));
+    this.#releases = interceptMethod(connection, "release", () => {});
+    this.#queries = this.#interceptQueries();
   }
 
-  /** Takes the connection back. Returns an error if the handler's result must not be committed. */
+  /** Runs a query of the store, which is not intercepted. */
+  query(...args: Parameters<PostgresConnection["query"]>): ReturnType<PostgresConnection["query"]> {
+    return this.#queries.original(...args) as ReturnType<PostgresConnection["query"]>;
+  }
+
+  /** Returns the connection to its pool. After a failure it is closed, so that leftover work reaches no other call. */
+  release(destroy: boolean): void {
+    this.#isReleased = true;
+    this.#queries.restore();
+    this.#releases.restore();
+    this.#connection.release(destroy || this.#failure !== undefined);
+  }
+
+  /** Ends the handler's turn. Returns an error if the handler's result must not be committed. */
   end(hasSucceeded: boolean): TypeError | undefined {
     this.#hasEnded = true;
+    // If the handler has wrapped `query`, the store's queries go through that wrapper too.
+    this.#queries.restore();
+    if (!this.#isReleased) this.#queries = this.#interceptQueries();
     if (hasSucceeded && this.#state === "open" && !this.#mayStayOpen) this.#fail(misuse.unfinished);
     const failure = this.#failure;
     // Work that is still running, as after a rejected Promise.all, must not write behind the rollback.
@@ -65,7 +84,11 @@ export class HandlerConnection {
     return failure;
   }
 
-  #query(args: readonly unknown[], send: () => unknown): unknown {
+  #interceptQueries(): Interception {
+    return interceptMethod(this.#connection, "query", (args, send) => this.#onQuery(args, send));
+  }
+
+  #onQuery(args: readonly unknown[], send: () => unknown): unknown {
     const [first] = args;
     const config: QueryConfig = typeof first === "string" ? { text: first } : (first ?? {});
     if (config.submit !== undefined) {
@@ -88,7 +111,6 @@ export class HandlerConnection {
     const beginning = begin.exec(text);
     const isCommit = commit.test(text);
     if (beginning === null && !isCommit && !rollback.test(text)) return undefined;
-    // By now, the connection may hold the transaction of another call.
     if (this.#hasEnded) return Promise.reject(this.#fail(misuse.late));
     if (this.#state === "detached") return undefined;
     if (beginning !== null) return this.#begin(beginning[1]?.trim() ?? "", isPlainCall);
@@ -136,7 +158,7 @@ export class HandlerConnection {
 
   /** Runs `sql`, and returns the result that `pg` gives for `command`. */
   async #send(command: string, sql: string): Promise<unknown> {
-    await this.#connection.query(sql);
+    await this.query(sql);
     return { command, rowCount: null, oid: null, rows: [], fields: [] };
   }
 
@@ -158,37 +180,4 @@ function sqlStateOf(error: unknown): unknown {
 /** Whether a statement failed because the transaction of its savepoint had ended. */
 export function isSavepointGone(error: unknown): boolean {
   return sqlStateOf(error) === noTransaction || sqlStateOf(error) === noSavepoint;
-}
-
-/** Returns a proxy of `connection` whose queries go to `onQuery`, and which cannot release the connection. */
-function intercept(
-  connection: PostgresConnection,
-  onQuery: (args: readonly unknown[], send: () => unknown) => unknown,
-): PostgresConnection {
-  const originals = new WeakMap<object, Query>();
-  let release: unknown = (): void => {};
-  function intercepted(original: Query): Query {
-    const query: Query = (...args) => {
-      const send = (): unknown => original.apply(connection, args);
-      // If a handler has wrapped `query`, the caller is that wrapper, whose queries were already intercepted.
-      return Reflect.get(connection, "query") === original ? onQuery(args, send) : send();
-    };
-    originals.set(query, original);
-    return query;
-  }
-  return new Proxy(connection, {
-    get(_, key) {
-      const value: unknown = Reflect.get(connection, key);
-      if (key === "query") return intercepted(value as Query);
-      if (key === "release") return release;
-      // A method cannot reach private fields through a proxy.
-      const isMethod = typeof value === "function" && key !== "constructor" && !Object.hasOwn(connection, key);
-      return isMethod ? value.bind(connection) : value;
-    },
-    set(_, key, value: object) {
-      if (key !== "release") return Reflect.set(connection, key, originals.get(value) ?? value);
-      release = value;
-      return true;
-    },
-  });
 }

@@ -30,11 +30,13 @@ export class Transaction {
   readonly #connection: PostgresConnection;
   readonly #deadlineMs: number;
   readonly #timeoutMs: number;
+  #owner: { release(destroy: boolean): void };
   #cancelDestroy: (() => void) | undefined;
   #ended = false;
 
   private constructor(connection: PostgresConnection, deadlineMs: number, timeoutMs: number) {
     this.#connection = connection;
+    this.#owner = connection;
     this.#deadlineMs = deadlineMs;
     this.#timeoutMs = timeoutMs;
   }
@@ -73,11 +75,16 @@ export class Transaction {
     if (!this.#ended) this.#cancelDestroy = systemClock.after(ms, () => this.end(true), { background: true });
   }
 
+  /** Leaves it to `owner` to release the connection when the transaction ends. */
+  releaseThrough(owner: { release(destroy: boolean): void }): void {
+    this.#owner = owner;
+  }
+
   end(destroy = false): void {
     if (this.#ended) return;
     this.#ended = true;
     this.#cancelDestroy?.();
-    this.#connection.release(destroy);
+    this.#owner.release(destroy);
   }
 }
 
