@@ -60,6 +60,19 @@ for (const [name, open] of Object.entries(orms)) {
       );
       assert.deepEqual(clicks, succeeded("a", "b"));
     });
+
+    test(`${name}: overlapping nested transactions lose no row`, async () => {
+      const overlapping = (...works: ((tx: Orm) => Promise<unknown>)[]) =>
+        run((db) => db.transaction((tx) => Promise.allSettled(works.map((work) => tx.transaction(work)))));
+      assert.deepEqual(await overlapping(writing("a"), writing("b")), succeeded("a", "b"));
+      for (const clicks of [
+        await overlapping(failing("a"), writing("b")),
+        await overlapping(writing("b"), failing("a")),
+      ]) {
+        if (name === "Knex") assert.deepEqual(clicks, succeeded("b"));
+        else assertRefused(clicks, /overlapped with another/);
+      }
+    });
   }
 
   test(`${name}: overlapping transactions fail the call, even if the handler catches the error`, async () => {

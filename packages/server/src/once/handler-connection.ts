@@ -1,3 +1,4 @@
+import { DrizzleSavepoints } from "./drizzle-savepoints.ts";
 import { type Interception, interceptMethod } from "./intercept-method.ts";
 import type { PostgresConnection } from "./postgres-transaction.ts";
 
@@ -18,6 +19,9 @@ export const misuse = {
   overlap:
     "A handler sent BEGIN on context.transaction while another transaction was open. Transactions on one " +
     "connection cannot overlap: await each one, and nest them through the ORM's transaction object",
+  nestedOverlap:
+    "A nested transaction on context.transaction was rolled back after it overlapped with another, which may have " +
+    "undone the wrong writes. Await each one, and nest them through the innermost transaction object",
   isolation:
     "A transaction on context.transaction cannot change the isolation level or DEFERRABLE. Set them on the pool, " +
     'for example with options: "-c default_transaction_isolation=serializable"',
@@ -48,6 +52,7 @@ export class HandlerConnection {
   #state: "unused" | "open" | "closed" | "detached" = "unused";
   /** Whether the open transaction began with a plain `query("BEGIN")`, which may leave the commit to the server. */
   #mayStayOpen = false;
+  #nested: DrizzleSavepoints | undefined;
   #hasEnded = false;
   /** Once set, this error fails every further query, and the call, even if the handler catches it. */
   #failure: TypeError | undefined;
@@ -108,6 +113,7 @@ export class HandlerConnection {
   /** Runs the replacement of a statement. Returns undefined if the statement is to be sent unchanged. */
   #replace(text: string, isPlainCall: boolean): Promise<unknown> | undefined {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
+    if (!isPlainCall) this.#nested?.record(text);
     const beginning = begin.exec(text);
     const isCommit = commit.test(text);
     if (beginning === null && !isCommit && !rollback.test(text)) return undefined;
@@ -125,6 +131,7 @@ export class HandlerConnection {
     if (this.#state === "open") throw this.#fail(misuse.overlap);
     this.#state = "open";
     this.#mayStayOpen = isPlainCall;
+    this.#nested = new DrizzleSavepoints();
     try {
       // PostgreSQL accepts the current isolation level here, and ends READ ONLY with the savepoint.
       return await this.#send("BEGIN", modes === "" ? savepoint : `${savepoint}; SET TRANSACTION ${modes}`);
@@ -138,6 +145,7 @@ export class HandlerConnection {
   }
 
   async #commit(): Promise<unknown> {
+    if (this.#nested?.hasAmbiguousRollback === true) throw this.#fail(misuse.nestedOverlap);
     this.#state = "closed";
     try {
       return await this.#send("COMMIT", `RELEASE ${savepoint}`);
