@@ -79,6 +79,16 @@ for (const [what, [schema, value, sent]] of Object.entries(cases)) {
 test("a mask that the schema rejects is not replaced by the original", () =>
   assertNotSent(Id.extend({ card: text.regex(/^\d+$/) }), ada, /\$\.card/));
 
+test("a masked field is not read from an entity that its parent's toJSON has summarized", async () => {
+  const post = { author: ada, toJSON: () => ({ author: { name: ada.name } }) };
+  await assertSent(z.object({ author: Id }), post, { author: { id } });
+  await assertNotSent(z.object({ author: z.object({ card: text }) }), post, /\$\.author\.card/);
+
+  const wallet = { card: { number: "4242" }, toJSON: () => ({ card: { number: "**42" } }) };
+  const owner = { wallet, toJSON: () => ({ wallet: { card: {} } }) };
+  await assertNotSent(z.object({ wallet: z.object({ card: z.object({ number: text }) }) }), owner, /card\.number/);
+});
+
 test("an element never gets the getters of another, if toJSON reorders an array", async () => {
   const users = [ada, ada.boss];
   const team = (order: User[]) => ({ users, toJSON: () => ({ users: order.map((user) => user.toJSON()) }) });

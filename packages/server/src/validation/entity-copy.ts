@@ -9,13 +9,16 @@ export class EntityCopy {
   readonly #value: unknown;
   readonly #data: unknown;
   readonly #entity: unknown;
+  /** This value in the `toJSON` results of the entities that a parent's `toJSON` has replaced with plain data. */
+  readonly #masked: unknown[];
   readonly #members = new Map<unknown, EntityCopy>();
 
   /** @param source what `value` was made from, since a parent's `toJSON` may turn nested entities into plain data */
-  constructor(value: unknown, source: unknown = value) {
+  constructor(value: unknown, source: unknown = value, masked: readonly unknown[] = []) {
     this.#value = value;
     this.#data = dataOf(value);
     this.#entity = isPlainObject(value) || Array.isArray(value) ? source : value;
+    this.#masked = this.#entity === value ? [...masked] : [...masked, dataOf(this.#entity)];
   }
 
   /** The copy of a field, an element or a `Map`'s value; undefined if there is none. */
@@ -24,16 +27,17 @@ export class EntityCopy {
     if (known !== undefined) return known;
     const value = encodedMember(this.#data, key);
     if (value === undefined) return undefined;
-    const member = new EntityCopy(value, isObject(value) ? this.#sourceOf(key, value) : value);
+    const member = new EntityCopy(value, isObject(value) ? this.#sourceOf(key, value) : value, this.#masksOf(key));
     this.#members.set(key, member);
     return member;
   }
 
-  /** Adds a field from the entity, unless the copy has that field. Returns whether it did. */
+  /** Adds a field from the entity, unless the copy has it or a `toJSON` masks it. Returns whether it did. */
   add(key: unknown): boolean {
     if (!hasFields(this.#data) || this.member(key) !== undefined) return false;
     const value = entityMember(this.#entity, key);
     if (value === undefined || typeof value === "function") return false;
+    if (this.#masksOf(key).some((mask) => !isSameValue(mask, dataOf(value)))) return false;
     this.#members.set(key, new EntityCopy(value));
     return true;
   }
@@ -52,6 +56,10 @@ export class EntityCopy {
     if (Array.isArray(data)) return Object.assign([...data], Object.fromEntries(members));
     const fields = Object.entries(data).filter(([key]) => key !== "toJSON");
     return Object.fromEntries([...fields, ...members]);
+  }
+
+  #masksOf(key: unknown): unknown[] {
+    return this.#masked.map((data) => dataOf(encodedMember(data, key))).filter((mask) => mask !== undefined);
   }
 
   #sourceOf(key: unknown, value: object): unknown {
