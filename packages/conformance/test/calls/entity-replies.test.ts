@@ -46,6 +46,16 @@ const Id3 = z3.object({ id: z3.string() });
 
 const cases: Readonly<Record<string, readonly [schema: object, value: unknown, sent: unknown]>> = {
   "a mask stays": [Id.extend({ card: text }), ada, { id, card: "**42" }],
+  "a mask stays behind a wrapper": [
+    Id.extend({ card: text, hash: text.optional() }),
+    { id, toJSON: () => ada },
+    { id, card: "**42" },
+  ],
+  "a mask stays behind a wrapper, beside a back reference": [
+    z.tuple([z.object({ card: text }), z.object({})]),
+    [{ toJSON: () => ada }, new Team()],
+    [{ card: "**42" }, {}],
+  ],
   "optional fields are not read": [Id.extend({ hash: text.optional(), lazy: text.default("") }), ada, { id }],
   "a loose object gets nothing more": [Id.loose(), ada, { id, ...ada.toJSON() }],
   "a getter's entity is masked and stripped": [

@@ -1,5 +1,5 @@
 import { setOwn } from "@pipit/codec/internal";
-import { contentOf, type Fields, isObject } from "./same-value.ts";
+import { contentOf, type Fields, isObject, isPlainObject } from "./same-value.ts";
 import { readAll } from "./tracked-message.ts";
 
 /** As deep as a message may be nested. A validator that goes deeper is following a cycle. */
@@ -72,12 +72,15 @@ export function plainGraph(given: unknown, copies: Map<unknown, object> = new Ma
   return copy;
 }
 
-/** The result of `toJSON`, where an encoder would call it. */
+/** The result of `toJSON`, where an encoder would call it. That includes the `toJSON` of the result. */
 export function dataOf(value: unknown): unknown {
   if (!isObject(value) || Array.isArray(value) || ArrayBuffer.isView(value)) return value;
   const { toJSON } = value as Fields;
   const isBuiltIn = contentOf(value) !== value && !(value instanceof URL);
-  return typeof toJSON === "function" && !isBuiltIn ? toJSON.call(value) : value;
+  if (typeof toJSON !== "function" || isBuiltIn) return value;
+  const data: unknown = toJSON.call(value);
+  // `{ ...this }` copies an own `toJSON`, which has already run.
+  return data === value || (isPlainObject(data) && data["toJSON"] === toJSON) ? data : dataOf(data);
 }
 
 /** Whether a value is an object literal or an instance of a class, and not of a built-in type. */
