@@ -10,8 +10,10 @@ const rollback = /^(?:rollback|abort)(?:\s+(?:work|transaction))?\s*;?$/i;
 const savepoint = "SAVEPOINT pipit_nested";
 const undoSavepoint = `ROLLBACK TO ${savepoint}; RELEASE ${savepoint}`;
 
+type Misuse = "rolledBack" | "ended" | "overlap" | "nestedOverlap" | "isolation" | "aborted" | "unfinished" | "late";
+
 /** The errors of handlers that misuse `context.transaction`. */
-export const misuse = {
+export const misuse: Readonly<Record<Misuse, string>> = {
   rolledBack: "A handler rolled back context.transaction, which only the server may end",
   ended:
     "A handler ended context.transaction with its own COMMIT or ROLLBACK, so its writes are not atomic with the " +
@@ -28,7 +30,7 @@ export const misuse = {
   aborted: "A handler caught a database error inside a transaction, so its COMMIT has rolled that transaction back",
   unfinished: "A handler returned while its ORM's transaction on context.transaction was still open. Await it",
   late: "context.transaction was used after its call had ended",
-} as const;
+};
 
 type Query = (...args: unknown[]) => unknown;
 
