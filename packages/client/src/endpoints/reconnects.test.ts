@@ -26,3 +26,36 @@ test("only successive short-lived connections cause a backoff", async () => {
   }
   assert.deepEqual(backsOff, [false, false, false, true]);
 });
+
+for (const [fault, fail] of Object.entries({
+  "refused connections": (reconnects: Reconnects) => reconnects.failed(),
+  "short-lived connections": (reconnects: Reconnects) => {
+    do reconnects.ready(true, 0);
+    while (!reconnects.lost(0));
+    reconnects.pauseAfterLoss();
+  },
+})) {
+  /** Returns the times of the attempts in 15 s from the last of `timesMs`, at each of which `action` is called. */
+  const attemptsAfter = async (action: "hurry" | "reset", timesMs: readonly number[]): Promise<number[]> => {
+    const clock = virtualClock();
+    const lastMs = Math.max(...timesMs);
+    const attemptsMs: number[] = [];
+    const reconnects: Reconnects = new Reconnects(clock, seededRandom(1), backoff, () => {
+      if (clock.now() > lastMs) attemptsMs.push(clock.now() - lastMs);
+      reconnects.begin();
+      fail(reconnects);
+    });
+    fail(reconnects);
+    for (const atMs of timesMs) clock.at(atMs, () => reconnects[action]());
+    await clock.advance(lastMs + 15_000);
+    return attemptsMs;
+  };
+
+  test(`hurried attempts do not raise the backoff of ${fault}`, async () => {
+    assert.deepEqual(await attemptsAfter("hurry", [200, 400, 600, 800]), [1000, 3000, 7000, 15_000]);
+  });
+
+  test(`after a reset, the backoff of ${fault} grows from its initial value`, async () => {
+    assert.deepEqual(await attemptsAfter("reset", [200_000]), [1000, 3000, 7000, 15_000]);
+  });
+}

@@ -26,6 +26,8 @@ export class Reconnects {
   #lostAtMs = Number.NEGATIVE_INFINITY;
   /** How many consecutive times all connections were lost right after becoming ready. */
   #shortLived = 0;
+  /** Whether a call cut the last backoff short. Such attempts are frequent, so they do not raise the backoff. */
+  #isHurried = false;
   #lastMs = Number.NEGATIVE_INFINITY;
   #nextMs = Number.POSITIVE_INFINITY;
   #cancelPause: (() => void) | undefined;
@@ -68,7 +70,7 @@ export class Reconnects {
 
   /** Records a failed connection attempt, and schedules the next one after a backoff. */
   failed(): void {
-    this.#failures++;
+    if (!this.#isHurried || this.#failures === 0) this.#failures++;
     this.#pause(this.#failures);
   }
 
@@ -84,7 +86,8 @@ export class Reconnects {
    */
   lost(answerCount: number): boolean {
     this.noteLoss(answerCount);
-    this.#shortLived = this.#clock.now() - this.#readyAtMs < this.#backoff.baseMs ? this.#shortLived + 1 : 0;
+    if (this.#clock.now() - this.#readyAtMs >= this.#backoff.baseMs) this.#shortLived = 0;
+    else if (!this.#isHurried || this.#shortLived < 2) this.#shortLived++;
     return this.#shortLived >= 2;
   }
 
@@ -96,7 +99,17 @@ export class Reconnects {
   /** Shortens the backoff, because a call has no other endpoint. */
   hurry(): void {
     const atMs = this.#lastMs + urgentSpacingMs;
-    if (atMs < this.#nextMs) this.#connectAt(atMs);
+    if (atMs >= this.#nextMs) return;
+    this.#isHurried = true;
+    this.#connectAt(atMs);
+  }
+
+  /** Returns to the initial backoff. Never delays the next attempt. */
+  reset(): void {
+    this.#failures = Math.min(this.#failures, 1);
+    this.#shortLived = Math.min(this.#shortLived, 2);
+    const atMs = this.#clock.now() + backoffMs(1, this.#backoff, this.#random);
+    if (this.isPaused && atMs < this.#nextMs) this.#connectAt(atMs);
   }
 
   endPause(): void {
@@ -106,6 +119,7 @@ export class Reconnects {
   }
 
   #pause(failures: number): void {
+    this.#isHurried = false;
     this.#connectAt(this.#clock.now() + backoffMs(failures, this.#backoff, this.#random));
   }
 

@@ -86,6 +86,8 @@ export class Route implements WaitQueue {
   #ids = new Map<EndpointChannel, string[]>();
   /** The channels of this route that are failing. */
   #failing = new Set<EndpointChannel>();
+  /** Whether all channels were failing at once, and no call has been answered since one recovered. */
+  #hadOutage = false;
   #resolved = false;
   /** Suffix of the "No endpoints" error message that explains why there are none. Empty if no reason is known. */
   #whyNone = "";
@@ -160,6 +162,7 @@ export class Route implements WaitQueue {
       this.#emptiedAtMs = this.#options.clock.now();
     }
     this.#breaker?.update(endpoints.filter(isInRotation).length, idsThatStay(before, endpoints));
+    if (this.#resolved && this.#failing.size > 0) resetBackoffOfNew(before, endpoints);
     for (const { channel } of before) closeChannel(channel);
     const first = !this.#resolved;
     this.#resolved = true;
@@ -177,9 +180,7 @@ export class Route implements WaitQueue {
 
   /** Whether an endpoint, other than those with the ids in `avoid`, is up and not known to be unreachable. */
   isAvailable(avoid?: ReadonlySet<string>): boolean {
-    return this.#endpoints.some(
-      ({ id, state = "up", weight, channel }) => state === "up" && weight !== 0 && !channel.failing && !avoid?.has(id),
-    );
+    return this.#endpoints.some((endpoint) => isUp(endpoint) && !isFailing(endpoint) && !avoid?.has(endpoint.id));
   }
 
   /** Records an error of the registry. The previous endpoints stay in use. */
@@ -198,11 +199,13 @@ export class Route implements WaitQueue {
     this.#hasMissingMethods ||= channel.isLacking;
     if (channel.failing) this.#failing.add(channel);
     else this.#failing.delete(channel);
+    this.#hadOutage ||= this.#failing.size === this.#ids.size;
     this.#resumeIfUsable(channel.failing ? [channel] : this.#failing);
   }
 
   /** Reports an attempt's result to the circuit breaker. Returns whether the breaker opened. */
   record(attempt: AttemptReport): boolean {
+    if (this.#hadOutage && attempt.result === "ok" && this.#failing.size < this.#ids.size) this.#endOutage();
     const breaker = this.#breaker;
     if (this.#trials?.record(attempt) === true) breaker?.startOver(attempt.nowMs);
     return breaker !== undefined && breaker.record(attempt, this.#pool as PolicyBalancer["pool"], this.#failing.size);
@@ -314,6 +317,15 @@ export class Route implements WaitQueue {
     this.#hasMissingMethods = endpoints.some(hasMissingMethods);
   }
 
+  /**
+   * Servers that fail together tend to return together, and the first would get all calls until the others' backoffs
+   * end. Only an answer ends an outage, since a proxy accepts connections even without a server.
+   */
+  #endOutage(): void {
+    this.#hadOutage = false;
+    for (const channel of this.#failing) channel.resetBackoff();
+  }
+
   /** If any endpoint is usable, resumes the calls that wait for one, or for a stalled server among `failing`. */
   #resumeIfUsable(failing: Iterable<EndpointChannel>): void {
     if (this.#failing.size === this.#ids.size) return;
@@ -383,6 +395,16 @@ export class Route implements WaitQueue {
 function idsThatStay(before: readonly RouteEndpoint[], after: readonly RouteEndpoint[]): Set<string> {
   const lives = new Map(before.map(({ id, generation }) => [id, generation]));
   return new Set(after.flatMap(({ id, generation }) => (lives.has(id) && lives.get(id) === generation ? [id] : [])));
+}
+
+/** An instance that has registered, restarted or become ready must not inherit the backoff of its address. */
+function resetBackoffOfNew(before: readonly RouteEndpoint[], after: readonly RouteEndpoint[]): void {
+  const known = idsThatStay(before.filter(isUp), after);
+  for (const { id, channel } of after.filter(isUp)) if (channel.failing && !known.has(id)) channel.resetBackoff();
+}
+
+function isUp({ state = "up", weight }: RouteEndpoint): boolean {
+  return state === "up" && weight !== 0;
 }
 
 function isInRotation({ state, weight }: RouteEndpoint): boolean {
