@@ -75,6 +75,20 @@ for (const [name, open] of Object.entries(orms)) {
     });
   }
 
+  if (name === "Drizzle") {
+    test(`${name}: nesting twice through the outer transaction is no overlap`, async () => {
+      const clicks = await run((db) =>
+        db.transaction((tx) =>
+          tx.transaction(async (inner) => {
+            await writing("a")(inner);
+            await assert.rejects(tx.transaction(failing("b")));
+          }),
+        ),
+      );
+      assert.deepEqual(clicks, succeeded("a"));
+    });
+  }
+
   test(`${name}: overlapping transactions fail the call, even if the handler catches the error`, async () => {
     const both = (db: Orm) => [db.transaction(failing("a")), db.transaction(writing("b"))];
     assertRefused(await run((db) => Promise.all(both(db))), /cannot overlap/);

@@ -23,7 +23,7 @@ export const misuse: Readonly<Record<Misuse, string>> = {
     "connection cannot overlap: await each one, and nest them through the ORM's transaction object",
   nestedOverlap:
     "A nested transaction on context.transaction was rolled back after it overlapped with another, which may have " +
-    "undone the wrong writes. Await each one, and nest them through the innermost transaction object",
+    "undone the wrong writes. Await each one",
   isolation:
     "A transaction on context.transaction cannot change the isolation level or DEFERRABLE. Set them on the pool, " +
     'for example with options: "-c default_transaction_isolation=serializable"',
@@ -103,8 +103,13 @@ export class HandlerConnection {
       return send();
     }
     const text = typeof config.text === "string" ? config.text.trim() : "";
-    const result = this.#replace(text, typeof first === "string" && !Array.isArray(args[1]));
-    if (result === undefined) return send();
+    const isPlainCall = typeof first === "string" && !Array.isArray(args[1]);
+    const result = this.#replace(text, isPlainCall);
+    if (result === undefined) {
+      const sent = send();
+      if (!isPlainCall) this.#nested?.record(text, sent);
+      return sent;
+    }
     const callback = [...args, config.callback].find((one) => typeof one === "function") as Query | undefined;
     if (callback === undefined) return result;
     // oxlint-disable-next-line promise/no-callback-in-promise -- Knex uses the callback form of `query`
@@ -115,7 +120,6 @@ export class HandlerConnection {
   /** Runs the replacement of a statement. Returns undefined if the statement is to be sent unchanged. */
   #replace(text: string, isPlainCall: boolean): Promise<unknown> | undefined {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
-    if (!isPlainCall) this.#nested?.record(text);
     const beginning = begin.exec(text);
     const isCommit = commit.test(text);
     if (beginning === null && !isCommit && !rollback.test(text)) return undefined;
