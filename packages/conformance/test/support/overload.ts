@@ -25,6 +25,13 @@ export interface Outcome {
   code: string;
 }
 
+/** How a caller behaves, apart from its timeout. */
+interface Caller {
+  /** When it cancels its call. The server does not know this in advance. */
+  readonly leavesAfterMs?: number;
+  readonly criticality?: "sheddable" | "critical";
+}
+
 /** Starts a server and a client on a simulated network. */
 export async function startLoadTest(
   transport: MakeTransport,
@@ -68,10 +75,12 @@ export async function startLoadTest(
   });
   const work = client.service(Work);
 
-  async function call(timeoutMs: number): Promise<Outcome> {
+  async function call(timeoutMs: number, { leavesAfterMs, criticality }: Caller = {}): Promise<Outcome> {
     const outcome: Outcome = { sentMs: clock.now(), endedMs: Number.NaN, code: "pending" };
     const id = outcomes.push(outcome) - 1;
-    outcome.code = await work.run(id, { timeoutMs }).then(
+    const leave = new AbortController();
+    if (leavesAfterMs !== undefined) clock.after(leavesAfterMs, () => leave.abort());
+    outcome.code = await work.run(id, { timeoutMs, criticality, signal: leave.signal }).then(
       () => "ok",
       (error: { code: string }) => error.code,
     );
@@ -88,9 +97,9 @@ export async function startLoadTest(
     call,
     checkHealth: () => client.service(Health).check({}),
     /** Schedules calls with Poisson arrivals. */
-    offer(perSecond: number, fromMs: number, untilMs: number, timeoutMs: number): void {
+    offer(perSecond: number, fromMs: number, untilMs: number, timeoutMs: number, caller?: Caller): void {
       for (let atMs = fromMs; atMs < untilMs; atMs -= (Math.log(random()) * 1000) / perSecond) {
-        clock.at(atMs, () => void call(timeoutMs));
+        clock.at(atMs, () => void call(timeoutMs, caller));
       }
     },
     async close(): Promise<void> {

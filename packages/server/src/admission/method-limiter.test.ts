@@ -12,7 +12,7 @@ function overload() {
     const startMs = nowMs / 2;
     const isLate = nowMs > startMs + timeoutMs;
     if (!isLate) limiter.inTime++;
-    limiter.sampled(nowMs, startMs, startMs + timeoutMs, isLate);
+    limiter.sampled(nowMs, startMs, startMs + timeoutMs, isLate ? "cancelled" : "in time");
     if (isLate) limiter.cancelled(nowMs, nowMs);
     if (limiter.isLimiting) return { limiter, nowMs };
   }

@@ -26,55 +26,98 @@ const backlogShare = 0.9;
 /** Not even critical calls queue for more than this fraction of their timeout, since they would expire. */
 const maxQueueShare = 0.95;
 
-/** Reports the unary calls of a server to one {@link MethodLimiter} per method. */
+/**
+ * Callers without a deadline, such as browsers, give up too. They are taken to have this timeout, in milliseconds, so
+ * that a cancellation after three quarters of it counts as a timeout. Earlier cancellations are common in healthy traffic.
+ */
+const assumedTimeoutMs = 10_000;
+
+/** The limiters of one unary method. There are two, so that a call is rejected only if calls of its own kind fail. */
+interface Limiters {
+  /** Limits the calls with a deadline. Counts all calls, since all of them lengthen the queue. */
+  readonly withDeadline: MethodLimiter;
+  /** Counts and limits only the calls without a deadline. */
+  readonly withoutDeadline: MethodLimiter;
+  /** After how long the last timed call without a deadline was cancelled. Stands in for the calls that are not timed. */
+  cancelledAfterMs: number;
+}
+
+/** Reports the unary calls of a server to the {@link MethodLimiter}s of their methods. */
 export class MethodLimiters {
-  readonly #byMethod = new WeakMap<Method, MethodLimiter>();
+  readonly #byMethod = new WeakMap<Method, Limiters>();
 
   /** Load shedding: returns undefined if the call may start, or else the milliseconds after which to retry it. */
   pushbackMs(call: ServerCall): number | undefined {
-    const limiter = this.#of(call);
-    if (limiter?.isLimiting !== true || call.deadlineMs === Number.POSITIVE_INFINITY) return undefined;
-    return limiter.pushbackMs(call.core.clock.now(), call.deadlineMs, call.criticality);
+    const limiters = this.#of(call);
+    const limiter = hasDeadline(call) ? limiters?.withDeadline : limiters?.withoutDeadline;
+    if (limiter?.isLimiting !== true) return undefined;
+    const nowMs = call.core.clock.now();
+    return limiter.pushbackMs(nowMs, assumedDeadlineMs(call, nowMs), call.criticality);
   }
 
   started(call: ServerCall): void {
-    const limiter = this.#of(call);
-    if (limiter !== undefined) limiter.running++;
+    const limiters = this.#of(call);
+    if (limiters === undefined) return;
+    limiters.withDeadline.running++;
+    if (!hasDeadline(call)) limiters.withoutDeadline.running++;
   }
 
-  /** Records in the method's concurrency limiter that a call's handler has ended. */
+  /** Records in the method's concurrency limiters that a call's handler has ended. */
   ended(call: ServerCall): void {
-    const limiter = this.#of(call);
-    if (limiter === undefined) return;
-    limiter.running--;
-    const { arrivedAtMs } = call;
-    if (arrivedAtMs !== undefined) recordTimed(limiter, call, arrivedAtMs);
-    else if (call.cancelled === undefined) limiter.inTime++;
+    const limiters = this.#of(call);
+    if (limiters === undefined) return;
+    if (hasDeadline(call)) return recordEnd(limiters.withDeadline, call, call.arrivedAtMs);
+    recordEnd(limiters.withDeadline, call, undefined);
+    recordEnd(limiters.withoutDeadline, call, call.arrivedAtMs);
   }
 
   cancelled(call: ServerCall): void {
-    this.#of(call)?.cancelled(call.core.clock.now(), call.deadlineMs);
+    const limiters = this.#of(call);
+    if (limiters === undefined) return;
+    const nowMs = call.core.clock.now();
+    if (hasDeadline(call)) return limiters.withDeadline.cancelled(nowMs, call.deadlineMs);
+    if (call.arrivedAtMs !== undefined) limiters.cancelledAfterMs = nowMs - call.arrivedAtMs;
+    limiters.withoutDeadline.cancelled(nowMs, assumedDeadlineMs(call, nowMs - limiters.cancelledAfterMs));
   }
 
-  #of({ entry }: ServerCall): MethodLimiter | undefined {
+  #of({ entry }: ServerCall): Limiters | undefined {
     const { method } = entry;
-    let limiter = this.#byMethod.get(method);
-    if (limiter === undefined && method.kind === "unary") this.#byMethod.set(method, (limiter = new MethodLimiter()));
-    return limiter;
+    let limiters = this.#byMethod.get(method);
+    if (limiters === undefined && method.kind === "unary") {
+      limiters = { withDeadline: new MethodLimiter(), withoutDeadline: new MethodLimiter(), cancelledAfterMs: 0 };
+      this.#byMethod.set(method, limiters);
+    }
+    return limiters;
   }
+}
+
+function hasDeadline(call: ServerCall): boolean {
+  return call.deadlineMs !== Number.POSITIVE_INFINITY;
+}
+
+function assumedDeadlineMs(call: ServerCall, arrivedAtMs: number): number {
+  return hasDeadline(call) ? call.deadlineMs : arrivedAtMs + assumedTimeoutMs;
+}
+
+/** Counts the end of a handler. With `arrivedAtMs`, its duration is also a sample for detecting overload. */
+function recordEnd(limiter: MethodLimiter, call: ServerCall, arrivedAtMs: number | undefined): void {
+  limiter.running--;
+  if (arrivedAtMs !== undefined) recordTimed(limiter, call, arrivedAtMs);
+  else if (call.cancelled === undefined) limiter.inTime++;
 }
 
 function recordTimed(limiter: MethodLimiter, call: ServerCall, arrivedAtMs: number): void {
   const { cancelled, core, deadlineMs, failedWith } = call;
   const nowMs = core.clock.now();
-  const wasCancelled = cancelled !== undefined;
-  if (!wasCancelled && nowMs <= deadlineMs) limiter.inTime++;
+  const answer = nowMs <= deadlineMs ? "in time" : "late";
+  const outcome = cancelled === undefined ? answer : "cancelled";
+  if (outcome === "in time") limiter.inTime++;
   // A handler that gave up on a lost or silent dependency has not passed through a queue, however long it took.
   const hasGivenUp =
     (failedWith === "unavailable" || failedWith === "deadline_exceeded") && call.hasNestedFailure(failedWith);
-  if (!hasGivenUp) limiter.sampled(nowMs, arrivedAtMs, deadlineMs, wasCancelled);
+  if (!hasGivenUp) limiter.sampled(nowMs, arrivedAtMs, assumedDeadlineMs(call, arrivedAtMs), outcome);
   // A busy event loop delays the deadline timer.
-  if (!wasCancelled && nowMs > deadlineMs) limiter.cancelled(nowMs, deadlineMs);
+  if (outcome === "late") limiter.cancelled(nowMs, deadlineMs);
 }
 
 /** The state of a {@link MethodLimiter} during an overload. */
@@ -153,13 +196,15 @@ export class MethodLimiter {
     return undefined;
   }
 
-  /** Records the duration of a sampled call's handler, to detect overload. `wasCancelled` includes timeouts. */
-  sampled(nowMs: number, startMs: number, deadlineMs: number, wasCancelled: boolean): void {
+  /**
+   * Records the duration of a sampled call's handler, to detect overload. `cancelled` includes timeouts. A call whose
+   * deadline is only assumed is `in time` for as long as its caller waits.
+   */
+  sampled(nowMs: number, startMs: number, deadlineMs: number, outcome: "in time" | "late" | "cancelled"): void {
     const durationMs = nowMs - startMs;
     const timeoutMs = deadlineMs - startMs;
-    if (timeoutMs === Number.POSITIVE_INFINITY) return;
-    if (durationMs > lateFactor * timeoutMs) this.late++;
-    else if (wasCancelled) return;
+    if (outcome !== "in time" && durationMs > lateFactor * timeoutMs) this.late++;
+    else if (outcome === "cancelled") return;
     else this.#shortestMs = Math.min(this.#shortestMs, durationMs);
     if (durationMs < instantShare * timeoutMs) return;
     if (this.#limit === undefined) this.#detector.completed(nowMs, durationMs, timeoutMs);
