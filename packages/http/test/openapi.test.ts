@@ -46,6 +46,23 @@ test("the document has an operation for each method without streams", () => {
   assert.throws(() => toOpenApi(Shop as never), /takes an array/);
 });
 
+test("the first line of a method's doc is its summary, and the rest is its description", () => {
+  const Shop = service("shop.Shop", {
+    pay: unary(c.string, c.bool, { doc: "Pays an order.\n\nCharges the card.\nSends a receipt.\n" }),
+    log: oneway({ doc: "Logs a line." }),
+    find: unary(),
+  });
+  assert.deepEqual(
+    Object.values(toOpenApi([Shop]).paths).map(({ post }) => [post["summary"], post["description"]]),
+    [
+      ["Pays an order.", "Charges the card.\nSends a receipt."],
+      ["Logs a line.", undefined],
+      ["find", undefined],
+    ],
+  );
+  assert.throws(() => unary({ doc: 1 as never }), /Option doc: expected a string, got 1/);
+});
+
 test("named, reused and recursive types are components, and equal names do not collide", () => {
   const Item = c.struct({ a: c.bool }, { name: "Item" });
   const Other = c.struct({ b: c.bool }, { name: "Item" });

@@ -46,6 +46,8 @@ export interface MethodOptions<E> {
   readonly compress?: boolean | undefined;
   /** How many of the newest replies are kept for a slow reader; older ones are dropped. Default: all. */
   readonly newest?: number | undefined;
+  /** What the method does, for OpenAPI and exported files. Its first line is the summary. Default: none. */
+  readonly doc?: string | undefined;
 }
 
 /** The message type of unvalidated values, which are sent as CBOR. Exists only as a type. */
@@ -68,6 +70,8 @@ export interface MethodDef<K extends MethodKind, Q, S, E> {
   readonly idempotency: Idempotency;
   readonly timeoutMs: number | undefined;
   readonly compress: boolean;
+  /** What the method does, if the contract says so. */
+  readonly doc?: string | undefined;
   /** @internal The IDL that the method was generated from. Transports use it when they are given no file. */
   readonly idl?: EmbeddedIdl | undefined;
 }
@@ -204,9 +208,14 @@ export const bidi: MethodMaker<"bidi"> = maker("bidi");
 export const oneway: OnewayMaker = (first?: unknown, options?: MethodOptions<{}>) =>
   (isMessageSource(first) ? methodOf("oneway", first, undefined, options) : untyped("oneway", first, options)) as never;
 
-const methodOptionNames = { idempotency: 1, errors: 1, timeoutMs: 1, compress: 1, newest: 1 } satisfies OptionNames<
-  MethodOptions<{}>
->;
+const methodOptionNames = {
+  idempotency: 1,
+  errors: 1,
+  timeoutMs: 1,
+  compress: 1,
+  newest: 1,
+  doc: 1,
+} satisfies OptionNames<MethodOptions<{}>>;
 
 /** Names that JavaScript looks up on any object (`then` for `await`, `toJSON`), so a service proxy cannot have them. */
 const refusedNames = new Set(["then", "catch", "finally", "constructor", "prototype", "__proto__", "toJSON"]);
@@ -266,7 +275,7 @@ function methodOf(kind: MethodKind, request: unknown, response: unknown, options
     throw new TypeError(`Reply of a ${kind} method: expected a codec or a Standard Schema, got ${typeof response}`);
   }
   checkOptions(`A ${kind} method`, options, methodOptionNames);
-  const { idempotency = "none", errors = {}, timeoutMs, compress = false, newest } = options;
+  const { idempotency = "none", errors = {}, timeoutMs, compress = false, newest, doc } = options;
   if (!["none", "safe", "idempotent", "once"].includes(idempotency)) {
     throw new TypeError(
       `Option idempotency: expected "none", "safe", "idempotent" or "once", got ${JSON.stringify(idempotency)}`,
@@ -281,6 +290,9 @@ function methodOf(kind: MethodKind, request: unknown, response: unknown, options
   if (newest !== undefined && kind !== "server_stream" && kind !== "bidi") {
     throw new TypeError(`Option newest: expected a method that streams replies, got ${kind}`);
   }
+  if (doc !== undefined && typeof doc !== "string") {
+    throw new TypeError(`Option doc: expected a string, got ${describeValue(doc)}`);
+  }
   // Exceeding the peer's limits would close the connection, failing the calls of other methods too.
   const declared = Object.entries(errors);
   if (declared.length > maxDeclaredErrors) {
@@ -293,7 +305,11 @@ function methodOf(kind: MethodKind, request: unknown, response: unknown, options
       throw new TypeError(`Declared error "${name}": expected a codec or a Standard Schema`);
   }
   const method = { kind, service: "", name: "", request, response, errors, idempotency, timeoutMs, compress };
-  return Object.freeze(newest === undefined ? method : { ...method, newest: checkedNewest(newest) });
+  return Object.freeze({
+    ...method,
+    ...(newest !== undefined && { newest: checkedNewest(newest) }),
+    ...(doc && { doc }),
+  });
 }
 
 /** Checks that `value` looks like a contract made by {@link service}. @throws TypeError if it does not */

@@ -102,9 +102,11 @@ function describeMethod(method: Method, components: Components): object {
           description: `An error. Declared errors are in \`details\`: ${Object.keys(method.errors).join(", ")}.`,
           ...json(components.define(method, `${id}.error`, () => errorSchema(components, declared))),
         };
+  const [summary, ...details] = (method.doc ?? "").trim().split(/\r?\n/);
   return {
     operationId: id,
-    summary: method.name,
+    summary: summary || method.name,
+    description: details.join("\n").trim() || undefined,
     tags: [method.service],
     parameters: method.idempotency === "once" ? [keyParameter] : undefined,
     requestBody,
