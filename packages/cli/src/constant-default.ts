@@ -1,0 +1,29 @@
+import { isDeepStrictEqual } from "node:util";
+import { toJson } from "./json-values.ts";
+
+/**
+ * Returns a default as a JSON value, or undefined if it is computed, like a random id or today's date. Zod hides
+ * whether a default is a function, so this reads it again with another clock and other random numbers.
+ */
+export function constantDefault(read: () => unknown): unknown {
+  const value = readAt(0, 0, read);
+  if (value === undefined || !isDeepStrictEqual(value, readAt(1e12 + 1, 0.999, read))) return undefined;
+  // `.default(Date.now)` holds on to the real clock.
+  if (typeof value === "number" && Math.abs(value - Date.now()) < 60_000) return undefined;
+  return JSON.parse(toJson(value));
+}
+
+function readAt(nowMs: number, random: number, read: () => unknown): unknown {
+  const real = { Date, random: Math.random };
+  globalThis.Date = new Proxy(Date, {
+    construct: (target, args) => Reflect.construct(target, args.length === 0 ? [nowMs] : args) as Date,
+    get: (target, key): unknown => (key === "now" ? () => nowMs : Reflect.get(target, key)),
+  });
+  Math.random = () => random;
+  try {
+    return read();
+  } finally {
+    globalThis.Date = real.Date;
+    Math.random = real.random;
+  }
+}

@@ -1,0 +1,139 @@
+/** The JSON Schema of what a validator accepts, extended with what JSON Schema cannot say. */
+import { constantDefault } from "./constant-default.ts";
+
+/** A JSON Schema of draft 2020-12, with the extensions below. */
+export interface ValidatorSchema {
+  /** Also `date`, `bigint`, `set`, `map`, `file`, `nan` or `undefined`. */
+  type?: string | string[];
+  /** For a `bigint`, `int64` or `uint64`. Its `minimum` and `maximum` are decimal strings. */
+  format?: string;
+  /** Names a rule that the schema does not show, such as "a refinement". */
+  "x-opaque"?: string;
+  /** Whether the value may be `undefined`. */
+  "x-optional"?: boolean;
+  /** Zod's string formats with their options. Unlike their patterns, these are the same in each release of Zod. */
+  "x-formats"?: string[];
+  $ref?: string;
+  $defs?: Record<string, ValidatorSchema>;
+  anyOf?: ValidatorSchema[];
+  oneOf?: ValidatorSchema[];
+  allOf?: ValidatorSchema[];
+  enum?: unknown[];
+  properties?: Record<string, ValidatorSchema>;
+  required?: string[];
+  additionalProperties?: ValidatorSchema | boolean;
+  propertyNames?: ValidatorSchema;
+  prefixItems?: ValidatorSchema[];
+  items?: ValidatorSchema | boolean;
+  [keyword: string]: unknown;
+}
+
+interface Describable {
+  readonly "~standard": { readonly jsonSchema?: { input(options: object): ValidatorSchema } };
+}
+
+/**
+ * Describes a validator's input. Returns undefined if it does not implement Standard JSON Schema.
+ *
+ * @throws what the validator throws for a schema that it cannot describe
+ */
+export function jsonSchemaOf(validator: unknown): ValidatorSchema | undefined {
+  return (validator as Describable)["~standard"].jsonSchema?.input({ target: "draft-2020-12", libraryOptions });
+}
+
+/** Each library ignores the options of the others. */
+const libraryOptions = {
+  // https://zod.dev/json-schema#override
+  unrepresentable: "any",
+  override: ({ zodSchema, jsonSchema }: { zodSchema: Zod; jsonSchema: ValidatorSchema }) =>
+    markZod(zodSchema, jsonSchema),
+  // https://arktype.io/docs/configuration#tojsonschema
+  fallback({ code, base, domain }: { code: string; base: ValidatorSchema; domain?: string }): ValidatorSchema {
+    if (domain === "bigint") return { ...base, type: domain };
+    return { ...base, ...(code === "date" && { type: code }), "x-opaque": `ArkType's ${code}` };
+  },
+};
+
+/** A Zod schema or check: https://zod.dev/packages/core#internals */
+interface Zod {
+  readonly _zod: { readonly def: ZodDef; readonly traits?: ReadonlySet<string> };
+}
+
+interface ZodDef {
+  readonly type: string;
+  readonly check?: string;
+  readonly checks?: readonly Zod[];
+  readonly format?: string;
+  readonly values?: readonly unknown[];
+  readonly [option: string]: unknown;
+}
+
+const addedTypes: ReadonlySet<string> = new Set(["date", "bigint", "set", "map", "file", "nan", "undefined"]);
+
+function markZod({ _zod: { def, traits } }: Zod, schema: ValidatorSchema): void {
+  // A format such as `z.email()` is its own first check.
+  const checks = [def, ...(def.checks ?? []).map(({ _zod }) => _zod.def)].filter(({ check }) => check !== undefined);
+  if (addedTypes.has(def.type)) schema.type = def.type;
+  if (def.type === "void") schema.type = "undefined";
+  if (def.type === "bigint") markBigint(checks, schema);
+  if (def.type === "nonoptional") delete schema["x-optional"];
+  if (def.type === "optional" && traits?.has("$ZodExactOptional") !== true) schema["x-optional"] = true;
+  if (def.type === "catch") delete schema["default"];
+  if (def.type === "default" || def.type === "prefault") {
+    schema["x-optional"] = true;
+    schema["default"] = constantDefault(() => def["defaultValue"]);
+  }
+  const formats = checks.filter(({ check }) => check === "string_format").map(describeFormat);
+  if (formats.length > 0) schema["x-formats"] = formats;
+  const opaque = opaqueRule(def, checks);
+  if (opaque !== undefined) schema["x-opaque"] = opaque;
+}
+
+function markBigint(checks: readonly ZodDef[], schema: ValidatorSchema): void {
+  let minimum: bigint | undefined;
+  let maximum: bigint | undefined;
+  for (const { check, format, value, inclusive } of checks) {
+    if (format !== undefined) schema.format = format;
+    if (typeof value !== "bigint") continue;
+    const step = inclusive === true ? 0n : 1n;
+    if (check === "greater_than" && (minimum === undefined || value + step > minimum)) minimum = value + step;
+    if (check === "less_than" && (maximum === undefined || value - step < maximum)) maximum = value - step;
+    if (check === "multiple_of") schema["x-opaque"] = "the divisor of a bigint";
+  }
+  if (minimum !== undefined) schema["minimum"] = String(minimum);
+  if (maximum !== undefined) schema["maximum"] = String(maximum);
+}
+
+const formatOptions = "offset local precision version prefix suffix includes position alg hostname protocol".split(" ");
+
+/** Such as `datetime offset=true`. */
+function describeFormat(def: ZodDef): string {
+  if (def.format === "regex") return String(def["pattern"]);
+  const options = formatOptions.filter((name) => (def[name] ?? false) !== false);
+  return [def.format, ...options.map((name) => `${name}=${String(def[name])}`)].join(" ");
+}
+
+const opaqueTypes: Readonly<Record<string, string>> = {
+  pipe: "a transform",
+  transform: "a transform",
+  success: "a transform",
+  catch: "a catch",
+  custom: "a custom type",
+  set: "the elements of a Set",
+  map: "the entries of a Map",
+};
+
+const visibleChecks =
+  /^(?:(?:greater|less)_than|multiple_of|(?:min|max)_\w+|\w+_equals|\w+_format|mime_type|describe|meta)$/;
+
+function opaqueRule(def: ZodDef, checks: readonly ZodDef[]): string | undefined {
+  if (def.type in opaqueTypes) return opaqueTypes[def.type];
+  if (checks.some(({ check }) => check === "overwrite")) return "a transform";
+  if (checks.some(({ check = "", fn }) => fn !== undefined || !visibleChecks.test(check))) return "a refinement";
+  if (def["coerce"] === true) return "a coercion";
+  // These are often relative to the time at which the module is loaded.
+  if (def.type === "date" && checks.length > 0) return "the bounds of a date";
+  if (def.values?.some((value) => value === undefined || typeof value === "bigint")) return "a literal that JSON lacks";
+  if (def.type === "union" && def["inclusive"] === false && !("discriminator" in def)) return "an exclusive union";
+  return undefined;
+}
