@@ -35,10 +35,21 @@ interface Describable {
 /**
  * Describes a validator's input. Returns undefined if it does not implement Standard JSON Schema.
  *
+ * @param annotate adds further keywords to the description of each part of a Zod schema
  * @throws what the validator throws for a schema that it cannot describe
  */
-export function jsonSchemaOf(validator: unknown): ValidatorSchema | undefined {
-  return (validator as Describable)["~standard"].jsonSchema?.input({ target: "draft-2020-12", libraryOptions });
+export function jsonSchemaOf(
+  validator: unknown,
+  annotate?: (part: object, schema: ValidatorSchema) => void,
+): ValidatorSchema | undefined {
+  const override: typeof libraryOptions.override = (context) => {
+    libraryOptions.override(context);
+    annotate?.(context.zodSchema, context.jsonSchema);
+  };
+  return (validator as Describable)["~standard"].jsonSchema?.input({
+    target: "draft-2020-12",
+    libraryOptions: { ...libraryOptions, override },
+  });
 }
 
 /** Each library ignores the options of the others. */
