@@ -80,6 +80,7 @@ for (const name of ["grpc", "triple"] as const) {
       await deploy(t, fail),
       await deploy(t, inDoubt),
       await deploy(t, fail, { replyStore: transactional(() => {}) }),
+      await deploy(t, async () => "paid", { replyStore: { claim: () => ({ type: "claimed", commit: fail }) } }),
       await deploy(t, fail, {}, { "user-agent": "third party" }),
     ]) {
       assert.deepEqual([await isRetriable(), await isRetriable()], [false, false]);

@@ -113,8 +113,8 @@ function allowProxyRetry({ incoming }: ServerCall, isAllowed: boolean): void {
 /** Fails a call after a store error. The cause may name a database address, so it is only logged. */
 function endWithStoreError(call: ServerCall, error: unknown): void {
   if (isRpcError(error) && error.cause !== undefined) call.core.reportError(call, error.cause, call.core.createId());
-  // With this code, a store reports that it has rolled the call back.
-  if (isRpcError(error) && error.code === "unavailable") allowProxyRetry(call, true);
+  // With this code, a store reports that it has rolled back the transaction. Without one, the handler's work lasts.
+  if (isRpcError(error) && error.code === "unavailable" && call.transaction !== undefined) allowProxyRetry(call, true);
   endWithThrown(call, error);
 }
 
