@@ -32,6 +32,8 @@ export interface PickRequest<E extends Endpoint = Endpoint> {
   readonly exclude?: ((endpoint: E) => boolean) | undefined;
   /** The current time on the balancer's clock, if the caller already has it. Saves a clock read. */
   readonly nowMs?: number | undefined;
+  /** @internal Whether the call is a stream. Its {@link Outcome} must then say so too. */
+  readonly isStream?: boolean | undefined;
 }
 
 /**
@@ -75,6 +77,8 @@ export interface Outcome {
    * endpoint with many errors, and an `application` error, such as `not_found`, at one with far more than the others.
    */
   readonly error?: "fault" | "denied" | "application" | undefined;
+  /** @internal Whether the endpoint was picked for a stream. */
+  readonly isStream?: boolean | undefined;
 }
 
 /** An endpoint's priority tier. A tier is used only if no endpoint of an earlier tier can be picked. */

@@ -22,7 +22,8 @@ const maxDraws = 4;
  * Power of two choices with peak EWMA latency, the client's default policy. Samples two random endpoints and picks the
  * lower latency × (calls in flight + 1) ÷ weight; similar latencies count as equal. Failures add a latency penalty, and
  * a cancelled attempt is a lower bound on latency. Server load reports also apply: event loop delay counts as latency,
- * and an above-average number of calls in flight multiplies the cost by up to four.
+ * and an above-average number of calls in flight multiplies the cost by up to four. A client's open streams count only
+ * when it picks an endpoint for another stream.
  */
 export function peakEwma<E extends Endpoint = Endpoint>(options?: BalancerOptions<E>): PolicyBalancer<E> {
   return createBalancer({ needsTime: true, createSelector: () => new PeakEwmaSelector<E>() }, options);
@@ -55,7 +56,7 @@ class PeakEwmaSelector<E extends Endpoint> implements Selector<E> {
       }
       if (draws > maxDraws) break;
       const next = (draws < maxDraws ? this.#twoChoices.select(criteria) : undefined) ?? previous;
-      if (next.isProbeDue || isBetter(next, best, pool)) best = next;
+      if (next.isProbeDue || isBetter(next, best, criteria)) best = next;
     }
     return best;
   }
@@ -76,15 +77,19 @@ function isFarSlower<E extends Endpoint>(one: Backend<E>, other: Backend<E>, poo
   return oneMs > otherMs && !areSimilar(oneMs, otherMs);
 }
 
-function isBetter<E extends Endpoint>(one: Backend<E>, other: Backend<E>, pool: PoolCore<E>): boolean {
+function isBetter<E extends Endpoint>(one: Backend<E>, other: Backend<E>, criteria: PickCriteria<E>): boolean {
+  const { pool, isStream } = criteria;
   const { costs } = pool;
-  computeLatency(one, pool, 0);
-  computeLatency(other, pool, 1);
+  computeLatency(one, criteria, 0);
+  computeLatency(other, criteria, 1);
   const oneMs = costs[0] as number;
   const otherMs = costs[1] as number;
-  const load = (one.inFlight + 1) * reportedLoadFactor(one, pool) * other.weight;
-  const otherLoad = (other.inFlight + 1) * reportedLoadFactor(other, pool) * one.weight;
-  if (areSimilar(oneMs, otherMs) || (oneMs < otherMs ? lacksSamples(one, other) : lacksSamples(other, one))) {
+  const load = (one.inFlightFor(isStream) + 1) * reportedLoadFactor(one, pool) * other.weight;
+  const otherLoad = (other.inFlightFor(isStream) + 1) * reportedLoadFactor(other, pool) * one.weight;
+  if (
+    areSimilar(oneMs, otherMs) ||
+    (oneMs < otherMs ? lacksSamples(one, other, isStream) : lacksSamples(other, one, isStream))
+  ) {
     // On a tie, prefer an untried endpoint, so that its latency is known before a burst of calls arrives.
     return load === otherLoad ? other.hasLatency && !one.hasLatency : load < otherLoad;
   }
@@ -102,17 +107,18 @@ function shouldProbe<E extends Endpoint>(slower: Backend<E>, fasterMs: number, p
 }
 
 /** Whether two backends have given too few responses for a fair comparison of their latencies. */
-function lacksSamples<E extends Endpoint>(faster: Backend<E>, slower: Backend<E>): boolean {
+function lacksSamples<E extends Endpoint>(faster: Backend<E>, slower: Backend<E>, isStream: boolean): boolean {
   if (faster.isPenalized || slower.isPenalized) return false;
-  if (!faster.hasLatency) return faster.inFlight > 0;
+  if (!faster.hasLatency) return faster.inFlightFor(isStream) > 0;
   return faster.hasSingleSample || slower.hasSingleSample;
 }
 
 /** Computes the latency to expect from a backend, and writes it to the scratch array slot `pool.costs[index]`. */
-function computeLatency<E extends Endpoint>(backend: Backend<E>, pool: PoolCore<E>, index: number): void {
+function computeLatency<E extends Endpoint>(backend: Backend<E>, criteria: PickCriteria<E>, index: number): void {
+  const { pool, isStream } = criteria;
   const { costs, latency, nowMs } = pool;
   if (backend.hasLatency) latency.estimate(backend, pool, index);
-  else if (backend.inFlight === 0) costs[index] = 0;
+  else if (backend.inFlightFor(isStream) === 0) costs[index] = 0;
   else {
     const openMs = nowMs - backend.triedAtMs;
     costs[index] = openMs / untimedFadeMs;

@@ -1,6 +1,5 @@
 import { AliasTable } from "../numbers/alias.ts";
 import type { Endpoint } from "../contract.ts";
-import type { PoolCore } from "../pool/pool.ts";
 import { type PickCriteria, type Selector, firstAdmitted } from "../selection/selector.ts";
 import type { Backend } from "../pool/backend.ts";
 
@@ -11,7 +10,7 @@ const maxRedraws = 4;
 const maxTries = 8;
 
 /** Whether `one` has a lower weighted cost than `other`. A boolean, since V8 may heap-allocate a returned cost. */
-export type IsBetter<E extends Endpoint> = (one: Backend<E>, other: Backend<E>, pool: PoolCore<E>) => boolean;
+export type IsBetter<E extends Endpoint> = (one: Backend<E>, other: Backend<E>, criteria: PickCriteria<E>) => boolean;
 
 /**
  * Power of two choices (M. Mitzenmacher 1996): samples two distinct backends by weight and picks the cheaper. Balances
@@ -64,6 +63,6 @@ export class TwoChoicesSelector<E extends Endpoint> implements Selector<E> {
   }
 
   #betterOf(one: Backend<E>, other: Backend<E>, criteria: PickCriteria<E>): Backend<E> {
-    return this.#isBetter(other, one, criteria.pool) ? other : one;
+    return this.#isBetter(other, one, criteria) ? other : one;
   }
 }

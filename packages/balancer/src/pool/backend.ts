@@ -35,6 +35,8 @@ export class Backend<E extends Endpoint> implements EndpointPick<E> {
   level: number = levels.up;
   /** Number of attempts picked and not yet reported to `done`. */
   inFlight = 0;
+  /** How many of the attempts in flight are streams. */
+  streams = 0;
   /** Group totals of calls in flight that include this backend. The backend updates them as its calls begin and end. */
   inFlightSums: readonly InFlightSum[] = noSums;
   weight = 1;
@@ -90,6 +92,8 @@ export class Backend<E extends Endpoint> implements EndpointPick<E> {
   loopDelayMs = 0;
   loopDelayAtMs: number = Number.NEGATIVE_INFINITY;
   serverInFlight = 0;
+  /** The calls in flight that the server reported, without this client's streams. */
+  serverLoad = 0;
   serverInFlightAtMs: number = Number.NEGATIVE_INFINITY;
   utilization = 0;
   callsPerSecond = 0;
@@ -108,12 +112,21 @@ export class Backend<E extends Endpoint> implements EndpointPick<E> {
     return tiers[this.level] ?? (this.state === "draining" ? "up" : this.state);
   }
 
+  /**
+   * The attempts in flight that a new call competes with. A unary call ignores streams: most are idle, and the work of
+   * the others shows in the latency.
+   */
+  inFlightFor(isStream: boolean): number {
+    return isStream ? this.inFlight : this.inFlight - this.streams;
+  }
+
   /** Counts a call that goes to this backend. */
-  begin(): void {
-    if (!this.hasLatency && this.inFlight === 0) this.triedAtMs = this.#pool.nowMs;
+  begin(isStream: boolean): void {
+    if (!this.hasLatency && this.inFlightFor(isStream) === 0) this.triedAtMs = this.#pool.nowMs;
     this.lostPicks = 0;
     this.isProbeDue = false;
     this.inFlight += 1;
+    if (isStream) this.streams += 1;
     this.#pool.inFlight += 1;
     for (let index = 0; index < this.inFlightSums.length; index += 1) {
       const sum = this.inFlightSums[index];
@@ -133,6 +146,8 @@ export class Backend<E extends Endpoint> implements EndpointPick<E> {
   done(outcome: Outcome): void {
     if (this.inFlight > 0) {
       this.inFlight -= 1;
+      // A custom balancer that wraps this one may drop `isStream` from the request or from the outcome.
+      if (this.streams > (outcome.isStream === true ? 0 : this.inFlight)) this.streams -= 1;
       this.#pool.inFlight -= 1;
       for (let index = 0; index < this.inFlightSums.length; index += 1) {
         const sum = this.inFlightSums[index];

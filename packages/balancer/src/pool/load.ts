@@ -40,7 +40,8 @@ export class LoadTracker {
     if (inFlight >= 0) {
       backend.serverInFlight = inFlight;
       backend.serverInFlightAtMs = nowMs;
-      this.#typicalInFlight += (inFlight - this.#typicalInFlight) * sampleWeight;
+      backend.serverLoad = Math.max(0, inFlight - backend.streams);
+      this.#typicalInFlight += (backend.serverLoad - this.#typicalInFlight) * sampleWeight;
     }
     const utilization = clamped(report.utilization, maxUtilization);
     const callsPerSecond = clamped(report.callsPerSecond, maxCallsPerSecond);
@@ -57,8 +58,8 @@ export class LoadTracker {
    * servers. Never below 1, because a slow server that clients avoid reports few calls, and must not attract more.
    */
   loadFactor<E extends Endpoint>(backend: Backend<E>, nowMs: number): number {
-    const inFlight = serverInFlight(backend, nowMs);
-    if (inFlight <= this.#typicalInFlight) return 1;
+    const inFlight = backend.serverLoad;
+    if (inFlight <= this.#typicalInFlight || serverInFlight(backend, nowMs) < 0) return 1;
     return Math.min(maxLoadFactor, Math.sqrt((inFlight + 1) / (this.#typicalInFlight + 1)));
   }
 }

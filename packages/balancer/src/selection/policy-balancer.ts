@@ -110,7 +110,7 @@ class PolicyBalancerCore<E extends Endpoint> implements PolicyBalancer<E> {
       request?.exclude === undefined && this.#onlyBackend !== undefined
         ? this.#onlyBackend
         : this.#select(request, isWarming);
-    backend?.begin();
+    backend?.begin(request?.isStream === true);
     return backend;
   }
 
@@ -118,6 +118,7 @@ class PolicyBalancerCore<E extends Endpoint> implements PolicyBalancer<E> {
     const criteria = this.#criteria;
     const exclude = request?.exclude;
     criteria.exclude = exclude;
+    criteria.isStream = request?.isStream === true;
     criteria.admitsAll = exclude === undefined;
     if (isWarming) this.#applySlowStart(criteria);
     if (this.#policy.isSticky) this.#setKey(criteria, request?.hashKey);

@@ -23,6 +23,7 @@ export class PickCriteria<E extends Endpoint> {
   keyHigh = 0;
   keyLow = 0;
   isSticky = false;
+  isStream = false;
   /** The slow start (traffic ramp-up) settings for this pick. Undefined if no endpoint is ramping up. */
   slowStart: SlowStartSettings | undefined = undefined;
   slowStartSkips = 0;

@@ -164,7 +164,7 @@ export class Dispatcher implements OutgoingCall, Waiter {
     const avoid = this.#avoid;
     const { endpointId, method } = plan;
     const reason = avoid !== undefined ? "hedge" : endpointId !== undefined ? "chosen" : undefined;
-    if (endpointId !== undefined) this.sendTo(route.pickSame(endpointId), reason);
+    if (endpointId !== undefined) this.sendTo(route.pickSame(endpointId, method), reason);
     else if (avoid !== undefined) this.sendTo(route.pickAgain(options?.hashKey, avoid, method), reason);
     else {
       // A call with a key belongs on one endpoint, and a stream may not end for hours.
@@ -200,7 +200,7 @@ export class Dispatcher implements OutgoingCall, Waiter {
    * The same address may be a new process, so this waits for the server's identity in the connection preface.
    */
   sendToInstance(id: string, instance: ServerIdentity, reason: string | undefined, failure: RpcError): void {
-    const pick = this.route.pickSame(id);
+    const pick = this.route.pickSame(id, this.method);
     if (pick === undefined) return this.fail(failure);
     this.#reason = reason;
     this.#setPick(pick);
@@ -458,7 +458,16 @@ export class Dispatcher implements OutgoingCall, Waiter {
     // Event loop stalls of this process do not count as endpoint latency.
     const elapsedMs = stalledMs === undefined ? 0 : nowMs - sentAtMs - (stalls.end(nowMs) - stalledMs);
     if (result === "ok") channel.answerCount++;
-    pick.done({ result, nowMs, elapsedMs, untimed: stalledMs === undefined, load: channel.takeLoad(), error });
+    const isStream = call.plan.streams;
+    pick.done({
+      result,
+      nowMs,
+      elapsedMs,
+      untimed: stalledMs === undefined,
+      load: channel.takeLoad(),
+      error,
+      isStream,
+    });
     // An error may concern only the data of one key, which is no reason to move a whole shard.
     const isSticky = call.options?.hashKey !== undefined || call.plan.endpointId !== undefined;
     const isFault = result === "failed" || (error === "fault" && !isSticky);

@@ -52,7 +52,7 @@ export class Retrier {
     // The server rejected the call only for not knowing its message schemas, which the retry sends.
     if (failure.rebinds === true && replayable) {
       dispatcher.prepareRetry();
-      return dispatcher.sendTo(dispatcher.route.pickSame(id), "schemas", error);
+      return dispatcher.sendTo(dispatcher.route.pickSame(id, dispatcher.method), "schemas", error);
     }
     this.#tried.add(id);
     warnIfIncompatible(failure, plan.core, channel.address, plan.method);
@@ -111,7 +111,9 @@ export class Retrier {
     const { options, plan } = this.#call;
     const { route } = this.#dispatcher;
     const pick =
-      plan.endpointId === undefined ? route.pickAgain(options?.hashKey, this.#tried, plan.method) : route.pickSame(id);
+      plan.endpointId === undefined
+        ? route.pickAgain(options?.hashKey, this.#tried, plan.method)
+        : route.pickSame(id, plan.method);
     this.#dispatcher.sendTo(pick, "retry", error);
   }
 

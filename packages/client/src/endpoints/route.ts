@@ -4,9 +4,10 @@ import type {
   Endpoint,
   EndpointState,
   Pick as EndpointPick,
+  PickRequest,
   PolicyBalancer,
 } from "@pipit/balancer";
-import { type Clock, type Method, type Registry, RpcError } from "@pipit/core";
+import { type Clock, type Method, type Registry, RpcError, streamsInput, streamsOutput } from "@pipit/core";
 import { callListener, getOrInsert, isPrintableError, syncResult, warn } from "@pipit/core/internal";
 import { debug } from "#debug";
 import type { AttemptReport } from "./attempt-report.ts";
@@ -72,9 +73,10 @@ export class Route implements WaitQueue {
   readonly text: string;
   readonly policy: string;
   readonly #options: RouteOptions;
-  readonly #request: { hashKey: string | undefined; exclude: ((endpoint: RouteEndpoint) => boolean) | undefined } = {
+  readonly #request: { -readonly [K in keyof PickRequest]: PickRequest<RouteEndpoint>[K] } = {
     hashKey: undefined,
     exclude: undefined,
+    isStream: false,
   };
   readonly #waiters: Waiters;
   /** The pool from which the breaker ejects endpoints. A custom balancer without a pool has no breaker. */
@@ -216,12 +218,16 @@ export class Route implements WaitQueue {
    */
   pickFirst(hashKey: string | undefined, method: Method): RoutePick | undefined {
     if (this.#failing.size === 0 && !this.#hasMissingMethods) {
-      return hashKey === undefined ? this.#options.balancer.pick() : this.#pick(hashKey, undefined);
+      return hashKey === undefined && !isStreaming(method)
+        ? this.#options.balancer.pick()
+        : this.#pick(method, hashKey, undefined);
     }
     // Missing methods expire without an event, so check again.
     this.#hasMissingMethods &&= this.#endpoints.some(hasMissingMethods);
     return (
-      this.#pick(hashKey, this.#unusable(method)) ?? this.#pick(hashKey, isFailing) ?? this.#pick(hashKey, undefined)
+      this.#pick(method, hashKey, this.#unusable(method)) ??
+      this.#pick(method, hashKey, isFailing) ??
+      this.#pick(method, hashKey, undefined)
     );
   }
 
@@ -230,14 +236,15 @@ export class Route implements WaitQueue {
     const id = this.#trials?.take();
     if (id === undefined) return undefined;
     const unusable = this.#unusable(method);
-    return this.#pick(undefined, (endpoint) => endpoint.id !== id || unusable(endpoint));
+    return this.#pick(method, undefined, (endpoint) => endpoint.id !== id || unusable(endpoint));
   }
 
   /** Picks an endpoint that the call has not tried and that has not rejected the method as unimplemented. */
   pickUntried(hashKey: string | undefined, tried: ReadonlySet<string>, method: Method): RoutePick | undefined {
     const wasTried = (endpoint: RouteEndpoint): boolean => tried.has(endpoint.id) || this.#lacks(endpoint, method);
     return (
-      this.#pick(hashKey, (endpoint) => endpoint.channel.failing || wasTried(endpoint)) ?? this.#pick(hashKey, wasTried)
+      this.#pick(method, hashKey, (endpoint) => endpoint.channel.failing || wasTried(endpoint)) ??
+      this.#pick(method, hashKey, wasTried)
     );
   }
 
@@ -245,16 +252,16 @@ export class Route implements WaitQueue {
   pickAgain(hashKey: string | undefined, tried: ReadonlySet<string>, method: Method): RoutePick | undefined {
     const unusable = this.#unusable(method);
     return (
-      this.#pick(hashKey, (endpoint) => unusable(endpoint) || tried.has(endpoint.id)) ??
-      this.#pick(hashKey, unusable) ??
+      this.#pick(method, hashKey, (endpoint) => unusable(endpoint) || tried.has(endpoint.id)) ??
+      this.#pick(method, hashKey, unusable) ??
       this.pickUntried(hashKey, tried, method) ??
-      this.#pick(hashKey, undefined)
+      this.#pick(method, hashKey, undefined)
     );
   }
 
   /** Picks the endpoint with this id. Returns undefined if the balancer no longer offers it. */
-  pickSame(id: string): RoutePick | undefined {
-    return this.#pick(undefined, (endpoint) => endpoint.id !== id);
+  pickSame(id: string, method: Method): RoutePick | undefined {
+    return this.#pick(method, undefined, (endpoint) => endpoint.id !== id);
   }
 
   /** Whether there is an endpoint not yet tried that may take calls of this method. */
@@ -381,12 +388,14 @@ export class Route implements WaitQueue {
   }
 
   #pick(
+    method: Method,
     hashKey: string | undefined,
     exclude: ((endpoint: RouteEndpoint) => boolean) | undefined,
   ): RoutePick | undefined {
     const request = this.#request;
     request.hashKey = hashKey;
     request.exclude = exclude;
+    request.isStream = isStreaming(method);
     return this.#options.balancer.pick(request);
   }
 }
@@ -401,6 +410,10 @@ function idsThatStay(before: readonly RouteEndpoint[], after: readonly RouteEndp
 function resetBackoffOfNew(before: readonly RouteEndpoint[], after: readonly RouteEndpoint[]): void {
   const known = idsThatStay(before.filter(isUp), after);
   for (const { id, channel } of after.filter(isUp)) if (channel.failing && !known.has(id)) channel.resetBackoff();
+}
+
+function isStreaming(method: Method): boolean {
+  return streamsInput(method) || streamsOutput(method);
 }
 
 function isUp({ state = "up", weight }: RouteEndpoint): boolean {
