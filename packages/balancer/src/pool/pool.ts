@@ -76,6 +76,8 @@ export interface Pool<E extends Endpoint = Endpoint> {
   restore(id: string): boolean;
   /** Statistics of each endpoint, in the order of the latest update. A new array for each call. */
   stats(): EndpointStats[];
+  /** @internal Keeps an endpoint's failures so far out of outlier detection, and ends an ejection that they caused. */
+  forgetFailures?(id: string): void;
   /** @internal Called when an ejection begins, and without `ejection` when it ends. For the debug log. */
   onEjection?: ((endpoint: Endpoint, ejection?: Ejection) => void) | undefined;
 }
@@ -201,6 +203,14 @@ export class PoolCore<E extends Endpoint> implements Pool<E> {
     this.#endEjection(backend, this.readClock());
     this.#setLevels();
     return true;
+  }
+
+  /** @internal */
+  forgetFailures(id: string): void {
+    const backend = this.#byId.get(id);
+    if (backend === undefined) return;
+    backend.failures = 0;
+    if (backend.ejectionReason !== "manual") this.restore(id);
   }
 
   stats(): EndpointStats[] {

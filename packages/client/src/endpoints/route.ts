@@ -88,8 +88,10 @@ export class Route implements WaitQueue {
   #ids = new Map<EndpointChannel, string[]>();
   /** The channels of this route that are failing. */
   #failing = new Set<EndpointChannel>();
-  /** Whether all channels were failing at once, and no call has been answered since one recovered. */
+  /** Whether there was a total outage, in which no endpoint was reachable, and no call has been answered since. */
   #hadOutage = false;
+  /** The channels that have been failing ever since a total outage. */
+  #lostInOutage = new Set<EndpointChannel>();
   #resolved = false;
   /** Suffix of the "No endpoints" error message that explains why there are none. Empty if no reason is known. */
   #whyNone = "";
@@ -201,7 +203,8 @@ export class Route implements WaitQueue {
     this.#hasMissingMethods ||= channel.isLacking;
     if (channel.failing) this.#failing.add(channel);
     else this.#failing.delete(channel);
-    this.#hadOutage ||= this.#failing.size === this.#ids.size;
+    if (this.#failing.size === this.#ids.size) this.#noteOutage();
+    else if (!channel.failing && this.#lostInOutage.delete(channel)) this.#forgetFailures(channel);
     this.#resumeIfUsable(channel.failing ? [channel] : this.#failing);
   }
 
@@ -224,11 +227,11 @@ export class Route implements WaitQueue {
     }
     // Missing methods expire without an event, so check again.
     this.#hasMissingMethods &&= this.#endpoints.some(hasMissingMethods);
-    return (
-      this.#pick(method, hashKey, this.#unusable(method)) ??
-      this.#pick(method, hashKey, isFailing) ??
-      this.#pick(method, hashKey, undefined)
-    );
+    const reachable = this.#pick(method, hashKey, this.#unusable(method)) ?? this.#pick(method, hashKey, isFailing);
+    if (reachable !== undefined) return reachable;
+    // Endpoints that the balancer never picks, such as those outside its subset, are not known to fail.
+    this.#noteOutage();
+    return this.#pick(method, hashKey, undefined);
   }
 
   /** Picks an ejected endpoint if it is due for a trial call, and reachable. */
@@ -321,7 +324,22 @@ export class Route implements WaitQueue {
     this.#ids = new Map();
     for (const { id, channel } of endpoints) getOrInsert(this.#ids, channel, () => []).push(id);
     this.#failing = new Set(endpoints.filter(isFailing).map(({ channel }) => channel));
+    for (const channel of this.#lostInOutage) if (!this.#failing.has(channel)) this.#lostInOutage.delete(channel);
     this.#hasMissingMethods = endpoints.some(hasMissingMethods);
+  }
+
+  #noteOutage(): void {
+    this.#hadOutage = true;
+    if (this.#lostInOutage.size < this.#failing.size) this.#lostInOutage = new Set(this.#failing);
+  }
+
+  /** A server is no outlier for being the first to leave or the last to return in a total outage. */
+  #forgetFailures(channel: EndpointChannel): void {
+    if (this.#options.hasTrials !== true) return;
+    for (const id of this.idsOf(channel)) {
+      this.#breaker?.forget(id);
+      this.#pool?.forgetFailures?.(id);
+    }
   }
 
   /**
