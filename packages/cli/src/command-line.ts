@@ -27,6 +27,8 @@ export const usage = `Usage: pipit COMMAND [options]
   import ADDRESS [SERVICE]       print the services of a gRPC server as contracts, using server reflection
   export CONTRACT FILE           create or update a .proto or .thrift file; field numbers never change
   check CONTRACT FILE            fail if the contracts are incompatible with a .proto or .thrift file
+  export CONTRACT FILE.json      write a snapshot of the contracts
+  check CONTRACT FILE.json       fail if the snapshot is stale, or with --against, if old Pipit clients break
 
 ADDRESS is HOST:PORT, unix:PATH, or a REGISTRY, to discover the servers of the named service or method. Put
 pipit://, grpc://, thrift://, dubbo:// or tri:// in front to choose the protocol; the last two take ?version=V&group=G.
@@ -65,6 +67,7 @@ Options
   --int64 TYPE          for generate and import: bigint, number or string (default for generate: bigint)
   --optional            for import: let senders omit fields, as in Protobuf
   --against REF         for check: also fail on breaking changes since the git revision REF
+  --accept METHOD       for export to a snapshot: accept a breaking change of SERVICE/NAME; may be repeated
   --cluster NAME        gossip cluster name (default pipit)
   --host IP             address to bind for gossip (default 127.0.0.1, which reaches only local members)
   --prefix PATH         key prefix in etcd (default pipit/), root node in ZooKeeper (default /pipit), or
@@ -103,6 +106,8 @@ export interface CommandOptions extends RegistryOptions {
   readonly optional: boolean;
   /** The git revision against which `check` looks for breaking changes. */
   readonly against: string | undefined;
+  /** The methods whose breaking changes `export` records as deliberate. */
+  readonly accept: readonly string[];
   /** The file that `generate` writes, or with `check` compares. */
   readonly out: string | undefined;
   readonly check: boolean;
@@ -168,6 +173,7 @@ export function readCommandLine(args: readonly string[]): { command: Command; op
     serviceLabel: values["service-label"],
     optional: values.optional === true,
     against: values.against,
+    accept: values.accept ?? [],
     out: values.out,
     check: values.check === true,
     includePaths: values.include ?? [],
@@ -178,7 +184,16 @@ export function readCommandLine(args: readonly string[]): { command: Command; op
   if (options.check && options.out === undefined) throw new UsageError("--check needs --out FILE, the module to check");
   if (values.help === true) return { command: { type: "help" }, options };
   if (values.version === true) return { command: { type: "version" }, options };
-  return { command: readCommand(positionals, options), options };
+  const command = readCommand(positionals, options);
+  if (options.accept.length > 0 && !(command.type === "export" && isSnapshot(command.file))) {
+    throw new UsageError('--accept is an option of "pipit export CONTRACT FILE.json"');
+  }
+  return { command, options };
+}
+
+/** Whether the file of `export` or `check` is a snapshot rather than an IDL file. */
+export function isSnapshot(path: string): boolean {
+  return path.toLowerCase().endsWith(".json");
 }
 
 /** Whether an argument is an address (`HOST:PORT`, `unix:PATH` or a registry) rather than a file. */
@@ -222,6 +237,7 @@ function parse(args: readonly string[]) {
         "service-label": text,
         optional: flag,
         against: text,
+        accept: { ...text, multiple: true },
         out: text,
         check: flag,
         include: { ...text, short: "I", multiple: true },
@@ -297,7 +313,7 @@ function readCommand([name, ...rest]: Parsed["positionals"], { contract, idl }: 
     case "check":
       return noMoreArguments({
         type: name,
-        contract: nextArgument("a contract file and a .proto or .thrift file"),
+        contract: nextArgument("a contract file and a .json, .proto or .thrift file"),
         file: nextArgument("a .proto or .thrift file after the contract file"),
       });
     default:

@@ -33,7 +33,7 @@ export function readFromGit(version: string, beside: string): (path: string) => 
     throw new UsageError(
       isMissing
         ? "Option --against needs git, which was not found on the PATH"
-        : `Unknown git revision "${version}" for ${beside}`,
+        : `Unknown git revision "${version}" for ${beside}${revisionHint(beside)}`,
       {
         cause: error,
       },
@@ -44,4 +44,27 @@ export function readFromGit(version: string, beside: string): (path: string) => 
     const { status, stdout } = spawnSync("git", args, { cwd: dirname(path), maxBuffer: maxGitBytes });
     return status === 0 ? stdout : undefined;
   };
+}
+
+function revisionHint(beside: string): string {
+  const isShallow = git(beside, "rev-parse", "--is-shallow-repository");
+  if (isShallow === undefined) return "\nThe file is not in a repository that git can read";
+  if (isShallow !== "true") return "";
+  return '\nThis is a shallow clone. Fetch that revision first; in GitHub Actions, check out with "fetch-depth: 0"';
+}
+
+/** Returns false only if git confirms that the revision lacks the file. */
+export function existsInGit(revision: string, path: string): boolean {
+  return git(path, "ls-tree", "--end-of-options", revision, `./${basename(path)}`) !== "";
+}
+
+/** Whether any commit of a file contains `text`. */
+export function isInGitHistory(text: string, path: string): boolean {
+  return Boolean(git(path, "log", "--all", "-1", "--format=%H", `-S${text}`, "--", basename(path)));
+}
+
+/** Runs git in the folder of a file. Returns its output, or undefined if it fails. */
+function git(beside: string, ...args: readonly string[]): string | undefined {
+  const { status, stdout } = spawnSync("git", args, { cwd: dirname(beside), encoding: "utf8" });
+  return status === 0 ? stdout.trim() : undefined;
 }

@@ -1,7 +1,15 @@
 import { isRpcError, type Service } from "@pipit/core";
 import { givenApi } from "./api.ts";
 import { makeCall } from "./call.ts";
-import { type Command, type CommandOptions, readCommandLine, usage, UsageError, isAddress } from "./command-line.ts";
+import {
+  type Command,
+  type CommandOptions,
+  readCommandLine,
+  usage,
+  UsageError,
+  isAddress,
+  isSnapshot,
+} from "./command-line.ts";
 import { contractSource } from "./contract-source.ts";
 import { findMethod, findServices } from "./contracts.ts";
 import { printInstances, printMembers } from "./cluster.ts";
@@ -15,6 +23,7 @@ import { templateOf } from "./request-template.ts";
 import { setRotation } from "./rotation.ts";
 import { schemaOf } from "./schemas.ts";
 import { printHealth, printStats, watchHealth } from "./server-state.ts";
+import { checkSnapshot, exportSnapshot } from "./snapshot/commands.ts";
 import { printStatus } from "./status.ts";
 import type { Terminal } from "./terminal.ts";
 
@@ -99,9 +108,14 @@ async function run(command: Command, options: CommandOptions, terminal: Terminal
         : importFile(command.file, options, terminal));
       return true;
     case "export":
-      return exportFile(command.contract, command.file, options, terminal);
+      return (isSnapshot(command.file) ? exportSnapshot : exportFile)(
+        command.contract,
+        command.file,
+        options,
+        terminal,
+      );
     case "check":
-      return checkFile(command.contract, command.file, options, terminal);
+      return (isSnapshot(command.file) ? checkSnapshot : checkFile)(command.contract, command.file, options, terminal);
   }
 }
 

@@ -13,6 +13,8 @@ export interface ValidatorSchema {
   "x-optional"?: boolean;
   /** Zod's string formats with their options. Unlike their patterns, these are the same in each release of Zod. */
   "x-formats"?: string[];
+  /** Whether the default varies between calls, and is therefore left out. */
+  "x-computed-default"?: true | undefined;
   $ref?: string;
   $defs?: Record<string, ValidatorSchema>;
   anyOf?: ValidatorSchema[];
@@ -67,7 +69,7 @@ const libraryOptions = {
 
 /** A Zod schema or check: https://zod.dev/packages/core#internals */
 interface Zod {
-  readonly _zod: { readonly def: ZodDef; readonly traits?: ReadonlySet<string> };
+  readonly _zod: { readonly def: ZodDef; readonly optin?: string; readonly traits?: ReadonlySet<string> };
 }
 
 interface ZodDef {
@@ -88,16 +90,28 @@ function markZod({ _zod: { def, traits } }: Zod, schema: ValidatorSchema): void 
   if (def.type === "void") schema.type = "undefined";
   if (def.type === "bigint") markBigint(checks, schema);
   if (def.type === "nonoptional") delete schema["x-optional"];
-  if (def.type === "optional" && traits?.has("$ZodExactOptional") !== true) schema["x-optional"] = true;
+  if (def.type === "optional") schema["x-optional"] = true;
+  if (traits?.has("$ZodExactOptional") === true) schema["x-opaque"] = "an exactOptional";
   if (def.type === "catch") delete schema["default"];
   if (def.type === "default" || def.type === "prefault") {
     schema["x-optional"] = true;
     schema["default"] = constantDefault(() => def["defaultValue"]);
+    schema["x-computed-default"] = schema["default"] === undefined || undefined;
   }
+  if (def.type === "tuple") markTuple(def, schema);
   const formats = checks.filter(({ check }) => check === "string_format").map(describeFormat);
   if (formats.length > 0) schema["x-formats"] = formats;
   const opaque = opaqueRule(def, checks);
   if (opaque !== undefined) schema["x-opaque"] = opaque;
+}
+
+/** Older releases of Zod leave out a tuple's length. */
+function markTuple(def: ZodDef, schema: ValidatorSchema): void {
+  const items = def["items"] as readonly Zod[];
+  schema["minItems"] ??= items.map(({ _zod }) => _zod.optin).lastIndexOf(undefined) + 1;
+  if (def["rest"]) return;
+  schema.items = false;
+  schema["maxItems"] ??= items.length;
 }
 
 function markBigint(checks: readonly ZodDef[], schema: ValidatorSchema): void {

@@ -1,0 +1,182 @@
+/**
+ * Decides whether one validator accepts everything that another allows. A sender transmits its validator's input, so
+ * both are input schemas. In case of doubt, a change counts as breaking.
+ */
+import { isDeepStrictEqual } from "node:util";
+import { fieldSegment } from "@pipit/codec/internal";
+import type { ValidatorSchema } from "../validator-schema.ts";
+import { compareRules, hasReference } from "./compare-rules.ts";
+import {
+  breaking,
+  changedDefault,
+  type Finding,
+  isBreaking,
+  readerOf,
+  removedField,
+  warning,
+  type Writer,
+} from "./finding.ts";
+import { casesOf, fieldsOf } from "./validator-cases.ts";
+
+type Subschema = ValidatorSchema | boolean;
+
+/** The comparison of two versions of one message. */
+export class ValidatorComparison {
+  readonly #writtenRoot: ValidatorSchema;
+  readonly #readRoot: ValidatorSchema;
+  readonly #writer: Writer;
+  readonly #reader: Writer;
+  readonly #filledPaths: ReadonlySet<string>;
+  /** The pairs of possibly recursive types whose comparison has begun, and need not be repeated. */
+  #visited = new Set<string>();
+
+  /** @param filledPaths the fields that the reader's codec fills in before its validator runs */
+  constructor(written: ValidatorSchema, read: ValidatorSchema, writer: Writer, filledPaths: ReadonlySet<string>) {
+    this.#writtenRoot = written;
+    this.#readRoot = read;
+    this.#writer = writer;
+    this.#reader = readerOf(writer);
+    this.#filledPaths = filledPaths;
+  }
+
+  findings(path: string): Finding[] {
+    return this.#compare(this.#writtenRoot, this.#readRoot, path);
+  }
+
+  #compare(written: Subschema, read: Subschema, path: string): Finding[] {
+    if (hasReference([written, read])) {
+      const pair = JSON.stringify([written, read]);
+      if (this.#visited.has(pair)) return [];
+      this.#visited.add(pair);
+    }
+    const [sent, accepted] = [casesOf(written, this.#writtenRoot), casesOf(read, this.#readRoot)];
+    const defaults = changedDefault(path, this.#writer, defaultOf(sent), defaultOf(accepted));
+    if (accepted.some((each) => isAny(each) || isCatch(each))) return defaults;
+    // `opaqueRules` reports the types of which nothing is known.
+    const known = sent.filter((each) => !(isAny(each) && "x-opaque" in each));
+    return [...defaults, ...known.flatMap((each) => this.#closestMatch(each, accepted, path))];
+  }
+
+  /** Compares `written` with the alternative that has the fewest breaking differences. */
+  #closestMatch(written: ValidatorSchema, accepted: readonly ValidatorSchema[], path: string): Finding[] {
+    const ofType = accepted.filter((read) => acceptsType(written, read));
+    const ofTag = ofType.filter((read) => hasSameTags(written, read));
+    const before = this.#visited;
+    let best: { found: Finding[]; breaks: number; visited: Set<string> } | undefined;
+    for (const read of ofTag.length > 0 ? ofTag : ofType) {
+      // The findings of a discarded alternative are never reported, so its pairs must not count as visited.
+      this.#visited = ofType.length > 1 ? new Set(before) : before;
+      const found = [
+        ...compareRules(written, read, path, this.#writer),
+        ...(written.type === "array" ? this.#items(written, read, path) : []),
+        ...(written.type === "object" ? this.#object(written, read, path) : []),
+      ];
+      const breaks = found.filter(isBreaking).length;
+      if (best === undefined || (breaks - best.breaks || found.length - best.found.length) < 0) {
+        best = { found, breaks, visited: this.#visited };
+      }
+      if (found.length === 0) break;
+    }
+    this.#visited = best?.visited ?? before;
+    if (best !== undefined) return best.found;
+    return [
+      breaking(path, `${this.#writer} may send ${describe([written])}, ${this.#reader} wants ${describe(accepted)}`),
+    ];
+  }
+
+  #items(written: ValidatorSchema, read: ValidatorSchema, path: string): Finding[] {
+    const fixed = Math.max(written.prefixItems?.length ?? 0, read.prefixItems?.length ?? 0);
+    const item = (schema: ValidatorSchema, i: number): Subschema => schema.prefixItems?.[i] ?? schema.items ?? true;
+    const length = Math.min(fixed + 1, Number(written["maxItems"] ?? Infinity));
+    return Array.from({ length }, (_, i) =>
+      this.#compare(item(written, i), item(read, i), `${path}[${i < fixed ? i : ""}]`),
+    ).flat();
+  }
+
+  #object(written: ValidatorSchema, read: ValidatorSchema, path: string): Finding[] {
+    const names = new Set([...fieldsOf(written).keys(), ...fieldsOf(read).keys(), ...(read.required ?? [])]);
+    const found = [...names].flatMap((name) => this.#field(written, read, name, path + fieldSegment(name)));
+    const [others, readOthers] = [written.additionalProperties, read.additionalProperties];
+    if (others === undefined && readOthers === false && this.#writer === "client") {
+      found.push(warning(path, "is now strict, so a request with undeclared fields fails"));
+    }
+    if (others === undefined || others === false) return found;
+    if (readOthers === undefined && this.#writer === "client") found.push(removedField(`${path}{}`, this.#writer));
+    return [
+      ...found,
+      ...this.#compare(others, readOthers ?? true, `${path}{}`),
+      ...this.#compare(written.propertyNames ?? { type: "string" }, read.propertyNames ?? true, `${path}{key}`),
+    ];
+  }
+
+  #field(written: ValidatorSchema, read: ValidatorSchema, name: string, path: string): Finding[] {
+    const [declared, wanted] = [fieldOf(written, name), fieldOf(read, name)];
+    const sent = declared ?? recordValuesOf(written);
+    const isOptional = written.required?.includes(name) !== true;
+    const isFilled = this.#filledPaths.has(path) || (wanted !== undefined && isCatch(wanted));
+    const isRequired = read.required?.includes(name) === true && !isFilled;
+    if (isOptional && isRequired) {
+      return [breaking(path, `${this.#writer} ${sent ? "may omit" : "does not have"} it, ${this.#reader} requires it`)];
+    }
+    if (sent === undefined) return this.#writer === "server" ? [removedField(path, this.#writer)] : [];
+    if (wanted !== undefined) return this.#compare(sent, isRequired ? wanted : orUndefined(wanted), path);
+    const { additionalProperties: others, propertyNames = true } = read;
+    if (others === false)
+      return [breaking(path, `${this.#writer} may send it, ${this.#reader}'s strict object rejects it`)];
+    if ("patternProperties" in read) return [breaking(path, `may not match the ${this.#reader}'s "patternProperties"`)];
+    return [
+      ...(this.#writer === "client" && recordValuesOf(read) === undefined ? [removedField(path, this.#writer)] : []),
+      ...this.#compare({ const: name }, propertyNames, path),
+      ...this.#compare(isOptional ? orUndefined(sent) : sent, others ?? true, path).filter(
+        ({ level }) => level !== "warning",
+      ),
+    ];
+  }
+}
+
+function fieldOf({ properties = {} }: ValidatorSchema, name: string): ValidatorSchema | undefined {
+  return Object.hasOwn(properties, name) ? properties[name] : undefined;
+}
+
+/** The type of a record's or a catchall's values. The extra fields of a loose object count as undeclared. */
+function recordValuesOf({ properties, additionalProperties: values }: ValidatorSchema): ValidatorSchema | undefined {
+  if (typeof values !== "object") return undefined;
+  return properties !== undefined && isAny(values) ? undefined : values;
+}
+
+function orUndefined(schema: ValidatorSchema): ValidatorSchema {
+  return { ...schema, "x-optional": true };
+}
+
+function defaultOf([first]: readonly ValidatorSchema[]): unknown {
+  return first?.["x-computed-default"] === true ? "(computed)" : first?.["default"];
+}
+
+function isAny(schema: ValidatorSchema): boolean {
+  return Object.keys(schema).every((keyword) => /^(?:\$defs|default|x-computed-default|x-opaque)$/.test(keyword));
+}
+
+function isCatch(schema: ValidatorSchema): boolean {
+  return schema["x-opaque"] === "a catch";
+}
+
+function acceptsType(written: ValidatorSchema, read: ValidatorSchema): boolean {
+  if ("const" in read) return isDeepStrictEqual(written["const"], read["const"]);
+  return written.type === read.type || (written.type === "integer" && read.type === "number");
+}
+
+/** Whether two objects agree on their constant fields, as two versions of a discriminated union's member do. */
+function hasSameTags(written: ValidatorSchema, read: ValidatorSchema): boolean {
+  return [...fieldsOf(read)].every(
+    ([name, { const: tag }]) => tag === undefined || (fieldOf(written, name)?.["const"] ?? tag) === tag,
+  );
+}
+
+function describe(cases: readonly ValidatorSchema[]): string {
+  const names = [
+    ...new Set(
+      cases.map((each) => ("const" in each ? JSON.stringify(each["const"]) : String(each.type ?? "any value"))),
+    ),
+  ];
+  return (names.length > 8 ? [...names.slice(0, 8), "…"] : names).join(" or ") || "nothing";
+}

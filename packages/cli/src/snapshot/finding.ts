@@ -1,0 +1,45 @@
+import { isDeepStrictEqual } from "node:util";
+
+/** A result of comparing two versions. Only the level `breaking` fails a check. */
+export interface Finding {
+  readonly level: "breaking" | "accepted" | "warning" | "note" | "not judged";
+  /** Such as `shop.Shop/find request.lines[].sku`. */
+  readonly path: string;
+  readonly text: string;
+}
+
+/** Clients write requests, and servers write replies and errors. */
+export type Writer = "client" | "server";
+
+export function breaking(path: string, text: string): Finding {
+  return { level: "breaking", path, text };
+}
+
+export function warning(path: string, text: string): Finding {
+  return { level: "warning", path, text };
+}
+
+export function notJudged(path: string, text: string): Finding {
+  return { level: "not judged", path, text };
+}
+
+export function isBreaking({ level }: Finding): boolean {
+  return level === "breaking";
+}
+
+export function readerOf(writer: Writer): Writer {
+  return writer === "client" ? "server" : "client";
+}
+
+/** Warns of a field that only the client has. No call fails, but if the field was renamed, its value is lost. */
+export function removedField(path: string, writer: Writer): Finding {
+  return warning(path, `was removed, so ${writer === "client" ? "the server ignores it" : "old clients never get it"}`);
+}
+
+/** Warns if the writer's and the reader's defaults differ. */
+export function changedDefault(path: string, writer: Writer, written: unknown, read: unknown): Finding[] {
+  if (isDeepStrictEqual(written, read)) return [];
+  const versions = writer === "client" ? [written, read] : [read, written];
+  const [old, now] = versions.map((value) => (value === undefined ? "none" : JSON.stringify(value)));
+  return [warning(path, `the default changed from ${old} to ${now}`)];
+}

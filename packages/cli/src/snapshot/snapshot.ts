@@ -1,0 +1,80 @@
+/** The format of snapshot files. They are stored data: every later release must read them from git history. */
+import type { FieldSchema, Schema } from "@pipit/codec";
+import type { Idempotency, MethodKind } from "@pipit/core";
+import type { ValidatorSchema } from "../validator-schema.ts";
+
+export const formatVersion = 1;
+
+/** A module's contracts. The keys of both tables are names such as `shop.Shop/find`. */
+export interface Snapshot {
+  readonly pipitSnapshot: typeof formatVersion;
+  /** How often a breaking change of each method was accepted. */
+  readonly accepted: Readonly<Record<string, number>>;
+  readonly methods: Readonly<Record<string, MethodSnapshot>>;
+}
+
+export interface MethodSnapshot {
+  readonly kind: MethodKind;
+  readonly idempotency: Idempotency;
+  readonly request: MessageSnapshot;
+  readonly reply: MessageSnapshot;
+  readonly errors: Readonly<Record<string, MessageSnapshot>>;
+}
+
+/** A `checked` codec has both members, and a message that is declared by its type alone has neither. */
+export interface MessageSnapshot {
+  readonly codec?: Schema;
+  readonly validator?: ValidatorSchema;
+}
+
+/** A struct's field in {@link MessageSnapshot.codec}. */
+export interface FieldSnapshot extends FieldSchema {
+  readonly default?: unknown;
+  readonly computedDefault?: true;
+}
+
+/** Parses a snapshot in any layout, with or without a byte order mark. @throws Error that starts with `name` */
+export function parseSnapshot(bytes: Uint8Array, name: string): Snapshot {
+  // Windows PowerShell writes UTF-16.
+  const text = new TextDecoder(bytes[0] === 0xff ? "utf-16le" : bytes[0] === 0xfe ? "utf-16be" : "utf-8").decode(bytes);
+  if (/^<{7}/m.test(text)) {
+    throw new Error(
+      `${name} has a merge conflict. Take either side, keep the "accepted" counts of both, and export again`,
+    );
+  }
+  let parsed: unknown;
+  try {
+    parsed = JSON.parse(text);
+  } catch (error) {
+    throw new Error(`${name} is not valid JSON: ${(error as Error).message}`, { cause: error });
+  }
+  const { pipitSnapshot, accepted, methods } = Object(parsed) as Record<string, unknown>;
+  if (typeof pipitSnapshot !== "number") throw new Error(`${name} is not a snapshot that "pipit export" wrote`);
+  if (pipitSnapshot !== formatVersion) {
+    throw new Error(
+      `${name} has format version ${pipitSnapshot}, but this release reads ${formatVersion}. Upgrade Pipit`,
+    );
+  }
+  if (!isTable(accepted, Number.isSafeInteger)) throw new Error(`${name} is damaged: "accepted" must hold integers`);
+  if (!isTable(methods, isMethod)) throw new Error(`${name} is damaged: "methods" is missing or incomplete`);
+  return parsed as Snapshot;
+}
+
+function isMethod(value: unknown): boolean {
+  const { kind, idempotency, request, reply, errors } = Object(value) as Record<string, unknown>;
+  const hasMessages = isObject(request) && isObject(reply) && isTable(errors, isObject);
+  return typeof kind === "string" && typeof idempotency === "string" && hasMessages;
+}
+
+function isTable(value: unknown, isEntry: (entry: unknown) => boolean): boolean {
+  return isObject(value) && Object.values(value).every(isEntry);
+}
+
+function isObject(value: unknown): value is object {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
+}
+
+/** Builds a table whose order depends neither on the order of declarations nor on the locale. */
+export function sortedTable<T>(entries: Iterable<readonly [string, T]>): Record<string, T> {
+  return Object.fromEntries([...entries].sort(([a], [b]) => (a < b ? -1 : 1)));
+}

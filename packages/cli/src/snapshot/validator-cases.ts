@@ -1,0 +1,107 @@
+/** Reads the JSON Schemas of validators, whose libraries and releases spell the same type in different ways. */
+import { fieldSegment } from "@pipit/codec/internal";
+import type { ValidatorSchema } from "../validator-schema.ts";
+import { type Finding, notJudged } from "./finding.ts";
+
+/** Splits a schema into alternatives that have at most one `type` and one `const`, and no reference or union. */
+export function casesOf(
+  schema: ValidatorSchema | boolean,
+  root: ValidatorSchema,
+  refs: readonly string[] = [],
+): ValidatorSchema[] {
+  if (typeof schema === "boolean") return schema ? [{}] : [];
+  /** Replaces a keyword with each of the alternatives that it stands for. */
+  const expand = (keyword: string, members: readonly ValidatorSchema[], followed = refs): ValidatorSchema[] => {
+    const { [keyword]: _, ...rest } = schema;
+    return members.flatMap((member) => casesOf({ ...member, ...rest }, root, followed));
+  };
+  const { $ref, type } = schema;
+  if (schema["x-optional"] === true) return [...expand("x-optional", [{}]), { type: "undefined" }];
+  if ($ref !== undefined) return refs.includes($ref) ? [] : expand("$ref", [targetOf($ref, root)], [...refs, $ref]);
+  if (schema.anyOf !== undefined) return expand("anyOf", schema.anyOf);
+  if (schema.oneOf !== undefined) return expand("oneOf", schema.oneOf);
+  if (schema.enum !== undefined)
+    return expand(
+      "enum",
+      schema.enum.map((value) => ({ const: value })),
+    );
+  if ("const" in schema) return [literal(schema)];
+  if (Array.isArray(type))
+    return expand(
+      "type",
+      type.map((name) => ({ type: name })),
+    );
+  if (JSON.stringify(schema["not"]) === "{}") return [];
+  const merged = schema.allOf && mergeObjects(schema.allOf.map((member) => casesOf(member, root, refs)));
+  return merged === undefined ? [schema] : expand("allOf", merged);
+}
+
+/** Gives a constant its exact type and bounds. */
+function literal(schema: ValidatorSchema): ValidatorSchema {
+  const { const: value, ...rest } = schema;
+  if (value === null) return { ...rest, type: "null" };
+  if (typeof value === "string") return { ...schema, type: "string", minLength: value.length, maxLength: value.length };
+  if (typeof value !== "number") return { ...schema, type: typeof value };
+  return { ...schema, type: Number.isInteger(value) ? "integer" : "number", minimum: value, maximum: value };
+}
+
+/** The alternatives of an intersection, given those of its members. Undefined unless all are plain objects. */
+function mergeObjects(members: readonly ValidatorSchema[][]): ValidatorSchema[] | undefined {
+  const isPlain = (schema: ValidatorSchema): boolean =>
+    schema.type === "object" && Object.keys(schema).every((key) => /^(?:type|properties|required|x-opaque)$/.test(key));
+  if (!members.flat().every(isPlain)) return undefined;
+  return members.reduce((merged, cases) => merged.flatMap((a) => cases.map((b) => mergePair(a, b))), [{}]);
+}
+
+function mergePair(a: ValidatorSchema, b: ValidatorSchema): ValidatorSchema {
+  const fields = fieldsOf(a);
+  for (const [name, field] of fieldsOf(b)) {
+    const other = fields.get(name) ?? field;
+    fields.set(name, JSON.stringify(other) === JSON.stringify(field) ? field : { allOf: [other, field] });
+  }
+  return {
+    type: "object",
+    properties: Object.fromEntries(fields),
+    required: [a, b].flatMap(({ required = [] }) => required),
+  };
+}
+
+export function fieldsOf({ properties = {} }: ValidatorSchema): Map<string, ValidatorSchema> {
+  return new Map(Object.entries(properties));
+}
+
+function targetOf(ref: string, root: ValidatorSchema): ValidatorSchema {
+  if (ref === "#") return root;
+  const name = ref.replace("#/$defs/", "").replaceAll("~1", "/").replaceAll("~0", "~");
+  return root.$defs?.[name] ?? { "x-opaque": `the reference ${ref}` };
+}
+
+/** The direct children of a schema, each with its segment of a path. */
+export function subschemasOf(schema: ValidatorSchema): (readonly [segment: string, child: ValidatorSchema])[] {
+  const { anyOf = [], oneOf = [], allOf = [], prefixItems = [], patternProperties = {} } = schema;
+  const children: (readonly [string, unknown])[] = [
+    ...[...anyOf, ...oneOf, ...allOf].map((member) => ["", member] as const),
+    ...[...fieldsOf(schema)].map(([name, field]) => [fieldSegment(name), field] as const),
+    ...prefixItems.map((item, i) => [`[${i}]`, item] as const),
+    ...Object.values(patternProperties as object).map((value) => ["{}", value] as const),
+    ["[]", schema.items],
+    ["{}", schema.additionalProperties],
+    ["{key}", schema.propertyNames],
+  ];
+  return children.filter((child): child is [string, ValidatorSchema] => typeof child[1] === "object");
+}
+
+/** Lists the rules that a schema does not show. They may have changed even if the schema has not. */
+export function opaqueRules(root: ValidatorSchema, rootPath: string): Finding[] {
+  const visited = new Set<ValidatorSchema>();
+  const visit = (schema: ValidatorSchema, path: string): Finding[] => {
+    if (visited.has(schema)) return [];
+    visited.add(schema);
+    return [
+      ...(schema["x-opaque"] === undefined ? [] : [notJudged(path, schema["x-opaque"])]),
+      ...(schema.$ref === undefined ? [] : visit(targetOf(schema.$ref, root), path)),
+      ...subschemasOf(schema).flatMap(([segment, child]) => visit(child, path + segment)),
+    ];
+  };
+  return visit(root, rootPath);
+}

@@ -1,0 +1,135 @@
+import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import { test } from "node:test";
+import type { MessageSource, Method } from "@pipit/core";
+import * as p from "pipit";
+import * as v from "valibot";
+import * as z from "zod";
+import { findingsOf, snapshotOf } from "./findings-of.ts";
+
+const request = (type: MessageSource): Method => p.unary(type, p.string);
+const reply = (type: MessageSource): Method => p.unary(p.string, type);
+const method = (options: p.MethodOptions<{}>): Method => p.unary(p.string, p.string, options);
+const text = z.string();
+const member = (tag: string, a: z.ZodType) => z.object({ tag: z.literal(tag), a });
+const limited = (max: number) => p.checked(p.struct({ a: p.string }), z.object({ a: text.max(max) }));
+
+function tree(a: z.ZodType): z.ZodType {
+  const node: z.ZodType = z.object({ a, children: z.array(z.lazy(() => node)) });
+  return z.object({ root: node });
+}
+
+/** Declares a test of the levels and paths of a change's findings. */
+function judges(change: string, old: Method, now: Method, ...expected: string[]): void {
+  test(change, () => {
+    const found = findingsOf(old, now).map(({ level, path }) => level + path.slice("S/m".length));
+    assert.deepEqual([...new Set(found)], expected);
+  });
+}
+
+function judgesRequest(change: string, old: MessageSource, now: MessageSource, ...expected: string[]): void {
+  judges(change, request(old), request(now), ...expected);
+}
+
+judges("another kind", method({}), p.serverStream(p.string, p.string), "breaking");
+judges("safe to none", method({ idempotency: "safe" }), method({}), "breaking");
+judges("safe to once", method({ idempotency: "safe" }), method({ idempotency: "once" }), "breaking");
+judges("once to none", method({ idempotency: "once" }), method({}), "breaking");
+judges("none to safe", method({}), method({ idempotency: "safe" }), "note");
+judges("an error's data", method({ errors: { E: p.u8 } }), method({ errors: { E: p.u16 } }), "breaking error E");
+judges(
+  "a renamed error",
+  method({ errors: { E: text } }),
+  method({ errors: { F: text } }),
+  "warning error E",
+  "note error F",
+);
+judges("types alone", p.unary(), p.unary(), "not judged request", "not judged reply");
+judges("a one-way method has no reply", p.oneway(text), p.oneway(text));
+judges("a new enum value in a reply", reply(z.enum(["a"])), reply(z.enum(["a", "b"])), "breaking reply");
+judges(
+  "a new enum value with a catch",
+  reply(z.enum(["a"]).catch("a")),
+  reply(z.enum(["a", "b"]).catch("a")),
+  "not judged reply",
+);
+judges(
+  "a new name in an open enumeration",
+  reply(p.openEnumeration({ a: 0 })),
+  reply(p.openEnumeration({ a: 0, b: 1 })),
+  "breaking reply",
+);
+judges(
+  "a removed optional reply field",
+  reply(z.object({ a: text.optional() })),
+  reply(z.object({})),
+  "warning reply.a",
+);
+judges(
+  "a new field in a strict reply",
+  reply(z.strictObject({})),
+  reply(z.strictObject({ a: text.optional() })),
+  "breaking reply.a",
+);
+
+judgesRequest("codec to validator", p.string, text, "breaking request");
+judgesRequest("a new required field", p.struct({}), p.struct({ value: p.u8 }), "breaking request.value");
+judgesRequest(
+  "a field named like a member of Object",
+  z.object({}),
+  z.object({ constructor: text }),
+  "breaking request.constructor",
+);
+judgesRequest(
+  "a field named like an annotation",
+  z.object({ title: text }),
+  z.object({ title: z.int() }),
+  "breaking request.title",
+);
+judgesRequest(
+  "a renamed optional field",
+  p.struct({ a: p.optional(p.u8) }),
+  p.struct({ b: p.optional(p.u8) }),
+  "warning request.a",
+);
+judgesRequest("an alias", p.struct({ a: p.u8 }), p.struct({ b: p.u8 }, { aliases: { b: ["a"] } }), "note request.a");
+judgesRequest(
+  "a codec's default",
+  p.struct({ a: p.optional(p.u64, { default: 1n }) }),
+  p.struct({ a: p.optional(p.u64, { default: 2n }) }),
+  "warning request.a",
+);
+judgesRequest("a validator's default", text.default("a"), text.default("b"), "warning request");
+judgesRequest("a description", text, text.describe("Text"));
+judgesRequest("an unknown keyword", text, text.meta({ rule: 1 }), "breaking request");
+judgesRequest("a date to its text", z.date(), z.iso.datetime(), "breaking request");
+judgesRequest("a format's options", z.iso.datetime({ offset: true }), z.iso.datetime(), "breaking request");
+judgesRequest("a pattern's flags", text.regex(/a/i), text.regex(/a/), "breaking request");
+judgesRequest("a bigint's bound", z.bigint().max(2n ** 60n), z.bigint().lt(2n ** 60n), "breaking request");
+judgesRequest("the same bound in other words", z.int().positive(), z.int().min(1));
+judgesRequest("a refinement", z.array(text), z.array(text.refine(Boolean)), "not judged request[]");
+judgesRequest("a bound beside a transform", text.trim(), text.trim().max(1), "not judged request", "breaking request");
+judgesRequest("a validator without JSON Schema", v.string(), v.number(), "not judged request");
+judgesRequest("a recursive type", tree(text), tree(text.min(1)), "breaking request.root.a");
+judgesRequest("a type that gets a name", z.array(text), z.array(text.meta({ id: "shop/Text" })));
+judgesRequest("a checked codec", limited(2), limited(1), "not judged request", "breaking request.a");
+judgesRequest(
+  "a default in a checked codec",
+  p.checked(p.struct({}), z.object({})),
+  p.checked(p.struct({ a: p.optional(p.string, { default: "" }) }), z.object({ a: text })),
+  "not judged request",
+);
+judgesRequest(
+  "a member of a discriminated union",
+  z.discriminatedUnion("tag", [member("x", text), member("y", text)]),
+  z.discriminatedUnion("tag", [member("x", text), member("y", z.int())]),
+  "breaking request.a",
+);
+
+test("computed defaults stay out of the snapshot", () => {
+  const computed = [Date.now, randomUUID, () => new Date().getFullYear(), () => Math.random() < 0.5];
+  for (const create of computed) {
+    const { validator } = snapshotOf(request(z.any().default(create))).methods["S/m"]?.request ?? {};
+    assert.deepEqual(validator, { "x-optional": true, "x-computed-default": true });
+  }
+});
