@@ -40,7 +40,7 @@ import { DrainSignals } from "./call/drain-signal.ts";
 import { asPassedOn, mapHandlerError } from "./call/handler-error.ts";
 import { ErrorLog } from "./error-log.ts";
 import { adminName, Health, userServices } from "./built-in.ts";
-import { builtInEntry, type HandlerTable } from "./call/handler-table.ts";
+import { builtInEntry, type HandlerEntry, type HandlerTable } from "./call/handler-table.ts";
 import { LoopDelayMeter } from "./admission/loop-delay-meter.ts";
 import type { ResolvedServerOptions, ServerOptions } from "./options.ts";
 import { callerScope } from "./once/caller-scope.ts";
@@ -151,7 +151,9 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
       maxStreams: resolved.limits.maxStreams,
       onReady: (call) => call.scope.runInAsyncScope(this.#start, this, call),
       onExpired: (call) => this.#skip(call),
-      onShed: (call, retryAfterMs) => this.#shed(call, "the event loop is saturated", retryAfterMs),
+      onShed: (call, retryAfterMs) =>
+        this.#shed(call, "the event loop is saturated (overloadProtection)", retryAfterMs),
+      onMissedTarget: (call) => this.#shedForTarget(call),
     });
   }
 
@@ -218,7 +220,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
     this.counts.started++;
     const entry = this.table.entryOf(incoming.method) ?? builtInEntry(incoming);
     if (entry === undefined) return failUnknown(incoming);
-    const arrivedAtMs = this.#scheduler?.sample() ?? (callEnd.hasSubscribers ? this.clock.now() : undefined);
+    const arrivedAtMs = this.#scheduler?.sample() ?? (isAlwaysTimed(entry) ? this.clock.now() : undefined);
     const scope = environment?.scope ?? this.#newScope();
     const call = new ServerCall(this, incoming, entry, scope, environment, arrivedAtMs);
     const observer = this.#observers.current;
@@ -245,8 +247,12 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
   }
 
   #start(call: ServerCall): void {
+    if (call.entry.latencyLimiter?.admits(this.clock.now(), call.criticality) === false) {
+      return this.#shedForTarget(call);
+    }
     const pushbackMs = this.#limiters?.pushbackMs(call);
-    if (pushbackMs !== undefined) this.#shed(call, "calls of this method are timing out", pushbackMs);
+    if (pushbackMs !== undefined)
+      this.#shed(call, "calls of this method are timing out (overloadProtection)", pushbackMs);
     else if (this.#admission.tryRun(call.incoming.source)) this.#admit(call);
     else this.#queue(call);
   }
@@ -256,6 +262,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
     reportEnd(call);
     if (call.failedWith !== undefined) this.counts.failed++;
     this.#limiters?.ended(call);
+    if (call.arrivedAtMs !== undefined) call.entry.latencyLimiter?.ended(this.clock.now(), call.arrivedAtMs);
   }
 
   freeSlot(call: ServerCall): void {
@@ -320,6 +327,7 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
 
   #admit(call: ServerCall): void {
     this.#limiters?.started(call);
+    call.entry.latencyLimiter?.started();
     if (this.#access.appliesTo(call)) this.#access.check(call);
     else runCall(call, this);
   }
@@ -355,8 +363,13 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
     );
   }
 
+  #shedForTarget(call: ServerCall): void {
+    const retryAfterMs = call.entry.latencyLimiter?.targetMs ?? 0;
+    this.#shed(call, "calls of this service take too long (targetLatencyMs)", retryAfterMs);
+  }
+
   #shed(call: ServerCall, why: string, retryAfterMs: number): void {
-    const message = `The server is overloaded: ${why} (overloadProtection)`;
+    const message = `The server is overloaded: ${why}`;
     const options = { retryAfterMs: Math.ceil(retryAfterMs) };
     this.#reject(
       call,
@@ -389,6 +402,11 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
     this.#refusals.set(why, { error, untilMs: nowMs + refusalLifeMs });
     return error;
   }
+}
+
+/** Whether every call of a method needs its arrival time. Otherwise only a sample of the calls reads the clock. */
+function isAlwaysTimed(entry: HandlerEntry): boolean {
+  return entry.latencyLimiter !== undefined || callEnd.hasSubscribers;
 }
 
 /** Whether the call is a health check or an admin call, which must not wait behind other calls. */

@@ -36,7 +36,7 @@ interface Caller {
 export async function startLoadTest(
   transport: MakeTransport,
   createHandler: (machine: Machine) => Handler,
-  options: ServerOptions = {},
+  { targetLatencyMs, ...options }: ServerOptions & { readonly targetLatencyMs?: number } = {},
 ) {
   const clock = virtualClock();
   const generator = seededRandom(5);
@@ -65,7 +65,11 @@ export async function startLoadTest(
   const repliedMs = new Map<number, number>();
   const reply = (id: number): number => (repliedMs.set(id, now()), id);
   const server = createServer({ clock: serverClock, random: seededRandom(1), onError: () => undefined, ...options });
-  server.handle(Work, { run: (id, context) => handler(context, id)?.then(() => reply(id)) ?? reply(id) });
+  server.handle(
+    Work,
+    { run: (id, context) => handler(context, id)?.then(() => reply(id)) ?? reply(id) },
+    { targetLatencyMs },
+  );
   const { port } = await clock.runUntil(server.listen({ transport: transport(host) }));
   const client = createClient({
     target: `server:${port}`,

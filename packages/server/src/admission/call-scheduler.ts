@@ -40,11 +40,13 @@ export interface CallSchedulerOptions {
   readonly onExpired: (call: ServerCall) => void;
   /** Rejects a call that is unlikely to meet its deadline. */
   readonly onShed: (call: ServerCall, retryAfterMs: number) => void;
+  /** Rejects a call that has waited as long as its service's `targetLatencyMs` allows. */
+  readonly onMissedTarget: (call: ServerCall) => void;
 }
 
 class DeferredCall extends QueuedCall {
   readonly sinceMs: number = this.call.core.clock.now();
-  readonly timeoutMs: number = this.deadlineMs - this.sinceMs;
+  readonly timeoutMs: number = this.answerByMs - this.sinceMs;
   readonly bytes: number = this.call.incoming.requestBytes.length;
 }
 
@@ -99,7 +101,9 @@ export class CallScheduler {
 
   /** Queues a call to start in a later event loop iteration, because the current iteration has run too long. */
   defer(call: ServerCall): void {
-    const deferred: DeferredCall = new DeferredCall(call, Number.POSITIVE_INFINITY, () => this.#onGone(deferred));
+    const maxWaitMs =
+      call.entry.latencyLimiter?.maxWaitMs(this.#options.clock.now(), call.criticality) ?? Number.POSITIVE_INFINITY;
+    const deferred: DeferredCall = new DeferredCall(call, maxWaitMs, () => this.#onGone(deferred));
     this.#laneOf(deferred).add(deferred);
     this.#size++;
     this.#bytes += deferred.bytes;
@@ -174,7 +178,7 @@ export class CallScheduler {
       this.#options.onReady(call);
       return true;
     }
-    if (nowMs >= next.deadlineMs) this.#expire(next, nowMs);
+    if (nowMs >= next.deadlineMs) this.#endWait(next, nowMs);
     else {
       this.#shedUntilMs = nowMs + this.#expiredTimeoutMs;
       this.#options.onShed(call, next.timeoutMs / 4);
@@ -191,7 +195,15 @@ export class CallScheduler {
   #onGone(deferred: DeferredCall): void {
     this.#laneOf(deferred).delete(deferred);
     this.#forget(deferred);
-    this.#expire(deferred, this.#options.clock.now());
+    this.#endWait(deferred, this.#options.clock.now());
+  }
+
+  /** Ends a call that was cancelled, or has waited until its deadline or its service's latency target. */
+  #endWait(deferred: DeferredCall, nowMs: number): void {
+    const { call, deadlineMs, answerByMs } = deferred;
+    if (!call.open || deadlineMs === answerByMs) return this.#expire(deferred, nowMs);
+    call.entry.latencyLimiter?.waitedTooLong(nowMs, call.criticality);
+    this.#options.onMissedTarget(call);
   }
 
   #expire({ call, sinceMs, timeoutMs }: DeferredCall, nowMs: number): void {

@@ -1,9 +1,8 @@
 import type { Method } from "@pipit/core";
 import type { ServerCall } from "../call/server-call.ts";
 import { CollapseDetector } from "./collapse-detector.ts";
+import { reopenShare, shareByCriticality } from "./shares.ts";
 
-/** The fraction of a method's concurrency limit that calls may fill, by criticality: sheddable, default, critical. */
-const shareByCriticality = [0.75, 1, 1.25] as const;
 /** A method's adaptive concurrency limit is removed once it has not been exceeded for this many call timeouts. */
 const calmTimeouts = 1.5;
 /** Rejecting a call with this fraction of the timeout left shows overload. Below 1, since gRPC rounds timeouts. */
@@ -13,11 +12,6 @@ const lateFactor = 1.1;
 /** Overload detection ignores handlers faster than this fraction of the timeout, such as cache hits: none queued. */
 const instantShare = 0.02;
 
-/**
- * Once the limit is reached, calls are rejected until only this fraction of it is in use. A limit that admitted one call
- * for each that ends would serve a part of every fan-out, and so waste its work on requests that fail anyway.
- */
-const reopenShare = 2 / 3;
 /**
  * Until an overload proves to last, calls may queue for this fraction of their timeout. The backlog of an outage drains
  * by itself, and a shorter queue would reject calls that can be served.

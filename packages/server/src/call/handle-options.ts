@@ -12,11 +12,16 @@ export interface HandleOptions<Name extends string = string> {
    * codecs. Default false: a generated message rejects them.
    */
   readonly ignoreExtraFields?: boolean | undefined;
+  /**
+   * Once most unary calls of the service take longer than this many milliseconds, the server rejects enough calls to
+   * answer the others in about that time. If the work itself takes longer, it rejects most calls. Default: no target.
+   */
+  readonly targetLatencyMs?: number | undefined;
 }
 
 /** Validates the options of `server.handle`. @throws TypeError for an unknown option or method */
 export function checkHandleOptions(contract: Service, options: HandleOptions): void {
-  checkOptions("server.handle", options, { compress: 1, methods: 1, ignoreExtraFields: 1 });
+  checkOptions("server.handle", options, { compress: 1, methods: 1, ignoreExtraFields: 1, targetLatencyMs: 1 });
   const { methods = {} } = options;
   assertMethodNames(contract, methods);
   for (const ofMethod of Object.values(methods)) checkOptions("server.handle", ofMethod ?? {}, { compress: 1 });

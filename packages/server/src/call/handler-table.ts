@@ -1,6 +1,14 @@
 import { declaredFields } from "@pipit/codec/internal";
 import type { Context, IncomingCall, Method, Service } from "@pipit/core";
-import { assertContract, describeValue, emitWarning, methodPath, withPolicy } from "@pipit/core/internal";
+import {
+  assertContract,
+  checkedPositive,
+  describeValue,
+  emitWarning,
+  methodPath,
+  withPolicy,
+} from "@pipit/core/internal";
+import { LatencyLimiter } from "../admission/latency-limiter.ts";
 import { type MethodValidators, validatorsOf } from "../validation/method-validators.ts";
 import { isPlainObject } from "../validation/same-value.ts";
 import { checkHandleOptions, type HandleOptions } from "./handle-options.ts";
@@ -18,6 +26,8 @@ export interface HandlerEntry {
   readonly trim?: ((message: unknown, error?: string) => unknown) | undefined;
   /** Whether the method is unary and stores no replies (`idempotency: "once"`), so its calls take the fast path. */
   readonly isPlain: boolean;
+  /** Shared by the unary methods of a service that has a `targetLatencyMs`. */
+  readonly latencyLimiter?: LatencyLimiter | undefined;
   /** Set if the protocol itself provides the method, such as gRPC's health check. */
   readonly builtIn?: IncomingCall["builtIn"];
 }
@@ -38,6 +48,7 @@ export class HandlerTable {
    *
    * @throws TypeError if an argument has the wrong type, the service was already added, a handler is not a function, or
    *   a plain object has a member that is not in the contract
+   * @throws RangeError if `targetLatencyMs` is not positive
    */
   add(contract: Service, implementation: object, options: HandleOptions = {}): void {
     assertContract(contract);
@@ -51,6 +62,7 @@ export class HandlerTable {
     }
     if (isPlainObject(implementation)) assertNoExtra(contract, implementation);
     else warnOfMisspeltHandlers(contract, implementation);
+    const limiter = latencyLimiterOf(options);
     const served = new Map<string, Method>();
     const entries = new Map<Method, HandlerEntry>();
     for (const [name, method] of Object.entries(contract.methods)) {
@@ -65,7 +77,15 @@ export class HandlerTable {
       const isPlain = method.kind === "unary" && method.idempotency !== "once";
       const validators = validatorsOf(method);
       const trim = options.ignoreExtraFields === true ? trimmerOf(method) : undefined;
-      const entry = { method, handler: handler.bind(implementation) as AnyHandler, validators, trim, isPlain };
+      const latencyLimiter = method.kind === "unary" ? limiter : undefined;
+      const entry = {
+        method,
+        handler: handler.bind(implementation) as AnyHandler,
+        validators,
+        trim,
+        isPlain,
+        latencyLimiter,
+      };
       const compress = options.methods?.[name]?.compress ?? options.compress;
       const forTransports = withPolicy(validators?.unvalidated ?? method, { compress });
       served.set(name, forTransports);
@@ -90,6 +110,11 @@ export class HandlerTable {
   get contracts(): readonly Service[] {
     return [...this.#services.values()].map(({ contract }) => contract);
   }
+}
+
+function latencyLimiterOf({ targetLatencyMs }: HandleOptions): LatencyLimiter | undefined {
+  if (targetLatencyMs === undefined) return undefined;
+  return new LatencyLimiter(checkedPositive("targetLatencyMs", targetLatencyMs));
 }
 
 function assertNoExtra(contract: Service, implementation: object): void {
