@@ -42,7 +42,7 @@ export async function requireReflection<T>(reply: Promise<T>, otherAdvice = ""):
   }
 }
 
-/** Loads a module's contracts and codec names. @throws UsageError if it fails to load, or exports no contract */
+/** Loads a module's contracts and schema names. @throws UsageError if it fails to load, or exports no contract */
 export async function moduleOfFile(path: string): Promise<ContractModule> {
   let exported: object;
   try {
@@ -55,8 +55,8 @@ export async function moduleOfFile(path: string): Promise<ContractModule> {
   const names = new Map<unknown, string>();
   for (const [name, value] of Object.entries(exported)) {
     const def = (value as { readonly "~def"?: unknown } | undefined)?.["~def"];
-    if (def === undefined || name === "default") continue;
-    for (const key of [value, def]) if (!names.has(key)) names.set(key, name);
+    if ((def === undefined && !("~standard" in Object(value))) || name === "default") continue;
+    for (const key of [value, def ?? value]) if (!names.has(key)) names.set(key, name);
   }
   return { contracts, names };
 }

@@ -63,6 +63,13 @@ export async function checkFile(
     else found.push(...format.breaks(module, path, readIfThere, readOld));
   }
   for (const line of found) await terminal.print(line);
-  if (found.length === 0) await terminal.print(`${basename(contract)} matches ${path}`);
+  const unverified = format.unverified(module, path, readIfThere);
+  for (const line of unverified) await terminal.print(`Not verified: ${line}`);
+  const reservation = unverified.length === 0 ? "" : ", as far as it was verified";
+  if (found.length === 0) await terminal.print(`${basename(contract)} matches ${path}${reservation}`);
+  await terminal.print(
+    `Judged only ${format.name} clients that use ${path}, and no validation rules. ` +
+      "For Pipit's native and HTTP clients, export and check a .json snapshot",
+  );
   return found.length === 0;
 }

@@ -1,13 +1,15 @@
 /** The IDL-independent part of `pipit export`: it edits a file in place, and never changes a field number. */
-import type { Service } from "@pipit/core";
+import type { Method, Service } from "@pipit/core";
 import { isConflict, type MatchResult, nameKey } from "@pipit/idl/internal";
+import type { ProtoSpan } from "@pipit/protobuf";
 import { normalizeLineEnds, TextEdits } from "../text/text-edits.ts";
 import type { ContractPackage } from "./packages.ts";
+import type { Comparison } from "./without-codec.ts";
 
 /** The exports of a user's contract module. */
 export interface ContractModule {
   readonly contracts: readonly Service[];
-  /** The export name of each codec, keyed both by the codec and by its declaration. */
+  /** The export name of each codec and validator. A codec's declaration is a key too. */
   readonly names: ReadonlyMap<unknown, string>;
 }
 
@@ -39,6 +41,8 @@ export interface Exporter<Idl> {
   /** Updates the IDL file's text to declare the contracts and their types, and returns the new text. */
   readonly write: (draft: Draft, idl: Idl) => string;
   readonly match: (contract: Service, idl: Idl) => MatchResult<unknown>;
+  /** Compares the messages without a codec, which `match` skips. */
+  readonly compare: (contract: Service, idl: Idl) => Comparison;
 }
 
 /**
@@ -49,7 +53,7 @@ export interface Exporter<Idl> {
  * @throws SyntaxError if the file is invalid, or Error if one file cannot declare the contracts
  */
 export function exportContracts<Idl>(
-  { contractsIn, emptyFile, write, match }: Exporter<Idl>,
+  { contractsIn, emptyFile, write, match, compare }: Exporter<Idl>,
   { contracts: all, names }: ContractModule,
   old: string | undefined,
   parse: (text: string) => Idl,
@@ -62,7 +66,11 @@ export function exportContracts<Idl>(
   if (problems.length === 0) {
     const idl = parse(written);
     const hint = ". A field number cannot change its type: rename the field";
-    for (const result of contracts.map((contract) => match(contract, idl))) {
+    for (const contract of contracts) {
+      const { contradictions, unverified } = compare(contract, idl);
+      problems.push(...contradictions);
+      notes.push(...unverified.map((line) => `Not verified: ${line}`));
+      const result = match(contract, idl);
       problems.push(...result.mismatches.map((mismatch) => mismatch + (isConflict(result, mismatch) ? hint : "")));
     }
   }
@@ -78,9 +86,22 @@ export function finish({ text, edits }: Draft, added: string): string {
 
 /** Formats a declaration with `lines` between braces, and `doc` as a comment above it. */
 export function block(header: string, lines: readonly string[], doc?: string): string {
-  const comment = doc?.split("\n").map((line) => `// ${line}`.trimEnd()) ?? [];
   const body = lines.length === 0 ? "{}" : `{\n${lines.map((line) => `  ${line}\n`).join("")}}`;
-  return [...comment, `${header} ${body}`].join("\n");
+  return [...commentLines(doc), `${header} ${body}`].join("\n");
+}
+
+/** Formats text as line comments. No character of it can end the comment. */
+export function commentLines(doc: string | undefined): string[] {
+  const lines = doc?.split(/\r\n|[\n\r\u2028\u2029]/) ?? [];
+  return lines.map((line) => `// ${line.replaceAll(/(?!\t)\p{Cc}/gu, " ").replaceAll("*/", "* /")}`.trimEnd());
+}
+
+/** Makes a method's `doc` the comment of its existing declaration. Keeps the list of errors, and linter directives. */
+export function updateMethodDoc({ edits }: Draft, { doc }: Method, span: ProtoSpan): void {
+  if (doc === undefined) return;
+  const lines = commentLines(doc);
+  const kept = edits.commentsAbove(span).filter((line) => /^\/\/ ?(?:Errors: |buf:|protolint:)/.test(line));
+  edits.setCommentsAbove(span, [...lines, ...kept.filter((line) => !lines.includes(line))]);
 }
 
 /** Whether a type or field that the contracts need is not yet declared in the IDL file. */

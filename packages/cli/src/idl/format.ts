@@ -5,12 +5,15 @@ import { type ContractModule, exportContracts, type ExportedFile, type Exporter 
 
 /** The file operations of `pipit import`, `export` and `check` for one IDL. */
 export interface IdlFormat {
+  readonly name: "Protobuf" | "Thrift";
   /** Returns the TypeScript source of a module with the file's services as contracts. */
   importFile(path: string, read: ReadFile, options: ImportOptions): string;
   /** Computes the content of an IDL file that declares the module's contracts. The file need not exist yet. */
   exportFile(module: ContractModule, path: string, read: ReadFile): ExportedFile;
   /** Lists the mismatches between the contracts and the file. */
   mismatches(module: ContractModule, path: string, read: ReadFile): readonly string[];
+  /** Lists the parts of the contracts that `mismatches` cannot judge. */
+  unverified(module: ContractModule, path: string, read: ReadFile): readonly string[];
   /** Lists the breaking changes since the version of the file that `readOld` reads. */
   breaks(module: ContractModule, path: string, read: ReadFile, readOld: ReadFile): readonly string[];
   /** Returns operations that search the folders of `-I` for imported files. */
@@ -19,6 +22,7 @@ export interface IdlFormat {
 
 /** The parts of an {@link IdlFormat} that differ between IDLs. `Idl` is a parsed file with its imports. */
 export interface IdlLanguage<Idl> extends Exporter<Idl> {
+  readonly name: IdlFormat["name"];
   readonly parse: (path: string, read: ReadFile, includePaths?: readonly string[]) => Idl;
   readonly importIdl: (idl: Idl, fileName: string, options: ImportOptions) => string;
   readonly breaks: (old: Idl, now: Idl, contracts: readonly Service[]) => readonly string[];
@@ -26,8 +30,9 @@ export interface IdlLanguage<Idl> extends Exporter<Idl> {
 
 /** Builds the file operations for an IDL. */
 export function createFormat<Idl>(language: IdlLanguage<Idl>): IdlFormat {
-  const { parse, importIdl, contractsIn, match, breaks } = language;
+  const { parse, importIdl, contractsIn, match, compare, breaks } = language;
   return {
+    name: language.name,
     withIncludes: (folders) => createFormat({ ...language, parse: (path, read) => parse(path, read, folders) }),
     importFile: (path, read, options) => importIdl(parse(path, read), path.replace(/^.*[\\/]/, ""), options),
     exportFile(module, path, read) {
@@ -38,7 +43,14 @@ export function createFormat<Idl>(language: IdlLanguage<Idl>): IdlFormat {
     },
     mismatches(module, path, read) {
       const idl = parse(path, read);
-      return contractsIn(idl, module.contracts).contracts.flatMap((contract) => match(contract, idl).mismatches);
+      return contractsIn(idl, module.contracts).contracts.flatMap((contract) => [
+        ...match(contract, idl).mismatches,
+        ...compare(contract, idl).contradictions,
+      ]);
+    },
+    unverified(module, path, read) {
+      const idl = parse(path, read);
+      return contractsIn(idl, module.contracts).contracts.flatMap((contract) => compare(contract, idl).unverified);
     },
     breaks(module, path, read, readOld) {
       const [old, now] = [parse(path, readOld), parse(path, read)];

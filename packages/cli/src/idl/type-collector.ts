@@ -1,5 +1,5 @@
 import type { FieldSchema, Schema } from "@pipit/codec";
-import { type TypeGraph, typeGraphOf } from "@pipit/codec/internal";
+import { typeGraphOf } from "@pipit/codec/internal";
 import { fieldsOf, findValues, isKind, lastPart } from "@pipit/idl/internal";
 import { type Numbered, pascalCase } from "./names.ts";
 
@@ -32,7 +32,8 @@ export class TypeCollector<Struct extends { readonly kind: string; readonly name
   readonly #names = new Map<string, Map<unknown, string>>();
   /** The IDL type names that each schema was already exported as, so that recursive types are visited only once. */
   readonly #visited = new Map<Schema, Set<string>>();
-  #graph: TypeGraph | undefined;
+  /** What identifies each part of the current message: a codec's declaration, or the name of a validator. */
+  #declarations: ReadonlyMap<Schema, unknown> | undefined;
 
   /**
    * Creates a collector of the types that an exported IDL file must declare.
@@ -47,20 +48,28 @@ export class TypeCollector<Struct extends { readonly kind: string; readonly name
 
   /** Returns the name that the user gave a type: the name of its exported constant, or else its `name` option. */
   explicitName(schema: Schema, source: unknown): string | undefined {
+    const declaration = this.declarationOf(schema);
+    if (typeof declaration === "string") return declaration;
     const own = isKind(schema, "struct") ? schema.name : undefined;
-    return this.#constants.get(source) ?? this.#constants.get(this.declarationOf(schema)) ?? own;
+    return this.#constants.get(source) ?? this.#constants.get(declaration) ?? own;
   }
 
   /** Starts exporting a request, response or error type, and returns its schema. Undefined if it is not a codec. */
   protected enter(source: unknown): Schema | undefined {
-    this.#graph = typeGraphOf(source);
-    return this.#graph?.schema;
+    const graph = typeGraphOf(source);
+    this.#declarations = graph?.declarations;
+    return graph?.schema;
+  }
+
+  /** Starts exporting a type that is derived from a validator. Parts with the same name share a declaration. */
+  protected enterDerived(names: ReadonlyMap<Schema, string>): void {
+    this.#declarations = names;
   }
 
   /** Returns a map key that identifies a schema's type, and is the same in every method that uses the type. */
   protected declarationOf(schema: Schema): unknown {
     // Primitives such as `string` have no declaration, so each use gets a wrapper type of its own.
-    return this.#graph?.declarations.get(schema) ?? (typeof schema === "string" ? {} : schema);
+    return this.#declarations?.get(schema) ?? (typeof schema === "string" ? {} : schema);
   }
 
   /** Returns a type's unique IDL name: `wanted`, numbered if taken. Cached per `role` (message, enum, exception). */

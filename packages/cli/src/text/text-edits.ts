@@ -31,6 +31,21 @@ export class TextEdits {
     this.insert(this.#withComments(declaration).start, text);
   }
 
+  /** Returns the lines of a declaration's leading comments, without indentation. */
+  commentsAbove(declaration: ProtoSpan): string[] {
+    const lines = this.#text.slice(this.#withComments(declaration).start, declaration.start).split("\n");
+    return lines.slice(0, -1).map((line) => line.trim());
+  }
+
+  /** Replaces a declaration's leading comments. A declaration that shares its line gets a new one. */
+  setCommentsAbove(declaration: ProtoSpan, lines: readonly string[]): void {
+    const before = this.#text.slice(this.#lineStart(declaration.start), declaration.start);
+    const isAlone = before.trim() === "";
+    const lineBreak = `\n${isAlone ? before : this.#indent}`;
+    const text = (isAlone ? "" : lineBreak) + lines.join(lineBreak) + lineBreak;
+    this.#edits.push({ start: this.#withComments(declaration).start, end: declaration.start, text });
+  }
+
   /** Adds lines at the end of a declaration, before its `}`. */
   addInside({ start, end }: ProtoSpan, lines: readonly string[]): void {
     if (lines.length === 0) return;

@@ -40,6 +40,11 @@ export const Orders = service("shop.Orders", { find: unary(${request}, ${reply})
 
 const read = (name: string): string => readFileSync(join(folder, name), "utf8");
 
+/** The last line of each check. */
+const judged = (file: string): string =>
+  `Judged only ${file.endsWith(".proto") ? "Protobuf" : "Thrift"} clients that use ${file}, and no validation rules. ` +
+  "For Pipit's native and HTTP clients, export and check a .json snapshot";
+
 test("import prints a contract, export writes it back without a change", async () => {
   const { code, out } = await pipit("export", contract("struct({ id: u32 })"), "a.proto");
   assert.deepEqual([code, out], [0, "a.proto was written"]);
@@ -52,7 +57,7 @@ test("import prints a contract, export writes it back without a change", async (
   );
   assert.deepEqual(await pipit("check", "imported.ts", "a.proto"), {
     code: 0,
-    out: "imported.ts matches a.proto",
+    out: `imported.ts matches a.proto\n${judged("a.proto")}`,
     errors: "",
   });
   assert.equal((await pipit("export", "imported.ts", "a.proto")).out, "a.proto is up to date");
@@ -65,12 +70,15 @@ test("a .thrift is imported, exported and checked like a .proto", async () => {
   const before = read("a.thrift");
   const { out } = await pipit("import", "a.thrift");
   writeFileSync(join(folder, "thrift.ts"), out.replace('"pipit"', JSON.stringify(import.meta.resolve("pipit"))));
-  assert.equal((await pipit("check", "thrift.ts", "a.thrift")).out, "thrift.ts matches a.thrift");
+  assert.equal(
+    (await pipit("check", "thrift.ts", "a.thrift")).out,
+    `thrift.ts matches a.thrift\n${judged("a.thrift")}`,
+  );
   assert.equal((await pipit("export", "thrift.ts", "a.thrift")).out, "a.thrift is up to date");
   assert.equal(read("a.thrift"), before);
   assert.deepEqual(await pipit("check", contract("struct({ id: string, age: u32 })"), "a.thrift"), {
     code: 1,
-    out: "shop.Orders/find request.age: find has no field of this name",
+    out: `shop.Orders/find request.age: find has no field of this name\n${judged("a.thrift")}`,
     errors: "",
   });
 });
@@ -89,7 +97,7 @@ test("check fails with what does not fit", async () => {
   const name = contract("struct({ id: u32, age: u32 })");
   assert.deepEqual(await pipit("check", name, "c.proto"), {
     code: 1,
-    out: "shop.Orders/find request.age: shop.FindRequest has no field of this name",
+    out: `shop.Orders/find request.age: shop.FindRequest has no field of this name\n${judged("c.proto")}`,
     errors: "",
   });
 });
@@ -107,7 +115,8 @@ test("check --against fails with what breaks clients of a version in git", async
   assert.deepEqual(await pipit("check", name, "d.proto", "--against", "HEAD"), {
     code: 1,
     out: `shop.FindRequest.id = 1: its number is now 2. Old clients read and write 1
-shop.FindResponse.id = 1: its number is now 2. Old clients read and write 1`,
+shop.FindResponse.id = 1: its number is now 2. Old clients read and write 1
+${judged("d.proto")}`,
     errors: "",
   });
   await pipit("export", name, "e.proto");

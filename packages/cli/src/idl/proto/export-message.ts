@@ -1,3 +1,4 @@
+import { propertyName } from "@pipit/idl/internal";
 import type { ProtoField, ProtoMessage } from "@pipit/protobuf";
 import { block, isNew, rejectImportedChange } from "../export.ts";
 import { snakeCase } from "../names.ts";
@@ -30,7 +31,7 @@ function updateMessage(target: ExportTarget, message: NeededMessage, existing: P
     if (member.existing === undefined) {
       lines.push(...memberLines(target, member, numbers, message));
       if (member.kind === "field") noteNewField(target, member, message);
-    } else if (member.kind === "field") addPresence(target, member, member.existing);
+    } else if (member.kind === "field") addPresence(target, member, member.existing, message.name);
     else {
       const cases = member.cases.filter(isNew).map(({ type, name }) => `${type} ${fieldName(target, name, message)}`);
       const added = cases.map((field) => `${field} = ${numbers.next().value};`);
@@ -55,7 +56,7 @@ function existingFields(member: NeededMember): readonly ProtoField[] {
 }
 
 function memberLines(target: ExportTarget, member: NeededMember, numbers: Iterator<number>, owner: NeededMessage) {
-  const name = fieldName(target, member.name, owner);
+  const name = fieldName(target, member.name, owner, member.kind === "field" && member.isDerived);
   if (member.kind === "field") {
     const { label, option } = presenceOf(target, member);
     return [`${label}${member.type} ${name} = ${numbers.next().value}${option};`];
@@ -66,8 +67,14 @@ function memberLines(target: ExportTarget, member: NeededMember, numbers: Iterat
   return [`oneof ${names.includes(name) ? `${name}_` : name} {`, ...cases, "}"];
 }
 
-function fieldName({ problems }: ExportTarget, name: string, { name: owner, reservedNames }: NeededMessage): string {
-  const field = snakeCase(name);
+function fieldName(
+  { problems }: ExportTarget,
+  name: string,
+  { name: owner, reservedNames }: NeededMessage,
+  isDerived = false,
+): string {
+  // A validator would get `image_url` as `imageUrl`, so `imageURL` keeps its spelling.
+  const field = isDerived && propertyName(snakeCase(name)) !== name ? name : snakeCase(name);
   if (reservedNames.has(field)) {
     problems.push(`${owner}.${name}: the name ${field} is reserved for a removed field. Choose another name`);
   }
@@ -93,8 +100,16 @@ function noteNewField({ file, notes }: ExportTarget, field: NeededField, { name 
   notes.push(`${name}.${field.name} is new and required: old clients omit it, so ${effect}. Make it optional`);
 }
 
-/** Marks a nullable proto3 field as `optional`. With implicit presence, null would be decoded as the zero value. */
-function addPresence({ file, edits }: ExportTarget, { absent }: NeededField, existing: ProtoField): void {
+/** Marks a proto3 field as `optional` if a codec's null, or a validator's absent value, would decode to zero. */
+function addPresence(
+  { file, edits, notes }: ExportTarget,
+  field: NeededField,
+  existing: ProtoField,
+  owner: string,
+): void {
   const isImplicit = existing.cardinality === "one" && existing.presence === "implicit";
-  if (absent === "null" && isImplicit && file.syntax === "proto3") edits.insert(existing.span.start, "optional ");
+  const needsPresence = field.absent === (field.isDerived ? "undefined" : "null");
+  if (!needsPresence || !isImplicit || file.syntax !== "proto3") return;
+  edits.insert(existing.span.start, "optional ");
+  if (field.isDerived) notes.push(`${owner}.${field.name} is now optional: old clients' zero values arrive as absent`);
 }

@@ -2,10 +2,20 @@ import type { Method, Service } from "@pipit/core";
 import { findByName, lastPart } from "@pipit/idl/internal";
 import { matchService, type Proto, type ProtoFile, type ProtoService } from "@pipit/protobuf";
 import { declaredNames } from "@pipit/protobuf/internal";
-import { block, type Draft, type Exporter, extraMethods, finish, noteExtraMethods } from "../export.ts";
+import {
+  updateMethodDoc,
+  block,
+  commentLines,
+  type Draft,
+  type Exporter,
+  extraMethods,
+  finish,
+  noteExtraMethods,
+} from "../export.ts";
 import { invalidName, pascalCase } from "../names.ts";
 import { selectContracts } from "../packages.ts";
 import { reachable } from "../reachable.ts";
+import { compareValidators } from "./compare-validators.ts";
 import { exportEnum } from "./export-enum.ts";
 import { exportMessage } from "./export-message.ts";
 import type { ExportTarget } from "./export-target.ts";
@@ -23,6 +33,7 @@ export const protoExporter: Exporter<Proto> = {
   emptyFile: (packageName) => `syntax = "proto3";\n${packageName === "" ? "" : `\npackage ${packageName};\n`}`,
   write,
   match: matchService,
+  compare: compareValidators,
 };
 
 function write(draft: Draft, proto: Proto): string {
@@ -32,11 +43,12 @@ function write(draft: Draft, proto: Proto): string {
     const own = contracts.filter((contract) => contract.name === name).slice(0, 1);
     return extraMethods(methods, own).flatMap(({ request, response }) => [request, response]);
   });
-  const usedByOthers = reachable<DeclaredType>(otherTypes, partsOf);
+  const usedByOthers = new Set(reachable<DeclaredType>(otherTypes, partsOf));
   const declared = new Set(Array.from(declaredNames(file), ({ name }) => name));
   const target: ExportTarget = { ...draft, file, usedByOthers, declared, blocks: [] };
   const types = new ExportedTypes(proto, draft);
   for (const contract of contracts) exportService(target, types, contract, proto.services.get(contract.name));
+  for (const type of reachable<DeclaredType>(types.handWritten, partsOf)) usedByOthers.add(type);
   for (const type of types.needed.values()) {
     if (type.kind === "enum") exportEnum(target, type);
     else exportMessage(target, type);
@@ -48,28 +60,41 @@ function write(draft: Draft, proto: Proto): string {
 
 function exportService(target: ExportTarget, types: ExportedTypes, contract: Service, existing?: ProtoService): void {
   const name = lastPart(contract.name);
-  const lines = Object.values(contract.methods).flatMap((method) => exportMethod(types, method, existing));
+  const lines = Object.values(contract.methods).flatMap((method) => exportMethod(target, types, method, existing));
   if (existing === undefined) target.blocks.push(block(`service ${name}`, lines));
   else target.edits.addInside(existing.span, lines);
   noteExtraMethods(target, `${name}/`, existing?.methods ?? [], contract);
 }
 
 /** Records the types that a method needs, and returns the lines of its `rpc`, or none if the `.proto` has it. */
-function exportMethod(types: ExportedTypes, method: Method, service: ProtoService | undefined): string[] {
+function exportMethod(
+  target: ExportTarget,
+  types: ExportedTypes,
+  method: Method,
+  service: ProtoService | undefined,
+): string[] {
   const { kind, idempotency } = method;
   const [existing] = findByName(service?.methods ?? [], method.name);
   const name = pascalCase(method.name);
-  const request = types.messageOf(method.request, `${name}Request`, existing?.request);
+  const path = `${method.service}/${method.name}`;
+  const request = types.messageOf(method.request, `${path} request`, `${name}Request`, existing?.request);
   const response =
     kind === "oneway"
       ? "google.protobuf.Empty"
-      : types.messageOf(method.response, `${name}Response`, existing?.response);
-  const errors = Object.entries(method.errors).map(([error, data]) => types.errorOf(data, pascalCase(error)));
-  if (existing !== undefined) return [];
+      : types.messageOf(method.response, `${path} reply`, `${name}Response`, existing?.response);
+  const errors = Object.entries(method.errors).map(([error, data]) =>
+    types.errorOf(data, `${path} error ${error}`, pascalCase(error)),
+  );
+  if (existing !== undefined) {
+    if (target.file.services.some(({ methods }) => methods.includes(existing)))
+      updateMethodDoc(target, method, existing.span);
+    return [];
+  }
   const stream = (side: string): string => (kind === side || kind === "bidi" ? "stream " : "");
   const rpc = `rpc ${name}(${stream("client_stream")}${request}) returns (${stream("server_stream")}${response})`;
   const level = { safe: "NO_SIDE_EFFECTS", idempotent: "IDEMPOTENT", once: "", none: "" }[idempotency];
   return [
+    ...commentLines(method.doc),
     ...(errors.length === 0 ? [] : [`// Errors: ${errors.join(", ")}`]),
     ...(level === "" ? [`${rpc};`] : [`${rpc} {`, `  option idempotency_level = ${level};`, "}"]),
   ];

@@ -5,6 +5,8 @@ import type { Proto, ProtoEnum, ProtoField, ProtoMessage, ProtoOneof, ProtoType 
 import type { Draft } from "../export.ts";
 import { pascalCase, singular } from "../names.ts";
 import { docOf, membersOf, nonNull, type SchemaOf, TypeCollector } from "../type-collector.ts";
+import { compareValidator } from "./compare-validators.ts";
+import { deriveType } from "./derived-type.ts";
 import type { DeclaredType } from "./proto-model.ts";
 
 /** A message that the exported file must declare. */
@@ -41,6 +43,8 @@ export interface NeededField extends NeededCase {
   readonly isScalar: boolean;
   /** How the contract decodes an absent field. */
   readonly absent: "undefined" | "null" | "error";
+  /** Whether the field belongs to a validator. */
+  readonly isDerived: boolean;
 }
 
 interface NeededOneof {
@@ -72,11 +76,25 @@ const leafTypes: Readonly<Record<LeafType, string>> = {
   any: "google.protobuf.Value",
 };
 
+/** The Protobuf type for a validator, where the type for a codec would decode to another value. */
+function typeForValidator(schema: Schema): string | undefined {
+  // A small `int64` decodes to a number, and an enum value to its name in lower case.
+  if (schema === "i64") return "sfixed64";
+  if (schema === "u64") return "fixed64";
+  const isText = isKind(schema, "enumeration") && !schema.of.every((value) => /^[a-z\d]+(?:_[a-z\d]+)*$/.test(value));
+  return isText ? "string" : undefined;
+}
+
 /** The types that Protobuf allows as map keys. */
 const keyTypes = /^(?:string|bool|u?int(?:32|64))$/;
 
 /** Maps the types of contracts to Protobuf messages and enums. */
 export class ExportedTypes extends TypeCollector<NeededMessage, ProtoEnum> {
+  /** The messages whose contract types cannot be exported. The export leaves them to the user. */
+  readonly handWritten: ProtoMessage[] = [];
+  /** Whether the current message has a validator, so that its values will be inferred from the `.proto`. */
+  #isDerived = false;
+  readonly #draft: Draft;
   readonly #proto: Proto;
   /** The package name followed by a dot, or "". */
   readonly #prefix: string;
@@ -85,8 +103,10 @@ export class ExportedTypes extends TypeCollector<NeededMessage, ProtoEnum> {
   /** Type names that the `.proto` already uses. An exported type gets such a name only if the user chose that name. */
   readonly #used: ReadonlySet<string>;
 
-  constructor(proto: Proto, { packageName, names, contracts }: Draft) {
+  constructor(proto: Proto, draft: Draft) {
+    const { packageName, names, contracts } = draft;
     super(names, [...(proto.files[0]?.services ?? []), ...contracts]);
+    this.#draft = draft;
     this.#proto = proto;
     this.#prefix = packageName === "" ? "" : `${packageName}.`;
     const fields = [...proto.types.values()].flatMap((type) => (type.kind === "message" ? type.fields : []));
@@ -95,21 +115,42 @@ export class ExportedTypes extends TypeCollector<NeededMessage, ProtoEnum> {
     this.#used = new Set(used.map((type) => this.#nameOf(type)));
   }
 
-  /** Adds a request or response type to the export, and returns its message name. `wanted` names an unnamed type. */
-  messageOf(source: unknown, wanted: string, existing?: ProtoMessage): string {
-    const schema = this.enter(source);
-    if (schema !== undefined) return this.#message(schema, wanted, existing, source);
-    if (existing !== undefined) return this.#nameOf(existing);
-    throw new Error(`${wanted} has no codec to export. Add this message and its rpc to the .proto by hand`);
+  /**
+   * Adds a request or response type to the export, and returns its message name.
+   *
+   * @param path names the message in problems
+   * @param wanted the name for an unnamed type, and for any validator of a declared error
+   */
+  messageOf(source: unknown, path: string, wanted: string, existing?: ProtoMessage, isError = false): string {
+    const codecSchema = this.enter(source);
+    this.#isDerived = codecSchema === undefined;
+    if (codecSchema !== undefined) return this.#message(codecSchema, wanted, existing, source);
+    if (source === undefined && existing === undefined) {
+      throw new Error(`${wanted} has no codec to export. Add this message and its rpc to the .proto by hand`);
+    }
+    const { schema, declarations, unsupported } = deriveType(source, path, { names: this.#draft.names });
+    if (unsupported.length === 0) {
+      this.enterDerived(isError ? new Map(declarations).set(schema, wanted) : declarations);
+      return this.#message(schema, wanted, existing, source);
+    }
+    const contradictions = existing && compareValidator(source, existing, path).contradictions;
+    if (existing !== undefined && contradictions?.length === 0) {
+      this.handWritten.push(existing);
+      return this.#nameOf(existing);
+    }
+    this.#draft.problems.push(...unsupported, ...(contradictions ?? []));
+    return wanted;
   }
 
   /** Returns the name of the message for the declared error `name`. */
-  errorOf(source: unknown, name: string): string {
-    return this.messageOf(source, name, this.#find(name, "message"));
+  errorOf(source: unknown, path: string, name: string): string {
+    return this.messageOf(source, path, name, this.#find(name, "message"), true);
   }
 
   /** Returns the Protobuf type name for a single value of `schema`, and records any message or enum that it needs. */
   #type(schema: Schema, wanted: string, existing: ProtoType | undefined): string {
+    const substitute = this.#isDerived && existing === undefined ? typeForValidator(schema) : undefined;
+    if (substitute !== undefined) return substitute;
     if (typeof schema === "string") return existing === undefined ? leafTypes[schema] : this.#nameOf(existing);
     if (schema.type === "enumeration") {
       if (existing === undefined || (typeof existing === "object" && existing.kind === "enum")) {
@@ -126,6 +167,8 @@ export class ExportedTypes extends TypeCollector<NeededMessage, ProtoEnum> {
   }
 
   #message(schema: Schema, wanted: string, given: ProtoMessage | undefined, source?: unknown): string {
+    // A validator gets a message as an object, never as the value of its only field.
+    if (this.#isDerived && given !== undefined && !isKind(schema, "struct")) return this.#nameOf(given);
     const name = given === undefined ? this.#newName("message", schema, wanted, source) : this.#nameOf(given);
     // Well-known types are never modified.
     if (name.startsWith("google.protobuf.")) return name;
@@ -156,12 +199,25 @@ export class ExportedTypes extends TypeCollector<NeededMessage, ProtoEnum> {
       });
       return { kind: "oneof", name, existing: oneof, cases };
     }
+    if (this.#isDerived && oneof !== undefined) {
+      const cases = oneof.fields.map((own) => ({ name: own.name, type: this.#nameOf(own.type), existing: own }));
+      return { kind: "oneof", name, existing: oneof, cases };
+    }
     const field = existing as ProtoField | undefined;
     const type = this.#fieldType(of, parent, name, field);
     const isSingular = !/^(?:repeated |map<)/.test(type);
     const isMessage = this.needed.get(type)?.kind === "message" || type.startsWith("google.protobuf.");
     const absent = of !== member.of ? "null" : optional === true ? "undefined" : "error";
-    return { kind: "field", name, existing: field, type, isSingular, isScalar: isSingular && !isMessage, absent };
+    return {
+      kind: "field",
+      name,
+      existing: field,
+      type,
+      isSingular,
+      isScalar: isSingular && !isMessage,
+      absent,
+      isDerived: this.#isDerived,
+    };
   }
 
   /** The Protobuf type of a field, including `repeated` or `map`. */

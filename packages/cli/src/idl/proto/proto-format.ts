@@ -7,6 +7,7 @@ import { protoBreaks, unsentFields } from "./proto-breaks.ts";
 /** Import, export and checks of `.proto` files. */
 export const protoFormat: IdlFormat = createFormat({
   ...protoExporter,
+  name: "Protobuf",
   parse: (path, read, includePaths) => readProto(path, read, process.cwd(), includePaths),
   importIdl: importProto,
   breaks: (old, now, contracts) => [...protoBreaks(old, now), ...unsentFields(contracts, old, now)],

@@ -2,7 +2,7 @@ import type { Method, Service } from "@pipit/core";
 import { fieldsOf, findByName, isKind, lastPart } from "@pipit/idl/internal";
 import type { ThriftField, ThriftFunction } from "@pipit/thrift";
 import { findThrown, functionsOf } from "@pipit/thrift/internal";
-import { isNew, noteExtraMethods, rejectImportedChange } from "../export.ts";
+import { updateMethodDoc, commentLines, isNew, noteExtraMethods, rejectImportedChange } from "../export.ts";
 import { pascalCase } from "../names.ts";
 import { nonNull } from "../type-collector.ts";
 import { addMembers, type ExportTarget, fieldLines, newBlock, thriftName } from "./export-target.ts";
@@ -33,8 +33,9 @@ export function exportService(target: ExportTarget, types: ExportedTypes, contra
       returns: returnTypeOf(types, method, path, found),
       thrown: errorsOf(types, method, path, found?.throws ?? []),
     };
-    if (found === undefined) lines.push(newFunction(method, signature));
+    if (found === undefined) lines.push(...commentLines(method.doc), newFunction(method, signature));
     else updateFunction(target, signature, found, path);
+    if (found !== undefined && existing?.functions.includes(found)) updateMethodDoc(target, method, found.span);
   }
   noteExtraMethods(target, `${name}.`, functions, contract);
   if (existing === undefined) return [newBlock(`service ${thriftName(name)}`, lines)];

@@ -53,12 +53,16 @@ export function addMembers(
   members: readonly string[],
 ): void {
   const last = first === undefined ? "," : text.charAt(first.span.end - 1);
-  const lines = members.map((member) => (last === "," || last === ";" ? member + last : member));
+  const lines = separated(members, last === "," || last === ";" ? last : "");
   edits.addInside({ start: span.start, end: bodyEnd }, lines);
 }
 
 /** Formats a new declaration, with a comma after each member. */
 export function newBlock(header: string, members: readonly string[], doc?: string): string {
-  const lines = members.map((member) => `${member},`);
-  return block(header, lines, doc);
+  return block(header, separated(members, ","), doc);
+}
+
+/** Ends each line with `separator`, except comments. */
+function separated(lines: readonly string[], separator: string): string[] {
+  return lines.map((line) => (line.startsWith("//") ? line : line + separator));
 }

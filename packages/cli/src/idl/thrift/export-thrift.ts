@@ -4,6 +4,7 @@ import { packageOfFile } from "@pipit/thrift/internal";
 import { type Draft, type Exporter, extraMethods, finish } from "../export.ts";
 import { selectContracts } from "../packages.ts";
 import { reachable } from "../reachable.ts";
+import { messagesWithoutCodec } from "../without-codec.ts";
 import { exportService } from "./export-service.ts";
 import type { ExportTarget } from "./export-target.ts";
 import { exportType } from "./export-type.ts";
@@ -21,6 +22,10 @@ export const thriftExporter: Exporter<Thrift> = {
   emptyFile: (packageName) => (packageName === "" ? "" : `namespace * ${packageName}\n`),
   write,
   match: matchService,
+  compare: (contract) => ({
+    contradictions: [],
+    unverified: messagesWithoutCodec(contract).map(({ path }) => `${path}: only codecs are compared with a .thrift`),
+  }),
 };
 
 function write(draft: Draft, { files }: Thrift): string {

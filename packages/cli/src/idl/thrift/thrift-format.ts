@@ -7,6 +7,7 @@ import { thriftBreaks, unsentFields } from "./thrift-breaks.ts";
 /** Import, export and checks of Apache Thrift's `.thrift` files. */
 export const thriftFormat: IdlFormat = createFormat({
   ...thriftExporter,
+  name: "Thrift",
   parse: readThrift,
   importIdl: importThrift,
   breaks: (old, now, contracts) => [...thriftBreaks(old, now), ...unsentFields(contracts, old, now)],

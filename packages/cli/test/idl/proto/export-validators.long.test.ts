@@ -1,0 +1,221 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { parseProto, protobuf } from "@pipit/protobuf";
+import { type Service, service, unary } from "pipit";
+import * as v from "valibot";
+import { z } from "zod";
+import { protoFormat } from "../../../src/idl/proto/proto-format.ts";
+
+const Empty = z.object({});
+const contractOf = (request: z.ZodType): Service => service("a.A", { put: unary(request, Empty) });
+const reader = (text?: string) => (path: string) =>
+  path === "a.proto" && text !== undefined ? Buffer.from(text) : undefined;
+
+function exported(contract: Service, old?: string, names = new Map<unknown, string>()) {
+  return protoFormat.exportFile({ contracts: [contract], names }, "a.proto", reader(old));
+}
+
+function checked(contract: Service, text: string) {
+  const args = [{ contracts: [contract], names: new Map() }, "a.proto", reader(text)] as const;
+  return { mismatches: protoFormat.mismatches(...args), unverified: protoFormat.unverified(...args) };
+}
+
+function fileWith(fields: string): string {
+  return `syntax = "proto3"; package a; service A { rpc Put(PutRequest) returns (Empty); }
+    message Empty {} enum E { E_UNSPECIFIED = 0; E_PAID = 1; } message PutRequest { ${fields} }`;
+}
+
+/** Sends values as a gRPC call does: with the validator and the file, and no derived type. */
+function assertIntact(schema: z.ZodType, text: string, values: readonly unknown[]): void {
+  const codec = protobuf(schema, parseProto(text), "a.PutRequest");
+  for (const value of values) assert.deepEqual(codec.decode(codec.encode(value)), schema.parse(value), text);
+}
+
+const Tree = z.object({
+  name: z.string(),
+  get children() {
+    return z.array(Tree);
+  },
+});
+
+const supported: readonly (readonly [z.ZodType, ...unknown[]])[] = [
+  [z.string(), "", "ü"],
+  [z.email().optional(), "a@example.com", undefined],
+  [z.boolean().default(true), false, undefined],
+  [z.number(), 0, 0.1],
+  [z.int(), -1, Number.MAX_SAFE_INTEGER],
+  [z.bigint(), 0n, 5n, -(2n ** 63n)],
+  [z.bigint().default(5n), 0n, undefined],
+  [z.uint64(), 1n, 2n ** 64n - 1n],
+  [z.date(), new Date(0), new Date(1_700_000_000_123)],
+  [z.coerce.date(), new Date(1)],
+  [z.iso.datetime(), "2020-01-01T00:00:00Z"],
+  [z.instanceof(Uint8Array), Uint8Array.of(0, 255)],
+  [z.enum(["paid", "in_stock", "2d", "unknown"]), "paid", "in_stock", "2d", "unknown"],
+  [z.enum(["PAID", "inStock", "a-b", ""]), "PAID", "inStock", "a-b", ""],
+  [z.union([z.literal("a"), z.literal("b")]), "b"],
+  [z.literal(3), 3],
+  [z.string().nullable().default(null), null, "", undefined],
+  [z.date().nullable().default(null), null, new Date(0)],
+  [z.string().transform((text) => text.length), "abc"],
+  [z.array(z.bigint()).default([]), [1n], [], undefined],
+  [z.record(z.string(), z.date()), {}, { a_B: new Date(5) }],
+  [z.record(z.string(), z.unknown()).optional(), undefined, {}, { a: [null] }],
+  [z.unknown(), null, { a: [1, "b"] }],
+  [z.strictObject({ imageURL: z.string(), line2: z.int() }).optional(), { imageURL: "a", line2: 1 }, undefined],
+  [Tree, { name: "a", children: [{ name: "b", children: [] }] }],
+];
+
+test("exported Zod: supported shapes arrive intact, and a second export changes nothing", () => {
+  for (const [x, ...values] of supported) {
+    const request = z.object({ x });
+    const { text, problems } = exported(contractOf(request));
+    assert.deepEqual(problems, [], text);
+    assertIntact(
+      request,
+      text,
+      values.map((value) => (value === undefined ? {} : { x: value })),
+    );
+    assert.equal(exported(contractOf(request), text).text, text);
+  }
+});
+
+test("exported Zod: inside any container, a shape is refused or arrives intact", () => {
+  for (const [inner, ...values] of supported) {
+    const present = values.filter((value) => value !== undefined);
+    const containers: [z.ZodType, unknown[]][] = [
+      [z.array(inner), [present]],
+      [z.record(z.string(), inner), present.map((key) => ({ key }))],
+      [inner.optional(), values.concat([undefined])],
+      [inner.nullable(), [...present, null]],
+      [inner.nullable().default(null), [...values, null]],
+    ];
+    for (const [x, all] of containers) {
+      const { text, problems } = exported(contractOf(z.object({ x })));
+      if (problems.length > 0) assert.match(problems.join(), /^a\.A\/put request\.x/);
+      else
+        assertIntact(
+          z.object({ x }),
+          text,
+          all.map((value) => (value === undefined ? {} : { x: value })),
+        );
+    }
+  }
+});
+
+test("exported Zod: other shapes are refused with their path and an alternative", () => {
+  const Nested: z.ZodType = z.lazy(() => z.array(Nested));
+  const cases = [z.object({ kind: z.literal("a") }), z.object({ kind: z.literal("b") })] as const;
+  const refused = [
+    z.union([z.string(), z.number()]),
+    z.discriminatedUnion("kind", cases),
+    z.tuple([z.string()]),
+    z.looseObject({}),
+    Empty.catchall(z.string()),
+    z.string().nullable(),
+    z.string().nullish(),
+    z.array(z.string()).optional(),
+    z.array(z.string()).default(["a"]),
+    z.array(z.string().optional()),
+    z.array(z.array(z.int())),
+    Nested,
+    z.json(),
+    z.set(z.string()),
+    z.map(z.string(), z.int()),
+    z.instanceof(URL),
+    z.preprocess(String, z.string()),
+    z.literal(1n),
+    z.object({ user_id: z.string() }),
+    z.object({ Name: z.string() }),
+    z.literal(["a", 1]),
+    z.null(),
+  ];
+  for (const [i, x] of refused.entries()) {
+    const { problems } = exported(contractOf(z.object({ x })));
+    assert.match(problems.join(), /^a\.A\/put request\.x\S*: .+\. (?:Use|Wrap|Give|Declare|Rename) /, `shape ${i}`);
+  }
+  for (const request of [z.void(), z.string(), z.array(Empty), z.unknown(), Empty.nullable()]) {
+    assert.match(exported(contractOf(request)).problems.join(), /^a\.A\/put request: .+\. (?:Use|Wrap) /);
+  }
+});
+
+test("exported Zod: fields keep their numbers and types", () => {
+  const first = exported(contractOf(z.object({ a: z.string(), b: z.int(), c: z.date() }))).text;
+  const request = z.object({ d: z.boolean().optional(), c: z.date(), a: z.email().optional() });
+  const { text } = exported(contractOf(request), first);
+  assert.match(text, /optional string a = 1;\s+reserved 2;.*\s+\S+Timestamp c = 3;\s+optional bool d = 4;/);
+  assertIntact(request, text, [{ c: new Date(0) }]);
+  const problemsOf = (shape: z.ZodRawShape) => exported(contractOf(request.extend(shape)), text).problems.join();
+  assert.match(problemsOf({ a: z.int() }), /request\.a: the contract has number, the \.proto gives string/);
+  assert.match(problemsOf({ e: z.tuple([z.int()]) }), /request\.e: a tuple/);
+});
+
+test("exported Zod: named schemas and errors are declared once", () => {
+  const Status = z.enum(["paid"]);
+  const Money = z.object({ cents: z.int() }).meta({ id: "Money" });
+  const Order = z.object({ status: Status, before: Status.optional(), total: Money, tree: Tree.optional() });
+  const Missing = z.object({ id: z.string() });
+  const errors = { notFound: Missing };
+  const contract = service("a.A", {
+    put: unary(Order, Money, { errors }),
+    list: unary(Tree, z.object({ orders: z.array(Order), last: Order.describe("Last").optional() }), { errors }),
+  });
+  const names = new Map(Object.entries({ Status, Order, Missing, Tree }).map(([name, one]) => [one as unknown, name]));
+  const { text, problems, notes } = exported(contract, undefined, names);
+  assert.deepEqual([problems, notes], [[], []]);
+  assert.deepEqual(text.match(/(?<=^(?:message|enum) )\w+/gm)?.sort(), [
+    "ListResponse",
+    "Money",
+    "NotFound",
+    "Order",
+    "Status",
+    "Tree",
+  ]);
+  assert.equal(exported(contract, text, names).text, text);
+});
+
+test("exported Zod: check fails for a contradicted file", () => {
+  const cases: [z.ZodType, string, RegExp][] = [
+    [z.object({ x: z.string() }), "int32 x = 1;", /x: the contract has string, the .proto gives number/],
+    [z.object({ x: z.string().refine(Boolean) }), "", /x: PutRequest has no field/],
+    [z.object({ x: z.array(z.bigint()) }), "repeated int64 x = 1;", /x\[\]: .+sfixed64/],
+    [z.object({ x: z.enum(["PAID"]) }), "E x = 1;", /never gives "PAID"/],
+    [z.object({ a_b: z.string() }), "string a_b = 1;", /arrives as aB/],
+    [z.strictObject({}), "string x = 1;", /strict object rejects/],
+    [z.looseObject({ x: z.date(), y: z.json() }), "string x = 1; string y = 2;", /x: the contract has date/],
+  ];
+  for (const [request, fields, expected] of cases) {
+    assert.match(checked(contractOf(request), fileWith(fields)).mismatches.join(), expected);
+  }
+});
+
+test("exported Zod: working hand-written messages pass and stay, and what is not verified is listed", () => {
+  const cases: [z.ZodType, string, unknown][] = [
+    [z.coerce.bigint(), "int64 x = 1;", 1n],
+    [z.coerce.number().refine(Boolean), "string x = 1;", "1"],
+    [z.preprocess(Number, z.number()), "string x = 1;", "1"],
+    [z.union([z.number(), z.bigint()]), "int64 x = 1;", 1],
+    [z.number(), "int32 x = 1;", 1],
+    [z.string(), "E x = 1;", "paid"],
+    [z.array(z.string()).optional(), "repeated string x = 1;", ["a"]],
+    [z.object({ type: z.string(), value: z.int() }), "oneof x { int32 a = 1; }", { type: "a", value: 1 }],
+  ];
+  for (const [x, fields, value] of cases) {
+    const [request, file] = [z.object({ x }), fileWith(fields)];
+    assertIntact(request, file, [{ x: value }]);
+    const { mismatches, unverified } = checked(contractOf(request), file);
+    const { text, problems } = exported(contractOf(request), file);
+    assert.deepEqual([mismatches, problems, text], [[], [], file]);
+    assert.match(unverified.join(), /^a\.A\/put request\.x: /);
+  }
+});
+
+test("messages without a JSON Schema are listed, and pass", () => {
+  for (const put of [unary(v.object({ y: v.string() }), v.object({})), unary()]) {
+    const { mismatches, unverified } = checked(service("a.A", { put }), fileWith("string x = 1;"));
+    assert.deepEqual(
+      [mismatches, unverified.map((line) => line.split(":")[0])],
+      [[], ["a.A/put request", "a.A/put reply"]],
+    );
+  }
+});
