@@ -275,7 +275,9 @@ export class Output {
   /** Handles the socket's drain event: recycles write buffers, resumes large messages and wakes blocked senders. */
   onDrain(): void {
     while (this.#draining?.[0] !== undefined) this.#pool.give(this.#draining.pop() as Writer);
-    this.#resumeBulk();
+    // Long messages would fill the socket again, so they take turns with blocked streams, as in `onMark`.
+    if (this.#isBulkDue || !this.#waitsForRoom) this.#resumeBulk();
+    else if (this.#bulk.length > 0) this.#buffer.schedule();
     this.#offerRoom();
   }
 
