@@ -11,8 +11,9 @@ const Files = service("laws.Files", {
   download: serverStream(Size, Chunk),
   watch: serverStream(Chunk, Size),
   put: unary(Chunk, Size),
+  get: unary(Size, Chunk),
 });
-const { upload, download, watch, put } = Files.methods;
+const { upload, download, watch, put, get } = Files.methods;
 const longTimeout = { timeoutMs: 600_000 };
 
 /** Small limits, which the streams of each test exceed together. */
@@ -87,6 +88,45 @@ export const progressGuarantee: Guarantee = (it) => {
       await world.pass(50);
       assert.equal(await world.run(sizeOf(client.call(download, { size }, longTimeout))), items * size);
       for (const replies of paused.reverse()) assert.equal(await world.run(sizeOf(replies)), (items - 1) * size);
+    });
+  }
+
+  for (const direction of ["replies", "requests"] as const) {
+    it(`a stream of small items keeps pace while long ${direction} are queued`, {
+      needs: ["streams"],
+      only: "simulated network",
+    }, async (world) => {
+      const long = { chunk: new Uint8Array(200_000) };
+      const [callers, rounds] = [15, 4];
+      const ends = times(callers * rounds, () => deferred());
+      const itemsPerCall = 5;
+      let [ended, received, maxLag] = [0, 0, 0];
+      async function* produce(): AsyncGenerator<Item> {
+        for (const { promise } of ends) {
+          await promise;
+          yield* times(itemsPerCall, () => ({ chunk: new Uint8Array(10) }));
+        }
+      }
+      async function consume(items: AsyncIterable<Item>): Promise<{ size: number }> {
+        for await (const _ of items) maxLag = Math.max(maxLag, ended - received++ / itemsPerCall);
+        return { size: received };
+      }
+      const handlers = { download: produce, upload: consume, get: () => long, put: () => ({ size: 0 }) };
+      const client = world.client(await world.listen(world.server().handle(Files, handlers as never)));
+      const isDownload = direction === "replies";
+      const stream = isDownload
+        ? consume(client.call(download, { size: 0 }, longTimeout))
+        : client.call(upload, produce(), longTimeout);
+      await world.pass(50);
+      const calls = times(callers, async () => {
+        for (let round = 0; round < rounds; round++) {
+          await (isDownload ? client.call(get, { size: 0 }, longTimeout) : client.call(put, long, longTimeout));
+          ends[ended++]?.resolve();
+        }
+      });
+      await world.run(Promise.all([stream, ...calls]));
+      assert.equal(received, ends.length * itemsPerCall);
+      assert.ok(maxLag < ends.length / 2, `${maxLag} long ${direction} overtook an item`);
     });
   }
 

@@ -54,8 +54,8 @@ type Body = (world: World) => Promise<void>;
 const tests = new Map<string, Body>();
 for (const guarantee of guarantees) {
   guarantee((name: string, ...rest: readonly [Body] | readonly [GuaranteeTestOptions, Body]) => {
-    if (rest.length === 1) tests.set(name, rest[0]);
-    else if (rest[0].needs?.some((need) => protocols.http1.cannot.includes(need)) !== true) tests.set(name, rest[1]);
+    const [{ only, needs = [] }, body] = rest.length === 1 ? [{} as GuaranteeTestOptions, rest[0]] : rest;
+    if (only === undefined && !needs.some((need) => protocols.http1.cannot.includes(need))) tests.set(name, body);
   });
 }
 

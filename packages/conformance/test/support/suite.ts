@@ -57,6 +57,8 @@ export type Promised =
 export interface GuaranteeTestOptions {
   /** Why the test needs Node over TCP. In other runtimes it is then skipped over TCP. */
   readonly tcpNeedsNode?: string;
+  /** The one world in which the test means something, if it needs a link of limited speed. */
+  readonly only?: "simulated network";
   /** What the wire must be able to promise. */
   readonly needs?: readonly Promised[];
 }
@@ -86,7 +88,9 @@ export function holdsEverywhere(
 ): void {
   for (const [place, make] of Object.entries(over)) {
     guarantee((name: string, ...rest: readonly [Body] | readonly [GuaranteeTestOptions, Body]) => {
-      const [{ tcpNeedsNode, needs = [] }, body] = rest.length === 1 ? [{} as GuaranteeTestOptions, rest[0]] : rest;
+      const [{ tcpNeedsNode, only = place, needs = [] }, body] =
+        rest.length === 1 ? [{} as GuaranteeTestOptions, rest[0]] : rest;
+      if (only !== place) return;
       const lacking = needs.find((need) => cannot.includes(need));
       const skip =
         lacking !== undefined

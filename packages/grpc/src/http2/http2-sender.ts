@@ -18,6 +18,9 @@ const maxSocketBytes = 128 * 1024;
 /** Bytes of queued DATA per write to the socket. */
 const maxWriteBytes = 256 * 1024;
 
+/** Bytes that streams may add to each write of queued DATA, although it has filled the socket. */
+const streamShareBytes = 64 * 1024;
+
 const noFields: HeaderFields = [];
 
 /** The session's callbacks for its {@link Http2Sender}. */
@@ -40,6 +43,8 @@ export class Http2Sender {
   #blocked: Set<Http2Stream> | undefined = undefined;
   /** Number of DATA frames written or extended in the write buffer, without waiting in the flow-control queue. */
   #sentFrames = 0;
+  /** What is left of {@link streamShareBytes}. Without a share, streams would wait until the queue is empty. */
+  #shareBytes = 0;
   /** The stream id and the position of the last DATA frame in the write buffer. It ends at the buffer's `mark`. */
   #lastDataId = 0;
   #lastDataStart = 0;
@@ -158,6 +163,7 @@ export class Http2Sender {
     const { writer } = output;
     const length = writer.pos - start - frameHeaderBytes;
     const isOpen = !stream.closed && !stream.localEnded;
+    if (this.#shareBytes > 0) this.#shareBytes -= frameHeaderBytes + length;
     if (isOpen && stream.unsent === undefined && this.#fits(stream, length)) {
       const frame = start < this.#mark() ? this.#extendedFrame(writer) : start;
       const flags = isLast ? Flag.endStream : 0;
@@ -215,7 +221,7 @@ export class Http2Sender {
 
   /** Whether the stream may send more data now. If not, its handler's `onWritable` is called later. */
   isWritable(stream: Http2Stream): boolean {
-    if (stream.unsent === undefined && this.#socketBytes() < maxSocketBytes) return true;
+    if (stream.unsent === undefined && this.#hasCapacity()) return true;
     if (!stream.closed) (this.#blocked ??= new Set()).add(stream);
     return false;
   }
@@ -283,8 +289,8 @@ export class Http2Sender {
     writer.pos += frameHeaderBytes + payload.length;
   }
 
-  #socketBytes(): number {
-    return this.#output.stream?.unsentBytes ?? 0;
+  #hasCapacity(): boolean {
+    return this.#shareBytes > 0 || (this.#output.stream?.unsentBytes ?? 0) < maxSocketBytes;
   }
 
   /** Writes the buffered frames, and queued DATA for as long as the socket accepts it. */
@@ -295,6 +301,7 @@ export class Http2Sender {
       const spent: Writer[] = [];
       this.#takeFrames(parts);
       let left = stream.unsentBytes < maxSocketBytes ? maxWriteBytes : 0;
+      if (left > 0) this.#shareBytes = streamShareBytes;
       while (left > 0 && this.queue.isReady) {
         left -= this.queue.take(parts, spent);
         this.#takeFrames(parts); // trailers, which must follow the last DATA of their stream
@@ -352,8 +359,10 @@ export class Http2Sender {
   }
 
   #wakeAll(blocked: Set<Http2Stream>): void {
-    if (this.#socketBytes() >= maxSocketBytes) return;
+    if (!this.#hasCapacity()) return;
     for (const stream of Array.from(blocked)) {
+      // The remaining streams are first in line next time.
+      if (!this.#hasCapacity()) return;
       if (stream.unsent !== undefined) continue;
       blocked.delete(stream);
       stream.handler?.onWritable();
