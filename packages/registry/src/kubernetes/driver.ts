@@ -14,6 +14,11 @@ const watchSeconds = 300;
 const longestWatchMs = (watchSeconds + 10) * 1_000;
 /** Minimum duration of a healthy Kubernetes watch, in ms. A shorter watch was cut off, for example by a proxy. */
 const shortWatchMs = 1_000;
+/**
+ * How long a watch may stay silent after a client has reported an unreachable pod, in milliseconds. The Service is then
+ * listed again, so this is also the least time between such lists.
+ */
+const maxSilenceMs = 5_000;
 /** HTTP 410 Gone: the `resourceVersion` is too old, so the client must list again. */
 const goneCode = 410;
 const permissionDeniedCodes: readonly (number | undefined)[] = [401, 403];
@@ -57,27 +62,38 @@ type WatchEvent =
 
 /** Watches the `EndpointSlice`s of Services. Read-only, since Kubernetes writes them. */
 export function kubernetesDriver(options: KubernetesDriverOptions): RegistryDriver {
+  const watchers = new Set<SliceWatcher>();
   return {
     server: options.server,
     ttlMs: 0, // nothing expires: the server has the whole list again when it is back
     assertService: (service) => void options.resolve(service),
-    watch: (service, listener, signal) => new SliceWatcher(options, service, listener).run(signal),
+    watch(service, listener, signal) {
+      const watcher = new SliceWatcher(options, service, listener);
+      watchers.add(watcher);
+      return watcher.run(signal).finally(() => watchers.delete(watcher));
+    },
+    onUnreachable(service) {
+      for (const watcher of watchers) if (watcher.service === service) watcher.expectEvent();
+    },
     close: () => options.http.close(),
   };
 }
 
 /** Watches the EndpointSlices of one Service. */
 class SliceWatcher {
+  readonly service: string;
   readonly #options: KubernetesDriverOptions;
-  readonly #service: string;
   readonly #target: KubernetesService;
   readonly #listener: WatchListener;
   readonly #slices = new Map<string, readonly SliceEndpoint[]>();
   #version = "";
+  /** Ends the open watch request, if there is one. */
+  #request: AbortController | undefined;
+  #cancelSilenceTimer: (() => void) | undefined;
 
   constructor(options: KubernetesDriverOptions, service: string, listener: WatchListener) {
     this.#options = options;
-    this.#service = service;
+    this.service = service;
     this.#target = options.resolve(service);
     this.#listener = listener;
   }
@@ -101,6 +117,21 @@ class SliceWatcher {
     }
   }
 
+  /** Lists the Service again unless the watch delivers an event soon. A proxy may have dropped it without a reset. */
+  expectEvent(): void {
+    const request = this.#request;
+    if (request === undefined) return;
+    this.#cancelSilenceTimer ??= this.#options.clock.after(maxSilenceMs, () => {
+      this.#version = "";
+      request.abort();
+    });
+  }
+
+  #stopSilenceTimer(): void {
+    this.#cancelSilenceTimer?.();
+    this.#cancelSilenceTimer = undefined;
+  }
+
   async #list(path: string): Promise<void> {
     const { text } = await this.#options.http.request(await this.#get(path));
     const list = parse<SliceList | Status>(text);
@@ -111,11 +142,27 @@ class SliceWatcher {
     this.#notify();
   }
 
-  /** Applies changes until the watch ends. Clears the resource version if a new list is needed. */
+  /** Runs one watch request, which both `signal` and {@link expectEvent} can end. */
   async #watch(path: string, signal: AbortSignal): Promise<void> {
+    if (signal.aborted) return;
+    const request = (this.#request = new AbortController());
+    const abort = (): void => request.abort();
+    signal.addEventListener("abort", abort);
+    try {
+      await this.#applyEvents(path, request.signal);
+    } finally {
+      signal.removeEventListener("abort", abort);
+      this.#request = undefined;
+      this.#stopSilenceTimer();
+    }
+  }
+
+  /** Applies changes until the watch ends. Clears the resource version if a new list is needed. */
+  async #applyEvents(path: string, signal: AbortSignal): Promise<void> {
     const query = `&watch=1&allowWatchBookmarks=true&timeoutSeconds=${watchSeconds}&resourceVersion=${this.#version}`;
     for await (const line of this.#options.http.lines(await this.#get(path + query), signal, longestWatchMs)) {
       if (line === "") continue;
+      this.#stopSilenceTimer();
       const event = parse<WatchEvent>(line);
       if (event.type === undefined || event.type === "ERROR") {
         const status = event.type === undefined ? event : event.object;
@@ -134,7 +181,7 @@ class SliceWatcher {
 
   #put(slice: EndpointSlice): void {
     const { name } = slice.metadata;
-    this.#slices.set(name, readSlice(slice, this.#service, this.#target, this.#listener.onIgnored));
+    this.#slices.set(name, readSlice(slice, this.service, this.#target, this.#listener.onIgnored));
   }
 
   #notify(): void {

@@ -42,6 +42,8 @@ export interface RegistryDriver {
    * earlier, it is called again after a backoff. An idle watch should not keep the process alive.
    */
   watch(service: string, listener: WatchListener, signal: AbortSignal): Promise<void>;
+  /** @internal Called when a client cannot reach an instance of a watched service, so the list may be outdated. */
+  onUnreachable?(service: string): void;
   /** Closes all connections. Called once, after the session is closed and all watches are aborted. */
   close(): void | Promise<void>;
 }

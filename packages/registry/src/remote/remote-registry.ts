@@ -170,6 +170,13 @@ class RemoteRegistry implements Registry {
     return [...byService.values()].flatMap((group) => newestById(group, this.#owner));
   }
 
+  report(instanceId: string): void {
+    if (this.#driver.onUnreachable === undefined) return;
+    for (const [service, { instances }] of this.#watchers) {
+      if (instances?.some(({ id }) => id === instanceId) === true) this.#driver.onUnreachable(service);
+    }
+  }
+
   unavailableReason(service: string): string | undefined {
     const failure = this.#watchers.get(service)?.failure;
     return failure === undefined ? undefined : `${this.#driver.server}: ${messageOf(failure)}`;
