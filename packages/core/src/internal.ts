@@ -87,6 +87,7 @@ export { DeadlineHeap, type HeapEntry } from "./system/deadline-heap.ts";
 export { DeadlineWheel, type DeadlineWheelOptions, type WheelEntry, type WheelSlot } from "./system/deadline-wheel.ts";
 export { afterReads, startPeerTimeout } from "./system/peer-timeout.ts";
 export { uniform } from "./system/random.ts";
+export { ConnectTimeout } from "./transport/connect-timeout.ts";
 export type { BuiltInMethod, CallEnvironment } from "./transport/transport.ts";
 export { hasExplicitKeepalive } from "./transport/limits.ts";
 export type { ChargedCall, NestedCall } from "./transport/transport.ts";

@@ -308,9 +308,10 @@ export class ClientCore {
 
   #createChannel({ address, serverName, url }: ResolvedEndpoint): EndpointChannel {
     const { connection, limits, clock, random } = this.#resolved;
-    const channel = new EndpointChannel({
+    const { authority, proxy } = this.#options;
+    const channel: EndpointChannel = new EndpointChannel({
       address,
-      destination: { serverName, url, authority: this.#options.authority, proxy: this.#options.proxy },
+      destination: { serverName, url, authority, proxy, awaitsLookup: () => this.#awaitsLookup(channel) },
       transport: this.#transport,
       connection,
       limits,
@@ -325,6 +326,16 @@ export class ClientCore {
     });
     if (connection.connect === "eager" && !this.closed) channel.connect();
     return channel;
+  }
+
+  /** Whether to wait for a slow DNS lookup: the user has set no timeout, and calls have no other endpoint to try. */
+  #awaitsLookup(channel: EndpointChannel): boolean {
+    if (this.#options.connection?.connectTimeoutMs !== undefined) return false;
+    const routes = this.routes.filter((route) => route.idsOf(channel).length > 0);
+    // A tagged call may fall back to the untagged endpoints.
+    return routes.every(({ endpoints }) =>
+      endpoints.every((each) => each.channel === channel && each.tag === undefined),
+    );
   }
 
   /** Reports a connection failure to the service registry, once for each registered instance that uses the channel. */

@@ -1,11 +1,11 @@
 import { type ByteStream, type ByteTransport, type ConnectOptions, RpcError } from "@pipit/core";
-import { isPrintableError, messageOf, startPeerTimeout } from "@pipit/core/internal";
+import { ConnectTimeout, isPrintableError, messageOf } from "@pipit/core/internal";
 
 /** How long a transport gets to react to the abort signal before its attempt is abandoned, in milliseconds. */
 const abortGraceMs = 1000;
 
 /**
- * Connects to a server within `connectTimeoutMs`.
+ * Connects to a server within the {@link ConnectTimeout}.
  *
  * @param connecting cancels the attempt when aborted
  * @throws RpcError if connecting fails or times out
@@ -13,26 +13,28 @@ const abortGraceMs = 1000;
 export async function openStream(
   streams: Pick<ByteTransport, "connect">,
   address: string,
-  { clock, serverName, proxy, connectTimeoutMs }: Omit<ConnectOptions, "handler" | "limits" | "random">,
+  options: Omit<ConnectOptions, "handler" | "limits" | "random">,
   connecting: AbortController,
 ): Promise<ByteStream> {
-  let stopTimer: (() => void) | undefined;
-  const abandoned = new Promise<never>((_, reject) => {
-    const onTimeout = (): void => {
-      const text = `No connection to ${address} within ${connectTimeoutMs} ms`;
-      const timeout = new RpcError("unavailable", text, { handled: "no" });
-      stopTimer = clock.after(abortGraceMs, () => reject(timeout));
-      connecting.abort(timeout);
-    };
-    stopTimer = startPeerTimeout(clock, connectTimeoutMs, onTimeout, { background: false });
+  const { clock, serverName, proxy } = options;
+  let stopGrace: (() => void) | undefined;
+  let abandon: (error: RpcError) => void;
+  const abandoned = new Promise<never>((_, reject) => (abandon = reject));
+  const timeout = new ConnectTimeout(options, (afterMs, reason) => {
+    const text = `No connection to ${address} within ${afterMs} ms${reason}`;
+    const error = new RpcError("unavailable", text, { handled: "no" });
+    stopGrace = clock.after(abortGraceMs, () => abandon(error));
+    connecting.abort(error);
   });
-  const opening = (async () => streams.connect(address, { signal: connecting.signal, clock, serverName, proxy }))();
+  const streamOptions = { signal: connecting.signal, clock, serverName, proxy, onLookup: timeout.onLookup };
+  const opening = (async () => streams.connect(address, streamOptions))();
   try {
     return await Promise.race([opening, abandoned]);
   } catch (error) {
     opening.then((late) => late.destroy()).catch(() => undefined);
     throw RpcError.from(isPrintableError(error) ? error : messageOf(error), "unavailable");
   } finally {
-    stopTimer?.();
+    timeout.stop();
+    stopGrace?.();
   }
 }

@@ -98,6 +98,8 @@ export interface ByteConnectOptions {
   readonly serverName?: string | undefined;
   /** The HTTP CONNECT proxy: its URL, variables such as `https_proxy`, or `true` for those of the process. */
   readonly proxy?: boolean | string | Readonly<Record<string, string | undefined>> | undefined;
+  /** @internal Call it when a DNS lookup starts, and call its result when the lookup has succeeded. */
+  readonly onLookup?: ((host: string) => () => void) | undefined;
 }
 
 /** Where to listen. */

@@ -18,7 +18,7 @@ import type { ClientTls } from "../tls/tls-setup.ts";
 /** Connects to an address, with TLS if `tls` is given. @throws RpcError, or the signal's reason */
 export async function connect(
   address: string,
-  { signal, clock, serverName, proxy: proxyOption }: ByteConnectOptions,
+  { signal, clock, serverName, proxy: proxyOption, onLookup }: ByteConnectOptions,
   options: SocketOptions,
   tls: ClientTls | undefined,
 ): Promise<ByteStream> {
@@ -33,8 +33,11 @@ export async function connect(
     // A TLS socket cannot read into shared memory, and a proxy's response is read through `data` events.
     const sharesReads = tls === undefined && proxy === undefined && canShareReads();
     let targets: readonly string[] = [first.type === "unix" ? first.path : first.host];
-    if (first.type === "tcp" && !builtin("node:net").isIP(first.host))
+    if (first.type === "tcp" && !builtin("node:net").isIP(first.host)) {
+      const onFound = onLookup?.(first.host);
       targets = await abortable(lookUp(first.host), signal);
+      onFound?.();
+    }
     const open = (to: string): Attempt<OpenSocket> =>
       openSocket(first.type === "unix" ? { path: to } : { host: to, port: first.port }, options, sharesReads);
     const opened = await happyEyeballs(targets, open, { signal, clock });

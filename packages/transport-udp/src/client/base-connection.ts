@@ -1,5 +1,5 @@
 import { type ClientConnection, type ConnectOptions, RpcError, type StreamPeer } from "@pipit/core";
-import { startPeerTimeout } from "@pipit/core/internal";
+import { ConnectTimeout } from "@pipit/core/internal";
 import { connectError, platformCode } from "@pipit/transport-tcp/internal";
 import { type DatagramHandler, type DatagramSocket, type DatagramSockets, peerAt } from "../sockets/sockets.ts";
 
@@ -27,10 +27,11 @@ export abstract class DatagramConnection implements DatagramHandler {
   constructor(sockets: DatagramSockets, address: string, options: ConnectOptions, isSecure: boolean) {
     this.address = address;
     this.options = options;
-    const onTimeout = (): void =>
-      this.destroy(new RpcError("unavailable", `Cannot connect to ${address}: timed out`, { handled: "no" }));
-    this.#stopTimer = startPeerTimeout(options.clock, options.connectTimeoutMs, onTimeout, { background: false });
-    sockets.connect(address, this).then(
+    const onTimeout = (_afterMs: number, reason: string): void =>
+      this.destroy(new RpcError("unavailable", `Cannot connect to ${address}: timed out${reason}`, { handled: "no" }));
+    const timeout = new ConnectTimeout(options, onTimeout);
+    this.#stopTimer = () => timeout.stop();
+    sockets.connect(address, this, timeout.onLookup).then(
       (socket) => {
         if (this.state !== "connecting") return socket.close();
         this.#stopTimer();

@@ -2,7 +2,7 @@ import { RpcError, systemClock } from "@pipit/core";
 import { formatAddress } from "@pipit/core/internal";
 import * as net from "@pipit/transport-tcp/internal";
 import { ReceiveBatch } from "./receive-batch.ts";
-import type { DatagramHandler, DatagramSocket, DatagramSockets, SocketAddress } from "./sockets.ts";
+import type { DatagramHandler, DatagramSocket, DatagramSockets, LookupListener, SocketAddress } from "./sockets.ts";
 
 /**
  * Requested SO_RCVBUF and SO_SNDBUF. The kernel may grant less, and drops received datagrams on overflow. As many bytes
@@ -12,10 +12,10 @@ const bufferBytes = 4 << 20;
 
 /** The system's UDP sockets. */
 export const nodeSockets: DatagramSockets = {
-  async connect(address, handler) {
+  async connect(address, handler, onLookup) {
     const parsed = net.parseAddress(address);
     if (parsed.type === "unix") throw noUnixSockets();
-    return open("connect", parsed.host, parsed.port, handler).catch((error: unknown) => {
+    return open("connect", parsed.host, parsed.port, handler, onLookup).catch((error: unknown) => {
       throw net.connectError(address, error);
     });
   },
@@ -37,9 +37,12 @@ async function open(
   host: string,
   port: number,
   handler: DatagramHandler,
+  onLookup?: LookupListener,
 ): Promise<DatagramSocket> {
-  // Without a handshake there is no way to try each address of a name. IPv4 is the default of servers.
+  const onFound = onLookup?.(host);
   const found = await net.lookUp(host);
+  onFound?.();
+  // Without a handshake there is no way to try each address of a name. IPv4 is the default of servers.
   const address = found.find((ip) => !ip.includes(":")) ?? found[0] ?? host;
   const family = address.includes(":") ? 6 : 4;
   const socket = net.builtin("node:dgram").createSocket({

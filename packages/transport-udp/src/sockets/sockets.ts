@@ -25,10 +25,13 @@ export interface DatagramHandler {
   onUnreachable?(error: unknown): void;
 }
 
+/** Called when a DNS lookup starts. Its result is called when the lookup has succeeded. */
+export type LookupListener = (host: string) => () => void;
+
 /** Opens datagram sockets: the system's, or those of a simulation. */
 export interface DatagramSockets {
   /** Opens a socket that talks only to `address`, and has that peer's IP address. It never keeps the process alive. */
-  connect(address: string, handler: DatagramHandler): Promise<DatagramSocket>;
+  connect(address: string, handler: DatagramHandler, onLookup?: LookupListener): Promise<DatagramSocket>;
   bind(where: ListenAddress, handler: DatagramHandler): Promise<DatagramSocket>;
 }
 
