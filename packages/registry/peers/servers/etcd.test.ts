@@ -2,10 +2,13 @@ import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Registry, systemRandom } from "@pipit/core";
+import { createClient, createServer, service, string, unary } from "pipit";
+import { freePort } from "../../../../tooling/free-port.ts";
 import { etcdRegistry } from "../../src/etcd/index.ts";
 import { openWritable, registration, registrySuite, suiteService } from "../../test/registry-suite.ts";
 import { leaseScene, removalSuite } from "../../test/removal-suite.ts";
 import { outageSuite } from "../../test/remote/outage-suite.ts";
+import { assertAllAnswer } from "./count-answers.ts";
 import { type EtcdServer, startEtcd } from "./etcd-server.ts";
 import { openProxy } from "./proxy.ts";
 
@@ -51,6 +54,32 @@ outageSuite("etcdRegistry", async () => {
     pass: (ms) => sleep(ms),
     close: () => proxy.close(),
   };
+});
+
+test("after all servers restart at their addresses, each gets calls again", { timeout: 120_000 }, async (t) => {
+  const Names = service("test.Names", { get: unary(string, string, { idempotency: "safe" }) });
+  const [writer, registry] = [connect(etcd.port, "restart/", { ttlMs: 60_000 }), connect(etcd.port, "restart/")];
+  const client = createClient({ target: { registry } });
+  t.after(() => client.close().then(() => Promise.all([registry.close(), writer.close()])));
+  const call = (timeoutMs = 60_000): Promise<string> => client.call(Names.methods.get, "", { timeoutMs });
+  const start = async (port: number) => {
+    const server = createServer().handle(Names, { get: () => `port ${port}` });
+    t.after(() => server.close({ graceMs: 0 }));
+    await server.listen({ port });
+    // The entry outlives the server, as after a crash.
+    await writer.register({ id: String(port), service: Names.name, host: "127.0.0.1", port });
+    return server;
+  };
+  const ports = [await freePort(), await freePort(), await freePort()];
+  const servers = await Promise.all(ports.map(start));
+  await assertAllAnswer(t, ports.length, call);
+  await Promise.all(servers.map((server) => server.close({ graceMs: 0 })));
+  await assert.rejects(call(3_000));
+  for (const port of ports) {
+    await start(port);
+    await call();
+  }
+  await assertAllAnswer(t, ports.length, call);
 });
 
 test("a learner among the endpoints fails no request", { timeout: 60_000 }, async (t) => {
