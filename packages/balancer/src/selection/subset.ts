@@ -6,8 +6,8 @@ import { assertOption } from "../pool/options.ts";
 /** Subsetting: each client uses only some endpoints, which saves connections in a large fleet. */
 export interface SubsetOptions {
   /**
-   * Number of endpoints that this client uses. Default 20. Small subsets skew load: with 100 servers and size 5, the
-   * busiest gets twice the mean and some get no client; with size 20, load stays within 25 % of the mean.
+   * Number of endpoints that this client uses. Default 20. Subsets are random, so load is even only if each server
+   * has many clients. An unreachable member is not replaced until it is ejected or leaves the list.
    */
   readonly size?: number | undefined;
   /** Seed of the subset choice, 0 to 2³² − 1. Should be stable and differ between clients. Default: random. */
