@@ -5,7 +5,7 @@ import { type TestContext, test } from "node:test";
 import type { ByteTransport } from "@pipit/protocol";
 import { simulatedNetwork, virtualClock } from "@pipit/simulation";
 import { type ClientOptions, createClient, tcp } from "pipit";
-import { udp } from "pipit/udp";
+import { udp } from "@pipit/transport-udp";
 import { Probe } from "../support/contracts.ts";
 import { failure } from "../support/outcome.ts";
 import { protocols } from "../support/protocols.ts";
