@@ -18,7 +18,7 @@ const maxSocketBytes = 128 * 1024;
 /** Bytes of queued DATA per write to the socket. */
 const maxWriteBytes = 256 * 1024;
 
-/** Bytes that streams may add to each write of queued DATA, although it has filled the socket. */
+/** Bytes that streams of short messages may add to each write of queued DATA, even to a full socket. */
 const streamShareBytes = 64 * 1024;
 
 const noFields: HeaderFields = [];
@@ -163,6 +163,7 @@ export class Http2Sender {
     const { writer } = output;
     const length = writer.pos - start - frameHeaderBytes;
     const isOpen = !stream.closed && !stream.localEnded;
+    stream.sendsLong = length > streamShareBytes;
     if (this.#shareBytes > 0) this.#shareBytes -= frameHeaderBytes + length;
     if (isOpen && stream.unsent === undefined && this.#fits(stream, length)) {
       const frame = start < this.#mark() ? this.#extendedFrame(writer) : start;
@@ -221,7 +222,7 @@ export class Http2Sender {
 
   /** Whether the stream may send more data now. If not, its handler's `onWritable` is called later. */
   isWritable(stream: Http2Stream): boolean {
-    if (stream.unsent === undefined && this.#hasCapacity()) return true;
+    if (stream.unsent === undefined && this.#hasCapacity(stream.sendsLong)) return true;
     if (!stream.closed) (this.#blocked ??= new Set()).add(stream);
     return false;
   }
@@ -289,8 +290,8 @@ export class Http2Sender {
     writer.pos += frameHeaderBytes + payload.length;
   }
 
-  #hasCapacity(): boolean {
-    return this.#shareBytes > 0 || (this.#output.stream?.unsentBytes ?? 0) < maxSocketBytes;
+  #hasCapacity(isLong = false): boolean {
+    return (!isLong && this.#shareBytes > 0) || (this.#output.stream?.unsentBytes ?? 0) < maxSocketBytes;
   }
 
   /** Writes the buffered frames, and queued DATA for as long as the socket accepts it. */
@@ -301,7 +302,8 @@ export class Http2Sender {
       const spent: Writer[] = [];
       this.#takeFrames(parts);
       let left = stream.unsentBytes < maxSocketBytes ? maxWriteBytes : 0;
-      if (left > 0) this.#shareBytes = streamShareBytes;
+      // Unary messages can keep the queue full for ever, whereas streams queue one message each and then wait too.
+      if (left > 0) this.#shareBytes = this.queue.replyBytes > 0 ? streamShareBytes : 0;
       while (left > 0 && this.queue.isReady) {
         left -= this.queue.take(parts, spent);
         this.#takeFrames(parts); // trailers, which must follow the last DATA of their stream
@@ -361,9 +363,8 @@ export class Http2Sender {
   #wakeAll(blocked: Set<Http2Stream>): void {
     if (!this.#hasCapacity()) return;
     for (const stream of Array.from(blocked)) {
-      // The remaining streams are first in line next time.
-      if (!this.#hasCapacity()) return;
-      if (stream.unsent !== undefined) continue;
+      // A skipped stream keeps its place in line.
+      if (stream.unsent !== undefined || !this.#hasCapacity(stream.sendsLong)) continue;
       blocked.delete(stream);
       stream.handler?.onWritable();
     }

@@ -69,6 +69,8 @@ export class Http2Stream {
   isPausable = false;
   /** Whether several messages may share a DATA frame. */
   sharesFrames = true;
+  /** Whether the last message that this side sent was long. The next is then produced only for a nearly empty socket. */
+  sendsLong = false;
   /** Bytes of DATA still expected according to `content-length`; undefined without that header. */
   expectedBytes: number | undefined = undefined;
   unsent: Unsent | undefined = undefined;
