@@ -5,10 +5,11 @@ import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
-import { dnsRegistry, gossipRegistry } from "pipit";
+import { createClient, dnsRegistry, gossipRegistry } from "pipit";
 import { type Cluster, startCluster } from "./cluster.ts";
 import { Caller } from "../machines/caller.ts";
-import { DocumentedProgram } from "../machines/documented-program.ts";
+import { DocumentedProgram, Quotes } from "../machines/documented-program.ts";
+import { assertAllAnswer } from "../servers/count-answers.ts";
 import { startKubelet } from "./kubelet.ts";
 import { kubernetesRegistry } from "../../src/kubernetes/index.ts";
 
@@ -46,6 +47,20 @@ test("the documented client calls all ready pods, and no others", { timeout }, a
   await client.close();
 });
 
+test("after a restart of all pods, each new pod gets calls", { timeout }, async (t) => {
+  const registry = kubernetesRegistry({ names: { "example.Quotes": "quotes:rpc" } });
+  const client = createClient({ target: { registry } });
+  t.after(() => client.close().then(() => registry.close()));
+  const call = (): Promise<string> => client.call(Quotes.methods.price, "ACME");
+  await call();
+  await cluster.kubectl("scale", "deployment/quotes", "--replicas=0");
+  await settled(0);
+  await assert.rejects(client.call(Quotes.methods.price, "ACME", { timeoutMs: 500 }));
+  await cluster.kubectl("scale", "deployment/quotes", "--replicas=3");
+  await settled(3);
+  await assertAllAnswer(t, 3, call);
+});
+
 test("rolling updates fail no call with kubernetesRegistry, and at most 5 in 1,000 with dnsRegistry", {
   timeout,
 }, async () => {
@@ -81,5 +96,5 @@ test("by gossip, pods are found through the second Service", { timeout }, async 
 async function settled(replicas: number): Promise<void> {
   await cluster.kubectl("rollout", "status", "deployment/quotes");
   const names = (): Promise<string> => cluster.kubectl("get", "pods", "--output=name");
-  while ((await names()).trim().split("\n").length !== replicas) await sleep(500);
+  while ((await names()).split("\n").filter(Boolean).length !== replicas) await sleep(500);
 }
