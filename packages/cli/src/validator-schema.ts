@@ -15,6 +15,8 @@ export interface ValidatorSchema {
   "x-formats"?: string[];
   /** Whether the default varies between calls, and is therefore left out. */
   "x-computed-default"?: true | undefined;
+  /** The pattern of a URL's host name. */
+  "x-hostname"?: string;
   $ref?: string;
   $defs?: Record<string, ValidatorSchema>;
   anyOf?: ValidatorSchema[];
@@ -69,7 +71,12 @@ const libraryOptions = {
 
 /** A Zod schema or check: https://zod.dev/packages/core#internals */
 interface Zod {
-  readonly _zod: { readonly def: ZodDef; readonly optin?: string; readonly traits?: ReadonlySet<string> };
+  readonly _zod: {
+    readonly def: ZodDef;
+    readonly optin?: string;
+    readonly values?: ReadonlySet<unknown>;
+    readonly traits?: ReadonlySet<string>;
+  };
 }
 
 interface ZodDef {
@@ -99,6 +106,9 @@ function markZod({ _zod: { def, traits } }: Zod, schema: ValidatorSchema): void 
     schema["x-computed-default"] = schema["default"] === undefined || undefined;
   }
   if (def.type === "tuple") markTuple(def, schema);
+  if (def.type === "number") markNumber(checks, schema);
+  if (def.type === "record") markRecord(def, schema);
+  for (const { hostname } of checks) if (hostname instanceof RegExp) schema["x-hostname"] = String(hostname);
   const formats = checks.filter(({ check }) => check === "string_format").map(describeFormat);
   if (formats.length > 0) schema["x-formats"] = formats;
   const opaque = opaqueRule(def, checks);
@@ -112,6 +122,25 @@ function markTuple(def: ZodDef, schema: ValidatorSchema): void {
   if (def["rest"]) return;
   schema.items = false;
   schema["maxItems"] ??= items.length;
+}
+
+/** Older releases of Zod forget the bounds that precede `.int()`. */
+function markNumber(checks: readonly ZodDef[], schema: ValidatorSchema): void {
+  for (const { check, value, inclusive } of checks) {
+    if (typeof value !== "number" || inclusive !== true) continue;
+    if (check === "greater_than" && value > Number(schema["minimum"])) schema["minimum"] = value;
+    if (check === "less_than" && value < Number(schema["maximum"])) schema["maximum"] = value;
+  }
+}
+
+/** Releases of Zod disagree on numeric keys, and on whether optional values need their keys. */
+function markRecord(def: ZodDef, schema: ValidatorSchema): void {
+  const [key, value] = [(def["keyType"] as Zod)._zod, (def["valueType"] as Zod)._zod];
+  if (key.def.type === "number") {
+    schema.propertyNames = { type: "string", "x-formats": ["number"], "x-opaque": "the range of numeric keys" };
+  }
+  if (value.optin !== undefined) delete schema.required;
+  else if (key.values !== undefined && def["partial"] !== true) schema.required = [...key.values].map(String);
 }
 
 function markBigint(checks: readonly ZodDef[], schema: ValidatorSchema): void {
@@ -129,7 +158,7 @@ function markBigint(checks: readonly ZodDef[], schema: ValidatorSchema): void {
   if (maximum !== undefined) schema["maximum"] = String(maximum);
 }
 
-const formatOptions = "offset local precision version prefix suffix includes position alg hostname protocol".split(" ");
+const formatOptions = "offset local precision version prefix suffix includes position alg protocol".split(" ");
 
 /** Such as `datetime offset=true`. */
 function describeFormat(def: ZodDef): string {

@@ -15,7 +15,8 @@ export function compareRules(written: ValidatorSchema, read: ValidatorSchema, pa
   const unmet = [...unmetBounds(written, read), ...unmetFormats(written, read)];
   const found = unmet.map((rule) => breaking(path, `${readerOf(writer)} requires ${rule}, ${writer} does not`));
   // Zod derives these keywords from its formats, and rewrites their patterns between releases.
-  const derived = "x-formats" in written || "x-formats" in read ? ["pattern", "allOf", "contentEncoding"] : [];
+  const derived =
+    "x-formats" in written || "x-formats" in read ? ["pattern", "allOf", "contentEncoding", "x-hostname"] : [];
   for (const keyword of Object.keys({ ...written, ...read })) {
     const isSame = isDeepStrictEqual(written[keyword], read[keyword]);
     if (derived.includes(keyword)) {

@@ -68,10 +68,20 @@ function describeValidator(validator: unknown): ValidatorSchema {
   try {
     const schema = jsonCopy(jsonSchemaOf(validator) ?? { "x-opaque": "a validator without Standard JSON Schema" });
     for (const root of [schema, ...Object.values(schema.$defs ?? {})]) removeAnnotations(root);
+    const hidden = hiddenByLibrary(validator);
+    if (hidden !== undefined) schema["x-opaque"] ??= hidden;
     return schema;
   } catch (error) {
     return { "x-opaque": `a validator that cannot describe itself (${(error as Error).message})` };
   }
+}
+
+/** Names what a validator's library may leave out of its JSON Schema without a trace. */
+function hiddenByLibrary(validator: unknown): string | undefined {
+  const version = (validator as { _zod?: { version?: { major: number; minor: number } } })._zod?.version;
+  if (version === undefined) return "any transforms, and the rules that follow them";
+  // Zod 4.2 skips its `override` hook for a schema that another one was derived from.
+  return version.major === 4 && version.minor < 3 ? "some dates and refinements, which need Zod 4.3" : undefined;
 }
 
 const annotations = "$schema $id $comment id title description example examples deprecated readOnly writeOnly".split(
