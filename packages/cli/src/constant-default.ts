@@ -1,3 +1,4 @@
+/* oxlint-disable no-restricted-globals, no-restricted-properties -- a user's default reads the globals */
 import { isDeepStrictEqual } from "node:util";
 import { toJson } from "./json-values.ts";
 

@@ -3,12 +3,14 @@ import { isDeepStrictEqual } from "node:util";
 import type { ValidatorSchema } from "../validator-schema.ts";
 import { breaking, type Finding, notJudged, readerOf, type Writer } from "./finding.ts";
 
-const knownKeywords: ReadonlySet<string> = new Set([
-  ...["type", "const", "default", "$defs", "x-opaque", "x-computed-default"],
-  ...["properties", "required", "additionalProperties", "propertyNames", "prefixItems", "items"],
-  ...["minimum", "exclusiveMinimum", "maximum", "exclusiveMaximum", "multipleOf"],
-  ...["minLength", "maxLength", "minItems", "maxItems", "format", "pattern", "x-formats"],
-]);
+const knownKeywords: ReadonlySet<string> = new Set(
+  [
+    ["type", "const", "default", "$defs", "x-opaque", "x-computed-default"],
+    ["properties", "required", "additionalProperties", "propertyNames", "prefixItems", "items"],
+    ["minimum", "exclusiveMinimum", "maximum", "exclusiveMaximum", "multipleOf"],
+    ["minLength", "maxLength", "minItems", "maxItems", "format", "pattern", "x-formats"],
+  ].flat(),
+);
 
 /** Finds the rules of `read` that a value of `written` may violate. Both are results of `casesOf`. */
 export function compareRules(written: ValidatorSchema, read: ValidatorSchema, path: string, writer: Writer): Finding[] {
