@@ -100,8 +100,8 @@ export { type MaybeChecked, validatingDecoder, withValidation } from "./formats/
 export { fromBase64, toBase64, toUnpaddedBase64 } from "./json/base64.ts";
 export { jsonConverter } from "./json/converter.ts";
 export { type JsonCodec, jsonCodec, parseJson } from "./json/json-codec.ts";
-export { omitted } from "./json/leaves.ts";
+export { omitted, parseDate } from "./json/leaves.ts";
 export { jsonVariants, keepUndefined, typedMark } from "./json/typed-json.ts";
-export { withFiles } from "./json/typed-values.ts";
+export { maxBigintDigits, withFiles } from "./json/typed-values.ts";
 export { compositeJsonSchema, leafJsonSchemas } from "./schemas/json-schema.ts";
 export { shortHash } from "./schemas/fingerprint.ts";

@@ -75,11 +75,16 @@ const dateTime = /^((?:\d{4}|[+-]\d{6})-\d\d-(\d\d))T(?!24)\d\d:\d\d:\d\d(?:\.\d
 
 /** Parses a date and time with a time zone. */
 export function readDate(json: unknown): Date {
+  return parseDate(json) ?? expected('a date such as "2030-01-31T12:00:00Z"', json);
+}
+
+/** Parses an RFC 3339 date with a time zone. Returns undefined for anything else. */
+export function parseDate(json: unknown): Date | undefined {
   const [text = "", day, dayOfMonth] = (typeof json === "string" && dateTime.exec(json)) || [];
   const date = new Date(text.toUpperCase());
   // V8 reads February 30 as a day in March.
   const isValid = !Number.isNaN(date.getTime()) && new Date(day as string).getUTCDate() === Number(dayOfMonth);
-  return isValid ? date : expected('a date such as "2030-01-31T12:00:00Z"', json);
+  return isValid ? date : undefined;
 }
 
 /** Counts the `undefined` properties that JSON has dropped from values of type `any`. Only differences have a meaning. */

@@ -19,7 +19,7 @@ import { checkNesting, nonFinite, omitted, readBytes, readDate } from "./leaves.
 type Members = Record<string, unknown>;
 
 /** The decimal digits of the largest integer that CBOR carries. */
-const maxDigits = /* @__PURE__ */ Math.ceil(cborMaxBignumBytes * 2.4083);
+export const maxBigintDigits: number = /* @__PURE__ */ Math.ceil(cborMaxBignumBytes * 2.4083);
 
 /** The files that travel beside the message that is being converted; undefined if its transport carries none. */
 let files: unknown[] | undefined;
@@ -139,7 +139,9 @@ function tagOf(object: object): string | undefined {
 
 /** Parsing and printing a bigint takes more than linear time. */
 function checkDigits(text: string): string {
-  return text.length <= maxDigits + 1 ? text : fail("range", `expected an integer of at most ${maxDigits} digits`);
+  return text.length <= maxBigintDigits + 1
+    ? text
+    : fail("range", `expected an integer of at most ${maxBigintDigits} digits`);
 }
 
 function mapItems(items: readonly unknown[], convert: (item: unknown) => unknown): unknown[] {

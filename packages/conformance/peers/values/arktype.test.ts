@@ -50,3 +50,10 @@ test("OpenAPI describes ArkType's dates and bigints as strings", () => {
   const { at, id } = responses[200].content["application/json"].schema.properties;
   assert.deepEqual([at, id.type], [{ type: "string", format: "date-time" }, "string"]);
 });
+
+test("toOpenApi warns that plain JSON cannot supply ArkType's dates and bigints", (t) => {
+  const { mock } = t.mock.method(process, "emitWarning", () => {});
+  const put = unary(ark({ at: "Date", ids: "bigint[]", parsed: "string.date.iso.parse" }), ark({}));
+  toOpenApi([service("values.Ark", { put })]);
+  assert.match(String(mock.calls[0]?.arguments[0]), /send \$\.at \(date\), \$\.ids\[\] \(bigint\) to values.Ark\/put/);
+});

@@ -72,6 +72,8 @@ export interface MethodDef<K extends MethodKind, Q, S, E> {
   readonly compress: boolean;
   /** What the method does, if the contract says so. */
   readonly doc?: string | undefined;
+  /** @internal The contract's `request`, in the copy without validators that a server gives to its transports. */
+  readonly declaredRequest?: unknown;
   /** @internal The IDL that the method was generated from. Transports use it when they are given no file. */
   readonly idl?: EmbeddedIdl | undefined;
 }

@@ -14,6 +14,7 @@ import {
   typedMediaType,
 } from "../rules/typed-json.ts";
 import { filesFormat } from "./files-format.ts";
+import { plainRequestFormat } from "./plain-request.ts";
 
 /** The formats of a method's messages, with what the negotiation of typed JSON adds. */
 export interface HttpFormat extends MethodFormat {
@@ -60,18 +61,19 @@ export function serverFormat(method: Method, contentType: string | undefined, is
   if (!list || streamsInput(method) || "~def" in Object(method.request)) return format;
   const request: MessageFormat = {
     encodeTo: (writer, value) => typed.request.encodeTo(writer, value),
-    decodeFrom: (reader) => recordUndefined(plain.request.decodeFrom(reader), list),
+    decodeFrom: (reader) => recordUndefined(jsonVariants(method.request).plain.decodeFrom(reader), list),
   };
   return { ...typed, request };
 }
 
 function serverFormats(method: Method): Record<"typed" | "plain" | "earlier", HttpFormat> {
   const typed = formatOf(method, (source) => jsonVariants(source).typed);
-  const plain = { ...formatOf(method, (source) => jsonVariants(source).plain), typed };
+  const plain = formatOf(method, (source) => jsonVariants(source).plain);
+  const request = plainRequestFormat(plain.request, method.declaredRequest);
   // A client of version 1.0 would take a string for a `Date`, unless a Standard Schema checks the reply.
   const isChecked = (source: unknown): boolean => source !== undefined && !("~def" in (source as object));
   const earlier = formatOf(method, (source) => (isChecked(source) ? jsonVariants(source).plain : jsonCodec(source)));
-  return { typed, plain, earlier: { ...earlier, typed } };
+  return { typed, plain: { ...plain, request, typed }, earlier: { ...earlier, typed } };
 }
 
 function formatOf(method: Method, codecOf: (source: unknown) => MessageFormat): MethodFormat {

@@ -9,14 +9,9 @@ import {
   unknownKey,
 } from "@pipit/codec/internal";
 import { forGenerators, withUniqueClassName } from "./for-generators.ts";
-import { libraryOptions } from "./library-options.ts";
+import { definitionName, inputJsonSchema, libraryOptions } from "./library-options.ts";
 
 type Composite = Exclude<Schema, string | { readonly type: "ref" }>;
-
-/** The part of Standard JSON Schema (https://standardschema.dev/json-schema) that is used here. */
-interface JsonSchemaSource {
-  readonly "~standard": { readonly jsonSchema?: { input(options: object): JsonSchema } };
-}
 
 /** What OpenAPI's tools need beyond `toJsonSchema`. */
 const leafAdditions: Readonly<Record<string, JsonSchema>> = {
@@ -56,8 +51,7 @@ export class Components {
     const graph = typeGraphOf(source);
     if (graph !== undefined) return forGenerators(this.#ofCodec(graph.schema, graph, hint));
     // The receiver runs the validator, so a message has the form of its input.
-    const options = { target: "draft-2020-12", libraryOptions };
-    const root = (source as JsonSchemaSource | undefined)?.["~standard"].jsonSchema?.input(options);
+    const root = inputJsonSchema(source, libraryOptions);
     return root === undefined ? {} : forGenerators(this.#ofJsonSchema(root, hint));
   }
 
@@ -96,15 +90,14 @@ export class Components {
   #ofJsonSchema(document: JsonSchema, hint: string): JsonSchema {
     const { $defs = {} } = document;
     const root = { ...document, $schema: undefined, $defs: undefined };
-    const nameOf = (pointer: string): string =>
-      (pointer.split("/").at(-1) as string).replaceAll("~1", "/").replaceAll("~0", "~");
-    const resolve = (pointer: string): unknown => (pointer === "#" ? root : ($defs as JsonSchema)[nameOf(pointer)]);
+    const resolve = (pointer: string): unknown =>
+      pointer === "#" ? root : ($defs as JsonSchema)[definitionName(pointer)];
     const component = (pointer: string): JsonSchema => {
       // Two definitions are the same if they are equal, and so is everything that they refer to.
       const reached = new Set([pointer]);
       for (const each of reached) mapReferences(resolve(each), (other) => (reached.add(other), {}));
       const key = JSON.stringify([...reached].map((each) => [each, resolve(each)]));
-      const name = pointer === "#" ? hint : nameOf(pointer).replace(/^__/, `${hint}.`);
+      const name = pointer === "#" ? hint : definitionName(pointer).replace(/^__/, `${hint}.`);
       return this.define(key, name, () => mapReferences(resolve(pointer), component));
     };
     return JSON.stringify(document).includes('"$ref":"#"') ? component("#") : mapReferences(root, component);

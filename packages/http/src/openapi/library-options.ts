@@ -1,7 +1,7 @@
 import type { JsonSchema } from "@pipit/codec";
 
 /** The plain JSON of the types that JSON Schema lacks, by their name in lower case (docs/json.md). */
-const plainForms: ReadonlyMap<unknown, JsonSchema> = new Map<unknown, JsonSchema>([
+export const plainForms: ReadonlyMap<unknown, JsonSchema> = new Map<unknown, JsonSchema>([
   ["date", { type: "string", format: "date-time" }],
   ["bigint", { type: "string", pattern: "^-?[0-9]+$", examples: ["0"] }],
   ["set", { type: "array", items: {} }],
@@ -9,12 +9,18 @@ const plainForms: ReadonlyMap<unknown, JsonSchema> = new Map<unknown, JsonSchema
   ["uint8array", { type: "string", format: "byte" }],
 ]);
 
+/** The part of Standard JSON Schema (https://standardschema.dev/json-schema) that is used here. */
+interface JsonSchemaSource {
+  readonly "~standard": { readonly jsonSchema?: { input(options: object): JsonSchema } };
+}
+
 interface ZodContext {
   readonly zodSchema: { readonly def?: { readonly type: string } };
   readonly jsonSchema: JsonSchema;
 }
 
-interface ArkTypeContext {
+/** What ArkType reports of a type that JSON Schema lacks. */
+export interface ArkTypeContext {
   readonly code: string;
   readonly base: JsonSchema;
   readonly domain?: string;
@@ -29,8 +35,24 @@ export const libraryOptions: object = {
     Object.assign(jsonSchema, plainForms.get(zodSchema.def?.type));
   },
   // https://arktype.io/docs/configuration#tojsonschema
-  fallback: ({ code, base, domain, proto }: ArkTypeContext): JsonSchema => ({
-    ...base,
-    ...plainForms.get(domain ?? proto?.name.toLowerCase() ?? code),
+  fallback: (context: ArkTypeContext): JsonSchema => ({
+    ...context.base,
+    ...plainForms.get(arkTypeName(context)),
   }),
 };
+
+/** The name of an ArkType type, as in {@link plainForms}. */
+export function arkTypeName({ code, domain, proto }: ArkTypeContext): string {
+  return domain ?? proto?.name.toLowerCase() ?? code;
+}
+
+/** Describes the input of a validator, with options for its library. Undefined without Standard JSON Schema. */
+export function inputJsonSchema(validator: unknown, options: object): JsonSchema | undefined {
+  const converter = (validator as JsonSchemaSource | undefined)?.["~standard"].jsonSchema;
+  return converter?.input({ target: "draft-2020-12", libraryOptions: options });
+}
+
+/** The key in `$defs` that a `$ref` points to (RFC 6901). */
+export function definitionName(pointer: string): string {
+  return (pointer.split("/").at(-1) as string).replaceAll("~1", "/").replaceAll("~0", "~");
+}

@@ -1,10 +1,18 @@
 import type { JsonSchema } from "@pipit/codec";
 import { PipitHeader } from "@pipit/connection/unstable";
 import { Code, type Method, type Service } from "@pipit/core";
-import { assertContract, checkOptions, messageOf, methodPath, type OptionNames } from "@pipit/core/internal";
+import {
+  assertContract,
+  checkOptions,
+  emitWarning,
+  messageOf,
+  methodPath,
+  type OptionNames,
+} from "@pipit/core/internal";
 import { codeToName } from "../rules/codes.ts";
 import { declaredErrorType } from "../rules/errors.ts";
 import { Components } from "./components.ts";
+import { unsendableParts } from "./unsendable.ts";
 
 /** Options of {@link toOpenApi}. */
 export interface OpenApiOptions {
@@ -32,6 +40,7 @@ const optionNames: OptionNames<OpenApiOptions> = { title: 1, version: 1, servers
 /**
  * Describes the unary and one-way methods of services as `http()` serves them. OpenAPI 3.1 cannot describe streams. A
  * Standard Schema is described if it implements Standard JSON Schema, as Zod does, and otherwise allows any JSON.
+ * Emits a process warning for a request with parts that plain JSON cannot supply, such as a `z.set()`.
  *
  * @throws TypeError for two services with the same name, or a Standard Schema whose conversion fails
  */
@@ -54,6 +63,7 @@ export function toOpenApi(services: readonly Service[], options: OpenApiOptions 
     `/${encodeURIComponent(method.service)}/${encodeURIComponent(method.name)}`,
     { post: describeMethod(method, components) },
   ]);
+  methods.forEach(warnIfUnsendable);
   const document = {
     openapi: "3.1.0",
     info: { title: options.title ?? names.join(", "), version: options.version ?? "0.0.0" },
@@ -64,6 +74,15 @@ export function toOpenApi(services: readonly Service[], options: OpenApiOptions 
   };
   // The copy shares no object with another part or another document.
   return JSON.parse(JSON.stringify(document)) as OpenApiDocument;
+}
+
+function warnIfUnsendable(method: Method): void {
+  const parts = unsendableParts(method.request);
+  if (parts.length === 0) return;
+  emitWarning(
+    `OpenAPI clients cannot send ${parts.join(", ")} to ${methodPath(method)}, because the schema does not take ` +
+      "the documented JSON there. Convert it in the schema, as z.coerce.date() and z.preprocess() do",
+  );
 }
 
 const text = { type: "string" };

@@ -21,7 +21,11 @@ const needJsonSchema = [
   "OpenAPI describes Zod's dates and bigints as strings",
   "numbers have a format that holds their range",
   "Zod's definitions become components",
+  "toOpenApi warns of each documented form",
 ];
+
+/** Zod has `looseRecord` from 4.2. */
+const needLooseRecord = ["a loose record keeps the strings of other keys"];
 
 /** Zod 4.2 does not describe a tuple's length. */
 const needTupleLength = ["maxItems closes a tuple"];
@@ -43,6 +47,8 @@ const writtenForZod4 = [
   "packages/conformance/test/calls/entity-replies.test.ts loads",
   "packages/http/test/files.test.ts loads",
   "packages/server/src/validation/strip-fields.test.ts loads",
+  "plain JSON is converted",
+  "toOpenApi is silent about forms that arrive",
   "the issues after which Zod continues get a bounded number of messages",
   "a bigint does not make a refinement run twice",
   "curl can read the issues of an invalid request",
@@ -61,7 +67,14 @@ const needSyncRefinements = [
   "a replay on another server runs no async refinement that its calls have skipped",
 ];
 
-const beforeZod42 = [...needLengthFirst, ...needTupleLength, ...needAbortEarly, ...needJsonSchema, ...needExactKeys];
+const beforeZod42 = [
+  ...needLengthFirst,
+  ...needTupleLength,
+  ...needAbortEarly,
+  ...needJsonSchema,
+  ...needExactKeys,
+  ...needLooseRecord,
+];
 
 export const runs: readonly Run[] = [
   { zod: oldest.zod3, failures: [...beforeZod42, ...writtenForZod4, ...needSyncExceptions, ...needSyncRefinements] },

@@ -49,7 +49,12 @@ func main() {
 	check(body.State.FromContainersState0(Paid))
 	check(body.Payment.FromContainersPayment1(ContainersPayment1{Type: Voucher, Value: item}))
 	containers := must(client.ShopShopContainersWithResponse(ctx, body))
-	place := must(client.ShopShopZodWithResponse(ctx, ShopShopZodJSONRequestBody{Height: 8848.8612345, Position: []any{27.9, 86.9}}))
+	place := must(client.ShopShopZodWithResponse(ctx, ShopShopZodJSONRequestBody{
+		Height:   8848.8612345,
+		Position: []any{27.9, 86.9},
+		At:       time.Date(2030, 1, 31, 13, 0, 0, 0, time.FixedZone("CET", 3600)),
+		Ids:      []string{"7", "18446744073709551615"},
+	}))
 	key := "order-1"
 	reserved := must(client.ShopShopReserveWithResponse(ctx, &ShopShopReserveParams{PipitKey: &key}, item))
 	released := must(client.ShopShopReleaseWithResponse(ctx, item))

@@ -47,7 +47,16 @@ containers = shop_shop_containers.sync(
         tree=m.Tree(size=1, children=[m.Tree(size=2, children=[])]),
     ),
 )
-place = shop_shop_zod.sync(client=client, body=m.ShopShopZodBody(height=8848.8612345, position=[27.9, 86.9], name=None))
+place = shop_shop_zod.sync(
+    client=client,
+    body=m.ShopShopZodBody(
+        height=8848.8612345,
+        position=[27.9, 86.9],
+        name=None,
+        at=datetime(2030, 1, 31, 12, tzinfo=timezone.utc),
+        ids=["7", "18446744073709551615"],
+    ),
+)
 reserved = shop_shop_reserve.sync(client=client, body=item, pipit_key="order-1")
 released = shop_shop_release.sync(client=client, body=item)
 untyped = shop_shop_untyped.sync(client=client, body={"any": [True]})

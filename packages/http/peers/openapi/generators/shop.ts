@@ -34,6 +34,8 @@ const Place = z.object({
   height: z.number(),
   position: z.tuple([z.number(), z.number()]),
   name: z.string().nullable(),
+  at: z.date(),
+  ids: z.array(z.bigint()),
 });
 const Receipt = c.struct({ number: c.u32 });
 const errors = { soldOut: c.struct({ left: c.u32 }), closed: c.struct({ until: c.date }) };
@@ -42,7 +44,7 @@ const errors = { soldOut: c.struct({ left: c.u32 }), closed: c.struct({ until: c
 export const Shop: Service = service("shop.Shop", {
   scalars: unary(Scalars, Scalars),
   containers: unary(Containers, Containers),
-  zod: unary(Place, Place),
+  zod: unary(Place, Place, { doc: "Saves a place.\nReturns it unchanged." }),
   reserve: unary(Item, Receipt, { errors, idempotency: "once" }),
   release: unary(Item, Receipt, { errors }),
   untyped: unary(),

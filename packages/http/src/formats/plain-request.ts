@@ -1,0 +1,105 @@
+/* Lets callers that know only plain JSON send dates and bigints to a Zod 4 schema (docs/json.md). */
+import { maxBigintDigits, parseDate } from "@pipit/codec/internal";
+import type { MessageFormat } from "@pipit/connection/unstable";
+
+/** The parts of a Zod 4 schema that are read here: https://zod.dev/packages/core#internals */
+export interface ZodSchema {
+  readonly _zod: {
+    readonly def: ZodDefinition;
+    /** The result of a lazy schema's function. */
+    readonly innerType?: ZodSchema;
+    /** The values that an object allows for each of its possible discriminators. */
+    readonly propValues?: Readonly<Record<string, ReadonlySet<unknown>>>;
+  };
+}
+
+interface ZodDefinition {
+  readonly type: string;
+  readonly coerce?: boolean;
+  readonly innerType?: ZodSchema;
+  readonly in?: ZodSchema;
+  readonly discriminator?: string;
+  readonly options?: readonly ZodSchema[];
+  readonly element?: ZodSchema;
+  readonly items?: readonly ZodSchema[];
+  readonly rest?: ZodSchema | null;
+  readonly shape?: Readonly<Record<string, ZodSchema>>;
+  readonly catchall?: ZodSchema;
+  readonly valueType?: ZodSchema;
+  readonly mode?: string;
+  readonly values?: readonly unknown[];
+}
+
+type Members = Record<string, unknown>;
+
+/** Extends a format of plain JSON: it decodes a string as a date or bigint where `schema` takes nothing else. */
+export function plainRequestFormat(json: MessageFormat, schema: unknown): MessageFormat {
+  if (!("_zod" in Object(schema))) return json;
+  return {
+    encodeTo: (writer, value) => json.encodeTo(writer, value),
+    decodeFrom: (reader) => convert(schema as ZodSchema, json.decodeFrom(reader)),
+  };
+}
+
+/** Whether a schema may accept a value that one of its parts rejects. Converting could then change a valid request. */
+export function stopsConversion({ type, discriminator, mode }: ZodDefinition): boolean {
+  if (type === "union") return discriminator === undefined;
+  if (type === "record") return mode === "loose";
+  // An intersection ignores the keys that only one of its sides rejects.
+  return type === "catch" || type === "intersection";
+}
+
+/** Converts parsed JSON in place. Runs no refinement, transform or default, and leaves invalid values to the schema. */
+function convert(schema: ZodSchema | null | undefined, json: unknown): unknown {
+  if (typeof json !== "string" && (typeof json !== "object" || json === null)) return json;
+  const def = schema?._zod?.def;
+  if (def === undefined || def.coerce || stopsConversion(def)) return json;
+  switch (def.type) {
+    case "date":
+      return parseDate(json) ?? json;
+    case "bigint":
+      return isBigintText(json) ? BigInt(json) : json;
+    case "optional":
+    case "nonoptional":
+    case "nullable":
+    case "default":
+    case "prefault":
+    case "readonly":
+      return convert(def.innerType, json);
+    case "pipe":
+      return convert(def.in, json);
+    case "lazy":
+      return convert(schema?._zod.innerType, json);
+    case "union":
+      return convert(selectedOption(def, json as Members), json);
+    case "array":
+    case "tuple":
+      return Array.isArray(json) ? convertItems(def, json) : json;
+    case "object":
+    case "record":
+      return typeof json === "string" || Array.isArray(json) ? json : convertMembers(def, json as Members);
+    default:
+      return json;
+  }
+}
+
+function isBigintText(json: unknown): json is string {
+  return typeof json === "string" && json.length <= maxBigintDigits + 1 && /^-?\d+$/.test(json);
+}
+
+function selectedOption({ options = [], discriminator = "" }: ZodDefinition, json: Members): ZodSchema | undefined {
+  const matches = options.filter(({ _zod }) => _zod.propValues?.[discriminator]?.has(json[discriminator]));
+  return matches.length === 1 ? matches[0] : undefined;
+}
+
+function convertItems({ element, items, rest }: ZodDefinition, json: unknown[]): unknown[] {
+  for (let i = 0; i < json.length; i++) json[i] = convert(element ?? items?.[i] ?? rest, json[i]);
+  return json;
+}
+
+function convertMembers({ shape = {}, catchall, valueType }: ZodDefinition, json: Members): Members {
+  for (const key of Object.keys(json)) {
+    json[key] = convert(Object.hasOwn(shape, key) ? shape[key] : (valueType ?? catchall), json[key]);
+  }
+  return json;
+}
