@@ -48,7 +48,7 @@ function convertedCases(): [schema: MessageSource, json: unknown, value: unknown
     [Event, { type: "date", at: text }, { type: "date", at: date }],
     [Event, { type: "text", at: text }, { type: "text", at: text }],
     [mini.object({ at: mini.date() }), { at: text }, { at: date }],
-    [z.array(z.date()), Array(20_000).fill(text), Array(20_000).fill(date)],
+    [z.array(z.date()), Array(20_000).fill(text), Array.from({ length: 20_000 }, () => date)],
   ];
 }
 
