@@ -49,6 +49,8 @@ export interface ChartCommit extends OwnedChart {
   readonly time: Date;
 }
 
+type Statement = ReturnType<Database["prepare"]>;
+
 interface ChartColumns {
   readonly characteristic: string;
   readonly owner: string;
@@ -60,6 +62,7 @@ interface ChartColumns {
 /** The shared store of the charts. */
 export class ChartStore {
   readonly #database: Database;
+  readonly #statements = new Map<string, Statement>();
 
   private constructor(database: Database) {
     this.#database = database;
@@ -77,12 +80,10 @@ export class ChartStore {
       const lastEvent = row?.lastEvent ?? 0;
       const state = row?.state ?? emptyChart();
       this.#append(characteristic, lastEvent + 1, { type: "owner", value: { owner, version, time } });
-      this.#database
-        .prepare(
-          `INSERT INTO chart VALUES (?, ?, ?, ?, ?)
+      this.#prepare(
+        `INSERT INTO chart VALUES (?, ?, ?, ?, ?)
            ON CONFLICT (characteristic) DO UPDATE SET owner = excluded.owner, version = excluded.version, last_event = excluded.last_event`,
-        )
-        .run(characteristic, owner, version, lastEvent + 1, ChartState.encode(state));
+      ).run(characteristic, owner, version, lastEvent + 1, ChartState.encode(state));
       return { version, state };
     });
   }
@@ -92,7 +93,7 @@ export class ChartStore {
     return transaction(this.#database, () => {
       const row = this.#row(characteristic);
       if (row?.version !== version) return false;
-      const insert = this.#database.prepare(
+      const insert = this.#prepare(
         "INSERT INTO measurement (characteristic, station, sequence, value) VALUES (?, ?, ?, ?)",
       );
       for (const { station, sequence, value } of measurements) insert.run(characteristic, station, sequence, value);
@@ -100,13 +101,18 @@ export class ChartStore {
       for (const event of events) {
         this.#append(characteristic, ++number, event);
         if (event.type !== "alarm") continue;
-        this.#database
-          .prepare("INSERT INTO waiting_alarm VALUES (?, ?, ?, ?)")
-          .run(event.value.id, characteristic, time.getTime(), Alarm.encode(event.value));
+        this.#prepare("INSERT INTO waiting_alarm VALUES (?, ?, ?, ?)").run(
+          event.value.id,
+          characteristic,
+          time.getTime(),
+          Alarm.encode(event.value),
+        );
       }
-      this.#database
-        .prepare("UPDATE chart SET state = ?, last_event = ? WHERE characteristic = ?")
-        .run(ChartState.encode(state), number, characteristic);
+      this.#prepare("UPDATE chart SET state = ?, last_event = ? WHERE characteristic = ?").run(
+        ChartState.encode(state),
+        number,
+        characteristic,
+      );
       return true;
     });
   }
@@ -153,20 +159,16 @@ export class ChartStore {
 
   /** Called when the alarm has its ticket. */
   removeWaitingAlarm(alarm: Alarm): void {
-    transaction(this.#database, () =>
-      this.#database.prepare("DELETE FROM waiting_alarm WHERE alarm = ?").run(alarm.id),
-    );
+    transaction(this.#database, () => this.#prepare("DELETE FROM waiting_alarm WHERE alarm = ?").run(alarm.id));
   }
 
   /** Deletes measurements that are not needed any more. */
   prune(characteristic: string): void {
     transaction(this.#database, () =>
-      this.#database
-        .prepare(
-          `DELETE FROM measurement WHERE characteristic = ?1 AND id <
+      this.#prepare(
+        `DELETE FROM measurement WHERE characteristic = ?1 AND id <
              (SELECT min(id) FROM (SELECT id FROM measurement WHERE characteristic = ?1 ORDER BY id DESC LIMIT ?2))`,
-        )
-        .run(characteristic, keptMeasurements),
+      ).run(characteristic, keptMeasurements),
     );
   }
 
@@ -175,9 +177,11 @@ export class ChartStore {
   }
 
   #append(characteristic: string, number: number, event: ChartEvent["event"]): void {
-    this.#database
-      .prepare("INSERT INTO event VALUES (?, ?, ?)")
-      .run(characteristic, number, ChartEvent.encode({ number, event }));
+    this.#prepare("INSERT INTO event VALUES (?, ?, ?)").run(
+      characteristic,
+      number,
+      ChartEvent.encode({ number, event }),
+    );
   }
 
   #row(characteristic: string): ChartRow | undefined {
@@ -185,8 +189,14 @@ export class ChartStore {
     return row === undefined ? undefined : readRow(row);
   }
 
+  #prepare(sql: string): Statement {
+    const statement = this.#statements.get(sql) ?? this.#database.prepare(sql);
+    this.#statements.set(sql, statement);
+    return statement;
+  }
+
   #all<Row>(sql: string, ...values: (string | number)[]): Row[] {
-    return this.#database.prepare(sql).all(...values) as Row[];
+    return this.#prepare(sql).all(...values) as Row[];
   }
 }
 

@@ -1,83 +1,19 @@
 import { join } from "node:path";
-import { type Implementation, type InferInput, RpcError } from "pipit";
-import { type ChartEvent, type ChartSummary, Charts, NonConformance, type Specification } from "../contracts/index.ts";
+import { ChangeSignal } from "nodes/change-signal";
+import { Charts, NonConformance } from "../contracts/index.ts";
 import { readControlPlan } from "../control-plan.ts";
 import { runProcess } from "../processes/run-process.ts";
-import { capabilityIndices } from "../statistics/capability.ts";
-import { histogram } from "../statistics/histogram.ts";
-import { mean, standardDeviation } from "../statistics/summary.ts";
-import { ChangeSignal } from "nodes/change-signal";
-import { ChartKeeper } from "./chart-keeper.ts";
-import { type ChartRow, ChartStore } from "./chart-store.ts";
+import { ChartStore } from "./chart-store.ts";
+import { chartHandlers } from "./handlers.ts";
 import { openTickets } from "./ticket-opener.ts";
 
 /* The main file of an instance of the control charts: `demo.Charts`. */
-
-/** How often `watch` reads the store, in milliseconds: events of charts that another instance owns are only found there. */
-const pollMs = 200;
-/** Events read from the store at a time. This bounds what is in memory; the caller's flow-control window bounds the rest. */
-const eventsAtATime = 200;
-/** Number of measurements from which the capability indices are computed. */
-const capabilityWindow = 500;
 
 await runProcess(async ({ settings, client }) => {
   const plan = readControlPlan(settings.planPath);
   const store = await ChartStore.open(join(settings.dataDir, "charts.db"));
   const changes = new ChangeSignal();
-  const keeper = new ChartKeeper({
-    owner: settings.id,
-    store,
-    plan,
-    now: () => new Date(),
-    onEvents: () => changes.changed(),
-  });
-
-  const handlers: Implementation<typeof Charts> = {
-    record({ characteristic, measurements }, context) {
-      const result = keeper.record(characteristic, measurements);
-      if (result === "unknown") throw context.error("unknownCharacteristic", { characteristic });
-      if (result === "contended") throw new RpcError("unavailable", `Others took over "${characteristic}" meanwhile`);
-      return { ...result, owner: settings.id };
-    },
-    async *watch({ characteristic, after }, context) {
-      if (!plan.has(characteristic)) throw context.error("unknownCharacteristic", { characteristic });
-      for (let last = after; !context.signal.aborted; ) {
-        const events: readonly ChartEvent[] = store.events(characteristic, last, eventsAtATime);
-        yield* events;
-        last = events.at(-1)?.number ?? last;
-        if (events.length < eventsAtATime) await changes.wait(pollMs, context.signal);
-      }
-    },
-    list() {
-      const rows = new Map(store.list().map((row) => [row.characteristic, row]));
-      return { charts: [...plan.values()].map((each) => summaryOf(each, rows.get(each.characteristic))) };
-    },
-    capability({ characteristic }, context) {
-      const specification = plan.get(characteristic);
-      if (specification === undefined) throw context.error("unknownCharacteristic", { characteristic });
-      const { unit, lower, upper } = specification;
-      const values = store.latestValues(characteristic, capabilityWindow);
-      const sigmaWithin = store.list().find((row) => row.characteristic === characteristic)?.state.limits?.sigmaWithin;
-      const spread = {
-        mean: values.length === 0 ? 0 : mean(values),
-        sigmaWithin,
-        sigmaOverall: standardDeviation(values),
-        lower,
-        upper,
-      };
-      return {
-        characteristic,
-        unit,
-        count: values.length,
-        ...spread,
-        ...capabilityIndices(spread),
-        histogram: histogram(values),
-      };
-    },
-    sources: ({ station }) => ({
-      sources: store.sources().filter((source) => station === undefined || source.station === station),
-    }),
-  };
+  const handlers = chartHandlers({ owner: settings.id, plan, store, changes });
 
   const stopping = new AbortController();
   let opening: Promise<void> | undefined;
@@ -94,22 +30,3 @@ await runProcess(async ({ settings, client }) => {
     close: () => store.close(),
   };
 });
-
-function summaryOf(
-  { characteristic, chart, unit }: Specification,
-  row: ChartRow | undefined,
-): InferInput<typeof ChartSummary> {
-  return {
-    characteristic,
-    chart,
-    unit,
-    owner: row?.owner ?? "",
-    version: row?.version ?? 0,
-    lastEvent: row?.lastEvent ?? 0,
-    pointCount: row?.state.pointCount ?? 0,
-    alarmCount: row?.state.alarmCount ?? 0,
-    measurementCount: Object.values(row?.state.sources ?? {}).reduce((sum, { recorded }) => sum + recorded, 0),
-    outOfSpecification: row?.state.outOfSpecification ?? 0,
-    limits: row?.state.limits,
-  };
-}
