@@ -35,7 +35,17 @@ test("indices that cannot be computed are absent", () => {
 test("a histogram counts every value once, the greatest included", () => {
   const values = Array.from({ length: 100 }, (_, i) => i);
   const { from, to, counts } = histogram(values);
-  assert.deepEqual([from, to, counts], [0, 99, new Array(10).fill(10)]);
+  assert.deepEqual([from, to, counts], [-0.5, 99.5, new Array(10).fill(10)]);
   assert.deepEqual(histogram([2, 2, 2]), { from: 2, to: 2, counts: [3] });
   assert.deepEqual(histogram([]), { from: 0, to: 0, counts: [] });
+});
+
+test("evenly spread readings in steps of 0.05 fill all bins evenly", () => {
+  for (const [levels, bins] of [
+    [6, 6],
+    [30, 15],
+  ] as const) {
+    const values = Array.from({ length: 600 }, (_, i) => Number((9.9 + (i % levels) * 0.05).toFixed(2)));
+    assert.deepEqual(histogram(values).counts, new Array(bins).fill(600 / bins));
+  }
 });

@@ -9,7 +9,10 @@ export interface Histogram {
 /** Enough bins to show the shape of 500 values, and few enough for a phone. */
 const maxBins = 24;
 
-/** A histogram with about √n bins. */
+/** With more steps than this in the range of the values, a step more or less in a bin is not visible. */
+const maxSteps = 20 * maxBins;
+
+/** A histogram with about √n bins. For a coarse gauge, each bin spans the same whole number of its steps, which avoids false gaps and peaks. */
 export function histogram(values: readonly number[]): Histogram {
   if (values.length === 0) return { from: 0, to: 0, counts: [] };
   // Not `Math.min(...values)`: a file may have more values than a call may have arguments.
@@ -19,11 +22,33 @@ export function histogram(values: readonly number[]): Histogram {
     to = Math.max(to, value);
   }
   if (from === to) return { from, to, counts: [values.length] };
-  const bins = Math.max(1, Math.min(maxBins, Math.ceil(Math.sqrt(values.length))));
+  let bins = Math.max(1, Math.min(maxBins, Math.ceil(Math.sqrt(values.length))));
+  const step = resolutionOf(values, to - from);
+  if (step !== undefined) {
+    const levels = Math.round((to - from) / step) + 1;
+    const levelsPerBin = Math.ceil(levels / bins);
+    bins = Math.ceil(levels / levelsPerBin);
+    from -= step / 2;
+    to = from + bins * levelsPerBin * step;
+  }
   const counts = new Array<number>(bins).fill(0);
   for (const value of values) {
     const bin = Math.min(bins - 1, Math.floor(((value - from) / (to - from)) * bins));
     counts[bin] = (counts[bin] ?? 0) + 1;
   }
   return { from, to, counts };
+}
+
+/** The largest step of which all differences between the values are multiples; undefined if it is too fine to matter. */
+function resolutionOf(values: readonly number[], range: number): number | undefined {
+  const [origin = 0] = values;
+  for (let steps = 1; steps <= maxSteps; steps++) {
+    const step = range / steps;
+    if (values.every((value) => isWhole((value - origin) / step))) return step;
+  }
+  return undefined;
+}
+
+function isWhole(number: number): boolean {
+  return Math.abs(number - Math.round(number)) < 1e-3;
 }
