@@ -16,8 +16,14 @@ const fields: readonly string[] = [
   "baselinePoints",
 ] satisfies (keyof Specification)[];
 
+/** A row of the plan. */
+export interface PlanRow extends Specification {
+  /** Set if the row states neither `chart` nor `subgroupSize`. */
+  readonly hasDefaultSize?: true;
+}
+
 /** The specification of each characteristic, by name. */
-export type ControlPlan = ReadonlyMap<string, Specification>;
+export type ControlPlan = ReadonlyMap<string, PlanRow>;
 
 /** Largest file of a plan, in bytes: tens of thousands of characteristics. */
 const maxFileBytes = 5e6;
@@ -44,13 +50,7 @@ export function readControlPlan(path: string): ControlPlan {
   );
 }
 
-/** The plan as the text of a file. */
-export function formatControlPlan(plan: ControlPlan): string {
-  // Each row has its characteristic inside too, which is ignored when the file is read.
-  return JSON.stringify(Object.fromEntries(plan));
-}
-
-function readRow(path: string, characteristic: string, row: unknown): Specification {
+function readRow(path: string, characteristic: string, row: unknown): PlanRow {
   const wrong = (why: string): Error => new UnusableFile(`${path}: row ${quote(characteristic)}: ${why}`);
   // A limit whose name is mistyped would be no limit.
   const unknown = Object.keys((row as object | null) ?? {}).find((key) => !fields.includes(key));
@@ -69,5 +69,6 @@ function readRow(path: string, characteristic: string, row: unknown): Specificat
     throw wrong(`expected a subgroupSize from 2 to ${maxPerGroup}`);
   }
   if (!(baselinePoints >= 2)) throw wrong("expected baselinePoints of at least 2");
-  return { ...specification, subgroupSize };
+  const statesSize = ["chart", "subgroupSize"].some((field) => Object.hasOwn(row as object, field));
+  return statesSize ? { ...specification, subgroupSize } : { ...specification, hasDefaultSize: true };
 }

@@ -3,6 +3,8 @@ import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import type { FileFormat } from "./measurements/measurements-file.ts";
+import { AmbiguousColumns } from "./measurements/refuse.ts";
+import { maxSubgroup } from "./statistics/constants.ts";
 
 /* The demo's command line. See README.md. */
 
@@ -12,7 +14,10 @@ const usage = `Usage: npm run demo -- [options]
   --seconds N    length of a headless run (default 20)
   --seed N       seed of the simulated measurements (default 1)
   --csv FILE     charts a file with columns such as timestamp,station,characteristic,value
-                 or date,sample,value or sample,x1,x2,x3
+                 or date,sample,value or sample,x1,x2,x3, or with one column
+  --value NAMES  its column with the readings, or several that make a subgroup: left,middle,right
+                 (without a header, the columns are A, B, C)
+  --subgroup X   the column that groups its readings, or the subgroup size (1: individual values)
   --dates ORDER  dmy, mdy or ymd: how to read its dates such as 03/02/26, where the file leaves it open
   --decimal MARK point or comma: how to read its numbers such as 1.234, likewise
   --plan FILE    control plan as JSON (default: the simulated line's; with --csv the sample's)
@@ -45,10 +50,24 @@ async function main(): Promise<number> {
     return isOk ? exitCodes.ok : exitCodes.failed;
   } catch (error) {
     if (interrupted.signal.aborted) return isEndless(options) ? exitCodes.ok : exitCodes.interrupted;
+    if (error instanceof AmbiguousColumns) {
+      return printUsageError(`${error.message}. For example:\n  ${commandWith(error.option, error.example)}`);
+    }
     return printUsageError((error as Error).message);
   } finally {
     process.removeListener("SIGINT", interrupt).removeListener("SIGTERM", interrupt);
   }
+}
+
+/** The command that the user typed, with `option` set to `value`. */
+function commandWith(option: string, value: string): string {
+  const others = process.argv
+    .slice(2)
+    .filter((word, index, all) => word.split("=")[0] !== option && all[index - 1] !== option);
+  const quoted = (word: string): string =>
+    process.platform === "win32" ? `"${word}"` : `'${word.replaceAll("'", "'\\''")}'`;
+  const words = [...others, option, value].map((word) => (/^[\w./:,=-]+$/.test(word) ? word : quoted(word)));
+  return `npm run demo -- ${words.join(" ")}`;
 }
 
 function isEndless({ csv, headless }: Options): boolean {
@@ -65,7 +84,8 @@ async function run(options: Options, signal: AbortSignal): Promise<boolean> {
   if (csv !== undefined) {
     console.log(`Reading ${csv} …`);
     const { runFile } = await import("./report/run-file.ts");
-    return runFile({ csvPath: csv, format, planPath: plan ?? dataFile("limits.json"), out, signal });
+    await runFile({ csvPath: csv, format, planPath: plan ?? dataFile("limits.json"), out, signal });
+    return true;
   }
   console.log("Pipit's demo: a factory line as a dozen processes on this machine, which find each other by gossip.");
   const planPath = plan ?? dataFile("line.json");
@@ -84,7 +104,7 @@ interface Options {
   readonly seconds: number;
   readonly seed: number;
   readonly csv: string | undefined;
-  /** What `--dates` and `--decimal` say of the file. */
+  /** What `--value`, `--subgroup`, `--dates` and `--decimal` say of the file. */
   readonly format: FileFormat;
   readonly plan: string | undefined;
   readonly out: string;
@@ -100,6 +120,8 @@ function readOptions(): Options | string {
         seconds: { type: "string" },
         seed: { type: "string" },
         csv: { type: "string" },
+        value: { type: "string", multiple: true },
+        subgroup: { type: "string" },
         dates: { type: "string" },
         decimal: { type: "string" },
         plan: { type: "string" },
@@ -115,6 +137,10 @@ function readOptions(): Options | string {
       seed: wholeNumber("--seed", values.seed ?? "1", 0, 0xffff_ffff),
       csv: values.csv === undefined ? undefined : inputFile(values.csv),
       format: {
+        value: values.value,
+        subgroup: /^[-\d.]+$/.test(values.subgroup ?? "")
+          ? wholeNumber("--subgroup", values.subgroup ?? "", 1, maxSubgroup)
+          : values.subgroup,
         dates: oneOf("--dates", values.dates, { dmy: "dmy", mdy: "mdy", ymd: "ymd" }),
         decimal: oneOf("--decimal", values.decimal, { point: ".", comma: "," }),
       },

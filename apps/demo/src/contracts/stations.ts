@@ -10,7 +10,7 @@ export const StationProgress = struct({
   acknowledged: uint,
   /** How often the stream was restarted after a failure. */
   resumed: uint,
-  /** Number of all measurements, if they come from a file. */
+  /** Never set. It remains so that the wire format stays the same. */
   total: optional(uint),
   finished: bool,
 });

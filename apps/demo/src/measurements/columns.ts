@@ -1,4 +1,6 @@
 import { quote } from "../text-file.ts";
+import { letterOf, widthOf } from "./cells.ts";
+import type { Shape } from "./shape.ts";
 
 /** The header that messages suggest. */
 export const usualHeader = "timestamp,station,characteristic,value";
@@ -6,25 +8,45 @@ export const usualHeader = "timestamp,station,characteristic,value";
 /** What a column can contain. */
 export type ColumnName = "timestamp" | "station" | "characteristic" | "sample" | "value";
 
+/** What the user says about the columns. */
+export interface ColumnChoice {
+  /** `--value`: the columns with the readings. Each entry is a name, or a list with commas. */
+  readonly value?: readonly string[] | undefined;
+  /** `--subgroup`: the column that groups the readings, or the subgroup size. */
+  readonly subgroup?: string | number | undefined;
+  /** The characteristics of the control plan. */
+  readonly planned?: readonly string[] | undefined;
+}
+
+/**
+ * What the column `sample` contains. A `subgroup` is numbered. So is a `sample`, which may also be a single part. A `label`, such as a day
+ * or a lot, says nothing about the order.
+ */
+export type SampleKind = "subgroup" | "sample" | "label";
+
 /** A row, read as the header of a table. */
 export interface Header {
   /** The indices of each column's cells. A timestamp may have two, for date and time. Several values are the readings of one subgroup. */
   readonly cells: Readonly<Record<ColumnName, readonly number[]>>;
+  /** The heading of each column, without its unit; empty if the column has none. */
+  readonly names: readonly string[];
+  readonly sampleKind: SampleKind;
   /** Number of cells, without empty ones at the end. */
   readonly width: number;
   /** The unit of each value column, if its heading has one: "value (mm)". */
   readonly units: readonly (string | undefined)[];
   /** The characteristic, if the value columns are named after it: "width", or "width 1" to "width 5". */
   readonly characteristic: string | undefined;
-  /** The headings of the columns that are not read, other than remarks and the like. */
-  readonly ignored: readonly string[];
-  /** Why the row is not a header of measurements; undefined if it is one. */
-  readonly problem: string | undefined;
+  /** The indices of the columns that are not read, other than remarks and the like. */
+  readonly ignored: readonly number[];
+  /** Why the row is not a header of measurements, and the option that settles it; undefined if it is one. */
+  readonly problem: { readonly why: string; readonly option: "--value" | "--subgroup" } | undefined;
 }
 
 /** A cell of the header, such as "Width 2 (mm)". */
 interface Heading {
   readonly index: number;
+  readonly whole: string;
   /** "Width 2" */
   readonly text: string;
   /** Only the letters, in lower case: "width". */
@@ -36,6 +58,8 @@ interface Heading {
 
 /** The longest heading. This bounds the time that the expressions below take. */
 const maxNameLength = 60;
+/** Most columns that a message lists. */
+const maxListed = 40;
 
 /** "Value (mm)", "value [mm]" and "value in mm". */
 const withUnit = /^(.+?)\s*(?:\[(.*)\]|\((.*)\)|\sin\s+(\S+))$/;
@@ -48,58 +72,152 @@ const names = {
   sample: [/^subgroup(?:no|nr|number|id)?$/, /^sample(?:no|nr|number|id)?$/],
   value: [/^value$/, /^(?:values|measuredvalue|measurement|reading|observation|x)$/],
 } as const;
-/** Further names of the column that labels the rows, if each row is a subgroup. */
+/** Further names of the column that labels the rows, if each row is a subgroup or the file has no times. */
 const rowLabel = /^(?:no|nr|group|batch|lot|hour|day)(?:no|nr|number|id)?$/;
+const sampleNumber = /^(?:sample|no|nr|group)(?:no|nr|number|id)?$/;
 /** Names of columns that have neither values nor characteristics. */
 const annotation = /^(?:remarks?|comments?|notes?|operator|inspector|shift)$/;
 /** Names of numbered columns that do not say what was measured. */
 const genericSeries = /^(?:.?|val(?:ue)?|meas(?:urement)?|reading|obs(?:ervation)?|sample|part|piece|result)$/;
 
-/** Finds the columns by their names, in any order and letter case. */
-export function readHeader(row: readonly string[]): Header {
-  const headings = row.map(readHeading).filter(({ text }) => text !== "");
-  const series = seriesOf(headings);
+/**
+ * Finds the columns by their names, in any order and letter case.
+ *
+ * @param isCertain whether the row is known to be the header. Columns may then be chosen by letter, and a single column has the readings.
+ */
+export function readHeader(row: readonly string[], choice: ColumnChoice, shape: Shape, isCertain = false): Header {
+  const width = widthOf(row) || (isCertain ? shape.width : 0);
+  const all = Array.from({ length: width }, (_, index) => readHeading(row[index] ?? "", index));
+  const chosen = chosenColumns(all, choice, isCertain);
+  const headings = all.filter((heading) => heading.text !== "" && !chosen.value.includes(heading));
+  const series = seriesOf(all);
   const others = series.length === 0 ? headings : headings.filter(({ number }) => number === undefined);
   const named = (...patterns: readonly RegExp[]): Heading[] =>
     patterns.map((pattern) => others.filter(({ name }) => pattern.test(name))).find(({ length }) => length > 0) ?? [];
 
   const [timestamps, dates, times] = [named(/^(?:timestamp|datetime)$/), named(/^date$/), named(/^time$/)];
   const isSplit = timestamps.length === 0 && dates.length === 1 && times.length === 1;
-  const isWide = series.length > 0 && named(names.value[0]).length === 0;
+  const hasValue = named(names.value[0]).length > 0;
+  const isWide = choice.value === undefined ? series.length > 0 && !hasValue : chosen.value.length > 1;
+  const timestamp = timestamps.length > 0 ? timestamps : [...dates, ...times];
   const found: Record<ColumnName, Heading[]> = {
-    timestamp: timestamps.length > 0 ? timestamps : [...dates, ...times],
+    timestamp,
     station: named(...names.station),
     characteristic: named(...names.characteristic),
-    sample: named(...names.sample, ...(isWide ? [rowLabel] : [])).slice(0, 1),
-    value: isWide ? series : named(...names.value),
+    sample:
+      chosen.sample ?? named(...names.sample, ...(isWide || timestamp.length === 0 ? [rowLabel] : [])).slice(0, 1),
+    value: [],
   };
-  const used = new Set(Object.values(found).flat());
-  const ignored = headings.filter((heading) => !used.has(heading) && !annotation.test(heading.name));
-  // In "date,width", the only remaining column must have the values.
-  const isImplied =
-    found.value.length === 0 && used.size > 0 && ignored.length === 1 && /^\D/.test(ignored[0]?.text ?? "");
-  if (isImplied) found.value = ignored.splice(0);
+  const labels = new Set(Object.values(found).flat());
+  const rest = all.filter(
+    (heading) =>
+      !labels.has(heading) &&
+      !annotation.test(heading.name) &&
+      (heading.text !== "" || (isCertain && (row.length === 0 || shape.numeric.includes(heading.index)))),
+  );
+  const inPlan = rest.filter(
+    (heading) => shape.numeric.includes(heading.index) && choice.planned?.some((name) => isNamed(heading, name)),
+  );
 
-  const indices = (name: ColumnName): number[] => found[name].map(({ index }) => index);
+  function valueColumns(): Heading[] {
+    if (choice.value !== undefined) return chosen.value;
+    if (isWide) return series;
+    if (hasValue) return named(names.value[0]);
+    if (inPlan.length > 0 && found.characteristic.length === 0) return inPlan.length === 1 ? inPlan : [];
+    const usual = named(names.value[1]);
+    // Beside other numbers, a column "observation" that counts from 1 may number the pieces.
+    const hasOtherNumbers = rest.some(({ index }) => shape.numeric.includes(index) && !shape.counters.includes(index));
+    if (usual.length > 0)
+      return hasOtherNumbers && usual.some(({ index }) => shape.counters.includes(index)) ? [] : usual;
+    // In "date,width", the only remaining column must have the values.
+    const isImplied =
+      labels.size > 0 ? !/^\d/.test(rest[0]?.text ?? "") : isCertain && rest[0]?.index === shape.numeric[0];
+    return rest.length === 1 && isImplied ? rest : [];
+  }
+  found.value = valueColumns();
+  const ignored = rest.filter((heading) => !found.value.includes(heading));
+
+  function characteristic(): string | undefined {
+    const [first] = found.value;
+    // Chosen columns are measurements of the plan's only characteristic, unless a heading has its name.
+    const [only, ...more] = choice.planned ?? [];
+    const isUnnamed =
+      only !== undefined &&
+      more.length === 0 &&
+      inPlan.length === 0 &&
+      !all.some(({ text }) => caseless(text.replace(trailingNumber, "")) === caseless(only));
+    if (first === undefined || (choice.value !== undefined && isUnnamed)) return undefined;
+    if (isWide) return characteristicOf(seriesOf(found.value));
+    const isGeneric = first.text === "" || names.value.some((pattern) => pattern.test(first.name));
+    return isGeneric && !inPlan.includes(first) ? undefined : first.text;
+  }
+
+  let why: string | undefined;
+  if (choice.value === undefined) why = problemOf(found, { timestamp: isSplit, value: isWide }, ignored);
+  else if (
+    isWide &&
+    found.value.some((heading) => inPlan.includes(heading)) &&
+    new Set(found.value.map(({ text }) => text)).size > 1
+  ) {
+    why = "--value would mix different characteristics in one subgroup, so chart them one at a time";
+  }
+  const indices = (name: ColumnName, count?: number): number[] => found[name].slice(0, count).map(({ index }) => index);
+  const sampleName = found.sample[0]?.name ?? "";
   return {
     cells: {
-      timestamp: indices("timestamp"),
-      station: indices("station"),
-      characteristic: indices("characteristic"),
+      timestamp: indices("timestamp", isSplit ? 2 : 1),
+      station: indices("station", 1),
+      characteristic: indices("characteristic", 1),
       sample: indices("sample"),
       value: indices("value"),
     },
-    width: widthOf(row),
+    names: all.map(({ text }) => text),
+    sampleKind: names.sample[0].test(sampleName) ? "subgroup" : sampleNumber.test(sampleName) ? "sample" : "label",
+    width,
     units: found.value.map(({ unit }) => unit),
-    characteristic: isWide ? characteristicOf(series) : isImplied ? found.value[0]?.text : undefined,
-    ignored: ignored.map(({ text }) => text),
-    problem: problemOf(found, { timestamp: isSplit, value: isWide }, ignored),
+    characteristic: characteristic(),
+    ignored: ignored.map(({ index }) => index),
+    problem: chosen.problem ?? (why === undefined ? undefined : { why, option: "--value" }),
   };
 }
 
-/** The number of cells in a row, without empty ones at the end. */
-export function widthOf(row: readonly string[]): number {
-  return row.findLastIndex((cell) => cell.trim() !== "") + 1;
+/** Names columns for a message: by heading, or else by letter. */
+export function listColumns({ names }: Header, indices: readonly number[]): string {
+  const listed = indices.slice(0, maxListed).map((index) => (names[index] ? quote(names[index]) : letterOf(index)));
+  return [...listed, ...(indices.length > maxListed ? ["…"] : [])].join(", ");
+}
+
+/** Looks up the columns of `--value` and `--subgroup`. A heading takes precedence over a letter. */
+function chosenColumns(
+  all: readonly Heading[],
+  choice: ColumnChoice,
+  allowsLetters: boolean,
+): { value: Heading[]; sample: Heading[] | undefined; problem: Header["problem"] } {
+  let problem: Header["problem"];
+  const find = (name: string, option: "--value" | "--subgroup"): Heading[] => {
+    let matches = all.filter((heading) => isNamed(heading, name));
+    if (matches.length === 0 && allowsLetters)
+      matches = all.filter(({ index }) => letterOf(index) === name.trim().toUpperCase());
+    const count = matches.length === 0 ? "no column is" : `${matches.length} columns are`;
+    if (matches.length !== 1) problem ??= { why: `${count} named ${quote(name)}`, option };
+    return matches;
+  };
+  const value = (choice.value ?? [])
+    .flatMap((list) => (all.some((heading) => isNamed(heading, list)) ? [list] : list.split(",")))
+    .flatMap((name) => find(name, "--value"));
+  const sample = typeof choice.subgroup === "string" ? find(choice.subgroup, "--subgroup") : undefined;
+  if (sample?.some((heading) => value.includes(heading))) {
+    problem ??= { why: "--value and --subgroup name the same column", option: "--subgroup" };
+  }
+  return { value: [...new Set(value)], sample, problem };
+}
+
+function isNamed({ whole, text }: Heading, name: string): boolean {
+  return text !== "" && [whole, text].some((each) => caseless(each) === caseless(name));
+}
+
+function caseless(text: string): string {
+  return text.normalize("NFC").replace(/\s+/g, " ").trim().toLowerCase();
 }
 
 function readHeading(cell: string, index: number): Heading {
@@ -108,6 +226,7 @@ function readHeading(cell: string, index: number): Heading {
   const [, digits] = /^\D*(\d+)$/.exec(text.normalize("NFKC")) ?? [];
   return {
     index,
+    whole,
     text,
     name: text.toLowerCase().replace(/[^\p{L}]/gu, ""),
     number: digits === undefined ? undefined : Number(digits),
@@ -138,12 +257,8 @@ function problemOf(
     if (length > 1 && mayRepeat[name] !== true) return `${length} columns are named "${name}"`;
   }
   if (found.value.length === 0) {
-    const candidates = ignored.slice(0, 5).map(({ text }) => quote(text));
+    const candidates = ignored.slice(0, 5).map(({ text, index }) => (text === "" ? letterOf(index) : quote(text)));
     return `${ignored.length > 1 ? `the values may be in ${candidates.join(" or ")}, since ` : ""}no column is named "value"`;
   }
-  // Rows that are subgroups need no label. An unknown first column may be one, and mark summary rows or another order.
-  const isBareTable = found.value.length > 1 && found.value[0]?.index === 0;
-  return found.timestamp.length + found.sample.length === 0 && !isBareTable
-    ? 'no column is named "timestamp", "date" or "sample"'
-    : undefined;
+  return undefined;
 }

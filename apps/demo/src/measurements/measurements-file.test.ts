@@ -39,8 +39,8 @@ test("an unusable file is refused with a message of one line", () => {
   const refusals: readonly (readonly [text: string, words: RegExp])[] = [
     ["", /^m\.csv is empty: expected the header/],
     [
-      "a,b\n1,2",
-      /^m\.csv: expected the header "timestamp,station,characteristic,value" above the measurements, got "a,b"$/,
+      "a,b\nc,d",
+      /^m\.csv: expected columns of numbers, or the header "timestamp,station,characteristic,value", got "a,b"$/,
     ],
     [`${header}\n`, /^m\.csv has no measurement$/],
     [`${header}\nx\n`, /^m\.csv has no measurement; line 2: expected 4 fields, got 1$/],

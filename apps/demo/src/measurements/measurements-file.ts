@@ -1,10 +1,10 @@
 import { quote, readTextFile, UnusableFile } from "../text-file.ts";
-import { type Header, usualHeader } from "./columns.ts";
+import { type ColumnChoice, type Header, listColumns, type SampleKind, usualHeader } from "./columns.ts";
 import { type DecimalMark, type NumberFormat, numberFormatOf, readNumber } from "./numbers.ts";
 import { type BadRow, collectRows, type RawRow } from "./raw-rows.ts";
 import type { Refuse } from "./refuse.ts";
-import { findTable } from "./table.ts";
-import { type DateOrder, dateOrderOf, readTime } from "./times.ts";
+import { findTable, type Table } from "./table.ts";
+import { type DateOrder, dateOrderOf, hasDate, readTime } from "./times.ts";
 
 /** One reading of the file. */
 export interface MeasurementRow {
@@ -31,12 +31,18 @@ export interface ReadMeasurements {
   readonly bad: readonly BadRow[];
   /** Whether each line is a subgroup, with a column for each reading. */
   readonly isWide: boolean;
+  /** The column that labels the samples, if there is one. */
+  readonly label?: { readonly column: string; readonly kind: SampleKind } | undefined;
+  /** The value of `--subgroup`. */
+  readonly subgroup?: ColumnChoice["subgroup"];
+  /** A sentence that says which columns were read. */
+  readonly columns: string;
   /** What was assumed of the file and may be wrong. */
   readonly warnings: readonly string[];
 }
 
 /** How to read what a file leaves open. */
-export interface FileFormat {
+export interface FileFormat extends ColumnChoice {
   readonly decimal?: DecimalMark | undefined;
   readonly dates?: DateOrder | undefined;
 }
@@ -64,10 +70,19 @@ export function parseMeasurements(text: string, path: string, format: FileFormat
   if (text.trim() === "") {
     throw new UnusableFile(`${path} is empty: expected the header "${usualHeader}" and one measurement a line`);
   }
-  const table = findTable(text, path);
+  let table = findTable(text, path, format, format.decimal);
+  let { found, bad } = collectRows(text, table, path);
+  const timeCells = table.header.cells.timestamp;
+  const lacksDates = timeCells.length > 0 && !found.some(({ timestamp = "" }) => hasDate(timestamp));
+  if (lacksDates) {
+    table = withoutTimes(
+      table,
+      found.some(({ timestamp }) => timestamp !== ""),
+    );
+    ({ found, bad } = collectRows(text, table, path));
+  }
   const { header } = table;
   const perRow = header.cells.value.length;
-  const { found, bad } = collectRows(text, table, path);
 
   // How dates and numbers are written shows only in all of them together.
   const describe = (column: "timestamp" | "value", index: number, what: string): string => {
@@ -96,8 +111,15 @@ export function parseMeasurements(text: string, path: string, format: FileFormat
       : { decimal: format.decimal, hasThousands: true };
   const { assumption } = numbers;
   const warnings = assumption === undefined ? [] : [describe("value", assumption.index, assumption.why)];
-  if (header.cells.characteristic.length === 0 && header.ignored.length > 0) {
-    const ignored = header.ignored.slice(0, 10).map(quote).join(", ");
+  if (lacksDates)
+    warnings.push(`${path} has no complete dates in ${listColumns(header, timeCells)}, so rows are not sorted by time`);
+  if (
+    format.value === undefined &&
+    header.characteristic === undefined &&
+    header.cells.characteristic.length === 0 &&
+    header.ignored.length > 0
+  ) {
+    const ignored = listColumns(header, header.ignored);
     warnings.push(
       `${path} has no column "characteristic", so all rows are charted together. Ignored columns: ${ignored}`,
     );
@@ -116,7 +138,27 @@ export function parseMeasurements(text: string, path: string, format: FileFormat
       `${path} has no measurement${first === undefined ? "" : `; line ${first.line}: ${first.reason}`}`,
     );
   }
-  return { rows, missing, bad, isWide: perRow > 1, warnings };
+  const { sample } = header.cells;
+  const label = sample.length === 0 ? undefined : { column: listColumns(header, sample), kind: header.sampleKind };
+  const columns = describeColumns(header, found[0]?.line);
+  return { rows, missing, bad, isWide: perRow > 1, label, subgroup: format.subgroup, columns, warnings };
+}
+
+/** Times such as "06:15" or "Sep/28" cannot order the rows, but they label the samples if no other column does. */
+function withoutTimes(table: Table, canLabel: boolean): Table {
+  const { cells } = table.header;
+  const sample = cells.sample.length === 0 && canLabel ? cells.timestamp : cells.sample;
+  return { ...table, header: { ...table.header, cells: { ...cells, timestamp: [], sample } } };
+}
+
+function describeColumns(header: Header, firstLine = 1): string {
+  const { value, sample, timestamp, station, characteristic } = header.cells;
+  const used = new Set(Object.values(header.cells).flat());
+  const ignored = [...header.names.keys()].filter((index) => !used.has(index));
+  const roles = Object.entries({ readings: value, label: sample, time: timestamp, station, characteristic, ignored })
+    .filter(([, cells]) => cells.length > 0)
+    .map(([role, cells]) => `${listColumns(header, cells)} (${role})`);
+  return `Columns, read from line ${firstLine}: ${roles.join("; ")}`;
 }
 
 /** The readings of a row, and its first problem. */

@@ -87,6 +87,16 @@ export function readNumber(original: string, { decimal, hasThousands }: NumberFo
   return unit === undefined ? { value } : { value, unit };
 }
 
+/** Whether a cell is a number with either decimal mark. */
+export function isNumber(text: string): boolean {
+  return ([".", ","] as const).some((decimal) => "value" in readNumber(text, { decimal, hasThousands: true }));
+}
+
+/** Whether a cell has only a unit: "mm", "(mm)" or "[mm]". */
+export function isUnit(text: string): boolean {
+  return units.test(text.replace(/^[([]|[)\]]$/g, ""));
+}
+
 /** The text with plain digits, a plain minus sign, and nothing but points and commas between digits. Empty if it is too long. */
 function plain(text: string): string {
   if (text.length > maxLength) return "";

@@ -1,6 +1,7 @@
 import { stripVTControlCharacters } from "node:util";
+import { cleanCell, widthOf } from "./cells.ts";
 import type { ColumnName, Header } from "./columns.ts";
-import { widthOf } from "./columns.ts";
+import { isUnit } from "./numbers.ts";
 import { eachRow, type Table } from "./table.ts";
 
 /** The text of a row. A column that the file does not have is undefined. */
@@ -16,9 +17,6 @@ export interface RawRow {
 
 /** Labels of the rows that spreadsheets have below their data. */
 const summaryLabel = /^(?:grand |overall )?(?:totals?|sum|mean|average|avg|min|max|range|std ?dev|[ul][cs]l):?$/i;
-
-/** "8:30", "08:30:00" or "8:30 AM". */
-const timeOfDay = /^\d\d?(?::\d\d){1,2}(?:\s?[ap]\.?m\.?)?$/i;
 
 /** A row that cannot be read. */
 export interface BadRow {
@@ -44,9 +42,14 @@ export function collectRows(text: string, table: Table, path: string): { found: 
     return name;
   };
   const timestampOf = timestampReader(header);
+  // A single column saves an empty cell as an empty line. Above a reading, that is a missing reading.
+  const emptyLines: number[] = [];
   eachRow(text, table, path, (row, line, isBroken) => {
     const width = widthOf(row);
-    if (width === 0) return;
+    if (width === 0) {
+      if (header.width === 1) emptyLines.push(line);
+      return;
+    }
     if (isBroken) {
       bad.push({ line, reason: 'a quote (") in a quoted field is not doubled, or the field has no end' });
     } else if (width > header.width) {
@@ -65,13 +68,18 @@ export function collectRows(text: string, table: Table, path: string): { found: 
         sample: textOf(row, header, "sample"),
         values: valueCells.map((cell) => cleanCell(row[cell] ?? "")),
       };
-      if (summaryLabel.test(raw.sample ?? "")) bad.push({ line, reason: `"${raw.sample}" is a summary, not a sample` });
-      else found.push(filledDown(raw, found.at(-1)));
+      const label =
+        raw.sample ??
+        (raw.timestamp === undefined && raw.characteristic === header.characteristic ? cleanCell(row[0] ?? "") : "");
+      if (summaryLabel.test(label)) bad.push({ line, reason: `"${label}" is a summary, not a sample` });
+      else if (found.length === 0 && raw.values.every(isUnit)) bad.push({ line, reason: "has units, not readings" });
+      else {
+        for (const empty of emptyLines.splice(0)) found.push({ ...raw, line: empty, values: [""] });
+        found.push(filledDown(raw, found.at(-1)));
+      }
     }
   });
-  // Times without a date cannot order the samples of several days, but their numbers can.
-  const lacksDates = found.every(({ sample, timestamp = "" }) => sample !== undefined && timeOfDay.test(timestamp));
-  return { found: lacksDates ? found.map((row) => ({ ...row, timestamp: undefined })) : found, bad };
+  return { found, bad };
 }
 
 /** Reads the timestamps of successive rows. A numbered sample without a date has the date above it, as below a merged cell. */
@@ -99,14 +107,11 @@ function filledDown(row: RawRow, above: RawRow | undefined): RawRow {
 }
 
 function textOf(row: readonly string[], { cells }: Header, column: ColumnName): string | undefined {
-  const [cell] = cells[column];
-  return cell === undefined ? undefined : cleanCell(row[cell] ?? "");
-}
-
-/** Without the spaces around it, and without `="…"`, by which some programs keep Excel from changing a text. */
-function cleanCell(cell: string): string {
-  const text = cell.trim();
-  return text.endsWith('"') ? text.replace(/^=?"(.*)"$/s, "$1").trim() : text;
+  if (cells[column].length === 0) return undefined;
+  return cells[column]
+    .map((cell) => cleanCell(row[cell] ?? ""))
+    .join(" ")
+    .trim();
 }
 
 /** The same name for all ways in which it can be stored: one line, single plain spaces, composed accents, no control characters. */

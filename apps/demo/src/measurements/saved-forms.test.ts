@@ -135,13 +135,9 @@ test("a file that is no table of measurements is refused with its cause", () => 
     [Buffer.from("d0cf11e0a1b11ae1", "hex"), /is an old Excel workbook/],
     [Buffer.alloc(100), /is no text: it begins with zero bytes$/],
     [Buffer.from([...Buffer.from(plain), 0x93, 0x90]), /is neither UTF-8 nor Windows-1252: save it as "CSV UTF-8"$/],
-    ["station,value\n2,3", /no column is named "timestamp", "date" or "sample" in line 1/],
-    ["time,station,characteristic,value,Value (mm)", /2 columns are named "value" in line 1/],
+    ["time,station,characteristic,value,Value (mm)", /2 columns are named "value"\. The columns in line 1/],
     [plain.replace(",1074", ',"1074'), /line 4: a field begins with a quote \("\), and nothing ends it$/],
-    [
-      plain.slice(plain.indexOf("\n") + 1),
-      /expected the header .* got "2026-03-02T06:00:00Z,bake-1,flow width,1.3235"$/,
-    ],
+    [plain.slice(plain.indexOf("\n") + 1), /Without a header, the columns are A, B, C, D/],
   ];
   for (const [content, words] of refusals) assert.throws(() => read(content), words);
   assert.throws(() => readMeasurements({ path: folder }), /: it is a folder$/);

@@ -74,6 +74,11 @@ export function readTime(text: string, order: DateOrder): number {
   return readDate(date, order) + timeMs - offsetMinutes(zone) * 60_000;
 }
 
+/** Whether a cell has a complete date in any order. "06:15" and "Sep/28" do not. */
+export function hasDate(text: string): boolean {
+  return dateOrders.some((order) => !Number.isNaN(readTime(text, order)));
+}
+
 function readDate(text: string, order: DateOrder): number {
   const [, year, , month, day] = yearFirst.exec(text) ?? [];
   if (year !== undefined) return dayOf(year, Number(month), day);

@@ -19,8 +19,6 @@ export interface ProcessSettings {
   readonly seed: number;
   /** Simulated measurements per second and characteristic. */
   readonly measurementsPerSecond: number;
-  /** File of measurements to send instead of simulated ones; see `writeSpool`. */
-  readonly file?: string | undefined;
 }
 
 /** Settings of the gateway, passed in the same way. */

@@ -3,6 +3,7 @@ import { capabilityIndices } from "../statistics/capability.ts";
 import { histogram } from "../statistics/histogram.ts";
 import { mean, standardDeviation } from "../statistics/summary.ts";
 import type { BadRow } from "../measurements/raw-rows.ts";
+import { timeOf } from "../subgroups/groups.ts";
 import type { ChartHistory } from "./chart-history.ts";
 import type { PlannedChart } from "./plan-for-file.ts";
 import { controlChart, escapeHtml, histogramChart, type Mark, formatNumber } from "./svg.ts";
@@ -21,6 +22,8 @@ export interface ReportedCharacteristic extends PlannedChart {
 export interface ReportData {
   /** Name of the file that was read. */
   readonly file: string;
+  /** How the file was read, in whole sentences. */
+  readonly notes: readonly string[];
   readonly characteristics: readonly ReportedCharacteristic[];
   readonly violations: readonly Violation[];
   readonly bad: readonly BadRow[];
@@ -29,7 +32,7 @@ export interface ReportData {
 const chartNames = { "xbar-r": ["X̄", "R"], "xbar-s": ["X̄", "s"], "i-mr": ["Individuals", "Moving range"] } as const;
 
 /** A self-contained page, without scripts, fonts or pictures. */
-export function htmlReport({ file, characteristics, violations, bad }: ReportData): string {
+export function htmlReport({ file, notes, characteristics, violations, bad }: ReportData): string {
   const count = characteristics.reduce((sum, { rows }) => sum + rows.length, 0);
   return `<!doctype html>
 <html lang="en">
@@ -40,6 +43,7 @@ export function htmlReport({ file, characteristics, violations, bad }: ReportDat
 <main>
 <h1>Control charts of ${escapeHtml(file)}</h1>
 <p>${countOf(count, "measurement")} of ${countOf(characteristics.length, "characteristic")}, ${countOf(violations.length, "violation")}, ${countOf(bad.length, "row")} that could not be read.</p>
+${paragraphs(notes)}
 ${characteristics.map(section).join("\n")}
 <h2>Violations</h2>
 ${table(
@@ -69,11 +73,21 @@ ${table(
 `;
 }
 
-function section({ specification, history, rows, signals, leftOut, notes }: ReportedCharacteristic): string {
+function section({
+  specification,
+  history,
+  rows,
+  charted,
+  signals,
+  leftOut,
+  arrangement,
+  notes,
+}: ReportedCharacteristic): string {
   const { characteristic, unit, chart, subgroupSize, lower, upper } = specification;
   const { limits, points } = history;
   const values = rows.map(({ value }) => value);
   const [locationName, spreadName] = chartNames[chart];
+  const labelOf = axisLabels(charted, subgroupSize);
   const marks = (which: "location" | "spread"): Mark[] =>
     signals
       .filter((signal) => signal.chart === which)
@@ -113,17 +127,33 @@ function section({ specification, history, rows, signals, leftOut, notes }: Repo
   return `<section>
 <h2>${escapeHtml(characteristic)}${unit === "" ? "" : ` <small>${escapeHtml(unit)}</small>`}</h2>
 <p>${countOf(values.length, "measurement")}, ${countOf(points.length, "point")}${subgroupSize > 1 ? ` of ${subgroupSize}` : ""}${omitted}. ${limits === undefined ? "Too few points for control limits." : `Limits from the first ${limits.basedOn}.`}</p>
-${notes.map((note) => `<p>${escapeHtml(note)}.</p>`).join("")}
+${paragraphs([arrangement, ...notes])}
 <dl>${figures.map(([name, value]) => `<div><dt>${name}</dt><dd>${value === undefined ? "–" : formatNumber(value)}</dd></div>`).join("")}</dl>${basis}
 <h3>${locationName}</h3>${controlChart(
     `${locationName} chart of ${characteristic}`,
     points.map(({ location }) => location),
     limits?.location,
     marks("location"),
+    labelOf,
   )}
-<h3>${spreadName}</h3>${controlChart(`${spreadName} chart of ${characteristic}`, spreads, limits?.spread, marks("spread"))}
+<h3>${spreadName}</h3>${controlChart(`${spreadName} chart of ${characteristic}`, spreads, limits?.spread, marks("spread"), labelOf)}
 <h3>Distribution</h3>${histogramChart(`Histogram of ${characteristic}`, histogram(values), lower, upper)}
 </section>`;
+}
+
+/** Labels each point with its time, as precisely as the chart's span needs, or else with its label in the file. */
+function axisLabels(charted: PlannedChart["charted"], subgroupSize: number): (index: number) => string {
+  const days = (timeOf(charted.at(-1)) - timeOf(charted[0])) / 86_400_000;
+  return (index) => {
+    const { time, sample = "" } = charted[index * subgroupSize] ?? {};
+    if (time === undefined) return sample === String(index + 1) ? "" : sample;
+    const iso = time.toISOString();
+    return days > 7 ? iso.slice(0, 10) : iso.slice(5, 16).replace("T", " ");
+  };
+}
+
+function paragraphs(sentences: readonly string[]): string {
+  return sentences.map((sentence) => `<p>${escapeHtml(sentence)}.</p>`).join("");
 }
 
 function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
@@ -141,10 +171,13 @@ const style = `
 body { margin: 0; background: var(--paper); color: var(--ink); font: 15px/1.5 system-ui, sans-serif; }
 main { max-width: 60rem; margin: 0 auto; padding: 1.5rem 1rem 4rem; }
 h2 { margin-top: 2.5rem; border-bottom: 1px solid var(--line); } h3 { margin: 1rem 0 0; font-size: 1rem; } small { color: var(--soft); }
-svg { width: 100%; height: auto; } svg text { fill: var(--soft); font-size: 11px; }
-.values { fill: none; stroke: var(--values); stroke-width: 1.3; } .value, .bin { fill: var(--values); } .mark { fill: var(--bad); }
+h1, p { overflow-wrap: anywhere; }
+svg { display: block; width: calc(100% - 108px); margin-left: 16px; overflow: visible; } svg text { fill: var(--soft); font-size: 12px; }
+.tick { stroke: var(--soft); }
+@media (max-width: 50rem) { .axis g:not(:nth-child(3n + 1)) text { display: none; } }
+.values { fill: none; stroke: var(--values); stroke-width: 1.3; vector-effect: non-scaling-stroke; } .value, .bin { fill: var(--values); } .mark { fill: var(--bad); }
 .centre { stroke: var(--ink); } .limit { stroke: var(--bad); stroke-dasharray: 6 3; } .zone { stroke: var(--line); }
 dl { display: flex; flex-wrap: wrap; gap: .5rem 1.5rem; } dt { color: var(--soft); font-size: .85rem; } dd { margin: 0; font-variant-numeric: tabular-nums; }
-td:not(:last-child) { white-space: nowrap; }
+td:last-child { min-width: 16rem; } td:not(:last-child) { white-space: nowrap; }
 .table { overflow-x: auto; } table { border-collapse: collapse; width: 100%; } th, td { text-align: left; padding: .2rem .6rem .2rem 0; border-bottom: 1px solid var(--line); }
 `;

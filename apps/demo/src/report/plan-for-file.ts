@@ -21,6 +21,8 @@ export interface PlannedChart {
   readonly charted: Group;
   /** The subgroups that are not charted, each with its first line. */
   readonly leftOut: readonly { readonly line: number; readonly reason: string }[];
+  /** A sentence that says how subgroups were formed and ordered. */
+  readonly arrangement: string;
   /** What was assumed about the characteristic, in whole sentences. */
   readonly notes: readonly string[];
 }
@@ -33,7 +35,7 @@ export interface PlannedChart {
  */
 export function planForFile(
   plan: ControlPlan,
-  file: Pick<ReadMeasurements, "rows" | "missing" | "isWide">,
+  file: Pick<ReadMeasurements, "rows" | "missing" | "isWide" | "label" | "subgroup">,
   path: string,
 ): PlannedChart[] {
   const byCaselessName = new Map([...plan].map(([name, row]) => [caseless(name), row]));
@@ -46,7 +48,10 @@ export function planForFile(
     const inFile = rows.concat(missing.get(name) ?? []).sort((a, b) => a.line - b.line);
     const subgroups = formSubgroups(inFile, {
       plannedSize: planned?.subgroupSize,
+      hasDefaultSize: planned?.hasDefaultSize ?? false,
       isWide: file.isWide,
+      label: file.label,
+      subgroup: file.subgroup,
       refuse(why) {
         throw new UnusableFile(`${path}: "${characteristic}" ${why}`);
       },
@@ -66,6 +71,7 @@ export function planForFile(
       rows,
       charted,
       leftOut: subgroups.leftOut.map((group) => describeLeftOut(group, characteristic, size)),
+      arrangement: `"${characteristic}": ${arrangementOf(subgroups, file.label?.column)}`,
       notes: notesOf(subgroups, planned).map((note) => `"${characteristic}" ${note}`),
     };
   });
@@ -73,21 +79,35 @@ export function planForFile(
 
 function chartFor(size: number, planned: Specification | undefined): Specification["chart"] {
   if (size === 1) return "i-mr";
-  return size > maxRangeSubgroup ? "xbar-s" : (planned?.chart ?? "xbar-r");
+  return size > maxRangeSubgroup || planned?.chart === "xbar-s" ? "xbar-s" : "xbar-r";
 }
 
-function notesOf({ size, isCounted }: Subgroups, planned: Specification | undefined): string[] {
+function arrangementOf({ size, method, order }: Subgroups, labelColumn = ""): string {
+  const formed = {
+    single: "individual values, one point per reading",
+    row: `subgroups of ${size}, one per row`,
+    label: `subgroups of ${size}, by ${labelColumn}`,
+    time: `subgroups of ${size} readings that were taken together`,
+    counted: `subgroups of ${size} consecutive readings, by the plan's subgroupSize`,
+    chosen: `subgroups of ${size} consecutive readings, by --subgroup`,
+  }[method];
+  return `${formed}; ${order === "file" ? "in the order of the file" : `rows were reordered by ${order}`}`;
+}
+
+function notesOf({ size, method }: Subgroups, planned: Specification | undefined): string[] {
   const charted = `charted as ${size === 1 ? "single values" : `subgroups of ${size}`}`;
   if (planned === undefined) return [`has no row in the plan: ${charted}, not judged`];
   const notes: string[] = [];
   if (planned.lower === undefined && planned.upper === undefined)
     notes.push(`has no specification limits: ${charted}, not judged`);
   if (size !== planned.subgroupSize)
-    notes.push(`is ${charted}, as in the file; the plan's subgroupSize is ${planned.subgroupSize}`);
-  if (isCounted) {
+    notes.push(
+      `is ${charted}${method === "row" || method === "label" ? ", as in the file" : ""}; the plan's subgroupSize is ${planned.subgroupSize}`,
+    );
+  if (method === "counted") {
     notes.push(
       `is ${charted} consecutive readings, since the file does not show where a sample ends. ` +
-        'If that is wrong, add a column "subgroup", or set "chart": "i-mr" in the plan',
+        "If that is wrong, use --subgroup with a column or a size, or --subgroup 1 for individual values",
     );
   }
   return notes;

@@ -40,6 +40,7 @@ test("text from the file cannot become markup", () => {
   const hostile = "<script>alert('x')</script>";
   const html = htmlReport({
     file: hostile,
+    notes: [hostile],
     characteristics: [
       {
         specification: { ...specification, characteristic: hostile },
@@ -47,6 +48,7 @@ test("text from the file cannot become markup", () => {
         rows: [row],
         charted: [row],
         signals: [],
+        arrangement: hostile,
         notes: [hostile],
         leftOut: [{ line: 3, reason: hostile }],
       },
@@ -86,6 +88,12 @@ test("consecutive points beyond the limits are all listed once, although only th
     signals.map(({ point, chart, rule }) => `${point} ${chart} ${rule}`),
     ["2 location 1", "3 location 1", "3 location 5", "4 location 1", "4 spread 1", "5 spread 1"],
   );
+});
+
+test("the horizontal axis has round point numbers, each with its label", () => {
+  const svg = controlChart("", new Array<number>(20).fill(1), undefined, [], (index) => `lot ${index + 101}`);
+  const texts = [...svg.matchAll(/>([^<]+)<\/text>/g)].map(([, text]) => text);
+  assert.equal(texts.join(), "5,lot 105,10,lot 110,15,lot 115,20,lot 120");
 });
 
 test("the label of a specification limit at the left edge extends to the right", () => {

@@ -2,14 +2,15 @@ import type { Limits } from "../statistics/control-limits.ts";
 import type { Histogram } from "../statistics/histogram.ts";
 import { groupBy } from "../subgroups/groups.ts";
 
-/** Size of a plot in SVG units. It scales with the page. */
-const size = { width: 900, height: 220, left: 24, right: 100, top: 12, bottom: 24 };
+/** Heights are in pixels. Horizontal positions are in percent, so that a plot fits any screen while its text keeps its size. */
+const size = { height: 236, top: 12, bottom: 40, textLine: 14 };
+const baseline = size.height - size.bottom;
 
 /** More points than this cannot be distinguished at that width, so only the lowest and highest value of each part is drawn. */
 const maxPoints = 1500;
 
-/** Half the width of the longest label of a specification limit. Nearer to the edge, a centred label would be clipped. */
-const halfLabelWidth = 60;
+/** Longer labels of the horizontal axis are shortened, so that they do not overlap. */
+const maxLabelLength = 11;
 
 /** A point that violates a rule. */
 export interface Mark {
@@ -28,17 +29,21 @@ export function formatNumber(value: number): string {
   return Number.isFinite(value) ? String(Number(value.toPrecision(6))) : "–";
 }
 
-/** A control chart: points in order, centre line and limits, zones, and marks where a rule is violated. */
+/**
+ * A control chart: points in order, centre line and limits, zones, and marks where a rule is violated.
+ *
+ * @param labelOf the time or label of the point at an index, which is shown below its number
+ */
 export function controlChart(
   title: string,
   values: readonly number[],
   limits: Limits | undefined,
   marks: readonly Mark[],
+  labelOf: (index: number) => string = () => "",
 ): string {
   const lines = limits === undefined ? [] : [limits.lower, limits.centre, limits.upper];
-  const y = scale([...values, ...lines], size.height - size.bottom, size.top);
-  const x = (index: number): number =>
-    size.left + (values.length < 2 ? 0.5 : index / (values.length - 1)) * (size.width - size.left - size.right);
+  const y = scale([...values, ...lines], baseline, size.top);
+  const x = scale([0, values.length - 1], 0, 100);
   const parts: string[] = [];
   if (limits !== undefined) {
     const sigma = (limits.upper - limits.centre) / 3;
@@ -47,28 +52,35 @@ export function controlChart(
       if (at > limits.lower) parts.push(line("zone", y(at)));
     }
     parts.push(line("limit", y(limits.lower)), line("centre", y(limits.centre)), line("limit", y(limits.upper)));
-    for (const [name, value] of [
-      ["UCL", limits.upper],
-      ["CL", limits.centre],
-      ["LCL", limits.lower],
+    // An outlier squeezes the limits together, but their labels stay a line apart.
+    const centre = y(limits.centre);
+    for (const [name, value, at] of [
+      ["UCL", limits.upper, Math.min(y(limits.upper), centre - size.textLine)],
+      ["CL", limits.centre, centre],
+      ["LCL", limits.lower, Math.max(y(limits.lower), centre + size.textLine)],
     ] as const) {
-      parts.push(text(size.width - size.right + 6, y(value) + 4, `${name} ${formatNumber(value)}`, "start"));
+      parts.push(`<text x="100%" dx="8" y="${(at + 4).toFixed(1)}">${name} ${formatNumber(value)}</text>`);
     }
   }
-  const path = thinned(values).map(({ index, value }) => `${x(index).toFixed(1)},${y(value).toFixed(1)}`);
-  parts.push(`<polyline class="values" points="${path.join(" ")}"/>`);
+  // A polyline cannot have percentages, so a symbol stretches it.
+  const path = thinned(values).map(({ index, value }) => `${x(index).toFixed(2)},${y(value).toFixed(1)}`);
+  const id = Buffer.from(title).toString("base64url");
+  parts.push(
+    `<symbol id="${id}" viewBox="0 0 100 ${size.height}" preserveAspectRatio="none">`,
+    `<polyline class="values" points="${path.join(" ")}"/></symbol><use href="#${id}"/>`,
+  );
   if (values.length <= 200) {
     for (const [index, value] of values.entries()) parts.push(dot("value", x(index), y(value), 2, ""));
   }
   // Marks that would cover each other are drawn once, which bounds the size of the page.
-  const spots = groupBy(marks, ({ index }) => `${Math.round(x(index) / 2)} ${Math.round(y(values[index] ?? 0) / 2)}`);
+  const spots = groupBy(marks, ({ index }) => `${Math.round(x(index) * 4)} ${Math.round(y(values[index] ?? 0) / 2)}`);
   for (const spot of spots.values()) {
     const { index } = spot[0] as Mark;
     const titles = spot.filter((mark) => mark.index === index).map((mark) => mark.title);
     parts.push(dot("mark", x(index), y(values[index] ?? 0), 4.5, titles.join("\n")));
   }
-  parts.push(text(size.left, size.height - 6, "1", "start"));
-  parts.push(text(size.width - size.right, size.height - 6, String(values.length), "end"));
+  const numbers = ticks(1, values.length).filter(Number.isInteger);
+  parts.push(axis(numbers.map((number) => ({ x: x(number - 1), labels: [String(number), labelOf(number - 1)] }))));
   return svg(title, parts);
 }
 
@@ -76,24 +88,48 @@ export function controlChart(
 export function histogramChart(title: string, { from, to, counts }: Histogram, lower?: number, upper?: number): string {
   const low = Math.min(from, lower ?? from);
   const high = Math.max(to, upper ?? to);
-  const x = scale([low, high], size.left, size.width - size.right);
-  const y = scale([0, ...counts], size.height - size.bottom, size.top);
+  const x = scale([low, high], 0, 100);
+  const y = scale([0, ...counts], baseline, size.top + 2 * size.textLine);
   const width = (to - from) / Math.max(1, counts.length);
   const parts = counts.map((count, i) => {
     const [left, right] = [x(from + i * width), x(from + (i + 1) * width)];
-    return `<rect class="bin" x="${left.toFixed(1)}" y="${y(count).toFixed(1)}" width="${Math.max(1, right - left - 1).toFixed(1)}" height="${(y(0) - y(count)).toFixed(1)}"><title>${count}</title></rect>`;
+    return `<rect class="bin" x="${percent(left)}" y="${y(count).toFixed(1)}" width="${percent(Math.max(0.3, (right - left) * 0.96))}" height="${(y(0) - y(count)).toFixed(1)}"><title>${count}</title></rect>`;
   });
-  for (const [name, value] of [
-    ["LSL", lower],
-    ["USL", upper],
+  for (const [name, value, top] of [
+    ["LSL", lower, size.top],
+    ["USL", upper, size.top + size.textLine],
   ] as const) {
     if (value === undefined) continue;
-    const at = x(value).toFixed(1);
-    const anchor = x(value) < halfLabelWidth ? "start" : "middle";
-    parts.push(`<line class="limit" x1="${at}" x2="${at}" y1="${size.top}" y2="${size.height - size.bottom}"/>`);
-    parts.push(text(x(value), size.height - 6, `${name} ${formatNumber(value)}`, anchor));
+    parts.push(
+      vertical("limit", x(value), top + 4, baseline),
+      text(x(value), top, `${name} ${formatNumber(value)}`, "start"),
+    );
   }
+  parts.push(axis(ticks(low, high).map((value) => ({ x: x(value), labels: [formatNumber(value)] }))));
   return svg(title, parts);
+}
+
+/** Up to nine round numbers from `low` to `high`. */
+function ticks(low: number, high: number): number[] {
+  if (!(high > low)) return high === low ? [low] : [];
+  const least = (high - low) / 8;
+  const power = 10 ** Math.floor(Math.log10(least));
+  const step = power * ([1, 2, 5].find((factor) => factor * power >= least) ?? 10);
+  return Array.from({ length: 9 }, (_, i) => (Math.ceil(low / step) + i) * step).filter((value) => value <= high);
+}
+
+/** The horizontal axis. On a narrow screen, the style sheet hides some of its labels. */
+function axis(marks: readonly { readonly x: number; readonly labels: readonly string[] }[]): string {
+  const groups = marks.map(({ x, labels }) => {
+    const texts = labels
+      .filter((label) => label !== "")
+      .map((label, row) => {
+        const short = label.length > maxLabelLength ? `…${label.slice(1 - maxLabelLength)}` : label;
+        return text(x, baseline + 8 + (row + 1) * size.textLine, short, "middle");
+      });
+    return `<g>${vertical("tick", x, baseline + 4, baseline + 9)}${texts.join("")}</g>`;
+  });
+  return `<g class="axis">${groups.join("")}</g>`;
 }
 
 function thinned(values: readonly number[]): { readonly index: number; readonly value: number }[] {
@@ -117,20 +153,28 @@ function scale(values: readonly number[], start: number, end: number): (value: n
   return (value) => start + (span > 0 ? (value - low) / span : 0.5) * (end - start);
 }
 
+function percent(x: number): string {
+  return `${x.toFixed(2)}%`;
+}
+
+function vertical(name: string, x: number, top: number, bottom: number): string {
+  return `<line class="${name}" x1="${percent(x)}" x2="${percent(x)}" y1="${top}" y2="${bottom}"/>`;
+}
+
 function line(name: string, y: number): string {
   const at = y.toFixed(1);
-  return `<line class="${name}" x1="${size.left}" x2="${size.width - size.right}" y1="${at}" y2="${at}"/>`;
+  return `<line class="${name}" x1="0" x2="100%" y1="${at}" y2="${at}"/>`;
 }
 
 function dot(name: string, x: number, y: number, radius: number, title: string): string {
   const inside = title === "" ? "" : `<title>${escapeHtml(title)}</title>`;
-  return `<circle class="${name}" cx="${x.toFixed(1)}" cy="${y.toFixed(1)}" r="${radius}">${inside}</circle>`;
+  return `<circle class="${name}" cx="${percent(x)}" cy="${y.toFixed(1)}" r="${radius}">${inside}</circle>`;
 }
 
-function text(x: number, y: number, content: string, anchor: "start" | "middle" | "end"): string {
-  return `<text x="${x.toFixed(1)}" y="${y.toFixed(1)}" text-anchor="${anchor}">${escapeHtml(content)}</text>`;
+function text(x: number, y: number, content: string, anchor: "start" | "middle"): string {
+  return `<text x="${percent(x)}" y="${y.toFixed(1)}" text-anchor="${anchor}">${escapeHtml(content)}</text>`;
 }
 
 function svg(title: string, parts: readonly string[]): string {
-  return `<svg role="img" viewBox="0 0 ${size.width} ${size.height}" aria-label="${escapeHtml(title)}"><title>${escapeHtml(title)}</title>${parts.join("")}</svg>`;
+  return `<svg role="img" height="${size.height}" aria-label="${escapeHtml(title)}"><title>${escapeHtml(title)}</title>${parts.join("")}</svg>`;
 }

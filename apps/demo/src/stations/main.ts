@@ -3,16 +3,14 @@ import { type Charts, Inspection, type Source, type StationProgress, Stations } 
 import { chartsOf } from "../processes/connect.ts";
 import { runProcess } from "../processes/run-process.ts";
 import { numberOf } from "../processes/settings.ts";
-import { fileSource, recordedPrefix } from "./file-source.ts";
 import { Gauge } from "./gauge.ts";
-import { readSpool } from "./measurement-spool.ts";
 import { type SimulatedStation, stationsOf } from "./simulated-line.ts";
 import { type MeasurementSource, streamStation } from "./stream-station.ts";
 import { reportTemperature } from "./thermometer.ts";
 
 /* The main file of a process with measuring stations: `demo.Stations`. */
 
-/** The stream of a station or of a file. */
+/** The stream of a station. */
 interface StationFeed {
   readonly source: MeasurementSource;
   readonly progress: StationProgress;
@@ -21,11 +19,8 @@ interface StationFeed {
 }
 
 await runProcess(({ settings, client, registry }) => {
-  const { file, seed, measurementsPerSecond } = settings;
-  const feeds =
-    file === undefined
-      ? stationsOf(numberOf(settings.id)).map((station) => simulated(station, seed, measurementsPerSecond))
-      : [fromFile(file)];
+  const { seed, measurementsPerSecond } = settings;
+  const feeds = stationsOf(numberOf(settings.id)).map((station) => simulated(station, seed, measurementsPerSecond));
   const stopping = new AbortController();
   let streaming: Promise<unknown> | undefined;
   return {
@@ -36,9 +31,7 @@ await runProcess(({ settings, client, registry }) => {
       const { signal } = stopping;
       streaming = Promise.all([
         ...feeds.map((feed) => run(feed, inspection, charts, signal)),
-        ...(file === undefined
-          ? feeds.map(({ progress }) => reportTemperature(progress.station, registry, signal))
-          : []),
+        ...feeds.map(({ progress }) => reportTemperature(progress.station, registry, signal)),
       ]);
     },
     async stop() {
@@ -71,7 +64,7 @@ function simulated(station: SimulatedStation, seed: number, measurementsPerSecon
   const characteristics = station.characteristics.map(({ characteristic }) => characteristic);
   return {
     source: new Gauge({ seed, station, intervalMs: 1000 / (measurementsPerSecond * characteristics.length) }),
-    progress: progressOf(station.name, characteristics),
+    progress: { station: station.name, characteristics, measured: 0, acknowledged: 0, resumed: 0, finished: false },
     // All measurements before the last one of a characteristic are recorded. So nothing is missing up to the lowest of these last ones.
     recorded: (sources) =>
       Math.min(
@@ -82,17 +75,4 @@ function simulated(station: SimulatedStation, seed: number, measurementsPerSecon
         ),
       ),
   };
-}
-
-function fromFile(path: string): StationFeed {
-  const { measurements, characteristics } = readSpool(path);
-  return {
-    source: fileSource(measurements),
-    progress: { ...progressOf(path, characteristics), total: measurements.length },
-    recorded: (sources) => recordedPrefix(measurements, sources),
-  };
-}
-
-function progressOf(station: string, characteristics: string[]): StationProgress {
-  return { station, characteristics, measured: 0, acknowledged: 0, resumed: 0, finished: false };
 }

@@ -5,8 +5,7 @@ import { memory, seededRandom } from "pipit/testing";
 import { emptyChart, addMeasurement } from "../charts/chart.ts";
 import { type Inspected, Inspection, type Measurement, type Specification } from "../contracts/index.ts";
 import { Forwarder } from "../inspection/forwarder.ts";
-import { fileSource, recordedPrefix } from "./file-source.ts";
-import { type StreamProgress, streamStation } from "./stream-station.ts";
+import { type MeasurementSource, type StreamProgress, streamStation } from "./stream-station.ts";
 
 const specification: Specification = {
   characteristic: "",
@@ -24,6 +23,8 @@ const measurements: readonly Measurement[] = Array.from({ length: 300 }, (_, i) 
   value: i,
   time: new Date(i),
 }));
+
+const source: MeasurementSource = { take: (index) => measurements[index - 1], acknowledged() {} };
 
 function progress(): StreamProgress {
   return { measured: 0, acknowledged: 0, resumed: 0, finished: false };
@@ -79,7 +80,7 @@ test("every measurement is recorded once and in order, whatever calls are lost",
     const client = createClient({ target: link.address, transport: link });
     const state = progress();
     await streamStation({
-      source: fileSource(measurements),
+      source,
       inspection: client.service(Inspection),
       progress: state,
       signal: new AbortController().signal,
@@ -109,7 +110,7 @@ test("control: charts that do not recognise repetitions record some measurements
   await server.listen({ transport: link });
   const client = createClient({ target: link.address, transport: link });
   await streamStation({
-    source: fileSource(measurements),
+    source,
     inspection: client.service(Inspection),
     progress: progress(),
     signal: new AbortController().signal,
@@ -133,7 +134,7 @@ test("a characteristic that is not in the plan ends the stream, because a retry 
   await server.listen({ transport: link });
   const client = createClient({ target: link.address, transport: link });
   const streaming = streamStation({
-    source: fileSource(measurements),
+    source,
     inspection: client.service(Inspection),
     progress: progress(),
     signal: new AbortController().signal,
@@ -142,19 +143,4 @@ test("a characteristic that is not in the plan ends the stream, because a retry 
   await assert.rejects(streaming, (error: RpcError) => error.error === "unknownCharacteristic");
   await client.close();
   await server.close({ graceMs: 0 });
-});
-
-test("a restarted station continues after the last measurement before which none is missing", () => {
-  const source = (characteristic: string, lastSequence: number) => ({
-    station: "a",
-    characteristic,
-    lastSequence,
-    recorded: 0,
-    duplicates: 0,
-  });
-  assert.equal(recordedPrefix(measurements, []), 0);
-  // bore has 1, 4, 7; shaft 2, 5; weight 3: the first that is missing is weight's 6.
-  assert.equal(recordedPrefix(measurements, [source("bore", 7), source("shaft", 5), source("weight", 3)]), 5);
-  const all = [source("bore", 298), source("shaft", 299), source("weight", 300)];
-  assert.equal(recordedPrefix(measurements, all), 300);
 });

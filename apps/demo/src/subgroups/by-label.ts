@@ -20,7 +20,7 @@ export function groupByLabel(rows: Group, plannedSize: number | undefined): Grou
     if (usualSize(labelled) === 1 || usualSize(shared) === plannedSize) return ifSubgroups(shared);
   }
 
-  const runs = stations.flatMap((own) => splitBefore(own, ({ sample }, index) => sample !== own[index - 1]?.sample));
+  const runs = stations.flatMap(runsOf);
   if (runs.length === labelled.length) return ifSubgroups(labelled);
 
   // Some label returns after another: the rows are shuffled or stacked, or the label is used again.
@@ -39,7 +39,18 @@ export function groupByLabel(rows: Group, plannedSize: number | undefined): Grou
   return isPieceNumber ? undefined : best.groups;
 }
 
-function sameLabel(rows: Group): Group[] {
+/** Groups consecutive readings with the same label, separately for each station unless a sample spans stations. */
+export function groupByRun(rows: Group): Group[] {
+  const runs = byStation(rows).flatMap(runsOf);
+  return usualSize(runs) > 1 ? runs : runsOf(rows);
+}
+
+function runsOf(rows: Group): Group[] {
+  return splitBefore(rows, ({ sample }, index) => sample !== rows[index - 1]?.sample);
+}
+
+/** Groups all readings with the same label, wherever they are. */
+export function sameLabel(rows: Group): Group[] {
   return [...groupBy(rows, ({ sample, line }) => sample ?? line).values()];
 }
 

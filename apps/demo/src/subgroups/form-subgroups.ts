@@ -1,6 +1,6 @@
-import type { MeasurementRow } from "../measurements/measurements-file.ts";
+import type { MeasurementRow, ReadMeasurements } from "../measurements/measurements-file.ts";
 import { maxSubgroup } from "../statistics/constants.ts";
-import { groupByLabel } from "./by-label.ts";
+import { groupByLabel, groupByRun, sameLabel } from "./by-label.ts";
 import { groupByTime } from "./by-time.ts";
 import { byStation, type Group, splitBefore, timeOf, usualSize } from "./groups.ts";
 
@@ -12,47 +12,101 @@ export interface Subgroups {
   readonly charted: Group;
   /** Subgroups with too few or too many readings. Control limits depend on the size, so these are not charted. */
   readonly leftOut: readonly Group[];
-  /** Whether the file does not show which readings belong together, so that consecutive readings were counted. */
-  readonly isCounted: boolean;
+  readonly method: Method;
+  /** The order of the points. */
+  readonly order: "file" | "time" | "sample number";
+}
+
+/**
+ * How subgroups were formed. Consecutive readings are `counted` if the file does not show which belong together, or if the user has `chosen`
+ * a size.
+ */
+type Method = "single" | "row" | "label" | "time" | "counted" | "chosen";
+
+interface Grouping {
+  readonly groups: readonly Group[];
+  readonly size: number;
+  readonly method: Method;
 }
 
 /** Options of {@link formSubgroups}. */
-export interface SubgroupOptions {
+export interface SubgroupOptions extends Pick<ReadMeasurements, "isWide" | "label" | "subgroup"> {
   /** The subgroup size in the control plan; undefined if the plan omits the characteristic. */
   readonly plannedSize: number | undefined;
-  /** Whether each line of the file is one subgroup. */
-  readonly isWide: boolean;
+  /** Whether `plannedSize` is only the default. */
+  readonly hasDefaultSize: boolean;
   /** Rejects an ambiguous file. `why` continues a sentence that begins with the characteristic. */
   readonly refuse: (why: string) => never;
 }
 
 /**
- * Arranges the readings of one characteristic into subgroups: by line, by the column `sample`, or else by time.
+ * Arranges the readings of one characteristic into subgroups: as `--subgroup` says, by line, by the column `sample`, or else by time.
  *
  * @param inFile in the order of the file; a missing reading has the value NaN
  */
-export function formSubgroups(inFile: Group, { plannedSize, isWide, refuse }: SubgroupOptions): Subgroups {
+export function formSubgroups(inFile: Group, options: SubgroupOptions): Subgroups {
   const rows = inTimeOrder(inFile);
-  const present = withoutMissing(rows);
-  if (plannedSize !== 1) {
-    const stated = isWide
-      ? splitBefore(present, ({ line }, index) => line !== present[index - 1]?.line)
-      : groupByLabel(present, plannedSize);
-    if (stated !== undefined) {
-      const size = usualSize(stated);
-      if (size > maxSubgroup) refuse(`has ${size} readings in a row, but a subgroup has at most ${maxSubgroup}`);
-      return arrange(stated, size, false);
-    }
-  }
-  if (plannedSize === undefined || plannedSize === 1)
-    return arrange(
-      present.map((row) => [row]),
-      1,
-      false,
+  const isNumbered = options.label?.kind !== "label" && hasSampleNumbers(withoutMissing(rows));
+  const { groups, size, method } = chosenGroups(rows, isNumbered, options) ?? inferredGroups(rows, inFile, options);
+  if (size > maxSubgroup) {
+    options.refuse(
+      `has ${size} readings in a ${method === "row" ? "row" : "group"}, but a subgroup has at most ${maxSubgroup}: set a size with --subgroup`,
     );
+  }
+  const ordered = inChartOrder(
+    groups.map(withoutMissing).filter(({ length }) => length > 0),
+    isNumbered,
+  );
+  const isMoved = ordered.some((group, index) => lineOf(group) < lineOf(ordered[index - 1]));
+  const hasTimes = timeOf(rows[0]) !== timeOf(rows.at(-1));
+  return {
+    size,
+    charted: ordered.filter(({ length }) => length === size).flat(),
+    leftOut: ordered.filter(({ length }) => length !== size),
+    method,
+    order: !isMoved ? "file" : hasTimes || !isNumbered ? "time" : "sample number",
+  };
+}
+
+/** The subgroups that `--subgroup` asks for. */
+function chosenGroups(
+  rows: Group,
+  isNumbered: boolean,
+  { subgroup, isWide, plannedSize }: SubgroupOptions,
+): Grouping | undefined {
+  if (subgroup === undefined) return undefined;
+  if (subgroup === 1) return singles(rows);
+  if (typeof subgroup === "number") {
+    const ordered = isNumbered ? inChartOrder(singles(rows).groups, true).flat() : rows;
+    const groups = byStation(ordered).flatMap((own) => splitBefore(own, (_, index) => index % subgroup === 0));
+    return { groups, size: subgroup, method: "chosen" };
+  }
+  const present = withoutMissing(rows);
+  const numbered = isNumbered && !isWide ? groupByLabel(present, plannedSize) : undefined;
+  const groups = numbered ?? groupByRun(present);
+  return stated(usualSize(groups) > 1 ? groups : sameLabel(present), "label");
+}
+
+function inferredGroups(rows: Group, inFile: Group, options: SubgroupOptions): Grouping {
+  const { plannedSize, hasDefaultSize, isWide, label, refuse } = options;
+  const present = withoutMissing(rows);
+  if (plannedSize === 1) return singles(present);
+  if (isWide)
+    return stated(
+      splitBefore(present, ({ line }, index) => line !== present[index - 1]?.line),
+      "row",
+    );
+  const labelled = label?.kind === "label" ? groupByRun(present) : groupByLabel(present, plannedSize);
+  if (labelled !== undefined && usualSize(labelled) > 1) return stated(labelled, "label");
+  if (plannedSize === undefined) return singles(present);
 
   const timed = groupByTime(rows, plannedSize);
-  const remedy = 'add a column "subgroup" that numbers the subgroups';
+  // A label for each reading means subgroups of one, unless the times or the plan show that it identifies the parts of a sample.
+  const timesShowSamples = typeof timed === "number" || !timed.isCounted;
+  if (!timesShowSamples && present[0]?.sample !== undefined && (label?.kind === "subgroup" || hasDefaultSize)) {
+    if (usualSize(labelled ?? sameLabel(present)) === 1) return singles(present);
+  }
+  const remedy = "use --subgroup with a column or a size";
   if (typeof timed === "number") {
     return refuse(
       `was measured ${timed} at a time, but its subgroupSize is ${plannedSize}: correct the control plan, or ${remedy}`,
@@ -62,8 +116,15 @@ export function formSubgroups(inFile: Group, { plannedSize, isWide, refuse }: Su
   if (tied !== undefined) {
     refuse(`has several subgroups at the time of line ${tied.line}, and its rows are not in order: ${remedy}`);
   }
-  const groups = timed.groups.map(withoutMissing).filter(({ length }) => length > 0);
-  return arrange(groups, plannedSize, timed.isCounted);
+  return { groups: timed.groups, size: plannedSize, method: timed.isCounted ? "counted" : "time" };
+}
+
+function stated(groups: readonly Group[], method: Method): Grouping {
+  return { groups, size: usualSize(groups), method };
+}
+
+function singles(rows: Group): Grouping {
+  return { groups: rows.map((row) => [row]), size: 1, method: "single" };
 }
 
 /** Sorts by time. Rows of the same time keep their order, which is reversed if the file has the newest row first. */
@@ -96,24 +157,30 @@ function withoutMissing(rows: Group): Group {
   return rows.every(isPresent) ? rows : rows.filter(isPresent);
 }
 
-function arrange(groups: readonly Group[], size: number, isCounted: boolean): Subgroups {
-  const ordered = inChartOrder(groups);
-  return {
-    size,
-    charted: ordered.filter(({ length }) => length === size).flat(),
-    leftOut: ordered.filter(({ length }) => length !== size),
-    isCounted,
-  };
+function lineOf(group: Group | undefined): number {
+  return group?.[0]?.line ?? 0;
+}
+
+/** Whether the labels are one series of numbers, such as "7" or "S7". "Sep/30" and "Oct/1" are not, nor is "Day 30". */
+function hasSampleNumbers(rows: Group): boolean {
+  const prefixes = new Set<string | undefined>();
+  for (const { sample } of rows) {
+    if (sample !== undefined) prefixes.add(/^(\D*)\d+$/.exec(sample)?.[1]?.trim().toLowerCase());
+  }
+  const [prefix] = prefixes;
+  return prefixes.size === 1 && prefix !== undefined && !/^(?:hour|day|week|month)/.test(prefix);
 }
 
 /** Sorts subgroups by time, and those of the same time by their sample numbers, unless a number is used twice. */
-function inChartOrder(groups: readonly Group[]): Group[] {
+function inChartOrder(groups: readonly Group[], isNumbered: boolean): Group[] {
+  const hasTimes = groups[0]?.[0]?.time !== undefined;
   const byTime = (a: Group, b: Group): number => timeOf(a[0]) - timeOf(b[0]);
-  const inTime = groups.toSorted(byTime);
+  const inTime = groups.toSorted(hasTimes ? byTime : (a, b) => lineOf(a) - lineOf(b));
+  if (!hasTimes && !isNumbered) return inTime;
   if (inTime.every((group, index) => index === 0 || byTime(group, inTime[index - 1] ?? []) > 0)) return inTime;
   const numbered = inTime.map((group) => ({
     group,
-    number: Number(/^\D*(\d+)$/.exec(group[0]?.sample ?? "")?.[1] ?? 0),
+    number: isNumbered ? Number(/^\D*(\d+)$/.exec(group[0]?.sample ?? "")?.[1] ?? 0) : 0,
     station: group[0]?.station ?? "",
   }));
   type Numbered = (typeof numbered)[number];

@@ -20,8 +20,6 @@ export interface SystemOptions {
   readonly seed?: number | undefined;
   /** Simulated measurements per second and characteristic. Default 5, slow enough to watch. */
   readonly measurementsPerSecond?: number | undefined;
-  /** File of measurements to send instead of simulated ones; see `writeSpool`. */
-  readonly file?: string | undefined;
   /** Called before each step of the start, with what it does. */
   readonly onStep?: ((step: string) => void) | undefined;
   /** Called when an instance serves. */
@@ -48,14 +46,14 @@ export interface System {
  * each other from there.
  */
 export async function startSystem(options: SystemOptions): Promise<System> {
-  const { planPath, seed = 1, measurementsPerSecond = 5, file, signal, onStep } = options;
+  const { planPath, seed = 1, measurementsPerSecond = 5, signal, onStep } = options;
   const dataDir = mkdtempSync(join(tmpdir(), "pipit-demo-"));
   const programs = join(dataDir, "programs");
   const registry = gossipRegistry({ id: supervisorId, cluster: "demo" });
   const { host, port } = await registry.open();
   const seeds = [`${host}:${port}`];
   const adminTokenPath = createAdminToken(dataDir);
-  const settings = { seeds, planPath, dataDir, adminTokenPath, seed, measurementsPerSecond, file };
+  const settings = { seeds, planPath, dataDir, adminTokenPath, seed, measurementsPerSecond };
   const supervisor = new ProcessSupervisor(settings, programs);
   const client = connect(registry);
   const server = await serveSupervisor(supervisor, registry);

@@ -1,0 +1,101 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { PlanRow } from "../control-plan.ts";
+import { type FileFormat, parseMeasurements } from "../measurements/measurements-file.ts";
+import { planForFile } from "./plan-for-file.ts";
+
+/* Which columns are read, and how their readings are grouped and ordered. In the tables, " / " separates the lines. */
+
+const pairs: PlanRow = { characteristic: "width", unit: "mm", chart: "xbar-r", subgroupSize: 2, baselinePoints: 25 };
+const pairsByDefault: PlanRow = { ...pairs, hasDefaultSize: true };
+
+function chart(table: string, format: FileFormat = {}, row: PlanRow = pairsByDefault) {
+  const file = parseMeasurements(table.replaceAll(" / ", "\n"), "m.csv", { planned: ["width"], ...format });
+  const [planned] = planForFile(new Map([["width", row]]), file, "m.csv");
+  assert.ok(planned);
+  const { characteristic, subgroupSize } = planned.specification;
+  const values = planned.charted.map(({ value }) => value).join(" ");
+  return {
+    ...planned,
+    columns: file.columns,
+    summary: `${characteristic.toLowerCase()} by ${subgroupSize}: ${values}`,
+  };
+}
+
+const twoPairs: readonly (readonly [table: string, format?: FileFormat])[] = [
+  ["Subgroup,Observation,Width / 1,1,5 / 1,2,6 / 2,1,7 / 2,2,8"],
+  ["width / 5 / 6 / 7 / 8"],
+  ["Machine:,Lathe / Part:,4711 / , / Width (mm), / 5, / 6, / 7, / 8,"],
+  ["width / 5,0 / 6,0 / 7 / 8,0"],
+  ["width / 5 / 6 /  / 9 / 7 / 8 /  / "],
+  ["width / [mm] / 5 / 6 / 7 / 8"],
+  ["width /  / 9 / 5 / 6 / 7 / 8"],
+  ["5 / 6 / x / 9 / 7 / 8"],
+  ["5,0 / 6,0 / 7,0 / 8,0", { decimal: "," }],
+  ["day,x1,x2 / 30,5,6 / 1,7,8"],
+  ["date,hour,x1,x2 / 2026-03-02,23,5,6 / 2026-03-02,1,7,8"],
+  ["sample,x1,x2 / Sep/30,5,6 / Oct/1,7,8"],
+  ["date,x1,x2 / Sep/30,5,6 / Oct/1,7,8"],
+  ["Week,x1,x2 / 52,5,6 / 1,7,8 / Mean,6,7"],
+  ["time,value / 23:15,5 / ,6 / 06:15,7 / ,8"],
+  ["Charge;Maß;Temperatur / 9;5,0;20 / 9;6,0;20 / 3;7,0;20 / 3;8,0;20", { value: ["maß"], subgroup: "Charge" }],
+  ["coil,size / b,5 / a,7 / b,6 / a,8", { value: ["size"], subgroup: "coil" }],
+  ["left,right,value / 5,6,1 / 7,8,1", { value: ["left,right"] }],
+  ['"a, b",c / 5,6 / 7,8', { value: ["a, b", "c"] }],
+  ["B,5,6 / C,7,8", { value: ["B,C"] }],
+  ["Title / B\t5 / B\t6 / A\t7 / A\t8", { value: ["B"], subgroup: "A" }],
+  ["x,x / 5,6 / 7,8", { value: ["A,B"] }],
+  ["Sample 1,Sample 2 / 4,5 / 3,6 / 2,7 / 1,8", { value: ["Sample 2"] }],
+  ["station,value / a,5 / b,7 / a,6 / b,8", { subgroup: 2 }],
+];
+
+for (const [table, format] of twoPairs) {
+  test(`two subgroups in the order of the file: ${table}`, () => {
+    const { summary, arrangement } = chart(table, format);
+    assert.equal(summary, "width by 2: 5 6 7 8");
+    assert.match(arrangement, /in the order of the file$/);
+  });
+}
+
+test("the columns, the grouping and any reordering are stated", () => {
+  const { summary, columns, arrangement } = chart("Sample,Piece,Width / 2,1,7 / 2,2,8 / 1,1,5 / 1,2,6");
+  assert.equal(summary, "width by 2: 5 6 7 8");
+  assert.equal(columns, 'Columns, read from line 2: "Width" (readings); "Sample" (label); "Piece" (ignored)');
+  assert.equal(arrangement, '"Width": subgroups of 2, by "Sample"; rows were reordered by sample number');
+  assert.equal(chart("sample,x1,x2 / 2,7,8 / 1,5,6 / signed,,").summary, summary);
+  assert.match(chart("date,x1,x2 / 2026-03-03,7,8 / 2026-03-02,5,6").arrangement, /reordered by time$/);
+});
+
+test("subgroups of one stay single, unless the plan groups numbered parts", () => {
+  const rows = "value / 1,5 / 2,6 / 3,7 / 4,8";
+  assert.equal(chart(`sample,${rows}`).summary, "width by 1: 5 6 7 8");
+  assert.equal(chart(`subgroup,${rows}`, {}, pairs).summary, "width by 1: 5 6 7 8");
+  assert.equal(chart(`sample,${rows}`, {}, pairs).summary, "width by 2: 5 6 7 8");
+  assert.equal(chart("time,value / 6:00,5 / 7:00,6 / 6:00,7 / 7:00,8").summary, "width by 1: 5 6 7 8");
+});
+
+test("--subgroup overrides the plan and the layout", () => {
+  const table = "lot,x1,x2 / a,5,6 / a,7,8";
+  assert.equal(chart(table, { subgroup: 1 }).summary, "width by 1: 5 6 7 8");
+  const { specification } = chart(table, { subgroup: "lot" }, { ...pairs, chart: "i-mr", subgroupSize: 1 });
+  assert.deepEqual([specification.chart, specification.subgroupSize], ["xbar-r", 4]);
+});
+
+test("a chosen column does not get the limits of another column", () => {
+  assert.equal(chart("width,height / 1,5 / 1,6", { value: ["height"] }).summary, "height by 1: 5 6");
+});
+
+test("ambiguous or unknown columns are refused with the columns that exist", () => {
+  assert.throws(() => chart("Subgroup,Observation,Bore / 1,1,5 / 1,2,6"), {
+    message: /The columns in line 1 are "Subgroup", "Observation", "Bore"/,
+    option: "--value",
+    example: "Bore",
+  });
+  assert.throws(() => chart("1.5,2.5 / 1.6,2.6"), /Without a header, the columns are A, B\./);
+  assert.throws(() => chart("1,5 / 1,6"), /say which with --decimal comma or --decimal point/);
+  assert.throws(() => chart("lot,width / 1,5", { subgroup: "lit" }), {
+    message: /no column is named "lit"/,
+    example: "lot",
+  });
+  assert.throws(() => chart("width,height / 1,5", { value: ["width,height"] }), /different characteristics/);
+});
