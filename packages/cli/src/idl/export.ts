@@ -90,10 +90,15 @@ export function block(header: string, lines: readonly string[], doc?: string): s
   return [...commentLines(doc), `${header} ${body}`].join("\n");
 }
 
-/** Formats text as line comments. No character of it can end the comment. */
+/**
+ * Formats text as line comments. Code generators copy these unescaped into block comments and Python's docstrings, so
+ * a space splits each sequence that would end those, or start an escape such as `\u`.
+ */
 export function commentLines(doc: string | undefined): string[] {
   const lines = doc?.split(/\r\n|[\n\r\u2028\u2029]/) ?? [];
-  return lines.map((line) => `// ${line.replaceAll(/(?!\t)\p{Cc}/gu, " ").replaceAll("*/", "* /")}`.trimEnd());
+  return lines.map((line) =>
+    `// ${line.replaceAll(/(?!\t)\p{Cc}/gu, " ").replaceAll(/\*(?=\/)|"(?="")|\\(?=[uUxN])/g, "$& ")}`.trimEnd(),
+  );
 }
 
 /** Makes a method's `doc` the comment of its existing declaration. Keeps the list of errors, and linter directives. */

@@ -13,8 +13,8 @@ for (const format of [protoFormat, thriftFormat]) {
   };
 
   test(`${format.name}: a method's doc adds only comments, to new and existing methods`, () => {
-    const doc = "Finds it.\n\n} */ a\rb\0c\u2028google.protobuf.Timestamp";
-    const comment = "  // Finds it.\n  //\n  // } * / a\n  // b c\n  // google.protobuf.Timestamp\n";
+    const doc = 'Finds it.\n\n""" \\u } */ a\rb\0c\u2028google.protobuf.Timestamp';
+    const comment = '  // Finds it.\n  //\n  // " "" \\ u } * / a\n  // b c\n  // google.protobuf.Timestamp\n';
     const [plain, { text }] = [exported(undefined).text, exported(doc)];
     assert.equal(text, plain.replace("service A {\n", `$&${comment}`));
     for (const old of [plain, text]) assert.deepEqual(exported(doc, old), { text, notes: [], problems: [] });

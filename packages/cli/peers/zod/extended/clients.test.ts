@@ -18,7 +18,7 @@ const folder = mkdtempSync(join(tmpdir(), "pipit-zod-"));
 const run = (program: string, ...args: string[]) => promisify(execFile)(program, args, { cwd: folder });
 const protoc = (...args: string[]) => run(PYTHON, "-m", "grpc_tools.protoc", "-I.", ...args, "shop.proto");
 
-const server = createServer().add(Shop, {
+const server = createServer().handle(Shop, {
   next: (order) => ({
     ...order,
     id: order.id + 1n,

@@ -37,7 +37,7 @@ export function deriveType(source: unknown, path: string, { names, isExact = fal
   } catch (error) {
     return unknown(`the validator cannot describe it (${(error as Error).message}). Use a codec`);
   }
-  if (root !== undefined) return new Derivation(root, path, isExact);
+  if (root !== undefined) return new Derivation(root, path, isExact, "_zod" in Object(source));
   return unknown("the validator has no Standard JSON Schema. Use Zod 4.2 or newer, or Valibot's toStandardJsonSchema");
 }
 
@@ -55,6 +55,7 @@ function annotate(zod: Zod, schema: ValidatorSchema, names: DeriveOptions["names
   const { def, bag, parent } = zod._zod;
   const name = names?.get(zod) ?? names?.get(parent);
   if (name !== undefined) schema["x-name"] ??= name;
+  if (def.type === "any" || def.type === "unknown") schema["x-any"] = true;
   if (def.coerce === true || def.type === "catch") schema["x-converts"] = true;
   if (def.in?._zod.def.type === "transform") schema["x-preprocessed"] = true;
   if (["custom", "symbol", "function"].includes(def.type)) schema.type = bag?.Class === Uint8Array ? "bytes" : def.type;
@@ -83,12 +84,14 @@ class Derivation implements DerivedType {
   readonly unsupported: string[] = [];
   readonly #root: ValidatorSchema;
   readonly #isExact: boolean;
+  readonly #isZod: boolean;
   /** The objects and collections so far, keyed by the JSON Schema of their content, so that recursion ends. */
   readonly #known = new Map<object, Schema>();
 
-  constructor(root: ValidatorSchema, path: string, isExact: boolean) {
+  constructor(root: ValidatorSchema, path: string, isExact: boolean, isZod: boolean) {
     this.#root = root;
     this.#isExact = isExact;
+    this.#isZod = isZod;
     this.schema = this.#value(root, path);
     if (!isKind(this.schema, "struct") && this.unsupported.length === 0) {
       this.#refuse(path, "a Protobuf message is an object. Wrap the value in one");
@@ -144,7 +147,11 @@ class Derivation implements DerivedType {
       return refuse("a union has no Protobuf type. Use an object with an optional field for each case");
     }
     if (json["x-opaque"] === "a literal that JSON lacks") return refuse("a bigint or undefined literal. Use its type");
-    if (type === undefined) return "any";
+    if (type === undefined) {
+      // Zod 4.2 does not let us annotate a date or bigint of which the message also has a copy.
+      const isUndescribed = this.#isZod && json["x-any"] !== true;
+      return isUndescribed ? refuse("Zod does not describe its type. Use a typed schema, and Zod 4.3 or newer") : "any";
+    }
     if (type === "bigint") return json.format === "uint64" ? "u64" : "i64";
     if (type === "array") return this.#collection("array", json.items, path);
     if (type === "object") {

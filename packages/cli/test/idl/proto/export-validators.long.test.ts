@@ -129,6 +129,8 @@ test("exported Zod: other shapes are refused with their path and an alternative"
     z.object({ Name: z.string() }),
     z.literal(["a", 1]),
     z.null(),
+    z.never(),
+    z.transform(String),
   ];
   for (const [i, x] of refused.entries()) {
     const { problems } = exported(contractOf(z.object({ x })));
