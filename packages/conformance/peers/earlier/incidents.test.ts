@@ -2,22 +2,23 @@ import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { Releases } from "./releases.ts";
 
-/* The search for harm is able to find it: it finds what the safeguards of 5b9d9de3 are known to do. */
+/* The search for harm is able to find it: it finds what the safeguards of earlier releases are known to do. */
 
-const releases = new Releases(["5b9d9de3"]);
+const releases = new Releases(["5b9d9de3", "c1c3c0d1"]);
 after(() => releases[Symbol.asyncDispose]());
 
 const knownHarm = {
-  "the breaker ejects a healthy server for a shared failure": [252, /breaker costs/],
-  "a stopped optional service takes its caller down": [208, /served despite capacity/],
-  "a server that fails fast attracts calls": [115, /served despite capacity/],
+  "the breaker ejects a healthy server for a shared failure": ["5b9d9de3", 252, /breaker costs/],
+  "a stopped optional service takes its caller down": ["5b9d9de3", 208, /served despite capacity/],
+  "a server that fails fast attracts calls": ["5b9d9de3", 115, /served despite capacity/],
+  "the first server back from an outage gets all calls": ["c1c3c0d1", 1_003, /unused 20 s after the outage/],
 } as const;
 
-for (const [name, [seed, harm]] of Object.entries(knownHarm)) {
-  test(`the simulation finds in 5b9d9de3, and not today, that ${name}`, async () => {
-    const search = async (release: "5b9d9de3" | "today") =>
+for (const [name, [earlier, seed, harm]] of Object.entries(knownHarm)) {
+  test(`the simulation finds in ${earlier}, and not today, that ${name}`, async () => {
+    const search = async (release: typeof earlier | "today") =>
       (await releases.start(release, "incidents")).request({ seed });
-    assert.match(JSON.stringify(await search("5b9d9de3")), harm);
+    assert.match(JSON.stringify(await search(earlier)), harm);
     assert.deepEqual(await search("today"), []);
   });
 }

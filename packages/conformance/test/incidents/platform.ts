@@ -1,4 +1,5 @@
 // Only public entry points are imported, so that scenarios also run with earlier releases.
+import { once } from "node:events";
 import { seededRandom, simulatedNetwork, virtualClock } from "@pipit/simulation";
 import {
   type ClientOptions,
@@ -8,6 +9,7 @@ import {
   type PipitClient,
   RpcError,
   type ServerOptions,
+  serverStream,
   service,
   string,
   struct,
@@ -15,7 +17,11 @@ import {
 } from "pipit";
 import type { MakeTransport } from "../support/world.ts";
 
-export type Call = (user: string, options?: { readonly timeoutMs?: number }) => Promise<unknown>;
+export interface Call {
+  (user: string, options?: { readonly timeoutMs?: number; readonly signal?: AbortSignal }): Promise<unknown>;
+  /** Opens an idle stream with the same client, and settles when the stream ends. */
+  readonly subscribe?: () => Promise<void>;
+}
 
 /** One instance of a service, with its clients. */
 export interface Process {
@@ -43,7 +49,10 @@ export interface Platform {
 export type Safeguard = "breaker" | "ejection" | "overloadProtection";
 
 const Visit = struct({ user: string });
-const Tier = service("incidents.Tier", { serve: unary(Visit, Visit, { idempotency: "safe" }) });
+const Tier = service("incidents.Tier", {
+  serve: unary(Visit, Visit, { idempotency: "safe" }),
+  watch: serverStream(Visit, Visit),
+});
 
 export function pipitProcess(host: string, ofClients: Partial<ClientOptions> = {}, ofServer?: ServerOptions): Process {
   const server = createServer({ ...ofServer, onError: () => undefined });
@@ -53,11 +62,22 @@ export function pipitProcess(host: string, ofClients: Partial<ClientOptions> = {
     connect(target) {
       const client = createClient({ ...ofClients, target });
       clients.push(client);
-      const { serve } = client.service(Tier);
-      return (user, options) => serve({ user }, options);
+      const { serve, watch } = client.service(Tier);
+      const call: Call = (user, options) => serve({ user }, options);
+      return Object.assign(call, {
+        async subscribe() {
+          for await (const _ of watch({ user: "subscriber" }));
+        },
+      });
     },
     async listen(handler, port) {
-      server.handle(Tier, { serve: (visit) => handler(visit.user).then(() => visit) });
+      server.handle(Tier, {
+        serve: (visit) => handler(visit.user).then(() => visit),
+        async *watch(visit, { signal }) {
+          yield visit;
+          if (!signal.aborted) await once(signal, "abort");
+        },
+      });
       return (await server.listen({ port, transport: ofClients.transport })).port;
     },
     kill: async () => void (await Promise.all([server, ...clients].map((end) => end.close({ graceMs: 0 })))),

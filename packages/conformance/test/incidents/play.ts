@@ -11,6 +11,8 @@ export interface Report {
   served(fromMs: number, untilMs: number, withinMs?: number): number;
   /** The calls that reached a service's handlers, as a multiple of those that its users needed. */
   load(service: string): number;
+  /** For each client of a service, how many of its calls reached each instance in a period. */
+  spread(service: string, fromMs: number, untilMs: number): number[][];
 }
 
 interface User {
@@ -22,6 +24,8 @@ interface User {
 interface Instance {
   readonly service: string;
   readonly index: number;
+  /** The calls that reached the handler since time 0. */
+  readonly calls: { readonly atMs: number; readonly caller: string }[];
   port: number;
   process?: Process;
 }
@@ -38,7 +42,6 @@ class Run {
   /** A generator of its own, so that all variants of a scenario have the same users. */
   readonly #arrivals: () => number;
   readonly #instances: readonly Instance[];
-  readonly #callCounts = new Map<string, number>();
   #startMs = Infinity;
 
   constructor(scenario: Scenario, platform: Platform, seed: number) {
@@ -47,16 +50,17 @@ class Run {
     this.#random = uniform(2 * seed);
     this.#arrivals = uniform(2 * seed + 1);
     this.#instances = Object.entries(scenario.services).flatMap(([service, { instances }]) =>
-      times(instances, (index) => ({ service, index, port: 0 })),
+      times(instances, (index) => ({ service, index, calls: [], port: 0 })),
     );
   }
 
   async toEnd(): Promise<Report> {
-    const { services, incidents } = this.#scenario;
+    const { services, incidents, subscriptions = 0 } = this.#scenario;
     for (const instance of [...this.#instances].reverse()) await this.#start(instance);
     const gateway = this.#platform.spawn("gateway");
     const visit = this.#connect(gateway, Object.keys(services)[0] as string);
     this.#startMs = this.#platform.now() + warmUpMs;
+    void times(subscriptions, () => this.#staySubscribed(visit));
     const [users] = await Promise.all([this.#sendUsers(visit), ...incidents.map((one) => this.#stage(one, visit))]);
     for (const { process } of [{ process: gateway }, ...this.#instances]) await process?.kill();
     return {
@@ -66,15 +70,39 @@ class Run {
       },
       load: (service) => {
         const needed = users.filter(({ atMs }) => atMs >= 0).length * (callsPerUser(services).get(service) ?? 0);
-        return (this.#callCounts.get(service) ?? 0) / needed;
+        return this.#instancesOf(service).reduce((sum, { calls }) => sum + calls.length, 0) / needed;
+      },
+      spread: (service, fromMs, untilMs) => {
+        const callers = this.#instancesOf(service).map(({ calls }) =>
+          calls.filter(({ atMs }) => atMs >= fromMs && atMs < untilMs).map(({ caller }) => caller),
+        );
+        return [...new Set(callers.flat())].map((client) =>
+          callers.map((all) => all.filter((one) => one === client).length),
+        );
       },
     };
+  }
+
+  async #staySubscribed({ subscribe }: Call): Promise<void> {
+    if (subscribe === undefined) throw new Error("This platform has no subscriptions");
+    while (this.#platform.now() < this.#startMs + this.#scenario.endMs) {
+      await succeeds(subscribe());
+      await this.#platform.sleep(1_000);
+    }
+  }
+
+  #optionsOfUser(): Parameters<Call>[1] {
+    const { patienceMs } = this.#scenario;
+    if (patienceMs === undefined) return undefined;
+    const patience = new AbortController();
+    void this.#platform.sleep(patienceMs).then(() => patience.abort());
+    return { timeoutMs: Infinity, signal: patience.signal };
   }
 
   async #sendUsers(visit: Call): Promise<User[]> {
     const { endMs, usersPerSecond } = this.#scenario;
     const send = async (atMs: number): Promise<User> => {
-      const isServed = await succeeds(visit("user"));
+      const isServed = await succeeds(visit("user", this.#optionsOfUser()));
       return { atMs, waitedMs: isServed ? this.#platform.now() - this.#startMs - atMs : Infinity };
     };
     const users = [];
@@ -98,8 +126,12 @@ class Run {
       }
     } else if (incident.kind === "stopped") {
       await Promise.all(affected.map(async ({ process }) => process?.kill()));
-      await this.#sleepUntil(incident.forMs);
-      for (const instance of affected) await this.#start(instance);
+      const { forMs, staggerMs = 0 } = incident;
+      await this.#sleepUntil(forMs - staggerMs);
+      for (const instance of affected) {
+        if (staggerMs > 0 && instance.index > 0) await this.#platform.sleep(staggerMs / (affected.length - 1));
+        await this.#start(instance);
+      }
     } else if (incident.kind === "frozen") {
       const thaws = affected.map(({ process }) => (process as Required<Process>).freeze());
       await this.#sleepUntil(incident.forMs);
@@ -109,7 +141,8 @@ class Run {
 
   async #start(instance: Instance): Promise<void> {
     const { slots = Infinity, workMs, calls = [] } = this.#scenario.services[instance.service] as Service;
-    const process = (instance.process = this.#platform.spawn(`${instance.service}-${instance.index}`));
+    const name = `${instance.service}-${instance.index}`;
+    const process = (instance.process = this.#platform.spawn(name));
     const nested = calls.flatMap(({ service, fanOut = 1, optional }) => {
       const call = this.#connect(process, service);
       return times(fanOut, (): Call => (optional === undefined ? call : (user) => succeeds(call(user, optional))));
@@ -117,14 +150,14 @@ class Run {
     const inPool = createPool(slots);
     instance.port = await process.listen(async (user) => {
       await this.#injectFaults(instance, user);
-      await Promise.all(nested.map((call) => call(user)));
+      await Promise.all(nested.map((call) => call(name)));
       await inPool(() => this.#platform.sleep(workMs * (0.5 + this.#random())));
     }, instance.port);
   }
 
   async #injectFaults(instance: Instance, user: string): Promise<void> {
     const nowMs = this.#platform.now() - this.#startMs;
-    if (nowMs >= 0) this.#callCounts.set(instance.service, (this.#callCounts.get(instance.service) ?? 0) + 1);
+    if (nowMs >= 0) instance.calls.push({ atMs: nowMs, caller: user });
     for (const incident of this.#activeAt(nowMs)) {
       if (incident.kind === "tenant" && user === "tenant") throw this.#platform.error(incident.code);
       if (!affects(incident, instance)) continue;
@@ -134,8 +167,11 @@ class Run {
   }
 
   #connect(from: Process, to: string): Call {
-    const instances = this.#instances.filter(({ service }) => service === to);
-    return from.connect(instances.map(({ process, port }) => `${process?.host}:${port}`));
+    return from.connect(this.#instancesOf(to).map(({ process, port }) => `${process?.host}:${port}`));
+  }
+
+  #instancesOf(name: string): Instance[] {
+    return this.#instances.filter(({ service }) => service === name);
   }
 
   #activeAt(atMs: number): Incident[] {

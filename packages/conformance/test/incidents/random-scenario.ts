@@ -5,15 +5,37 @@ import { callsPerUser, type Dependency, type Incident, type Scenario, type Servi
 export const incidentMs = 30_000;
 /** Users are served again this long after the cause has ended: a pool's backlog from the incident, and one timeout. */
 export const recoveryMs: number = incidentMs + 10_000;
+/** Backoffs, ejections and penalties have ended this long after the cause: a second ejection lasts a minute. */
+export const settledMs: number = recoveryMs + 60_000;
+/** Scenarios from this seed on are about the state after an incident. */
+const firstAftermathSeed = 1_001;
 /** Larger graphs take too long to simulate. */
 const maxCallsPerSecond = 150;
 
 type Choose = <const T>(choices: readonly T[]) => T;
 
-/** Draws a graph of two to five services, each at 20 to 80 % of its capacity, with one or two incidents. */
 export function scenarioOf(seed: number): Scenario {
   const random = uniform(seed);
   const choose: Choose = (choices) => choices[Math.floor(random() * choices.length)] as (typeof choices)[number];
+  const scenario = randomScenario(choose);
+  return seed < firstAftermathSeed ? scenario : withAftermath(choose, scenario);
+}
+
+/** Adds restarts, subscriptions and users without deadlines, and goes on until the clients have settled. */
+function withAftermath(choose: Choose, scenario: Scenario): Scenario {
+  const [service, { instances }] = choose(Object.entries(scenario.services));
+  const staggerMs = choose([0, 1_000, 5_000]);
+  const forMs = choose([3_000, 10_000, 25_000]) + staggerMs;
+  const outage: Incident = { kind: "stopped", service, instances, forMs, staggerMs };
+  const restart: Incident = { kind: "stopped", service: "a", instances: 1, forMs };
+  const spike: Incident = { kind: "spike", factor: 3, forMs: incidentMs };
+  const incidents = choose([[outage], [outage], [restart], [spike], scenario.incidents, scenario.incidents]);
+  const users = choose([{}, { subscriptions: 200 }, { patienceMs: 10_000 }]);
+  return { ...scenario, ...users, incidents, endMs: causeEndMs(incidents) + settledMs + 20_000 };
+}
+
+/** Draws a graph of two to five services, each at 20 to 80 % of its capacity, with one or two incidents. */
+function randomScenario(choose: Choose): Scenario {
   for (;;) {
     const usersPerSecond = choose([10, 20, 50]);
     const graph = randomGraph(choose);

@@ -21,7 +21,9 @@ export interface Service {
 /** A fault of the first `instances` of a service. */
 export type Fault = { readonly service: string; readonly instances: number } & (
   | { readonly kind: "errors"; readonly code: Code; readonly chance: number }
-  | { readonly kind: "stopped" | "frozen" | "hanging" }
+  // Stopped instances restart at their addresses, one by one during the incident's last `staggerMs`.
+  | { readonly kind: "stopped"; readonly staggerMs?: number }
+  | { readonly kind: "frozen" | "hanging" }
 );
 
 /** Something that goes wrong from time 0. A tenant's requests fail in the first service, and are not counted. */
@@ -35,6 +37,10 @@ export type Incident = { readonly forMs: number } & (
 export interface Scenario {
   readonly services: Readonly<Record<string, Service>>;
   readonly usersPerSecond: number;
+  /** If set, users send no deadline, and cancel their calls after this time. */
+  readonly patienceMs?: number;
+  /** Idle streams that the users' client keeps open to the first service. */
+  readonly subscriptions?: number;
   readonly incidents: readonly Incident[];
   /** When the last user arrives. */
   readonly endMs: number;

@@ -1,0 +1,3 @@
+import { testForHarm } from "./suite.ts";
+
+testForHarm(1_001, 1_024);
