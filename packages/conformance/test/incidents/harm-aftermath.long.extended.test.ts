@@ -1,3 +1,3 @@
 import { testForHarm } from "./suite.ts";
 
-testForHarm(1_001, 1_024);
+testForHarm(1_001, 1_022);

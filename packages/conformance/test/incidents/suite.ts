@@ -14,6 +14,8 @@ const tradeOffs: Readonly<Record<number, RegExp>> = {
   48: /^9\d\.\d % are served despite capacity$/,
   // A broken server takes load off an overloaded one.
   135: /^breaker costs [56]\.\d points$/,
+  // A caller without a deadline may leave while an optional call waits for a restart.
+  1016: /^4\d\.\d % are served despite capacity$/,
 };
 
 /** Searches the scenarios of these seeds: odd ones over the native protocol, and even ones over gRPC. */
