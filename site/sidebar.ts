@@ -24,6 +24,7 @@ export const sidebar: readonly Section[] = [
       ["Contracts, servers and clients", "docs/calls.md"],
       ["Schemas", "docs/schemas.md"],
       ["Validation with Zod", "docs/validation.md"],
+      ["One Zod contract for every caller", "docs/zod-contracts.md"],
       ["Streaming", "docs/streaming.md"],
       ["Error handling", "docs/errors.md"],
       ["Calling other services", "docs/calling-services.md"],
