@@ -44,6 +44,15 @@ export const platforms: Readonly<Record<string, Platform>> = {
   },
 };
 
+/** Pipit with a latency target on the shop's front, where calls fan out. */
+export function pipitWithTarget(targetLatencyMs: number): Platform {
+  return {
+    ...realTime,
+    spawn: (name) => pipitProcess(host, {}, {}, name.startsWith("front") ? { targetLatencyMs } : undefined),
+    error: pipitError,
+  };
+}
+
 function grpcProcess(): Process {
   const server = new Server();
   const clients: Client[] = [];

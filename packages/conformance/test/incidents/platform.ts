@@ -54,7 +54,12 @@ const Tier = service("incidents.Tier", {
   watch: serverStream(Visit, Visit),
 });
 
-export function pipitProcess(host: string, ofClients: Partial<ClientOptions> = {}, ofServer?: ServerOptions): Process {
+export function pipitProcess(
+  host: string,
+  ofClients: Partial<ClientOptions> = {},
+  ofServer?: ServerOptions,
+  ofService?: { readonly targetLatencyMs: number },
+): Process {
   const server = createServer({ ...ofServer, onError: () => undefined });
   const clients: PipitClient[] = [];
   return {
@@ -71,13 +76,17 @@ export function pipitProcess(host: string, ofClients: Partial<ClientOptions> = {
       });
     },
     async listen(handler, port) {
-      server.handle(Tier, {
-        serve: (visit) => handler(visit.user).then(() => visit),
-        async *watch(visit, { signal }) {
-          yield visit;
-          if (!signal.aborted) await once(signal, "abort");
+      server.handle(
+        Tier,
+        {
+          serve: (visit) => handler(visit.user).then(() => visit),
+          async *watch(visit, { signal }) {
+            yield visit;
+            if (!signal.aborted) await once(signal, "abort");
+          },
         },
-      });
+        ofService,
+      );
       return (await server.listen({ port, transport: ofClients.transport })).port;
     },
     kill: async () => void (await Promise.all([server, ...clients].map((end) => end.close({ graceMs: 0 })))),
