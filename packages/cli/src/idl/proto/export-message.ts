@@ -2,6 +2,7 @@ import { propertyName } from "@pipit/idl/internal";
 import type { ProtoField, ProtoMessage } from "@pipit/protobuf";
 import { block, isNew, rejectImportedChange } from "../export.ts";
 import { snakeCase } from "../names.ts";
+import { hasDerivedMark } from "./derived-mark.ts";
 import { type ExportTarget, freeNumbers, reserve } from "./export-target.ts";
 import type { NeededField, NeededMember, NeededMessage } from "./exported-types.ts";
 
@@ -31,8 +32,9 @@ function updateMessage(target: ExportTarget, message: NeededMessage, existing: P
     if (member.existing === undefined) {
       lines.push(...memberLines(target, member, numbers, message));
       if (member.kind === "field") noteNewField(target, member, message);
-    } else if (member.kind === "field") addPresence(target, member, member.existing, message.name);
-    else {
+    } else if (member.kind === "field") {
+      if (!member.isDerived || hasDerivedMark(existing)) addPresence(target, member, member.existing, message.name);
+    } else {
       const cases = member.cases.filter(isNew).map(({ type, name }) => `${type} ${fieldName(target, name, message)}`);
       const added = cases.map((field) => `${field} = ${numbers.next().value};`);
       target.edits.addInside(member.existing.span, added);

@@ -6,6 +6,7 @@ import type { Draft } from "../export.ts";
 import { pascalCase, singular } from "../names.ts";
 import { docOf, membersOf, nonNull, type SchemaOf, TypeCollector } from "../type-collector.ts";
 import { compareValidator } from "./compare-validators.ts";
+import { derivedMark, hasDerivedMark } from "./derived-mark.ts";
 import { deriveType } from "./derived-type.ts";
 import type { DeclaredType } from "./proto-model.ts";
 
@@ -90,7 +91,7 @@ const keyTypes = /^(?:string|bool|u?int(?:32|64))$/;
 
 /** Maps the types of contracts to Protobuf messages and enums. */
 export class ExportedTypes extends TypeCollector<NeededMessage, ProtoEnum> {
-  /** The messages whose contract types cannot be exported. The export leaves them to the user. */
+  /** The messages that the user wrote for validators or plain types. The export removes nothing from them. */
   readonly handWritten: ProtoMessage[] = [];
   /** Whether the current message has a validator, so that its values will be inferred from the `.proto`. */
   #isDerived = false;
@@ -128,17 +129,18 @@ export class ExportedTypes extends TypeCollector<NeededMessage, ProtoEnum> {
     if (source === undefined && existing === undefined) {
       throw new Error(`${wanted} has no codec to export. Add this message and its rpc to the .proto by hand`);
     }
+    const isHandWritten = existing !== undefined && !hasDerivedMark(existing);
+    const contradictions = isHandWritten ? compareValidator(source, existing, path).contradictions : [];
+    if (isHandWritten) {
+      this.handWritten.push(existing);
+      if (contradictions.length === 0) return this.#nameOf(existing);
+    }
     const { schema, declarations, unsupported } = deriveType(source, path, { names: this.#draft.names });
     if (unsupported.length === 0) {
       this.enterDerived(isError ? new Map(declarations).set(schema, wanted) : declarations);
       return this.#message(schema, wanted, existing, source);
     }
-    const contradictions = existing && compareValidator(source, existing, path).contradictions;
-    if (existing !== undefined && contradictions?.length === 0) {
-      this.handWritten.push(existing);
-      return this.#nameOf(existing);
-    }
-    this.#draft.problems.push(...unsupported, ...(contradictions ?? []));
+    this.#draft.problems.push(...unsupported, ...contradictions);
     return wanted;
   }
 
@@ -173,7 +175,8 @@ export class ExportedTypes extends TypeCollector<NeededMessage, ProtoEnum> {
     // Well-known types are never modified.
     if (name.startsWith("google.protobuf.")) return name;
     const existing = given ?? this.#find(name, "message");
-    const [doc, reservedNames] = [docOf(schema), new Set(existing?.reserved.names)];
+    const doc = this.#isDerived ? `${docOf(schema) ?? ""}\n${derivedMark}`.trimStart() : docOf(schema);
+    const reservedNames = new Set(existing?.reserved.names);
     const message = this.addStruct(schema, { kind: "message", name, existing, doc, reservedNames, members: [] });
     if (message === undefined) return name;
     const fields = membersOf(schema, wrapperName(schema, existing));

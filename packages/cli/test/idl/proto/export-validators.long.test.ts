@@ -221,3 +221,19 @@ test("messages without a JSON Schema are listed, and pass", () => {
     );
   }
 });
+
+test("exported Zod: a hand-written message only gains the fields that it lacks", () => {
+  const request = z.object({ x: z.boolean().default(true) });
+  const fields = "bool x = 1; string unread = 2;";
+  assert.equal(exported(contractOf(request), fileWith(fields)).text, fileWith(fields));
+  const { text, problems } = exported(contractOf(request.extend({ y: z.string() })), fileWith(fields));
+  assert.deepEqual(problems, []);
+  assert.match(text, /\{\s+bool x = 1; string unread = 2;\s+string y = 3;/);
+});
+
+test("exported Zod: a shape is also refused after the first export, until the user takes the message over", () => {
+  const { text } = exported(contractOf(z.object({ x: z.string() }).describe("A request.")));
+  const loose = contractOf(z.looseObject({ x: z.string() }));
+  assert.match(exported(loose, text).problems.join(), /a loose object/);
+  assert.deepEqual(exported(loose, text.replaceAll("// Maintained by pipit export.\n", "")).problems, []);
+});
