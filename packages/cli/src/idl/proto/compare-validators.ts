@@ -6,6 +6,7 @@ import { matchService, type Proto, type ProtoMessage } from "@pipit/protobuf";
 import { inferredSchema } from "@pipit/protobuf/internal";
 import type { SchemaOf } from "../type-collector.ts";
 import { type Comparison, messagesWithoutCodec } from "../without-codec.ts";
+import { hasDerivedMark } from "./derived-mark.ts";
 import { deriveType } from "./derived-type.ts";
 
 /** Compares the messages of a contract that have no codec. `matchService` reports those that the file lacks. */
@@ -14,7 +15,7 @@ export function compareValidators(contract: Service, proto: Proto): Comparison {
   const results = messagesWithoutCodec(contract).flatMap(({ method, role, source, path }) => {
     const rpc = plan?.methods.get(method);
     const message = typeof role === "string" ? rpc?.method[role] : rpc?.errors.get(role.error)?.message;
-    return message === undefined ? [] : [compareValidator(source, message, path)];
+    return message === undefined ? [] : [compareValidator(source, message, path, role === "request")];
   });
   return {
     contradictions: results.flatMap(({ contradictions }) => contradictions),
@@ -23,16 +24,25 @@ export function compareValidators(contract: Service, proto: Proto): Comparison {
 }
 
 /** Compares one validator with a message. `root` names the message: `shop.Shop/find request`. */
-export function compareValidator(source: unknown, message: ProtoMessage, root: string): Comparison {
+export function compareValidator(source: unknown, message: ProtoMessage, root: string, isRequest: boolean): Comparison {
   const { schema, strict, unsupported } = deriveType(source, root, { isExact: true });
   const contradictions: string[] = [];
   const unverified = [...unsupported];
+  // A service may work with a hand-written message that fits only large ids, or that Pipit only encodes.
+  const isHandWritten = !hasDerivedMark(message);
+  const mayBeOnlyEncoded = isHandWritten && !isRequest;
   const compared = new Map<Schema, Set<Schema>>();
 
   function compare(own: Schema, inFile: Schema, path: string): void {
     if (own === "any") return;
     if (inFile === "any" || isKind(inFile, "union")) {
       unverified.push(`${path}: the .proto has a ${inFile === "any" ? "google.protobuf.Value" : "oneof"}`);
+    } else if (isHandWritten && valueKind(own) === "bigint" && (inFile === "int" || inFile === "uint")) {
+      unverified.push(
+        `${path}: values below 2^53 arrive as numbers, which the contract rejects. Use z.coerce.bigint()`,
+      );
+    } else if (mayBeOnlyEncoded && valueKind(own) === "number" && isKind(inFile, "enumeration")) {
+      unverified.push(`${path}: Pipit's clients get the name of the enum value, which the contract rejects`);
     } else if (valueKind(own) !== valueKind(inFile)) {
       const hint = valueKind(own) === "bigint" ? "Only sfixed64 and fixed64 always give a bigint" : retypeHint;
       contradictions.push(
@@ -67,7 +77,8 @@ export function compareValidator(source: unknown, message: ProtoMessage, root: s
     }
     for (const { name, optional } of strict.has(own) ? inFile.fields : []) {
       if (optional || own.fields.some((field) => field.name === name)) continue;
-      contradictions.push(`${path}.${name}: the .proto always gives this key, which the strict object rejects`);
+      const findings = mayBeOnlyEncoded ? unverified : contradictions;
+      findings.push(`${path}.${name}: the .proto always gives this key, which the strict object rejects`);
     }
   }
 

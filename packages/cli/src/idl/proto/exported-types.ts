@@ -122,7 +122,13 @@ export class ExportedTypes extends TypeCollector<NeededMessage, ProtoEnum> {
    * @param path names the message in problems
    * @param wanted the name for an unnamed type, and for any validator of a declared error
    */
-  messageOf(source: unknown, path: string, wanted: string, existing?: ProtoMessage, isError = false): string {
+  messageOf(
+    source: unknown,
+    path: string,
+    wanted: string,
+    existing: ProtoMessage | undefined,
+    role: "request" | "reply" | "error",
+  ): string {
     const codecSchema = this.enter(source);
     this.#isDerived = codecSchema === undefined;
     if (codecSchema !== undefined) return this.#message(codecSchema, wanted, existing, source);
@@ -130,14 +136,16 @@ export class ExportedTypes extends TypeCollector<NeededMessage, ProtoEnum> {
       throw new Error(`${wanted} has no codec to export. Add this message and its rpc to the .proto by hand`);
     }
     const isHandWritten = existing !== undefined && !hasDerivedMark(existing);
-    const contradictions = isHandWritten ? compareValidator(source, existing, path).contradictions : [];
+    const contradictions = isHandWritten
+      ? compareValidator(source, existing, path, role === "request").contradictions
+      : [];
     if (isHandWritten) {
       this.handWritten.push(existing);
       if (contradictions.length === 0) return this.#nameOf(existing);
     }
     const { schema, declarations, unsupported } = deriveType(source, path, { names: this.#draft.names });
     if (unsupported.length === 0) {
-      this.enterDerived(isError ? new Map(declarations).set(schema, wanted) : declarations);
+      this.enterDerived(role === "error" ? new Map(declarations).set(schema, wanted) : declarations);
       return this.#message(schema, wanted, existing, source);
     }
     this.#draft.problems.push(...unsupported, ...contradictions);
@@ -146,7 +154,7 @@ export class ExportedTypes extends TypeCollector<NeededMessage, ProtoEnum> {
 
   /** Returns the name of the message for the declared error `name`. */
   errorOf(source: unknown, path: string, name: string): string {
-    return this.messageOf(source, path, name, this.#find(name, "message"), true);
+    return this.messageOf(source, path, name, this.#find(name, "message"), "error");
   }
 
   /** Returns the Protobuf type name for a single value of `schema`, and records any message or enum that it needs. */

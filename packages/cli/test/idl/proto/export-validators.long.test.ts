@@ -180,7 +180,7 @@ test("exported Zod: check fails for a contradicted file", () => {
   const cases: [z.ZodType, string, RegExp][] = [
     [z.object({ x: z.string() }), "int32 x = 1;", /x: the contract has string, the .proto gives number/],
     [z.object({ x: z.string().refine(Boolean) }), "", /x: PutRequest has no field/],
-    [z.object({ x: z.array(z.bigint()) }), "repeated int64 x = 1;", /x\[\]: .+sfixed64/],
+    [z.object({ x: z.array(z.bigint()) }), "repeated int32 x = 1;", /x\[\]: .+sfixed64/],
     [z.object({ x: z.enum(["PAID"]) }), "E x = 1;", /never gives "PAID"/],
     [z.object({ a_b: z.string() }), "string a_b = 1;", /arrives as aB/],
     [z.strictObject({}), "string x = 1;", /strict object rejects/],
@@ -193,6 +193,7 @@ test("exported Zod: check fails for a contradicted file", () => {
 
 test("exported Zod: working hand-written messages pass and stay, and what is not verified is listed", () => {
   const cases: [z.ZodType, string, unknown][] = [
+    [z.bigint(), "int64 x = 1;", 2n ** 60n],
     [z.coerce.bigint(), "int64 x = 1;", 1n],
     [z.coerce.number().refine(Boolean), "string x = 1;", "1"],
     [z.preprocess(Number, z.number()), "string x = 1;", "1"],
@@ -236,4 +237,25 @@ test("exported Zod: a shape is also refused after the first export, until the us
   const loose = contractOf(z.looseObject({ x: z.string() }));
   assert.match(exported(loose, text).problems.join(), /a loose object/);
   assert.deepEqual(exported(loose, text.replaceAll("// Maintained by pipit export.\n", "")).problems, []);
+});
+
+test("exported Zod: a hand-written reply that the server can encode passes, and is listed", () => {
+  const cases: [z.ZodType, string, object][] = [
+    [z.object({ x: z.bigint() }), "int64 x = 1;", { x: 1n }],
+    [z.object({ x: z.int() }), "E x = 1;", { x: 1 }],
+    [z.strictObject({ x: z.int() }), "int32 x = 1; string y = 2;", { x: 1 }],
+  ];
+  for (const [reply, fields, value] of cases) {
+    const file = fileWith(fields).replace("(PutRequest) returns (Empty)", "(Empty) returns (PutRequest)");
+    assert.deepEqual([...protobuf(reply, parseProto(file), "a.PutRequest").encode(value)], [8, 1]);
+    const contract = service("a.A", { put: unary(Empty, reply) });
+    const { text, problems, notes } = exported(contract, file);
+    assert.deepEqual([checked(contract, file).mismatches, problems, text], [[], [], file]);
+    assert.match(notes.join(), /^Not verified: a\.A\/put reply\./);
+  }
+});
+
+test("exported Zod: an exported integer cannot become a bigint", () => {
+  const { text } = exported(contractOf(z.object({ x: z.int() })));
+  assert.match(exported(contractOf(z.object({ x: z.bigint() })), text).problems.join(), /sfixed64/);
 });
