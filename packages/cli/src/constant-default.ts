@@ -20,7 +20,9 @@ function readAt(nowMs: number, random: number, read: () => unknown): unknown {
     construct: (target, args) => Reflect.construct(target, args.length === 0 ? [nowMs] : args) as Date,
     get: (target, key): unknown => (key === "now" ? () => nowMs : Reflect.get(target, key)),
   });
-  Math.random = () => random;
+  // The numbers must vary, since a default may draw until it gets a suitable one.
+  let draws = 0;
+  Math.random = () => (random + draws++ * Math.SQRT2) % 1;
   try {
     return read();
   } finally {

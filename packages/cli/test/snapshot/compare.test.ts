@@ -127,7 +127,8 @@ judgesRequest(
 );
 
 test("computed defaults stay out of the snapshot", () => {
-  const computed = [Date.now, randomUUID, () => new Date().getFullYear(), () => Math.random() < 0.5];
+  const nonzero = (): number => Math.random() || nonzero();
+  const computed = [nonzero, Date.now, randomUUID, () => new Date().getFullYear(), () => Math.random() < 0.5];
   for (const create of computed) {
     const { validator } = snapshotOf(request(z.any().default(create))).methods["S/m"]?.request ?? {};
     assert.deepEqual(validator, { "x-optional": true, "x-computed-default": true });
