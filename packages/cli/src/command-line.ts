@@ -314,7 +314,7 @@ function readCommand([name, ...rest]: Parsed["positionals"], { contract, idl }: 
       return noMoreArguments({
         type: name,
         contract: nextArgument("a contract file and a .json, .proto or .thrift file"),
-        file: nextArgument("a .proto or .thrift file after the contract file"),
+        file: nextArgument("a .json, .proto or .thrift file after the contract file"),
       });
     default:
       throw new UsageError(`Unknown command "${name}"`);

@@ -13,15 +13,19 @@ import { thriftFormat } from "./idl/thrift/thrift-format.ts";
 /** The import, export and check operations of each IDL (Protobuf, Thrift), by file extension. */
 const formats: Readonly<Record<string, IdlFormat>> = { ".proto": protoFormat, ".thrift": thriftFormat };
 
-function formatOf(path: string, { includePaths = [] }: ImportOptions): IdlFormat {
+function formatOf(
+  path: string,
+  { includePaths = [] }: ImportOptions,
+  expected = ".json, .proto or .thrift",
+): IdlFormat {
   const format = Object.entries(formats).find(([extension]) => path.toLowerCase().endsWith(extension))?.[1];
   if (format !== undefined) return format.withIncludes(includePaths);
-  throw new UsageError(`Unsupported file type: ${path}. Expected ${Object.keys(formats).join(" or ")}`);
+  throw new UsageError(`Unsupported file type: ${path}. Expected ${expected}`);
 }
 
 /** Prints the services of a file as contracts. */
 export async function importFile(path: string, options: ImportOptions, terminal: Terminal): Promise<void> {
-  await terminal.print(formatOf(path, options).importFile(path, readIfThere, options));
+  await terminal.print(formatOf(path, options, ".proto or .thrift").importFile(path, readIfThere, options));
 }
 
 /** Exports a module's contracts to an IDL file. On errors, returns false and leaves the file unchanged. */

@@ -130,7 +130,8 @@ test("a wrong command line says what is wrong", async () => {
     [["import"], "import needs a .proto or .thrift file"],
     [["import", "a.txt"], "Unsupported file type: a.txt. Expected .proto or .thrift"],
     [["import", "none.proto"], "There is no file none.proto"],
-    [["export", "a.ts"], "export needs a .proto or .thrift file after the contract file"],
+    [["export", "a.ts"], "export needs a .json, .proto or .thrift file after the contract file"],
+    [["check", "a.ts", "a.txt"], "Unsupported file type: a.txt. Expected .json, .proto or .thrift"],
     [["check", "none.ts", "a.proto"], "Cannot load none.ts"],
   ];
   for (const [args, message] of wrong) {
