@@ -34,11 +34,26 @@ type Members = Record<string, unknown>;
 
 /** Extends a format of plain JSON: it decodes a string as a date or bigint where `schema` takes nothing else. */
 export function plainRequestFormat(json: MessageFormat, schema: unknown): MessageFormat {
-  if (!("_zod" in Object(schema))) return json;
+  if (!("_zod" in Object(schema)) || !mayConvert(schema as ZodSchema)) return json;
   return {
     encodeTo: (writer, value) => json.encodeTo(writer, value),
     decodeFrom: (reader) => convert(schema as ZodSchema, json.decodeFrom(reader)),
   };
+}
+
+/** Whether a schema may contain a date or bigint. Requests to other schemas are spared the walk. */
+function mayConvert(root: ZodSchema): boolean {
+  const parts = new Set<ZodSchema | null | undefined>([root]);
+  for (const part of parts) {
+    const def = part?._zod?.def;
+    if (def === undefined) continue;
+    // The getters of a recursive object can create new schemas without end.
+    if (["date", "bigint", "lazy"].includes(def.type) || parts.size > 1000) return true;
+    const { innerType, element, rest, catchall, valueType, options = [], items = [], shape = {} } = def;
+    const children = [innerType, def.in, element, rest, catchall, valueType, options, items, Object.values(shape)];
+    for (const child of children.flat()) parts.add(child);
+  }
+  return false;
 }
 
 /** Whether a schema may accept a value that one of its parts rejects. Converting could then change a valid request. */
