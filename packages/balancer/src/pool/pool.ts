@@ -118,6 +118,8 @@ export class PoolCore<E extends Endpoint> implements Pool<E> {
   #picksPerReading = minPicksPerReading;
   readonly #ejectionSettings: EjectionSettings;
   readonly #isSweeping: boolean;
+  /** Whether the user has set the ejection time, which then outlasts a total outage. */
+  readonly #hasFixedEjections: boolean;
   readonly #panicThreshold: number;
   #byId = new Map<string, Backend<E>>();
   #sweepAtMs: number = Number.POSITIVE_INFINITY;
@@ -131,6 +133,7 @@ export class PoolCore<E extends Endpoint> implements Pool<E> {
     this.latency = new LatencyEstimator(options);
     this.#ejectionSettings = ejectionSettings(options.ejection);
     this.#isSweeping = options.ejection !== undefined;
+    this.#hasFixedEjections = options.ejection?.baseMs !== undefined;
     this.#panicThreshold = panicThreshold;
   }
 
@@ -208,7 +211,7 @@ export class PoolCore<E extends Endpoint> implements Pool<E> {
   /** @internal */
   forgetFailures(id: string): void {
     const backend = this.#byId.get(id);
-    if (backend === undefined) return;
+    if (backend === undefined || this.#hasFixedEjections) return;
     backend.failures = 0;
     if (backend.ejectionReason !== "manual") this.restore(id);
   }

@@ -13,6 +13,7 @@ import {
   struct,
   unary,
 } from "pipit";
+import { peakEwma } from "pipit/balancer";
 import { protocols } from "../support/protocols.ts";
 import type { MakeTransport } from "../support/world.ts";
 
@@ -125,6 +126,13 @@ const { transport } = protocols.native;
 
 test("an ejection time that the user has set outlasts a total outage", async () => {
   assert.ok((await afterBusyOutage(transport, { ejection: { baseMs: 60_000 } })).includes(0));
+});
+
+test("an ejection time that is set on the balancer outlasts a total outage", async () => {
+  const counts = await afterBusyOutage(transport, {
+    balancer: (context) => peakEwma({ ...context, ejection: { baseMs: 60_000 } }),
+  });
+  assert.ok(counts.includes(0));
 });
 
 test("an endpoint that is out of rotation does not hide a total outage", async () => {
