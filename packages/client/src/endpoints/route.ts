@@ -221,7 +221,8 @@ export class Route implements WaitQueue {
    */
   pickFirst(hashKey: string | undefined, method: Method): RoutePick | undefined {
     if (this.#failing.size === 0 && !this.#hasMissingMethods) {
-      return hashKey === undefined && !isStreaming(method)
+      // Only the pool of a built-in policy counts streams.
+      return hashKey === undefined && (this.#pool === undefined || !isStreaming(method))
         ? this.#options.balancer.pick()
         : this.#pick(method, hashKey, undefined);
     }
