@@ -170,8 +170,8 @@ export interface Registry {
   /** Closes the registry, which ends all its registrations and `watch` iterators. Safe to call more than once. */
   close(): Promise<void>;
   /**
-   * Reports a failed connection to an instance, as a hint. A gossip registry then probes the member, and a DNS registry
-   * resolves the name again. Other registries omit this method.
+   * Reports a failed connection to an instance, as a hint. A gossip registry then probes the member, a DNS registry
+   * resolves the name again, and a Kubernetes registry checks its watch. Other registries omit this method.
    */
   report?(instanceId: string, evidence: Evidence): void;
   /**

@@ -83,3 +83,10 @@ test("a driver may omit has, reject without an error, reject ended, and close as
   await registry.close();
   assert.deepEqual(log, ["put", "put", "put", "closed"]);
 });
+
+test("a registry has no report method if its driver would ignore reports", async () => {
+  const clock = fakeClock();
+  const registry = remoteRegistry(fakeServer(clock).driver(), { clock, ...quiet });
+  assert.equal("report" in registry, false);
+  await registry.close();
+});

@@ -61,6 +61,8 @@ export function listUnder(registry: Registry, name: string): Promise<readonly In
 }
 
 class RemoteRegistry implements Registry {
+  /** Present only if the driver acts on reports. */
+  declare readonly report?: (instanceId: string) => void;
   readonly #driver: RegistryDriver;
   readonly #options: RemoteRegistryOptions;
   readonly #clock: Clock;
@@ -95,6 +97,7 @@ class RemoteRegistry implements Registry {
       assertService: driver.assertService?.bind(driver),
       onWatched: (service, watched) => (watched ? this.#follow(service) : this.#unfollow(service)),
     });
+    if (driver.onUnreachable !== undefined) this.report = (instanceId) => this.#report(instanceId);
     const openSession = driver.openSession?.bind(driver);
     if (openSession === undefined) return;
     const action = "register";
@@ -170,10 +173,9 @@ class RemoteRegistry implements Registry {
     return [...byService.values()].flatMap((group) => newestById(group, this.#owner));
   }
 
-  report(instanceId: string): void {
-    if (this.#driver.onUnreachable === undefined) return;
+  #report(instanceId: string): void {
     for (const [service, { instances }] of this.#watchers) {
-      if (instances?.some(({ id }) => id === instanceId) === true) this.#driver.onUnreachable(service);
+      if (instances?.some(({ id }) => id === instanceId) === true) this.#driver.onUnreachable?.(service);
     }
   }
 
