@@ -112,6 +112,22 @@ test("status tells hanging and refused calls from idleness, also without a regis
   assert.deepEqual([row.id, row.address, row.inFlight, row.registryState], ["a", target, 2, undefined]);
 });
 
+test("status shows the calls that targetLatencyMs rejects", async (t) => {
+  let nowMs = 0;
+  const server = createServer({ clock: { ...systemClock, now: () => nowMs }, overloadProtection: false });
+  const place = (order: string) => (order === "slow" ? String((nowMs += 20)) : new Promise<string>(() => {}));
+  serveAdmin(server.handle(Orders, { place }, { targetLatencyMs: 10 }), { token });
+  const target = `127.0.0.1:${(await server.listen()).port}`;
+  const client = createClient({ target, defaults: { timeoutMs: 600_000 }, retries: false });
+  t.after(() => client.close({ graceMs: 0 }).then(() => server.close({ graceMs: 0 })));
+  const orders = client.service(Orders);
+  // Eight slow calls set the lowest limit, which is three calls.
+  for (let count = 0; count < 8; count++) await orders.place("slow");
+  await assert.rejects(Promise.race([1, 2, 3, 4].map(() => orders.place("hangs"))), /targetLatencyMs/);
+  const { out } = await pipit(["status", `pipit://${target}`, ...patient], "", operator);
+  assert.match(out, /Orders\n.* 3 {2}refused [\d.]+ calls\/s: overloaded/);
+});
+
 test("an address without a scheme may still be a gossip member", async (t) => {
   const { address, serve } = await startCluster(t);
   await serve("a");

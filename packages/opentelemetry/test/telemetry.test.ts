@@ -16,6 +16,7 @@ import {
   SimpleSpanProcessor,
 } from "@opentelemetry/sdk-trace-node";
 import { createClient } from "@pipit/client";
+import { systemClock } from "@pipit/core";
 import { type Context, type Items, RpcError, type Transport } from "@pipit/protocol";
 import { dubbo } from "@pipit/dubbo";
 import { createServer, type Server } from "@pipit/server";
@@ -477,6 +478,22 @@ async function latest(name: string, ...attributes: readonly string[]): Promise<R
     points.map(({ attributes: own, value }) => [attributes.map((key) => own[key]).join(" "), value]),
   );
 }
+
+test("the server's metrics count the calls that targetLatencyMs rejects", async (t) => {
+  const Orders = service("shop.Orders", { place: unary(string, string) });
+  let nowMs = 0;
+  const server = createServer({ clock: { ...systemClock, now: () => nowMs }, overloadProtection: false });
+  const place = (order: string) => (order === "slow" ? String((nowMs += 20)) : new Promise<string>(() => {}));
+  const target = await listen(server.handle(Orders, { place }, { targetLatencyMs: 10 }), undefined);
+  const client = createClient({ target, defaults: { timeoutMs: 600_000 }, retries: false });
+  t.after(() => client.close({ graceMs: 0 }).then(() => server.close({ graceMs: 0 })));
+  const orders = client.service(Orders);
+  // Eight slow calls set the lowest limit, which is three calls.
+  for (let count = 0; count < 8; count++) await orders.place("slow");
+  await assert.rejects(Promise.race([1, 2, 3, 4].map(() => orders.place("hangs"))), /targetLatencyMs/);
+  const durations = await latest("rpc.server.call.duration", "rpc.method", "rpc.status_code");
+  assert.equal((durations["shop.Orders/place RESOURCE_EXHAUSTED"] as { count: number }).count, 1);
+});
 
 test("a call that waited for a place of its client took that time, too, and one that got none is a failed call", async () => {
   const answers: (() => void)[] = [];
