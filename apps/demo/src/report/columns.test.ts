@@ -32,6 +32,8 @@ const twoPairs: readonly (readonly [table: string, format?: FileFormat])[] = [
   ["width /  / 9 / 5 / 6 / 7 / 8"],
   ["5 / 6 / x / 9 / 7 / 8"],
   ["5,0 / 6,0 / 7,0 / 8,0", { decimal: "," }],
+  ["sample,value / SN4711,5 / SN4712,6 / SN4713,7 / SN4714,8"],
+  ["date,sample,value / 2026-03-02,1,5 / 2026-03-03,2,6 / 2026-03-04,3,7 / 2026-03-05,4,8"],
   ["day,x1,x2 / 30,5,6 / 1,7,8"],
   ["date,hour,x1,x2 / 2026-03-02,23,5,6 / 2026-03-02,1,7,8"],
   ["sample,x1,x2 / Sep/30,5,6 / Oct/1,7,8"],

@@ -88,7 +88,7 @@ function chosenGroups(
 }
 
 function inferredGroups(rows: Group, inFile: Group, options: SubgroupOptions): Grouping {
-  const { plannedSize, hasDefaultSize, isWide, label, refuse } = options;
+  const { plannedSize, isWide, label, refuse } = options;
   const present = withoutMissing(rows);
   if (plannedSize === 1) return singles(present);
   if (isWide)
@@ -101,9 +101,8 @@ function inferredGroups(rows: Group, inFile: Group, options: SubgroupOptions): G
   if (plannedSize === undefined) return singles(present);
 
   const timed = groupByTime(rows, plannedSize);
-  // A label for each reading means subgroups of one, unless the times or the plan show that it identifies the parts of a sample.
   const timesShowSamples = typeof timed === "number" || !timed.isCounted;
-  if (!timesShowSamples && present[0]?.sample !== undefined && (label?.kind === "subgroup" || hasDefaultSize)) {
+  if (!timesShowSamples && labelsSubgroups(rows, options)) {
     if (usualSize(labelled ?? sameLabel(present)) === 1) return singles(present);
   }
   const remedy = "use --subgroup with a column or a size";
@@ -117,6 +116,14 @@ function inferredGroups(rows: Group, inFile: Group, options: SubgroupOptions): G
     refuse(`has several subgroups at the time of line ${tied.line}, and its rows are not in order: ${remedy}`);
   }
   return { groups: timed.groups, size: plannedSize, method: timed.isCounted ? "counted" : "time" };
+}
+
+/** Whether a label for each reading would mean subgroups of one, and not the serial numbers of parts. */
+function labelsSubgroups(rows: Group, { label, hasDefaultSize }: SubgroupOptions): boolean {
+  if (label === undefined) return false;
+  if (label.kind === "subgroup") return true;
+  if (label.kind !== "sample") return hasDefaultSize;
+  return hasDefaultSize && rows.some(({ sample, time }) => time === undefined && sample === "1");
 }
 
 function stated(groups: readonly Group[], method: Method): Grouping {
