@@ -20,9 +20,9 @@ export interface ColumnChoice {
 
 /**
  * What the column `sample` contains. A `subgroup` is numbered. So is a `sample`, which may also be a single part. A `label`, such as a day
- * or a lot, says nothing about the order.
+ * or an hour, says nothing about the order. Nor does a `lot`, unless the lots are numbered without gaps.
  */
-export type SampleKind = "subgroup" | "sample" | "label";
+export type SampleKind = "subgroup" | "sample" | "lot" | "label";
 
 /** A row, read as the header of a table. */
 export interface Header {
@@ -162,7 +162,6 @@ export function readHeader(row: readonly string[], choice: ColumnChoice, shape: 
     why = "--value would mix different characteristics in one subgroup, so chart them one at a time";
   }
   const indices = (name: ColumnName, count?: number): number[] => found[name].slice(0, count).map(({ index }) => index);
-  const sampleName = found.sample[0]?.name ?? "";
   return {
     cells: {
       timestamp: indices("timestamp", isSplit ? 2 : 1),
@@ -172,13 +171,19 @@ export function readHeader(row: readonly string[], choice: ColumnChoice, shape: 
       value: indices("value"),
     },
     names: all.map(({ text }) => text),
-    sampleKind: names.sample[0].test(sampleName) ? "subgroup" : sampleNumber.test(sampleName) ? "sample" : "label",
+    sampleKind: sampleKindOf(found.sample[0]?.name ?? "", isWide && chosen.sample === undefined),
     width,
     units: found.value.map(({ unit }) => unit),
     characteristic: characteristic(),
     ignored: ignored.map(({ index }) => index),
     problem: chosen.problem ?? (why === undefined ? undefined : { why, option: "--value" }),
   };
+}
+
+function sampleKindOf(name: string, isRowLabel: boolean): SampleKind {
+  if (names.sample[0].test(name)) return "subgroup";
+  if (sampleNumber.test(name)) return "sample";
+  return isRowLabel && /^(?:lot|batch)/.test(name) ? "lot" : "label";
 }
 
 /** Names columns for a message: by heading, or else by letter. */

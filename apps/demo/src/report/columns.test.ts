@@ -34,6 +34,8 @@ const twoPairs: readonly (readonly [table: string, format?: FileFormat])[] = [
   ["5,0 / 6,0 / 7,0 / 8,0", { decimal: "," }],
   ["sample,value / SN4711,5 / SN4712,6 / SN4713,7 / SN4714,8"],
   ["date,sample,value / 2026-03-02,1,5 / 2026-03-03,2,6 / 2026-03-04,3,7 / 2026-03-05,4,8"],
+  ["lot,x1,x2 / 99,5,6 / 1,7,8"],
+  ["lot,x1,x2 / 2,5,6 / 1,7,8", { subgroup: "lot" }],
   ["day,x1,x2 / 30,5,6 / 1,7,8"],
   ["date,hour,x1,x2 / 2026-03-02,23,5,6 / 2026-03-02,1,7,8"],
   ["sample,x1,x2 / Sep/30,5,6 / Oct/1,7,8"],
@@ -66,6 +68,14 @@ test("the columns, the grouping and any reordering are stated", () => {
   assert.equal(arrangement, '"Width": subgroups of 2, by "Sample"; rows were reordered by sample number');
   assert.equal(chart("sample,x1,x2 / 2,7,8 / 1,5,6 / signed,,").summary, summary);
   assert.match(chart("date,x1,x2 / 2026-03-03,7,8 / 2026-03-02,5,6").arrangement, /reordered by time$/);
+});
+
+test("rows of consecutively numbered lots are sorted", () => {
+  for (const table of ["lot,x1,x2 / 2,5,6 / 3,7,8 / 1,3,4", "Batch No,x1,x2 / B11,7,8 / B10,5,6 / B9,3,4"]) {
+    const { summary, arrangement } = chart(table);
+    assert.equal(summary, "width by 2: 3 4 5 6 7 8");
+    assert.match(arrangement, /reordered by sample number$/);
+  }
 });
 
 test("subgroups of one stay single, unless the plan groups numbered parts", () => {

@@ -46,7 +46,7 @@ export interface SubgroupOptions extends Pick<ReadMeasurements, "isWide" | "labe
  */
 export function formSubgroups(inFile: Group, options: SubgroupOptions): Subgroups {
   const rows = inTimeOrder(inFile);
-  const isNumbered = options.label?.kind !== "label" && hasSampleNumbers(withoutMissing(rows));
+  const isNumbered = hasSampleNumbers(withoutMissing(rows), options);
   const { groups, size, method } = chosenGroups(rows, isNumbered, options) ?? inferredGroups(rows, inFile, options);
   if (size > maxSubgroup) {
     options.refuse(
@@ -169,13 +169,23 @@ function lineOf(group: Group | undefined): number {
 }
 
 /** Whether the labels are one series of numbers, such as "7" or "S7". "Sep/30" and "Oct/1" are not, nor is "Day 30". */
-function hasSampleNumbers(rows: Group): boolean {
+function hasSampleNumbers(rows: Group, { label }: SubgroupOptions): boolean {
+  if (label?.kind === "label" || (label?.kind === "lot" && hasGaps(rows))) return false;
   const prefixes = new Set<string | undefined>();
   for (const { sample } of rows) {
     if (sample !== undefined) prefixes.add(/^(\D*)\d+$/.exec(sample)?.[1]?.trim().toLowerCase());
   }
   const [prefix] = prefixes;
   return prefixes.size === 1 && prefix !== undefined && !/^(?:hour|day|week|month)/.test(prefix);
+}
+
+function hasGaps(rows: Group): boolean {
+  const numbers = new Set(rows.map(numberOf));
+  return [...numbers].filter((number) => !numbers.has(number + 1)).length > 1;
+}
+
+function numberOf(row: MeasurementRow | undefined): number {
+  return Number(/^\D*(\d+)$/.exec(row?.sample ?? "")?.[1] ?? 0);
 }
 
 /** Sorts subgroups by time, and those of the same time by their sample numbers, unless a number is used twice. */
@@ -187,7 +197,7 @@ function inChartOrder(groups: readonly Group[], isNumbered: boolean): Group[] {
   if (inTime.every((group, index) => index === 0 || byTime(group, inTime[index - 1] ?? []) > 0)) return inTime;
   const numbered = inTime.map((group) => ({
     group,
-    number: isNumbered ? Number(/^\D*(\d+)$/.exec(group[0]?.sample ?? "")?.[1] ?? 0) : 0,
+    number: isNumbered ? numberOf(group[0]) : 0,
     station: group[0]?.station ?? "",
   }));
   type Numbered = (typeof numbered)[number];
