@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type ChildProcess, exec, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -210,4 +210,14 @@ test("when the command itself is killed, no process is left behind, not even a f
   const databases = (): string[] => readdirSync(folder).filter((name) => name.startsWith("pipit-demo-"));
   for (let i = 0; i < 100 && databases().length > 0; i++) await sleep(100);
   assert.deepEqual(databases(), []);
+});
+
+test("a file with too many rows for the heap is refused", async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), "pipit-demo-test-"));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const csv = join(folder, "widths.csv");
+  writeFileSync(csv, `width\n${"5\n6\n".repeat(1e6)}`);
+  const run = startWith({ NODE_OPTIONS: "--max-old-space-size=200" }, "--csv", csv, "--out", folder);
+  assert.equal(await run.ended, 2, run.output());
+  assert.match(run.output(), /has more than \d+ rows, too many for Node's heap/);
 });

@@ -1,4 +1,6 @@
 import { stripVTControlCharacters } from "node:util";
+import { getHeapStatistics } from "node:v8";
+import { UnusableFile } from "../text-file.ts";
 import { cleanCell, widthOf } from "./cells.ts";
 import type { ColumnName, Header } from "./columns.ts";
 import { isUnit } from "./numbers.ts";
@@ -17,6 +19,9 @@ export interface RawRow {
 
 /** Labels of the rows that spreadsheets have below their data. */
 const summaryLabel = /^(?:grand |overall )?(?:totals?|sum|mean|average|avg|min|max|range|std ?dev|[ul][cs]l):?$/i;
+
+/** The heap that a report needs, in bytes, as measured with a violation for each reading and an alarm for each row. */
+const heapPer = { process: 100e6, row: 1500, reading: 1000 } as const;
 
 /** A row that cannot be read. */
 export interface BadRow {
@@ -44,7 +49,16 @@ export function collectRows(text: string, table: Table, path: string): { found: 
   const timestampOf = timestampReader(header);
   // A single column saves an empty cell as an empty line. Above a reading, that is a missing reading.
   const emptyLines: number[] = [];
+  const heapBytes = getHeapStatistics().heap_size_limit;
+  const freeBytes = Math.max(0, heapBytes - heapPer.process);
+  const maxRows = Math.floor(freeBytes / (heapPer.row + heapPer.reading * valueCells.length));
   eachRow(text, table, path, (row, line, isBroken) => {
+    if (found.length + bad.length + emptyLines.length >= maxRows) {
+      throw new UnusableFile(
+        `${path} has more than ${maxRows} rows, too many for Node's heap of ${Math.round(heapBytes / 2 ** 20)} MiB: ` +
+          "split the file, or set a larger heap with NODE_OPTIONS=--max-old-space-size=<MiB>",
+      );
+    }
     const width = widthOf(row);
     if (width === 0) {
       if (header.width === 1) emptyLines.push(line);
