@@ -1,7 +1,7 @@
 import type { Method } from "@pipit/core";
 import type { ServerCall } from "../call/server-call.ts";
 import { CollapseDetector } from "./collapse-detector.ts";
-import { reopenShare, shareByCriticality } from "./shares.ts";
+import { reopenShare, shareByCriticality } from "../limits/shares.ts";
 
 /** A method's adaptive concurrency limit is removed once it has not been exceeded for this many call timeouts. */
 const calmTimeouts = 1.5;

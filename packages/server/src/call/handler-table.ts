@@ -8,7 +8,7 @@ import {
   methodPath,
   withPolicy,
 } from "@pipit/core/internal";
-import { LatencyLimiter } from "../admission/latency-limiter.ts";
+import { LatencyLimiter } from "../limits/latency-limiter.ts";
 import { type MethodValidators, validatorsOf } from "../validation/method-validators.ts";
 import { isPlainObject } from "../validation/same-value.ts";
 import { checkHandleOptions, type HandleOptions } from "./handle-options.ts";
