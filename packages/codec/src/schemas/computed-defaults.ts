@@ -1,4 +1,4 @@
-/** Stores the result of a default such as `() => new Date()`, which would otherwise differ at each read. */
+/** Stores the result of a computed default, such as the current time, which would otherwise differ at each read. */
 import { classNameOf } from "../bytes/codec-error.ts";
 import { fail } from "../bytes/fault.ts";
 import { Writer } from "../bytes/writer.ts";
