@@ -11,8 +11,8 @@ const data = `string number boolean undefined null unknown true false readonly i
 const tools = "AbortSignal AnyCodec BalancerRandom CallContext Clock Compression GossipRandom HasDef Pool Random";
 /** Implemented by Pipit itself. */
 const ours = "CallAcceptor CallDurations ConnectionHandler";
-/** Takes only `thriftHttp()`, and calls no function of the user. */
-const ownValues = new Set(["HttpHandlerOptions.thrift"]);
+/** These hold no function of the user: the first takes only `thriftHttp()`, and Pipit sets the others itself. */
+const ownValues = new Set(["HttpHandlerOptions.thrift", "ByteConnectOptions.onLookup", "ConnectOptions.awaitsLookup"]);
 /** Options that Pipit itself gives, to a wire. */
 const ownOptions = new Set(["ServeOptions"]);
 const plain = new Set(`${data} ${tools} ${ours}`.split(/\s+/));
