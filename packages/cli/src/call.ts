@@ -4,7 +4,7 @@ import { type CallEnd, isRpcError, type Method, service, unary } from "@pipit/co
 import type { Api } from "./api.ts";
 import { type CommandOptions, UsageError, withUsageErrors } from "./command-line.ts";
 import { findMethod } from "./contracts.ts";
-import { fromJson, toJson } from "./json-values.ts";
+import { fromJson, toJson } from "./messages/json-values.ts";
 import { parseMessage } from "./message-json.ts";
 import type { Terminal } from "./terminal.ts";
 

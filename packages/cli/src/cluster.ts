@@ -3,7 +3,7 @@ import { formatAddress } from "@pipit/core/internal";
 import type { InstanceView } from "@pipit/registry";
 import type { CommandOptions } from "./command-line.ts";
 import { matchesName } from "./contracts.ts";
-import { toJson } from "./json-values.ts";
+import { toJson } from "./messages/json-values.ts";
 import { joinGossip, openRegistry, parseRegistry } from "./registries.ts";
 import { UsageError } from "./support/usage-error.ts";
 import type { Terminal } from "./terminal.ts";

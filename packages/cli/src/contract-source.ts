@@ -5,7 +5,7 @@
 import type { FieldSchema, Schema } from "@pipit/codec";
 import { childrenOf, unknownKey } from "@pipit/codec/internal";
 import type { Method, MethodKind, Service } from "@pipit/core";
-import { schemaOf } from "./schemas.ts";
+import { schemaOf } from "./messages/schemas.ts";
 import { bracket, format, type SourceText, surround } from "./text/source-text.ts";
 
 /** Returns the source of a TypeScript module that exports the contracts. */

@@ -1,6 +1,6 @@
 import type { Schema } from "@pipit/codec";
 import { fieldsOf } from "@pipit/idl/internal";
-import { schemasById } from "./schemas.ts";
+import { schemasById } from "./messages/schemas.ts";
 
 /** The number of values in a request template after which optional parts are omitted, to keep the template small. */
 const enoughValues = 500;

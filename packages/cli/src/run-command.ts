@@ -17,13 +17,13 @@ import { generateModule, writeModule } from "./generate-command.ts";
 import { messageWithFlags } from "./hints.ts";
 import { moduleOfProto } from "./idl/proto/generate-proto.ts";
 import { checkFile, exportFile, importFile } from "./idl-commands.ts";
-import { toJson } from "./json-values.ts";
+import { toJson } from "./messages/json-values.ts";
 import { protoOfRemote, type Remote, withApi, withClient } from "./remote.ts";
 import { templateOf } from "./request-template.ts";
 import { setRotation } from "./rotation.ts";
-import { schemaOf } from "./schemas.ts";
+import { schemaOf } from "./messages/schemas.ts";
 import { printHealth, printStats, watchHealth } from "./server-state.ts";
-import { checkSnapshot, exportSnapshot } from "./snapshot/commands.ts";
+import { checkSnapshot, exportSnapshot } from "./snapshot-commands.ts";
 import { printStatus } from "./status.ts";
 import type { Terminal } from "./terminal.ts";
 

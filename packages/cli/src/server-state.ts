@@ -7,7 +7,7 @@ import { addressesOf, requireInstances } from "./cluster.ts";
 import { type CommandOptions, UsageError } from "./command-line.ts";
 import { matchesName, requireReflection } from "./contracts.ts";
 import { messageWithFlags } from "./hints.ts";
-import { toJson } from "./json-values.ts";
+import { toJson } from "./messages/json-values.ts";
 import { registryOf, type Remote, withClient } from "./remote.ts";
 import type { Terminal } from "./terminal.ts";
 

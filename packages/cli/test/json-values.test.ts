@@ -24,7 +24,7 @@ import {
   u64,
   union,
 } from "pipit";
-import { fromJson, toJson } from "../src/json-values.ts";
+import { fromJson, toJson } from "../src/messages/json-values.ts";
 
 interface Tree {
   readonly size: bigint;

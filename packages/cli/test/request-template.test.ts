@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as fc from "fast-check";
 import { any, array, type Codec, lazy, nullable, optional, string, struct, u64, union } from "pipit";
-import { fromJson } from "../src/json-values.ts";
+import { fromJson } from "../src/messages/json-values.ts";
 import { templateOf } from "../src/request-template.ts";
 import { anyType } from "./idl/random-contracts.ts";
 

@@ -1,7 +1,7 @@
 /** Compares two versions of a codec: `diff` judges the native protocol, and this file adds JSON and lost values. */
 import { codecFromSchema, diff, isCodecError, type Schema } from "@pipit/codec";
 import { childrenOf, fieldSegment, unknownKey } from "@pipit/codec/internal";
-import { schemasById } from "../schemas.ts";
+import { schemasById } from "../messages/schemas.ts";
 import { breaking, changedDefault, type Finding, notJudged, readerOf, removedField, type Writer } from "./finding.ts";
 import type { FieldSnapshot } from "./snapshot.ts";
 

@@ -4,7 +4,7 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { fieldSegment } from "@pipit/codec/internal";
-import type { ValidatorSchema } from "../validator-schema.ts";
+import type { ValidatorSchema } from "../messages/validator-schema.ts";
 import { compareRules, hasReference } from "./compare-rules.ts";
 import {
   breaking,

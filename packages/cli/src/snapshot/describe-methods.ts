@@ -3,9 +3,9 @@ import { isDeepStrictEqual } from "node:util";
 import type { Schema } from "@pipit/codec";
 import { type Checks, childrenOf, type TypeGraph, typeGraphOf } from "@pipit/codec/internal";
 import type { Method, Service } from "@pipit/core";
-import { toJson } from "../json-values.ts";
-import { schemaOf } from "../schemas.ts";
-import { jsonSchemaOf, type ValidatorSchema } from "../validator-schema.ts";
+import { toJson } from "../messages/json-values.ts";
+import { schemaOf } from "../messages/schemas.ts";
+import { jsonSchemaOf, type ValidatorSchema } from "../messages/validator-schema.ts";
 import { type MessageSnapshot, type MethodSnapshot, type Snapshot, sortedTable } from "./snapshot.ts";
 import { subschemasOf } from "./validator-cases.ts";
 

@@ -1,7 +1,7 @@
 /** The format of snapshot files. They are stored data: every later release must read them from git history. */
 import type { FieldSchema, Schema } from "@pipit/codec";
 import type { Idempotency, MethodKind } from "@pipit/core";
-import type { ValidatorSchema } from "../validator-schema.ts";
+import type { ValidatorSchema } from "../messages/validator-schema.ts";
 
 export const formatVersion = 1;
 

@@ -4,7 +4,7 @@
  */
 import type { FieldSchema, Schema } from "@pipit/codec";
 import { isKind } from "@pipit/idl/internal";
-import { jsonSchemaOf, type ValidatorSchema } from "../../validator-schema.ts";
+import { jsonSchemaOf, type ValidatorSchema } from "../../messages/validator-schema.ts";
 
 /** A validator's input, in the terms of codecs. */
 export interface DerivedType {

@@ -1,7 +1,7 @@
 /** Reads typed JSON by a contract, and prints any value in the same form (docs/json.md). */
 import { jsonConverter, toBase64, toCodecError, typeGraphOf } from "@pipit/codec/internal";
 import { RpcError } from "@pipit/core";
-import { UsageError } from "./command-line.ts";
+import { UsageError } from "../support/usage-error.ts";
 
 /**
  * Prints a value as one line of JSON. It needs no schema, so it also shows the dates and bytes of untyped methods, which

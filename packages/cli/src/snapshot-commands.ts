@@ -2,14 +2,14 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { type CommandOptions, UsageError } from "../command-line.ts";
-import { moduleOfFile } from "../contracts.ts";
-import { existsInGit, isInGitHistory, readFromGit, readIfThere } from "../node-files.ts";
-import type { Terminal } from "../terminal.ts";
-import { compareSnapshots } from "./compare-snapshots.ts";
-import { describeMethods } from "./describe-methods.ts";
-import { type Finding, isBreaking } from "./finding.ts";
-import { formatVersion, parseSnapshot, type Snapshot, sortedTable } from "./snapshot.ts";
+import { type CommandOptions, UsageError } from "./command-line.ts";
+import { moduleOfFile } from "./contracts.ts";
+import { existsInGit, isInGitHistory, readFromGit, readIfThere } from "./node-files.ts";
+import type { Terminal } from "./terminal.ts";
+import { compareSnapshots } from "./snapshot/compare-snapshots.ts";
+import { describeMethods } from "./snapshot/describe-methods.ts";
+import { type Finding, isBreaking } from "./snapshot/finding.ts";
+import { formatVersion, parseSnapshot, type Snapshot, sortedTable } from "./snapshot/snapshot.ts";
 
 /** Writes the snapshot of a module's contracts. A file that is up to date keeps its layout. */
 export async function exportSnapshot(
