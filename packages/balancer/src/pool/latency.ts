@@ -138,6 +138,15 @@ export class LatencyEstimator {
     backend.isPenaltyHeld = true;
   }
 
+  /** Drops the backend's estimate and penalty, so that it is measured again like a new backend. */
+  forget<E extends Endpoint>(backend: Backend<E>): void {
+    backend.hasLatency = false;
+    backend.latencyMs = 0;
+    backend.isPenalized = false;
+    backend.failureStreak = 0;
+    backend.boundStreak = 0;
+  }
+
   /** Writes a measured backend's current latency estimate to the scratch array slot `pool.costs[index]`. */
   estimate<E extends Endpoint>(backend: Backend<E>, pool: PoolCore<E>, index: number): void {
     const { costs } = pool;

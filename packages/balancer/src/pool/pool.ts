@@ -78,6 +78,8 @@ export interface Pool<E extends Endpoint = Endpoint> {
   stats(): EndpointStats[];
   /** @internal Keeps an endpoint's failures so far out of outlier detection, and ends an ejection that they caused. */
   forgetFailures?(id: string): void;
+  /** @internal Drops an endpoint's latency estimate and penalty, unless it has unary calls in flight. */
+  forgetLatencyIfIdle?(id: string): void;
   /** @internal Called when an ejection begins, and without `ejection` when it ends. For the debug log. */
   onEjection?: ((endpoint: Endpoint, ejection?: Ejection) => void) | undefined;
 }
@@ -214,6 +216,12 @@ export class PoolCore<E extends Endpoint> implements Pool<E> {
     if (backend === undefined || this.#hasFixedEjections) return;
     backend.failures = 0;
     if (backend.ejectionReason !== "manual") this.restore(id);
+  }
+
+  /** @internal */
+  forgetLatencyIfIdle(id: string): void {
+    const backend = this.#byId.get(id);
+    if (backend?.inFlightFor(false) === 0) this.latency.forget(backend);
   }
 
   stats(): EndpointStats[] {

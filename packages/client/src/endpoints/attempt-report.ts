@@ -12,3 +12,8 @@ export interface AttemptReport {
   /** The call's deadline. Infinity if it has none, or if the duration is no latency, as that of a stream. */
   readonly deadlineMs: number;
 }
+
+/** Whether an attempt took at most half of the time that it had. */
+export function isPrompt({ sentAtMs, nowMs, deadlineMs }: AttemptReport): boolean {
+  return nowMs - sentAtMs <= deadlineMs - nowMs;
+}

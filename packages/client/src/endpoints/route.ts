@@ -10,7 +10,7 @@ import type {
 import { type Clock, type Method, type Registry, RpcError, streamsInput, streamsOutput } from "@pipit/core";
 import { callListener, getOrInsert, isPrintableError, syncResult, warn } from "@pipit/core/internal";
 import { debug } from "#debug";
-import type { AttemptReport } from "./attempt-report.ts";
+import { type AttemptReport, isPrompt } from "./attempt-report.ts";
 import type { Breaker } from "./breaker.ts";
 import { EjectionTrials } from "./ejection-trials.ts";
 import type { EndpointChannel } from "./endpoint-channel.ts";
@@ -92,6 +92,8 @@ export class Route implements WaitQueue {
   #hadOutage = false;
   /** The channels that have been failing ever since a total outage. */
   #lostInOutage = new Set<EndpointChannel>();
+  /** When a server last returned from a total outage. */
+  #returnedAtMs = Number.NEGATIVE_INFINITY;
   #resolved = false;
   /** Suffix of the "No endpoints" error message that explains why there are none. Empty if no reason is known. */
   #whyNone = "";
@@ -204,7 +206,7 @@ export class Route implements WaitQueue {
     if (channel.failing) this.#failing.add(channel);
     else this.#failing.delete(channel);
     if (this.#failing.size === this.#ids.size) this.#noteOutage();
-    else if (!channel.failing && this.#lostInOutage.delete(channel)) this.#forgetFailures(channel);
+    else if (!channel.failing && this.#lostInOutage.delete(channel)) this.#noteReturn(channel);
     this.#resumeIfUsable(channel.failing ? [channel] : this.#failing);
   }
 
@@ -213,6 +215,12 @@ export class Route implements WaitQueue {
     if (this.#hadOutage && attempt.result === "ok" && this.#failing.size < this.#ids.size) this.#endOutage();
     const breaker = this.#breaker;
     if (this.#trials?.record(attempt) === true) breaker?.startOver(attempt.nowMs);
+    if (attempt.sentAtMs <= this.#returnedAtMs && !isPrompt(attempt)) {
+      // The first server back from a total outage gets all calls that have waited, and is not to blame for that queue.
+      this.#forgetFailures(attempt.id);
+      this.#pool?.forgetLatencyIfIdle?.(attempt.id);
+      return false;
+    }
     return breaker !== undefined && breaker.record(attempt, this.#pool as PolicyBalancer["pool"], this.#failing.size);
   }
 
@@ -335,12 +343,15 @@ export class Route implements WaitQueue {
   }
 
   /** A server is no outlier for being the first to leave or the last to return in a total outage. */
-  #forgetFailures(channel: EndpointChannel): void {
+  #noteReturn(channel: EndpointChannel): void {
     if (this.#options.hasTrials !== true) return;
-    for (const id of this.idsOf(channel)) {
-      this.#breaker?.forget(id);
-      this.#pool?.forgetFailures?.(id);
-    }
+    this.#returnedAtMs = this.#options.clock.now();
+    for (const id of this.idsOf(channel)) this.#forgetFailures(id);
+  }
+
+  #forgetFailures(id: string): void {
+    this.#breaker?.forget(id);
+    this.#pool?.forgetFailures?.(id);
   }
 
   /**

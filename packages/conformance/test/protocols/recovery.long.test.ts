@@ -26,16 +26,20 @@ const Hosts = service("recovery.Hosts", {
 });
 const names = ["a", "b", "c"];
 
-/** Three running servers and a client, in virtual time. */
-async function startFleet(transport: MakeTransport, options?: Partial<ClientOptions>) {
+/** Three running servers and a client, in virtual time. A server starts at most one call every `spacingMs`. */
+async function startFleet(transport: MakeTransport, options?: Partial<ClientOptions>, spacingMs = 0) {
   const clock = virtualClock();
   const random = seededRandom(1);
   const network = simulatedNetwork({ clock, random, latencyMs: 1 });
   const start = async (name: string): Promise<void> => {
     const host = network.host(name);
     host.refuseConnections(false);
+    let startMs = 0;
     const server = createServer({ clock: host.clock, random, onError: () => undefined }).handle(Hosts, {
-      find: () => new Promise((resolve) => host.clock.after(10, () => resolve({ name }))),
+      find() {
+        startMs = Math.max(startMs + spacingMs, clock.now());
+        return new Promise((resolve) => host.clock.after(startMs + 10 - clock.now(), () => resolve({ name })));
+      },
       async *watch(_, { signal }) {
         yield { name };
         await once(signal, "abort");
@@ -123,6 +127,21 @@ for (const [protocol, { transport, cannot }] of Object.entries(protocols)) {
 }
 
 const { transport } = protocols.native;
+
+for (const staggerSeconds of [0, 2]) {
+  test(`the first server back is used again after its backlog has timed out [${staggerSeconds} s apart]`, async () => {
+    await using fleet = await startFleet(transport, undefined, 70);
+    await fleet.callFor(2);
+    names.forEach(fleet.crash);
+    await fleet.callFor(12);
+    for (const name of names) {
+      await fleet.callFor(staggerSeconds);
+      await fleet.start(name);
+    }
+    await fleet.callFor(15);
+    assertSpread(await fleet.callFor(5));
+  });
+}
 
 test("an ejection time that the user has set outlasts a total outage", async () => {
   assert.ok((await afterBusyOutage(transport, { ejection: { baseMs: 60_000 } })).includes(0));
