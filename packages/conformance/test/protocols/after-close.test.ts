@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { Duplex } from "node:stream";
 import { mock, test } from "node:test";
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import { connect as connectTls, type TLSSocket } from "node:tls";
 import {
   createClient,
@@ -101,6 +101,20 @@ for (const [name, transportOf] of Object.entries(transports)) {
     assert.equal(onTlsError.mock.callCount(), 0);
   });
 }
+
+test("close waits for a TLS handshake that only the client has finished, and answers its request", async () => {
+  const server = createServer().handle(Echo, { say: (request) => request, note() {} });
+  const socket = await open((await server.listen({ transport: http({ tls: serverTls }) })).port);
+  const secured = await beginHandshake(socket);
+  const closed = server.close();
+  await sleep(50);
+  socket.uncork();
+  secured.write("GET /missing HTTP/1.1\r\nhost: localhost\r\n\r\n");
+  const [answer] = await Promise.race([once(secured, "data"), once(socket, "close")]);
+  socket.destroy();
+  await closed;
+  assert.match(String(answer), /^HTTP\/1\.1 405/);
+});
 
 test("a TLS handshake that ends while the server drains still gets its answer", async () => {
   await using server = createServer().handle(Echo, { say: (request) => request, note() {} });

@@ -190,6 +190,7 @@ class Port implements Listener {
     const closed = isHttp1 ? this.#closeAfterBacklog() : this.#stopListening();
     for (const connection of this.#connections) connection.drain();
     await closed;
+    if (this.bytes?.drainPending !== undefined) await this.bytes.drainPending();
     if (this.#connections.size > 0) await new Promise<void>((resolve) => this.#onEmpty.push(resolve));
   }
 

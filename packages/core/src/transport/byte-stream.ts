@@ -133,6 +133,8 @@ export interface ByteListener {
   close(): Promise<void>;
   /** @internal After `close`, ends the connections that have not become streams yet, such as pending TLS handshakes. */
   destroyPending?(): void;
+  /** @internal After `close`, waits briefly for the connections that are about to become streams. */
+  drainPending?(): Promise<void>;
 }
 
 /** Opens and accepts byte streams. TCP, Unix sockets, memory and the simulated network implement it. */

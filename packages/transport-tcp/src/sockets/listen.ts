@@ -44,7 +44,9 @@ export async function listen(
   await bind(server, bindAddress);
   // Later errors are failed accepts, such as EMFILE. They are transient, so keep listening.
   server.on("error", () => undefined);
-  return { ...listenerOf(server, bindAddress), destroyPending: () => acceptor?.destroy() };
+  const listener = listenerOf(server, bindAddress);
+  if (acceptor === undefined) return listener;
+  return { ...listener, drainPending: () => acceptor.drain(), destroyPending: () => acceptor.destroy() };
 }
 
 async function bind(server: Server, bindAddress: BindAddress): Promise<void> {

@@ -13,6 +13,8 @@ import type { TlsOptions } from "./tls-options.ts";
 const defaultHandshakeTimeoutMs = 10_000;
 /** How long a plaintext client may keep its connection open after the error response. */
 const plainClientTimeoutMs = 1_000;
+/** How long a draining server waits for handshakes that have begun. */
+const drainTimeoutMs = 1_000;
 
 /** First byte of every TLS connection: a record of type handshake (RFC 8446, section 5.1). */
 const handshakeRecord = 0x16;
@@ -59,6 +61,9 @@ export class TlsAcceptor {
   readonly #slowHandshakes = new WeakMap<TLSSocket, () => void>();
   /** The accepted TCP sockets whose handshake has not finished. */
   readonly #pending = new Set<Socket>();
+  /** The pending sockets that have sent the start of a handshake. */
+  readonly #begun = new Set<Socket>();
+  readonly #drainWaiters: (() => void)[] = [];
   #isDestroyed = false;
   #named: ReadonlyMap<string, TlsMaterial> = new Map();
   #main: TlsMaterial;
@@ -92,7 +97,7 @@ export class TlsAcceptor {
       ...alpnOptions(alpn, portAlpn),
     });
     this.#server.on("secureConnection", (socket) => {
-      this.#pending.delete(tcpSocketOf(socket));
+      this.#endPending(tcpSocketOf(socket));
       this.#slowHandshakes.get(socket)?.();
       socket.allowHalfOpen = true;
       this.#reportIgnored(socket);
@@ -123,7 +128,7 @@ export class TlsAcceptor {
     addressOf(socket);
     socket.on("error", () => undefined);
     this.#pending.add(socket);
-    socket.once("close", () => this.#pending.delete(socket));
+    socket.once("close", () => this.#endPending(socket));
     const cancelTimeout = this.#destroyAfter(this.#handshakeTimeoutMs, socket);
     socket.once("data", (first: Buffer) => {
       socket.pause();
@@ -132,7 +137,19 @@ export class TlsAcceptor {
         return this.#refusePlainText(socket, first);
       }
       socket.unshift(first);
+      this.#begun.add(socket);
       void this.#startHandshake(socket, cancelTimeout);
+    });
+  }
+
+  /**
+   * Waits briefly for the handshakes that have begun. A TLS 1.3 client finishes before its server, so it may already
+   * have sent calls, and reported a one-way call as done.
+   */
+  async drain(): Promise<void> {
+    if (this.#begun.size === 0) return;
+    await new Promise<void>((resolve) => {
+      this.#drainWaiters.push(resolve, startPeerTimeout(this.#clock, drainTimeoutMs, resolve));
     });
   }
 
@@ -140,6 +157,12 @@ export class TlsAcceptor {
   destroy(): void {
     this.#isDestroyed = true;
     for (const socket of this.#pending) socket.destroy();
+  }
+
+  #endPending(socket: Socket): void {
+    this.#pending.delete(socket);
+    this.#begun.delete(socket);
+    if (this.#begun.size === 0) for (const notify of this.#drainWaiters.splice(0)) notify();
   }
 
   async #startHandshake(socket: Socket, cancelTimeout: () => void): Promise<void> {
