@@ -133,7 +133,8 @@ export abstract class Http2ServerConnection
   protected flush(): void {
     const { session } = this;
     session.sender.flush();
-    if (session.hasExcessReplies) (this.#stalledReplies ??= new StalledReplies(session, this.options.clock)).start();
+    if (!session.hasExcessReplies) return;
+    (this.#stalledReplies ??= new StalledReplies(session, this.options.clock, this.traffic)).start();
   }
 
   protected endCalls(reason: RpcError): void {

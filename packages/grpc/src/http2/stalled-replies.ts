@@ -20,9 +20,12 @@ interface Progress {
 export class StalledReplies {
   readonly #session: Http2ServerSession;
   readonly #clock: Clock;
+  readonly #input: { readonly isPaused: boolean };
   #cancel: (() => void) | undefined;
 
-  constructor(session: Http2ServerSession, clock: Clock) {
+  /** @param input whether the server has paused reading, so that the client's WINDOW_UPDATE frames cannot arrive */
+  constructor(session: Http2ServerSession, clock: Clock, input: { readonly isPaused: boolean }) {
+    this.#input = input;
     this.#session = session;
     this.#clock = clock;
   }
@@ -45,7 +48,8 @@ export class StalledReplies {
     const session = this.#session;
     if (!session.hasExcessReplies) return this.stop();
     // If the connection is the bottleneck, or a reply has ended, the client may be reading its replies in turn.
-    const isExcused = session.unfinished || Array.from(earlier.keys()).some((stream) => stream.closed);
+    const mayReadInTurn = session.unfinished || Array.from(earlier.keys()).some((stream) => stream.closed);
+    const isExcused = mayReadInTurn || this.#input.isPaused;
     const replies = new Map<Http2Stream, Progress>();
     for (const stream of session.allStreams()) {
       if (stream.isPausable || stream.unsent === undefined) continue;
