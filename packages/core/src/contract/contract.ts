@@ -70,7 +70,7 @@ export interface MethodDef<K extends MethodKind, Q, S, E> {
   readonly idempotency: Idempotency;
   readonly timeoutMs: number | undefined;
   readonly compress: boolean;
-  /** What the method does, if the contract says so. */
+  /** @internal The option `doc`. A new public member would make clients incompatible with earlier releases' types. */
   readonly doc?: string | undefined;
   /** @internal The contract's `request`, in the copy without validators that a server gives to its transports. */
   readonly declaredRequest?: unknown;
