@@ -7,7 +7,9 @@ import type { ConnectOptions } from "./transport.ts";
  */
 const extraLookupMs = 5_000;
 
-type Options = Pick<ConnectOptions, "clock" | "connectTimeoutMs" | "awaitsLookup">;
+type Options = Pick<ConnectOptions, "clock" | "connectTimeoutMs"> & {
+  readonly awaitsLookup?: (() => boolean) | undefined;
+};
 
 /** The timeout of a connection attempt. It starts when created, and keeps the process alive. */
 export class ConnectTimeout {
