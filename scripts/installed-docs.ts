@@ -22,7 +22,7 @@ const linked = ["tsx", ".bin/tsx", "zod", "@opentelemetry/api", "@types/node", "
 
 /** Third-party packages that only blocks which are not run here import. */
 const notInstalled =
-  /^(?:express(?:-session)?|fastify|hono|jose|next\/.+|pg|react|vite|@(?:bufbuild|grpc|hono|nestjs|sveltejs|tanstack|trpc)\/.+|@opentelemetry\/(?!api$).+)$/;
+  /^(?:ai|express(?:-session)?|fastify|(?:drizzle-orm|hono|msw)(?:\/.+)?|jose|next\/.+|pg|react|vite|@(?:bufbuild|grpc|hono|modelcontextprotocol|nestjs|sentry|sveltejs|tanstack|trpc)\/.+|@opentelemetry\/(?!api$).+)$/;
 
 const folder = temporaryFolder();
 const project = join(folder, "project");
