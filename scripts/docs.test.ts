@@ -4,17 +4,20 @@ import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { Code } from "@pipit/protocol";
 import { sidebar } from "../site/sidebar.ts";
+import { formatCodeBlocks, manualPages, wideLines } from "./support/code-blocks.ts";
 import { deadLinks } from "./support/links.ts";
-import { filesUnder, publicPackages, workspaces, root } from "../tooling/repository.ts";
+import { filesUnder, publicPackages, root } from "../tooling/repository.ts";
+import { withoutLayout } from "../tooling/tutorial.ts";
 
-const documents = [
-  "README.md",
-  "CONTRIBUTING.md",
-  "SECURITY.md",
-  ...workspaces().map((folder) => `${folder}/README.md`),
-  ...filesUnder("docs"),
-  ...filesUnder("examples"),
-].filter((path) => path.endsWith(".md") && existsSync(join(root, path)));
+const documents = manualPages();
+
+test("code blocks are formatted, and fit the site without wrapping", async () => {
+  const pages = documents.map(textOf);
+  const formatted = await formatCodeBlocks(pages);
+  const unformatted = documents.filter((_, index) => formatted[index] !== pages[index]);
+  assert.deepEqual(unformatted, [], `Run "npm run format:docs" for ${unformatted.join(", ")}`);
+  assert.deepEqual(pages.flatMap(wideLines), []);
+});
 
 test("every link between our documents leads to a file, and every anchor to a heading", () => {
   assert.deepEqual(deadLinks(root, documents), []);
@@ -41,10 +44,12 @@ test("documents and doc comments import from pipit/…, which the README's insta
   assert.deepEqual(found, []);
 });
 
-test("the example of docs/wires.md is the protocol that the tests run, and has at most 120 lines", () => {
-  const shown = /```ts\n(\/\/ text-protocol[^]*?)```/.exec(textOf("docs/wires.md"))?.[1];
-  assert.equal(shown, textOf("packages/conformance/test/protocols/text-protocol.ts"));
-  assert.ok((shown ?? "").trimEnd().split("\n").length <= 120);
+test("the example of docs/wires.md is the protocol that the tests run, whose source has at most 120 lines", async () => {
+  const shown = /```ts\n\/\/ text-protocol[^]*?```/.exec(textOf("docs/wires.md"))?.[0];
+  const source = textOf("packages/conformance/test/protocols/text-protocol.ts");
+  const [formatted = ""] = await formatCodeBlocks([`\`\`\`ts\n${source}\`\`\``]);
+  assert.equal(withoutLayout(shown ?? ""), withoutLayout(formatted));
+  assert.ok(source.trimEnd().split("\n").length <= 120);
 });
 
 test("docs/errors.md has every code", () => {

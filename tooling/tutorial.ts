@@ -9,7 +9,11 @@ export function stepsOf(text: string): Step[] {
   for (const { groups = {} } of text.matchAll(/^```(?<language>ts|sh)\n(?<code>[\s\S]*?)^```$/gm)) {
     const code = groups["code"] ?? "";
     if (groups["language"] === "sh") {
-      for (const line of code.trim().split("\n")) steps.push({ kind: "command", line });
+      for (const line of code
+        .replaceAll(/\\\n */g, "")
+        .trim()
+        .split("\n"))
+        steps.push({ kind: "command", line });
       continue;
     }
     const name = /^\/\/ ([\w-]+\.ts)\b/.exec(code)?.[1];
@@ -23,4 +27,9 @@ export function stepsOf(text: string): Step[] {
 export function namedFilesOf(text: string): Map<string, string> {
   const blocks = text.matchAll(/^```\w+\n((?:\/\/|<!--) ([\w.-]+\.\w+)(?: -->)?\n[^]*?)^```$/gm);
   return new Map(Array.from(blocks, ([, code = "", name = ""]) => [name, code]));
+}
+
+/** Removes the white space, trailing commas and comment margins in which code differs when it is wrapped to another width. */
+export function withoutLayout(code: string): string {
+  return code.replaceAll(/^ *(?:\/\/|\* )|,(?=\s*[)\]}])|\s/gm, "");
 }

@@ -14,7 +14,7 @@ type Order = Infer<typeof Order>;
 
 test("the first example of the README does what it says", () => {
   const page = readFileSync(new URL("../README.md", import.meta.url), "utf8");
-  assert.ok(page.split("\n").slice(0, 25).join("\n").includes("Order.decode(bytes)"));
+  assert.ok(page.split("```")[1]?.includes("Order.decode(bytes)"));
   const bytes = Order.encode({ id: 7, customer: "Zoë", status: "paid", lines: [{ sku: "A-1", price: 9.5 }] });
   assert.ok(page.includes(`// ${bytes.length} bytes`), String(bytes.length));
   const order: Order = Order.decode(bytes);

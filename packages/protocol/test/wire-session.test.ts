@@ -118,6 +118,7 @@ function documented(): Line[] {
   const page = readFileSync(new URL("../../../docs/wire-protocol.md", import.meta.url), "utf8");
   const block = /```hex\n([^`]*)```/.exec(page)?.[1] ?? "";
   return block
+    .replaceAll(/\n +/g, "")
     .split("\n")
     .filter((line) => /^[CS] /.test(line))
     .map((line) => [line.startsWith("C") ? "C" : "S", line.slice(2).replace(/#.*/, "").replaceAll(" ", "")] as const);

@@ -4,6 +4,7 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { parseProto } from "@pipit/protobuf";
 import { parseThrift } from "@pipit/thrift";
+import { withoutLayout } from "../../../../tooling/tutorial.ts";
 import { importProto } from "../../src/idl/proto/import-proto.ts";
 import { importThrift } from "../../src/idl/thrift/import-thrift.ts";
 
@@ -17,6 +18,6 @@ test("the contracts in the manual are what import prints", () => {
 function assertPage(name: string, language: string, importText: (text: string) => string): void {
   const page = readFileSync(new URL(`../../../../docs/${name}.md`, import.meta.url), "utf8");
   const [, text = ""] = new RegExp(`\`\`\`${language}\n([^]*?)\`\`\``).exec(page) ?? [];
-  const [, contract] = /```ts\n(\/\/ Written by[^]*?)\n```/.exec(page) ?? [];
-  assert.equal(contract, importText(text));
+  const [, contract = ""] = /```ts\n(\/\/ Written by[^]*?)\n```/.exec(page) ?? [];
+  assert.equal(withoutLayout(contract), withoutLayout(importText(text)));
 }
