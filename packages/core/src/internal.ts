@@ -66,7 +66,7 @@ export {
   printWarning,
   runtimeVersions,
 } from "./runtime/system-runtime.ts";
-export { keepScope, scopesFrom } from "./support/async-scope.ts";
+export { keepScope, scopesAreImmutable, scopesFrom } from "./support/async-scope.ts";
 export {
   assertHas,
   checkedInteger,

@@ -26,9 +26,16 @@ export function scopesFrom(home: AsyncScope): () => AsyncScope {
  * call then needs its own async context object, or the value would leak to other calls. Later versions and other
  * runtimes discard the value when `runInAsyncScope` returns.
  */
-const storesInResource = /* @__PURE__ */ isNodeBefore(24);
+const storesInResource = /* @__PURE__ */ nodeMajor() < 24;
 
-function isNodeBefore(major: number): boolean {
-  if ("bun" in runtimeVersions || "deno" in runtimeVersions || isWorkerd) return false;
-  return Number.parseInt(runtimeVersions["node"] ?? "", 10) < major;
+/**
+ * Whether an async context is an immutable map of stores, as since Node 24. `AsyncLocalStorage.run` then copies the map,
+ * and nothing that runs in a captured context changes it.
+ */
+export const scopesAreImmutable: boolean = /* @__PURE__ */ nodeMajor() >= 24;
+
+/** The major version of Node, or NaN in other runtimes. */
+function nodeMajor(): number {
+  if ("bun" in runtimeVersions || "deno" in runtimeVersions || isWorkerd) return Number.NaN;
+  return Number.parseInt(runtimeVersions["node"] ?? "", 10);
 }

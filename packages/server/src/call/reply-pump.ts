@@ -62,7 +62,7 @@ export class ReplyPump {
     let step: IteratorResult<unknown> | PromiseLike<IteratorResult<unknown>>;
     try {
       // The generator's code runs here, so it needs the handler's async context.
-      step = this.#call.run(this.#next);
+      step = this.#call.runStep(this.#next);
       assertStep(step);
     } catch (error) {
       this.#fail(error);

@@ -17,12 +17,14 @@ import {
 import {
   type CallDependent,
   type CallEnvironment,
+  contextEnabled,
   type DeadlineWheel,
   isSealed,
   ItemStream,
   keepScope,
   runInContext,
   runWatched,
+  scopesAreImmutable,
   seal,
   tellWatchEnd,
   untraced,
@@ -97,6 +99,8 @@ export class ServerCall extends RequestContext implements Context, CallContext, 
   wheelPrevious: WheelEntry | undefined = undefined;
 
   #scope: AsyncScope;
+  /** The async context that {@link run} enters, cached by {@link runStep}. */
+  #stepScope: AsyncScope | undefined;
   #open = true;
   #failedWith: Code | undefined;
   /** The error with which the call was answered, unless it was cancelled. */
@@ -372,6 +376,7 @@ export class ServerCall extends RequestContext implements Context, CallContext, 
   /** Adopts the current async context, with the stores that the interceptors have set, such as a tracer's span. */
   captureScope(): void {
     this.#scope = keepScope();
+    this.#stepScope = undefined;
   }
 
   /** Calls the method's handler, and returns its result. @throws the handler's error, or RpcError if it is barred */
@@ -386,9 +391,20 @@ export class ServerCall extends RequestContext implements Context, CallContext, 
     return this.entry.handler(input, this);
   }
 
-  /** Runs a function of the handler, such as the next step of its generator, in the handler's async context. */
+  /** Runs a function of the handler, such as its validator, in the handler's async context. */
   run<T>(fn: () => T): T {
     return this.#scope.runInAsyncScope(runInContext, undefined, this, fn) as T;
+  }
+
+  /**
+   * Like {@link run}, for each item of an open call's reply stream. Reuses one async context, since creating it is slow.
+   * It cannot do so if `enterWith` would change that context, if an observer wraps each step, or before the process has
+   * a client, which it may create during the stream.
+   */
+  runStep<T>(fn: () => T): T {
+    if (!scopesAreImmutable || this.#observed?.run !== undefined || !contextEnabled()) return this.run(fn);
+    this.#stepScope ??= this.run(keepScope);
+    return this.#stepScope.runInAsyncScope(fn);
   }
 
   /** Sends the response headers, once, if the handler has set any. @throws RpcError if they are too large */
