@@ -42,7 +42,7 @@ export interface Exporter<Idl> {
   readonly write: (draft: Draft, idl: Idl) => string;
   readonly match: (contract: Service, idl: Idl) => MatchResult<unknown>;
   /** Compares the messages without a codec, which `match` skips. */
-  readonly compare: (contract: Service, idl: Idl) => Comparison;
+  readonly compare: (contract: Service, idl: Idl) => readonly Comparison[];
 }
 
 /**
@@ -67,9 +67,10 @@ export function exportContracts<Idl>(
     const idl = parse(written);
     const hint = ". A field number cannot change its type: rename the field";
     for (const contract of contracts) {
-      const { contradictions, unverified } = compare(contract, idl);
-      problems.push(...contradictions);
-      notes.push(...unverified.map((line) => `Not verified: ${line}`));
+      for (const { isHandWritten, contradictions, unverified } of compare(contract, idl)) {
+        (isHandWritten ? notes : problems).push(...contradictions);
+        notes.push(...unverified.map((line) => `Not verified: ${line}`));
+      }
       const result = match(contract, idl);
       problems.push(...result.mismatches.map((mismatch) => mismatch + (isConflict(result, mismatch) ? hint : "")));
     }

@@ -45,12 +45,14 @@ export function createFormat<Idl>(language: IdlLanguage<Idl>): IdlFormat {
       const idl = parse(path, read);
       return contractsIn(idl, module.contracts).contracts.flatMap((contract) => [
         ...match(contract, idl).mismatches,
-        ...compare(contract, idl).contradictions,
+        ...compare(contract, idl).flatMap(({ contradictions }) => contradictions),
       ]);
     },
     unverified(module, path, read) {
       const idl = parse(path, read);
-      return contractsIn(idl, module.contracts).contracts.flatMap((contract) => compare(contract, idl).unverified);
+      return contractsIn(idl, module.contracts)
+        .contracts.flatMap((contract) => compare(contract, idl))
+        .flatMap(({ unverified }) => unverified);
     },
     breaks(module, path, read, readOld) {
       const [old, now] = [parse(path, readOld), parse(path, read)];

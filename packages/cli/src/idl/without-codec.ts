@@ -1,8 +1,10 @@
 /** Messages that have a validator or only a TypeScript type. `matchService` accepts any declaration for them. */
 import type { Service } from "@pipit/core";
 
-/** The result of comparing such messages with an IDL file. Each line starts with a path. */
+/** The result of comparing such a message with an IDL file. Each line starts with a path. */
 export interface Comparison {
+  /** Whether the user maintains the message, and not the export. Its contradictions then fail only the check. */
+  readonly isHandWritten: boolean;
   /** The differences that make calls fail or lose a field. */
   readonly contradictions: readonly string[];
   /** The parts that cannot be compared, or of which only some values arrive intact. */

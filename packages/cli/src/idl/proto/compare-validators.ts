@@ -10,22 +10,18 @@ import { hasDerivedMark } from "./derived-mark.ts";
 import { deriveType } from "./derived-type.ts";
 
 /** Compares the messages of a contract that have no codec. `matchService` reports those that the file lacks. */
-export function compareValidators(contract: Service, proto: Proto): Comparison {
+export function compareValidators(contract: Service, proto: Proto): readonly Comparison[] {
   const { plan } = matchService(contract, proto);
-  const results = messagesWithoutCodec(contract).flatMap(({ method, role, source, path }) => {
+  return messagesWithoutCodec(contract).flatMap(({ method, role, source, path }) => {
     const rpc = plan?.methods.get(method);
     const message = typeof role === "string" ? rpc?.method[role] : rpc?.errors.get(role.error)?.message;
     return message === undefined ? [] : [compareValidator(source, message, path, role === "request")];
   });
-  return {
-    contradictions: results.flatMap(({ contradictions }) => contradictions),
-    unverified: results.flatMap(({ unverified }) => unverified),
-  };
 }
 
 /** Compares one validator with a message. `root` names the message: `shop.Shop/find request`. */
-export function compareValidator(source: unknown, message: ProtoMessage, root: string, isRequest: boolean): Comparison {
-  const { schema, strict, unsupported } = deriveType(source, root, { isExact: true });
+function compareValidator(source: unknown, message: ProtoMessage, root: string, isRequest: boolean): Comparison {
+  const { schema, strict, omissible, unsupported } = deriveType(source, root, { isExact: true });
   const contradictions: string[] = [];
   const unverified = [...unsupported];
   // A service may work with a hand-written message that fits only large ids, or that Pipit only encodes.
@@ -65,11 +61,16 @@ export function compareValidator(source: unknown, message: ProtoMessage, root: s
   function compareFields(own: SchemaOf<"struct">, inFile: SchemaOf<"struct">, path: string): void {
     if (compared.get(own)?.has(inFile)) return;
     compared.set(own, (compared.get(own) ?? new Set<Schema>()).add(inFile));
-    for (const { name, of, optional } of own.fields) {
+    for (const ownField of own.fields) {
+      const { name, of, optional } = ownField;
       const where = `${path}.${name}`;
       const [field] = findByName(inFile.fields, name);
-      if (field === undefined) contradictions.push(`${where}: ${inFile.name} has no field of this name`);
-      else if (field.name !== name) contradictions.push(`${where}: the field arrives as ${field.name}. Rename the key`);
+      if (field === undefined) {
+        // Calls work without a field that the validator does not require.
+        const findings = isHandWritten && omissible.has(ownField) ? unverified : contradictions;
+        findings.push(`${where}: ${inFile.name} has no field of this name`);
+      } else if (field.name !== name)
+        contradictions.push(`${where}: the field arrives as ${field.name}. Rename the key`);
       else {
         compare(of, field.of, where);
         if (optional && !field.optional) unverified.push(`${where}: an absent value arrives as zero or empty`);
@@ -83,7 +84,7 @@ export function compareValidator(source: unknown, message: ProtoMessage, root: s
   }
 
   compare(schema, inferredSchema(message), root);
-  return { contradictions, unverified };
+  return { isHandWritten, contradictions, unverified };
 }
 
 const retypeHint = "To change a field's type, rename the field";

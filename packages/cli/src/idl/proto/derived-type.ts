@@ -14,6 +14,8 @@ export interface DerivedType {
   readonly declarations: ReadonlyMap<Schema, string>;
   /** The objects that reject undeclared keys. */
   readonly strict: ReadonlySet<Schema>;
+  /** The fields whose absence the validator may accept. Unlike `optional`, this includes lists and maps. */
+  readonly omissible: ReadonlySet<FieldSchema>;
   /** The parts that would not arrive intact, each with its path and an alternative. */
   readonly unsupported: readonly string[];
 }
@@ -28,7 +30,13 @@ interface DeriveOptions {
 /** Derives the type of a message that has no codec. `path` names it: `shop.Shop/find request`. */
 export function deriveType(source: unknown, path: string, { names, isExact = false }: DeriveOptions): DerivedType {
   const unknown = (reason: string): DerivedType => {
-    return { schema: "any", declarations: new Map(), strict: new Set(), unsupported: [`${path}: ${reason}`] };
+    return {
+      schema: "any",
+      declarations: new Map(),
+      strict: new Set(),
+      omissible: new Set(),
+      unsupported: [`${path}: ${reason}`],
+    };
   };
   if (source === undefined) return unknown("the contract has only a TypeScript type");
   let root: ValidatorSchema | undefined;
@@ -81,6 +89,7 @@ class Derivation implements DerivedType {
   readonly schema: Schema;
   readonly declarations = new Map<Schema, string>();
   readonly strict = new Set<Schema>();
+  readonly omissible = new Set<FieldSchema>();
   readonly unsupported: string[] = [];
   readonly #root: ValidatorSchema;
   readonly #isExact: boolean;
@@ -187,7 +196,10 @@ class Derivation implements DerivedType {
       this.#refuse(path, "a loose object would lose its undeclared keys. Declare them, or put them in a record");
     }
     for (const [name, field] of Object.entries(properties)) {
-      fields.push(this.#field(name, this.#unwrap(field), required.includes(name), `${path}.${name}`));
+      const isRequired = required.includes(name);
+      const derived = this.#field(name, this.#unwrap(field), isRequired, `${path}.${name}`);
+      if (!isRequired || derived.of === "any") this.omissible.add(derived);
+      fields.push(derived);
     }
     return this.#named(struct, json);
   }

@@ -77,11 +77,11 @@ function exportMethod(
   const [existing] = findByName(service?.methods ?? [], method.name);
   const name = pascalCase(method.name);
   const path = `${method.service}/${method.name}`;
-  const request = types.messageOf(method.request, `${path} request`, `${name}Request`, existing?.request, "request");
+  const request = types.messageOf(method.request, `${path} request`, `${name}Request`, existing?.request);
   const response =
     kind === "oneway"
       ? "google.protobuf.Empty"
-      : types.messageOf(method.response, `${path} reply`, `${name}Response`, existing?.response, "reply");
+      : types.messageOf(method.response, `${path} reply`, `${name}Response`, existing?.response);
   const errors = Object.entries(method.errors).map(([error, data]) =>
     types.errorOf(data, `${path} error ${error}`, pascalCase(error)),
   );

@@ -5,7 +5,6 @@ import type { Proto, ProtoEnum, ProtoField, ProtoMessage, ProtoOneof, ProtoType 
 import type { Draft } from "../export.ts";
 import { pascalCase, singular } from "../names.ts";
 import { docOf, membersOf, nonNull, type SchemaOf, TypeCollector } from "../type-collector.ts";
-import { compareValidator } from "./compare-validators.ts";
 import { derivedMark, hasDerivedMark } from "./derived-mark.ts";
 import { deriveType } from "./derived-type.ts";
 import type { DeclaredType } from "./proto-model.ts";
@@ -127,7 +126,7 @@ export class ExportedTypes extends TypeCollector<NeededMessage, ProtoEnum> {
     path: string,
     wanted: string,
     existing: ProtoMessage | undefined,
-    role: "request" | "reply" | "error",
+    isError = false,
   ): string {
     const codecSchema = this.enter(source);
     this.#isDerived = codecSchema === undefined;
@@ -135,26 +134,22 @@ export class ExportedTypes extends TypeCollector<NeededMessage, ProtoEnum> {
     if (source === undefined && existing === undefined) {
       throw new Error(`${wanted} has no codec to export. Add this message and its rpc to the .proto by hand`);
     }
-    const isHandWritten = existing !== undefined && !hasDerivedMark(existing);
-    const contradictions = isHandWritten
-      ? compareValidator(source, existing, path, role === "request").contradictions
-      : [];
-    if (isHandWritten) {
+    if (existing !== undefined && !hasDerivedMark(existing)) {
       this.handWritten.push(existing);
-      if (contradictions.length === 0) return this.#nameOf(existing);
+      return this.#nameOf(existing);
     }
     const { schema, declarations, unsupported } = deriveType(source, path, { names: this.#draft.names });
     if (unsupported.length === 0) {
-      this.enterDerived(role === "error" ? new Map(declarations).set(schema, wanted) : declarations);
+      this.enterDerived(isError ? new Map(declarations).set(schema, wanted) : declarations);
       return this.#message(schema, wanted, existing, source);
     }
-    this.#draft.problems.push(...unsupported, ...contradictions);
+    this.#draft.problems.push(...unsupported);
     return wanted;
   }
 
   /** Returns the name of the message for the declared error `name`. */
   errorOf(source: unknown, path: string, name: string): string {
-    return this.messageOf(source, path, name, this.#find(name, "message"), "error");
+    return this.messageOf(source, path, name, this.#find(name, "message"), true);
   }
 
   /** Returns the Protobuf type name for a single value of `schema`, and records any message or enum that it needs. */

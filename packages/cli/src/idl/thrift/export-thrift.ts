@@ -22,10 +22,12 @@ export const thriftExporter: Exporter<Thrift> = {
   emptyFile: (packageName) => (packageName === "" ? "" : `namespace * ${packageName}\n`),
   write,
   match: matchService,
-  compare: (contract) => ({
-    contradictions: [],
-    unverified: messagesWithoutCodec(contract).map(({ path }) => `${path}: only codecs are compared with a .thrift`),
-  }),
+  compare: (contract) =>
+    messagesWithoutCodec(contract).map(({ path }) => ({
+      isHandWritten: true,
+      contradictions: [],
+      unverified: [`${path}: only codecs are compared with a .thrift`],
+    })),
 };
 
 function write(draft: Draft, { files }: Thrift): string {

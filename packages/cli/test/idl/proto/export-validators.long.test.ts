@@ -176,7 +176,7 @@ test("exported Zod: named schemas and errors are declared once", () => {
   assert.equal(exported(contract, text, names).text, text);
 });
 
-test("exported Zod: check fails for a contradicted file", () => {
+test("exported Zod: check fails for a contradicted file, and export only warns", () => {
   const cases: [z.ZodType, string, RegExp][] = [
     [z.object({ x: z.string() }), "int32 x = 1;", /x: the contract has string, the .proto gives number/],
     [z.object({ x: z.string().refine(Boolean) }), "", /x: PutRequest has no field/],
@@ -188,6 +188,9 @@ test("exported Zod: check fails for a contradicted file", () => {
   ];
   for (const [request, fields, expected] of cases) {
     assert.match(checked(contractOf(request), fileWith(fields)).mismatches.join(), expected);
+    const { text, problems, notes } = exported(contractOf(request), fileWith(fields));
+    assert.deepEqual([text, problems], [fileWith(fields), []]);
+    assert.match(notes.join(), expected);
   }
 });
 
@@ -223,13 +226,16 @@ test("messages without a JSON Schema are listed, and pass", () => {
   }
 });
 
-test("exported Zod: a hand-written message only gains the fields that it lacks", () => {
-  const request = z.object({ x: z.boolean().default(true) });
-  const fields = "bool x = 1; string unread = 2;";
-  assert.equal(exported(contractOf(request), fileWith(fields)).text, fileWith(fields));
-  const { text, problems } = exported(contractOf(request.extend({ y: z.string() })), fileWith(fields));
-  assert.deepEqual(problems, []);
-  assert.match(text, /\{\s+bool x = 1; string unread = 2;\s+string y = 3;/);
+test("exported Zod: only a hand-written message may lack a field that is not required", () => {
+  const [file, derived] = [fileWith(""), exported(contractOf(z.object({}))).text];
+  for (const x of [z.string().optional(), z.int().default(1), z.array(z.int()).optional(), z.string().catch("")]) {
+    const request = z.object({ x });
+    assertIntact(request, file, [{}]);
+    const { mismatches, unverified } = checked(contractOf(request), file);
+    assert.deepEqual([mismatches, exported(contractOf(request), file).text], [[], file]);
+    assert.match(unverified.join(), /x: PutRequest has no field/);
+    assert.match(checked(contractOf(request), derived).mismatches.join(), /has no field/);
+  }
 });
 
 test("exported Zod: a shape is also refused after the first export, until the user takes the message over", () => {
