@@ -181,7 +181,8 @@ class PostgresReplyStore implements ReplyStore {
             );
           }
           const wasAtomic = await transaction.run(() => commit(lent, table, id, inserted, reply));
-          transaction.end();
+          // An ORM rolls back at the first error, while other work of its transaction may still be running.
+          transaction.end(reply.type === "error" && lent.hasClosedTransaction);
           if (wasAtomic || this.#warned.has(method)) return;
           this.#warned.add(method);
           emitWarning(`${method}: ${misuse.ended}`);
@@ -255,7 +256,10 @@ async function commit(
   if (rowCount !== 1) throw new TypeError(misuse.rolledBack);
   // Deferred triggers run at the commit, and must not escape the handler's row-level security.
   if (handler.role !== role) await setRole(handler.role);
-  await connection.query("COMMIT");
+  connection.assertMayCommit();
+  const result = await connection.query("COMMIT");
+  // PostgreSQL answers so if a query that the handler did not await has just failed.
+  if ("command" in result && result.command === "ROLLBACK") throw new TypeError(misuse.late);
   return handler.xid === xid;
 }
 

@@ -116,7 +116,7 @@ for (const [name, open] of Object.entries(orms)) {
     assert.deepEqual([results, rows, runs], [["ok", "ok"], ["a"], 2]);
   });
 
-  test(`${name}: a transaction that outlives its handler commits nothing`, async () => {
+  test(`${name}: a transaction that outlives its failed handler commits nothing`, async () => {
     const abandon = (db: Orm) =>
       new Promise<void>((resolve) => {
         db.transaction(async (tx) => {
@@ -125,7 +125,6 @@ for (const [name, open] of Object.entries(orms)) {
           for (const item of "bcdef") await tx.insert(item);
         }).catch(() => {});
       });
-    assertRefused(await run(abandon), /still open/);
     assert.deepEqual(await run((db, soldOut) => abandon(db).then(() => Promise.reject(soldOut))), declared);
   });
 
@@ -143,6 +142,14 @@ for (const [name, open] of Object.entries(orms)) {
     assert.deepEqual(await run((db) => db.transaction(writing("a")), { key: name }), succeeded("a"));
   });
 }
+
+test("Kysely: a transaction that is left open commits with the reply", async () => {
+  const clicks = await clickTwice(async (connection) => {
+    const tx = await kyselyOn(connection).startTransaction().execute();
+    await tx.insertInto("paid").values({ item: "a" }).execute();
+  });
+  assert.deepEqual(clicks, succeeded("a"));
+});
 
 test("Kysely: savepoints nest", async () => {
   const clicks = await clickTwice(async (connection) => {

@@ -44,6 +44,21 @@ for (const [cause, ...statements] of [
   });
 }
 
+test("a transaction that is open when the handler returns commits with the reply, unless it then fails", async () => {
+  const leaving = (...late: string[]) =>
+    clickTwice(async (connection) => {
+      await connection.query({ text: "BEGIN" });
+      void running(a, ...late)(connection);
+    });
+  assert.deepEqual(await leaving(), succeeded("a"));
+  assert.deepEqual(await leaving("COMMIT", "ROLLBACK"), succeeded("a"));
+  for (const late of [["ROLLBACK"], [b, "ROLLBACK"], [b, "SELECT 1 / 0"]]) {
+    const { results, rows, logged } = await leaving(...late);
+    assert.deepEqual([results, rows], [["internal", "internal"], []]);
+    assert.match(logged, /Await every query/);
+  }
+});
+
 test("a handler that has committed the call's transaction can run transactions of its own", async () => {
   for (const first of [[a, "COMMIT"], [`BEGIN; ${a}; COMMIT`]]) {
     const { results, runs, rows, logged } = await clickTwice(running(...first, "BEGIN", b, "ROLLBACK"));
@@ -85,17 +100,21 @@ test("state can be kept per connection, and a failed call's leftover work reache
   t.after(() => pool.end());
   const connections: PoolClient[] = [];
   pool.on("connect", (connection) => connections.push(connection));
-  await using server = createServer({ replyStore: postgresReplyStore(pool) }).handle(Shop, {
+  await using server = createServer({ replyStore: postgresReplyStore(pool), onError() {} }).handle(Shop, {
     async buy(item, context) {
       const index = connections.indexOf(context.transaction as PoolClient);
       await connections[index]?.query("BEGIN");
+      if (item === "open") throw context.error("soldOut", { item });
       await connections[index]?.query("ROLLBACK");
+      if (item === "conflict") throw Object.assign(new Error("Conflict"), { code: "40001" });
       if (item === "none") throw context.error("soldOut", { item });
       return `connection ${index}`;
     },
   });
   await using client = createClient({ target: `127.0.0.1:${(await server.listen()).port}` });
   const buy = (item: string) => client.service(Shop).buy(item, { timeoutMs: 60_000 });
+  await assert.rejects(buy("open"), { error: "soldOut" });
+  await assert.rejects(buy("conflict"), { code: "unavailable" });
   assert.deepEqual([await buy("a"), await buy("b")], ["connection 0", "connection 0"]);
   await assert.rejects(buy("none"), { error: "soldOut" });
   await assert.rejects(async () => connections[0]?.query(a), /not queryable/);

@@ -9,8 +9,9 @@ const rollback = /^(?:rollback|abort)(?:\s+(?:work|transaction))?\s*;?$/i;
 
 const savepoint = "SAVEPOINT pipit_nested";
 const undoSavepoint = `ROLLBACK TO ${savepoint}; RELEASE ${savepoint}`;
+const doNothing = "SELECT WHERE false";
 
-type Misuse = "rolledBack" | "ended" | "overlap" | "nestedOverlap" | "isolation" | "aborted" | "unfinished" | "late";
+type Misuse = "rolledBack" | "ended" | "overlap" | "nestedOverlap" | "isolation" | "aborted" | "late";
 
 /** The errors of handlers that misuse `context.transaction`. */
 export const misuse: Readonly<Record<Misuse, string>> = {
@@ -28,8 +29,7 @@ export const misuse: Readonly<Record<Misuse, string>> = {
     "A transaction on context.transaction cannot change the isolation level or DEFERRABLE. Set them on the pool, " +
     'for example with options: "-c default_transaction_isolation=serializable"',
   aborted: "A handler caught a database error inside a transaction, so its COMMIT has rolled that transaction back",
-  unfinished: "A handler returned while its ORM's transaction on context.transaction was still open. Await it",
-  late: "context.transaction was used after its call had ended",
+  late: "context.transaction was used after its handler had ended. Await every query and transaction",
 };
 
 type Query = (...args: unknown[]) => unknown;
@@ -52,10 +52,8 @@ export class HandlerConnection {
   #isReleased = false;
   /** The state of the handler's own transaction. `detached`: the handler has ended the call's transaction instead. */
   #state: "unused" | "open" | "closed" | "detached" = "unused";
-  /** Whether the open transaction began with a plain `query("BEGIN")`, which may leave the commit to the server. */
-  #mayStayOpen = false;
   #nested: DrizzleSavepoints | undefined;
-  #hasEnded = false;
+  #handler: "running" | "succeeded" | "failed" = "running";
   /** Once set, this error fails every further query, and the call, even if the handler catches it. */
   #failure: TypeError | undefined;
 
@@ -65,12 +63,22 @@ export class HandlerConnection {
     this.#queries = this.#interceptQueries();
   }
 
+  /** Whether the handler's last transaction has ended with its COMMIT or ROLLBACK. */
+  get hasClosedTransaction(): boolean {
+    return this.#state === "closed";
+  }
+
+  /** @throws TypeError if a query that outlived its handler has made the reply untrue */
+  assertMayCommit(): void {
+    if (this.#handler === "succeeded" && this.#failure !== undefined) throw this.#failure;
+  }
+
   /** Runs a query of the store, which is not intercepted. */
   query(...args: Parameters<PostgresConnection["query"]>): ReturnType<PostgresConnection["query"]> {
     return this.#queries.original(...args) as ReturnType<PostgresConnection["query"]>;
   }
 
-  /** Returns the connection to its pool. After a failure it is closed, so that leftover work reaches no other call. */
+  /** Returns the connection to its pool. After a misuse it is closed, so that leftover work reaches no other call. */
   release(destroy: boolean): void {
     this.#isReleased = true;
     this.#queries.restore();
@@ -80,15 +88,11 @@ export class HandlerConnection {
 
   /** Ends the handler's turn. Returns an error if the handler's result must not be committed. */
   end(hasSucceeded: boolean): TypeError | undefined {
-    this.#hasEnded = true;
+    this.#handler = hasSucceeded ? "succeeded" : "failed";
     // If the handler has wrapped `query`, the store's queries go through that wrapper too.
     this.#queries.restore();
     if (!this.#isReleased) this.#queries = this.#interceptQueries();
-    if (hasSucceeded && this.#state === "open" && !this.#mayStayOpen) this.#fail(misuse.unfinished);
-    const failure = this.#failure;
-    // Work that is still running, as after a rejected Promise.all, must not write behind the rollback.
-    if (!hasSucceeded && this.#state !== "unused") this.#fail(misuse.late);
-    return failure;
+    return this.#failure;
   }
 
   #interceptQueries(): Interception {
@@ -96,6 +100,8 @@ export class HandlerConnection {
   }
 
   #onQuery(args: readonly unknown[], send: () => unknown): unknown {
+    // Work that is still running, as after a rejected Promise.all, must not write behind the rollback.
+    if (this.#handler === "failed" && this.#state !== "unused") this.#fail(misuse.late);
     const [first] = args;
     const config: QueryConfig = typeof first === "string" ? { text: first } : (first ?? {});
     if (config.submit !== undefined) {
@@ -104,7 +110,7 @@ export class HandlerConnection {
     }
     const text = typeof config.text === "string" ? config.text.trim() : "";
     const isPlainCall = typeof first === "string" && !Array.isArray(args[1]);
-    const result = this.#replace(text, isPlainCall);
+    const result = this.#replace(text);
     if (result === undefined) {
       const sent = send();
       if (!isPlainCall) this.#nested?.record(text, sent);
@@ -118,25 +124,32 @@ export class HandlerConnection {
   }
 
   /** Runs the replacement of a statement. Returns undefined if the statement is to be sent unchanged. */
-  #replace(text: string, isPlainCall: boolean): Promise<unknown> | undefined {
+  #replace(text: string): Promise<unknown> | undefined {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
     const beginning = begin.exec(text);
     const isCommit = commit.test(text);
     if (beginning === null && !isCommit && !rollback.test(text)) return undefined;
-    if (this.#hasEnded) return Promise.reject(this.#fail(misuse.late));
+    if (this.#handler === "failed") return Promise.reject(this.#fail(misuse.late));
     if (this.#state === "detached") return undefined;
-    if (beginning !== null) return this.#begin(beginning[1]?.trim() ?? "", isPlainCall);
+    if (this.#handler === "succeeded") return this.#afterReturn(beginning ? "BEGIN" : isCommit ? "COMMIT" : "ROLLBACK");
+    if (beginning !== null) return this.#begin(beginning[1]?.trim() ?? "");
     if (!isCommit) return this.#rollBack();
     if (this.#state === "open") return this.#commit();
     this.#state = "detached";
     return undefined;
   }
 
-  async #begin(modes: string, isPlainCall: boolean): Promise<unknown> {
+  /** A transaction that the handler did not await commits with the reply. A rollback could undo the stored reply. */
+  async #afterReturn(command: "BEGIN" | "COMMIT" | "ROLLBACK"): Promise<unknown> {
+    if (command === "ROLLBACK" && this.#state !== "closed") throw this.#fail(misuse.late);
+    this.#state = command === "BEGIN" ? "open" : "closed";
+    return this.#send(command, doNothing);
+  }
+
+  async #begin(modes: string): Promise<unknown> {
     // Savepoints form a stack, so rolling back one of two overlapping transactions would undo writes of the other.
     if (this.#state === "open") throw this.#fail(misuse.overlap);
     this.#state = "open";
-    this.#mayStayOpen = isPlainCall;
     this.#nested = new DrizzleSavepoints();
     try {
       // PostgreSQL accepts the current isolation level here, and ends READ ONLY with the savepoint.
@@ -144,7 +157,7 @@ export class HandlerConnection {
     } catch (error) {
       this.#state = "closed";
       if (sqlStateOf(error) === activeTransaction) throw this.#fail(misuse.isolation);
-      if (sqlStateOf(error) !== noTransaction || this.#hasEnded) throw error;
+      if (sqlStateOf(error) !== noTransaction || this.#handler !== "running") throw error;
       this.#state = "detached";
       return this.#send("BEGIN", `BEGIN ${modes}`);
     }
@@ -156,7 +169,7 @@ export class HandlerConnection {
     try {
       return await this.#send("COMMIT", `RELEASE ${savepoint}`);
     } catch (cause) {
-      if (sqlStateOf(cause) !== failedTransaction || this.#hasEnded) throw cause;
+      if (sqlStateOf(cause) !== failedTransaction || this.#handler !== "running") throw cause;
       await this.#send("ROLLBACK", undoSavepoint);
       throw new TypeError(misuse.aborted, { cause });
     }
@@ -165,7 +178,7 @@ export class HandlerConnection {
   async #rollBack(): Promise<unknown> {
     if (this.#state === "unused") throw this.#fail(misuse.rolledBack);
     // A ROLLBACK after the COMMIT, as in a `finally` block, has nothing to undo.
-    const sql = this.#state === "open" ? undoSavepoint : "SELECT WHERE false";
+    const sql = this.#state === "open" ? undoSavepoint : doNothing;
     this.#state = "closed";
     return this.#send("ROLLBACK", sql);
   }
