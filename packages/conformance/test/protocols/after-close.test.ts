@@ -2,10 +2,10 @@
 // The exception is a one-way call that has reached the interceptors: its sender has seen it succeed.
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { connect, type Socket } from "node:net";
+import { connect, Server, type Socket } from "node:net";
 import { Duplex } from "node:stream";
 import { mock, test } from "node:test";
-import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { connect as connectTls, type TLSSocket } from "node:tls";
 import {
   createClient,
@@ -102,12 +102,19 @@ for (const [name, transportOf] of Object.entries(transports)) {
   });
 }
 
-test("close waits for a TLS handshake that only the client has finished, and answers its request", async () => {
+test("close waits for a TLS handshake that only the client has finished, and answers its request", async (t) => {
   const server = createServer().handle(Echo, { say: (request) => request, note() {} });
   const socket = await open((await server.listen({ transport: http({ tls: serverTls }) })).port);
   const secured = await beginHandshake(socket);
+  const stoppedListening = deferred();
+  const spy = t.mock.method(Server.prototype, "close", function (this: Server, onClosed?: () => void): Server {
+    spy.mock.restore();
+    stoppedListening.resolve();
+    return this.close(onClosed);
+  });
   const closed = server.close();
-  await sleep(50);
+  await stoppedListening.promise;
+  await nextTurn();
   socket.uncork();
   secured.write("GET /missing HTTP/1.1\r\nhost: localhost\r\n\r\n");
   const [answer] = await Promise.race([once(secured, "data"), once(socket, "close")]);
