@@ -9,11 +9,15 @@ import { copyDefault, isShared } from "./copy-default.ts";
 export function defaultCopier(value: unknown): () => unknown {
   if (!isObject(value)) return () => value;
   let isFlat: boolean | undefined;
-  return () => {
-    isFlat ??= isFlatData(value);
-    if (!isFlat) return copyDefault(value);
-    return Array.isArray(value) ? copyArray(value) : copyObject(value);
-  };
+  if (Array.isArray(value)) return () => ((isFlat ??= isFlatData(value)) ? copyArray(value) : copyDefault(value));
+  const copier = (): unknown => ((isFlat ??= isFlatData(value)) ? copyObject(value) : copyDefault(value));
+  return Object.assign(copier, { original: value });
+}
+
+/** Returns the flat object that `copier` copies, if it is such a result of {@link defaultCopier}. */
+export function flatObjectOf(copier: unknown): object | undefined {
+  const original = typeof copier === "function" ? (copier as { original?: object }).original : undefined;
+  return original !== undefined && isFlatData(original) ? original : undefined;
 }
 
 function isObject(value: unknown): value is object {
