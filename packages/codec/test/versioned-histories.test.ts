@@ -92,13 +92,18 @@ const containers: [(of: Codec) => Codec, (row: Row) => unknown, (value: never) =
 ];
 
 /** Stores a record with each version, and reads the records so far with every fourth. Returns the values compared. */
-function checkHistory(seed: number, reusesNames: boolean, order: <T>(random: Random, list: T[]) => T[]): number {
+function checkHistory(
+  seed: number,
+  reusesNames: boolean,
+  order: <T>(random: Random, list: T[]) => T[],
+  oldest = 0,
+): number {
   const random = seededRandom(seed);
   const [contain, wrap, unwrap] = pick(random, containers);
   const records: { codec: Codec; bytes: Uint8Array; values: Map<number, number | undefined> }[] = [];
   const computed = new Map<number, number>();
   let [serial, compared] = [0, 0];
-  for (const [version, fields] of randomHistory(random, reusesNames).entries()) {
+  for (const [version, fields] of randomHistory(random, reusesNames).slice(oldest).entries()) {
     const byName = <T>(get: (field: Field) => T) => Object.fromEntries(fields.map((one) => [one.name, get(one)]));
     const members = byName(({ id, type, isComputed }) =>
       isComputed ? c.optional(type, { default: () => computed.set(id, ++serial).get(id) }) : c.optional(type),
@@ -133,6 +138,10 @@ test("after a dozen edits that reuse names, each read of each version's record g
 
 test("the earlier versions may also be listed newest first", () => {
   for (let seed = 1; seed <= 20; seed++) assert.ok(checkHistory(seed, true, (_, list) => list.reverse()) > 50);
+});
+
+test("the oldest versions may be dropped from the list, although aliases still refer to them", () => {
+  for (let seed = 1; seed <= 40; seed++) assert.ok(checkHistory(seed, true, (_, list) => list, 8) > 10);
 });
 
 test("if no name is reused, the order of the earlier versions does not matter", () => {
@@ -174,12 +183,24 @@ test("the reverse aliases and the future version of a rolling deployment do not 
   assert.deepEqual(readFirst(versions, { tel: "555" }), { phone: "555" });
 });
 
-test("a list that is out of order still reads the versions in which a reused name is unambiguous", (t) => {
-  t.mock.method(process, "emitWarning", () => undefined);
-  const versions = ["tel", "phone<tel", "phone<tel tel", "phone<tel tel id"].map((text) => structOf(text));
-  const [v1, v2, v3, v4] = versions as [Codec, Codec, Codec, Codec];
-  assert.deepEqual(readFirst([v3, v4], { phone: "1", tel: "2" }, [v2, v1, v3]), { phone: "1", tel: "2" });
-  assert.throws(() => readFirst([v1, v4], { tel: "1" }, [v2, v1, v3]), /"tel" may now be "phone" or "tel"/);
+function permutations<T>(items: readonly T[]): T[][] {
+  if (items.length === 0) return [[]];
+  return items.flatMap((item) => permutations(items.filter((one) => one !== item)).map((rest) => [item, ...rest]));
+}
+
+test("a rename and the reuse of the old name are followed in every order of the list", (t) => {
+  const { mock } = t.mock.method(process, "emitWarning", () => undefined);
+  const versions = ["tel", "phone<tel", "phone<tel tel", "mobile<phone tel"].map((text) => structOf(text));
+  for (const earlier of permutations(versions.slice(0, -1))) {
+    assert.deepEqual(readFirst(versions, { tel: "1" }, earlier), { mobile: "1" });
+    assert.deepEqual(readFirst(versions.slice(2), { phone: "1", tel: "2" }, earlier), { mobile: "1", tel: "2" });
+  }
+  assert.equal(mock.callCount(), 0);
+});
+
+test("a field that is removed and declared again gets its old values back, as after a rollback", () => {
+  const versions = ["tel", "id", "id tel"].map((text) => structOf(text));
+  assert.deepEqual(readFirst(versions, { tel: "555" }), { tel: "555" });
 });
 
 test("two fields can swap their names, and an alias that two fields share counts for the first", () => {
@@ -211,11 +232,11 @@ test("two versions with one fingerprint, whose fields have exchanged names, give
   assert.match(String(mock.calls[0]?.arguments[0]), /earlier\[0\].*same fingerprint/);
 });
 
-test("a record is rejected if the list is out of order, and the aliases allow two readings", (t) => {
-  t.mock.method(process, "emitWarning", () => undefined);
-  const versions = ["a", "x<a", "y<a", "x y", "a id"].map((text) => structOf(text));
-  const [first, x, y, current, again] = versions as [Codec, Codec, Codec, Codec, Codec];
-  assert.throws(() => readFirst([first, current], { a: "1" }, [x, first, again, y]), /"a" may now be .*oldest first/);
+test("if a name is reused and no order fits, versioned warns, and reads by the current schema alone", (t) => {
+  const { mock } = t.mock.method(process, "emitWarning", () => undefined);
+  const versions = ["a id", "x<a id", "y<a id", "x y id"].map((text) => structOf(text));
+  assert.deepEqual(readFirst(versions, { a: "1", id: "2" }), { id: "2" });
+  assert.match(String(mock.calls[0]?.arguments[0]), /have had the name "a".*oldest first/);
 });
 
 test("constant and implicit defaults are not stored, nor are results that their type cannot hold", (t) => {

@@ -1,65 +1,63 @@
-/**
- * Works out which fields are the same in the versions of one struct. If the versions are listed oldest first or newest
- * first, each field is followed from one version to the next. In any other order only the aliases count, so a name that
- * has belonged to several fields can be ambiguous.
- */
-import type { FieldSchema } from "../engine/schema.ts";
+/** Works out which fields are the same in the versions of one struct. */
+import { aliasFollower, type Field, type Fields, type NamesOf, type Step, stepBetween } from "./field-aliases.ts";
+import { inferredOrder, listedOrder } from "./version-order.ts";
 
-type Field = Pick<FieldSchema, "name" | "aliases">;
-
-/** The fields of one version. */
-type Fields = readonly Field[];
-
-/** Maps the field names of one version to those of the next. Removed fields have no entry. */
-type Step = ReadonlyMap<string, string>;
-
-/** Returns a field's name, its aliases, their aliases in any version, and so on, nearest first. */
-type NamesOf = (field: Field) => string[];
-
-/** For each field name of a version, the current fields that it may have become. More than one is ambiguous. */
-export type Successors = Map<string, readonly string[]>;
-
-/** Returns the successors of each version's fields. The last version is the current one. */
-export function traceFields(versions: readonly Fields[]): Successors[] {
-  const earlier = versions.slice(0, -1);
-  const current = versions.at(-1) ?? [];
-  const namesOf = aliasFollower(versions.flat());
-  const traced =
-    traceInOrder(earlier, current, namesOf) ??
-    traceInOrder([...earlier].reverse(), current, namesOf)?.reverse() ??
-    earlier.map((fields) => traceAliases(fields, current, namesOf));
-  return [...traced, new Map(current.map(({ name }) => [name, [name]]))];
+/** What became of the fields of each version. */
+export interface FieldHistory {
+  /** For each version, the current names of its fields. */
+  readonly successors: readonly Step[];
+  /** A name that several fields have had, if the order of the versions is unknown. The successors are then unreliable. */
+  readonly ambiguousName: string | undefined;
 }
 
-function aliasFollower(all: Fields): NamesOf {
-  const known = new Map<string, string[]>();
-  for (const { name, aliases = [] } of all) known.set(name, [...(known.get(name) ?? []), ...aliases]);
-  return ({ name, aliases = [] }) => {
-    const names = new Set([name, ...aliases]);
-    for (const one of names) for (const alias of known.get(one) ?? []) names.add(alias);
-    return [...names].filter((one) => known.has(one));
+/** Follows the fields of all versions to the last one, which is the current one. */
+export function traceFields(versions: readonly Fields[]): FieldHistory {
+  // Copied, so that a struct that two versions share has a place in the order for each.
+  const earlier = versions.slice(0, -1).map((fields) => [...fields]);
+  const current = versions.at(-1) ?? [];
+  const namesOf = aliasFollower(versions.flat());
+  const reused = reusedName(versions, namesOf);
+  let order = listedOrder(earlier, current, namesOf);
+  if (reused !== undefined) order ??= inferredOrder(earlier, current, namesOf);
+  const inOrder = order && traceInOrder(order, current);
+  const traced = earlier.map((fields) => inOrder?.get(fields) ?? traceAliases(fields, current, namesOf));
+  return {
+    successors: [...traced, new Map(current.map(({ name }) => [name, name]))],
+    ambiguousName: order === undefined ? reused : undefined,
   };
 }
 
-/** Follows each field from one version to the next. Returns `undefined` if the aliases contradict that order. */
-function traceInOrder(earlier: readonly Fields[], current: Fields, namesOf: NamesOf): Successors[] | undefined {
-  const versions = [...earlier, current];
-  if (!versions.every((_, i) => isInPlace(versions, i, namesOf))) return undefined;
+/** Returns a name that the aliases connect with two fields of one version, if there is one. */
+function reusedName(versions: readonly Fields[], namesOf: NamesOf): string | undefined {
+  for (const fields of versions) {
+    const seen = new Set<string>();
+    for (const name of fields.flatMap(namesOf)) {
+      if (seen.has(name)) return name;
+      seen.add(name);
+    }
+  }
+  return undefined;
+}
+
+/** Follows each field from one version to the next. */
+function traceInOrder(earlier: readonly Fields[], current: Fields): Map<Fields, Step> {
   const steps = earlier.map((fields, i) => stepBetween(fields, earlier[i + 1] ?? current));
-  return earlier.map((fields, i) => {
-    const successors: Successors = new Map();
+  const traced = new Map<Fields, Step>();
+  for (const [i, fields] of earlier.entries()) {
+    const successors = new Map<string, string>();
     const missing: Field[] = [];
     for (const field of fields) {
       const { name, isRemoved } = follow(field.name, steps.slice(i));
-      if (!isRemoved) successors.set(field.name, [name]);
+      if (!isRemoved) successors.set(field.name, name);
       else if (name === field.name) missing.push(field);
     }
     // A gap does not prove that a field was removed, because the version without it may be out of order.
-    const taken = new Set([...successors.values()].flat());
+    const taken = new Set(successors.values());
     const untaken = current.filter(({ name }) => !taken.has(name));
-    for (const [written, name] of stepBetween(missing, untaken)) successors.set(written, [name]);
-    return successors;
-  });
+    for (const [written, name] of stepBetween(missing, untaken)) successors.set(written, name);
+    traced.set(fields, successors);
+  }
+  return traced;
 }
 
 /** Returns the last name that a field has in the course of `steps`. */
@@ -73,70 +71,13 @@ function follow(written: string, steps: readonly Step[]): { readonly name: strin
   return { name, isRemoved: false };
 }
 
-/** Matches two consecutive versions. A rename frees the old name, so a field that has it afterwards is another one. */
-function stepBetween(before: Fields, after: Fields): Step {
-  const unmatched = new Set(before.map(({ name }) => name));
-  const step = new Map<string, string>();
-  const gainsAlias = (name: string, alias: string): boolean =>
-    hasAlias(after, name, alias) && !hasAlias(before, name, alias);
-  const isSwapped = ({ name, aliases = [] }: Field): boolean =>
-    aliases.some((alias) => alias !== name && gainsAlias(name, alias) && gainsAlias(alias, name));
-  const newcomers = new Set(after.filter((field) => !unmatched.has(field.name) || isSwapped(field)));
-  for (const { name, aliases = [] } of newcomers) {
-    // A field may keep all its aliases, and the older ones may name other fields by now.
-    const candidates = aliases.filter((alias) => unmatched.has(alias));
-    const from = candidates.find((alias) => !after.some((field) => field.name === alias)) ?? candidates[0];
-    if (from === undefined) continue;
-    step.set(from, name);
-    unmatched.delete(from);
-    for (const field of after) if (field.name === from) newcomers.add(field);
+/** Matches each current field with the nearest name that its aliases lead to. Right in any order, if no name is reused. */
+function traceAliases(fields: Fields, current: Fields, namesOf: NamesOf): Step {
+  const written = new Set(fields.map(({ name }) => name));
+  const successors = new Map<string, string>();
+  for (const field of current) {
+    const name = namesOf(field).find((one) => written.has(one));
+    if (name !== undefined) successors.set(name, field.name);
   }
-  for (const { name } of after) if (unmatched.has(name)) step.set(name, name);
-  return step;
-}
-
-/** Whether each new alias of a version belongs to a rename, and no rename runs backwards or happens twice. */
-function isInPlace(versions: readonly Fields[], i: number, namesOf: NamesOf): boolean {
-  const [before = [], fields = [], after = []] = [versions[i - 1], versions[i], versions[i + 1]];
-  const [step, nextStep] = [stepBetween(before, fields), stepBetween(fields, after)];
-  const removed = before.filter(({ name }) => !step.has(name));
-  const later = versions.slice(i).flat();
-  if (removed.some(({ name, aliases }) => aliases?.some((alias) => hasAlias(later, name, alias)))) return false;
-  const removedNames = removed.flatMap(namesOf);
-  const freedNames = before.map(({ name }) => name).filter((name) => step.get(name) !== name);
-  return fields.every((field) => {
-    const { name, aliases = [] } = field;
-    const previous = before.find((one) => step.get(one.name) === name);
-    if (previous === undefined && removedNames.includes(name)) return false;
-    if (previous !== undefined && previous.name !== name) return true;
-    // A rolling deployment gives a field its next name as an alias.
-    const expected = [name, ...freedNames, ...(previous?.aliases ?? []), nextStep.get(name)];
-    return namesOf(field).every((one) => !aliases.includes(one) || expected.includes(one));
-  });
-}
-
-function hasAlias(fields: Fields, name: string, alias: string): boolean {
-  return fields.some((field) => field.name === name && field.aliases?.includes(alias));
-}
-
-/** Matches each field with the current fields that aliases lead to, except those that another field must have become. */
-function traceAliases(fields: Fields, current: Fields, namesOf: NamesOf): Successors {
-  const unclaimed = new Map(current.map((field) => [field.name, namesOf(field)]));
-  const candidatesOf = (written: string): string[] =>
-    [...unclaimed].filter(([, names]) => names.includes(written)).map(([name]) => name);
-  const unmatched = new Set(fields.map(({ name }) => name));
-  const successors: Successors = new Map();
-  let matched: number;
-  do {
-    matched = successors.size;
-    for (const [name, names] of unclaimed) {
-      const written = names.find((one) => unmatched.has(one) && candidatesOf(one).length === 1);
-      if (written === undefined) continue;
-      successors.set(written, [name]);
-      unmatched.delete(written);
-      unclaimed.delete(name);
-    }
-  } while (successors.size > matched);
-  for (const written of unmatched) successors.set(written, candidatesOf(written));
   return successors;
 }

@@ -1,6 +1,6 @@
 /** Gives the fields of earlier schemas their current names. Names do not affect the bytes. */
 import { childrenOf, type FieldSchema, type Schema } from "../engine/schema.ts";
-import { type Successors, traceFields } from "./field-history.ts";
+import { type FieldHistory, traceFields } from "./field-history.ts";
 import { type Composite, typesById, unwrapperOf } from "./schema-refs.ts";
 
 /** The type that each version has in one position, such as the items of one list. */
@@ -9,8 +9,8 @@ type Position = readonly (Schema | undefined)[];
 /** An earlier schema with the current field names. */
 export interface Renamed {
   readonly schema: Schema;
-  /** Describes a field whose current name the aliases do not determine, if there is one. */
-  readonly ambiguity: string | undefined;
+  /** A name that several fields have had, in versions whose order is unknown. Nothing is renamed then. */
+  readonly ambiguousName: string | undefined;
 }
 
 /** Follows each field through the aliases of all versions, which must be valid schemas. */
@@ -20,13 +20,13 @@ export function followRenames(earlier: readonly Schema[], current: Schema): Rena
   const numbers = new Map<Schema | undefined, number>();
   const keyOf = (types: Position): string =>
     types.map((type) => numbers.get(type) ?? numbers.set(type, numbers.size).size - 1).join();
-  const traces = new Map<string, Successors[]>();
+  const traces = new Map<string, FieldHistory>();
 
   return earlier.map((root, version) => {
     const byId = typesById(root);
     const ids = new Map<string, number>();
     let isRenamed = false;
-    let ambiguity: string | undefined;
+    let ambiguousName: string | undefined;
 
     /** A type that is used in two positions may have two histories, and then gets two copies. */
     function copy(given: Schema, position: Position): Schema {
@@ -69,18 +69,19 @@ export function followRenames(earlier: readonly Schema[], current: Schema): Rena
       const structs = types.map((type) => (type?.type === "struct" ? type.fields : []));
       const traced = traces.get(keyOf(types)) ?? traceFields(structs);
       traces.set(keyOf(types), traced);
+      const { successors } = traced;
+      ambiguousName ??= traced.ambiguousName;
       const currentNames = new Set(structs.at(-1)?.flatMap(({ name, aliases = [] }) => [name, ...aliases]));
       return own.map((field) => {
-        const [name, other] = traced[version]?.get(field.name) ?? [];
+        const name = successors[version]?.get(field.name);
         isRenamed ||= name === undefined ? currentNames.has(field.name) : name !== field.name;
         if (name === undefined) return { ...field, name: `${field.name} (removed)`, of: copy(field.of, []) };
-        if (other !== undefined) ambiguity ??= `its field "${field.name}" may now be "${name}" or "${other}"`;
-        const position = structs.map((fields, i) => fields.find((one) => traced[i]?.get(one.name)?.includes(name))?.of);
+        const position = structs.map((fields, i) => fields.find((one) => successors[i]?.get(one.name) === name)?.of);
         return { ...field, name, of: copy(field.of, position) };
       });
     }
 
     const schema = copy(root, versions);
-    return { schema: isRenamed ? schema : root, ambiguity };
+    return { schema: isRenamed && ambiguousName === undefined ? schema : root, ambiguousName };
   });
 }

@@ -23,8 +23,8 @@ const prefixBytes = 10;
 /** Options of {@link versioned}. */
 export interface VersionedOptions {
   /**
-   * The other schemas that stored messages were written with. Each is a codec, or a saved `codec.schema`. List the
-   * oldest first: the order tells apart fields that have had the same name. Default: none.
+   * The other schemas that stored messages were written with. Each is a codec, or a saved `codec.schema`. Their
+   * order matters only if several fields have had the same name: then list the oldest first. Default: none.
    */
   readonly earlier?: readonly (Schema | HasDef)[] | undefined;
 }
@@ -43,8 +43,8 @@ export interface VersionedCodec<T, I = T> {
   /**
    * Decodes a message of any known version to a value of the current schema.
    *
-   * @throws CodecError `incompatible` for an unknown version or ambiguous aliases, `malformed` for bytes without the
-   *   prefix, or as the codec's `decode` does
+   * @throws CodecError `incompatible` for an unknown version, `malformed` for bytes without the prefix, or as the
+   *   codec's `decode` does
    */
   readonly decode: (bytes: Uint8Array) => T;
 }
@@ -134,20 +134,17 @@ function earlierVersion(label: string, given: Schema | HasDef): Version {
 
 function decoderOf(version: Version, renamed: Renamed, codec: CodecOf<Types>, current: Version): BodyDecoder {
   const { label } = version;
-  if (renamed.ambiguity !== undefined) {
-    const detail = `cannot read ${label}: ${renamed.ambiguity}. List all earlier versions, oldest first`;
-    warnOnce(`versioned(): ${detail}`);
-    return {
-      decode() {
-        throw new CodecError("incompatible", detail);
-      },
-    };
-  }
   const readerFor = (schema: Schema): BodyDecoder => {
     const reader = withAdvice(label, () => readerOf(codec, schema));
     assertSameEnums({ ...version, schema }, current);
     return reader;
   };
+  if (renamed.ambiguousName !== undefined) {
+    warnOnce(
+      `versioned(): several fields have had the name "${renamed.ambiguousName}", and the order of the versions is ` +
+        "unclear, so a field may get another's value. List all earlier versions, oldest first",
+    );
+  }
   try {
     return readerFor(renamed.schema);
   } catch (error) {

@@ -1,0 +1,60 @@
+/** Finds the order in which the versions of a struct were written, since users may list them in any order. */
+import { type Fields, hasAlias, type NamesOf, stepBetween } from "./field-aliases.ts";
+
+/** The earlier versions, oldest first. */
+type Order = readonly Fields[];
+
+/** Returns the listed order, or else its reverse, unless the aliases contradict both. */
+export function listedOrder(earlier: readonly Fields[], current: Fields, namesOf: NamesOf): Order | undefined {
+  return [earlier, [...earlier].reverse()].find((order) =>
+    [...order, current].every((_, i, versions) => isInPlace(versions, i, namesOf)),
+  );
+}
+
+/**
+ * Returns an order that the aliases allow, for a list that is shuffled or has lost its oldest versions. The aliases of
+ * the first version are not checked, because they may refer to those.
+ */
+export function inferredOrder(earlier: readonly Fields[], current: Fields, namesOf: NamesOf): Order | undefined {
+  return [earlier, [...earlier].reverse(), bySimilarity(earlier, current)].find((order) =>
+    [...order, current].every((_, i, versions) => i === 0 || isInPlace(versions, i, namesOf)),
+  );
+}
+
+/** Goes back from the current version, each time to the version that is the fewest edits away. */
+function bySimilarity(earlier: readonly Fields[], current: Fields): Fields[] {
+  const left = [...earlier];
+  const order: Fields[] = [];
+  while (left.length > 0) {
+    const edits = left.map((fields) => countEdits(fields, order[0] ?? current));
+    order.unshift(...left.splice(edits.lastIndexOf(Math.min(...edits)), 1));
+  }
+  return order;
+}
+
+/** Counts the fields that were added or removed, and the aliases that were added. */
+function countEdits(before: Fields, after: Fields): number {
+  const kept = stepBetween(before, after).size;
+  const aliased = after.filter(({ name, aliases }) => aliases?.some((alias) => !hasAlias(before, name, alias)));
+  return before.length + after.length - 2 * kept + aliased.length;
+}
+
+/** Whether each new alias of a version belongs to a rename, and no rename runs backwards or happens twice. */
+function isInPlace(versions: readonly Fields[], i: number, namesOf: NamesOf): boolean {
+  const [before = [], fields = [], after = []] = [versions[i - 1], versions[i], versions[i + 1]];
+  const [step, nextStep] = [stepBetween(before, fields), stepBetween(fields, after)];
+  const removed = before.filter(({ name }) => !step.has(name));
+  const later = versions.slice(i).flat();
+  if (removed.some(({ name, aliases }) => aliases?.some((alias) => hasAlias(later, name, alias)))) return false;
+  const removedNames = removed.flatMap(namesOf);
+  const freedNames = before.map(({ name }) => name).filter((name) => step.get(name) !== name);
+  return fields.every((field) => {
+    const { name, aliases = [] } = field;
+    const previous = before.find((one) => step.get(one.name) === name);
+    if (previous === undefined && removedNames.includes(name)) return false;
+    if (previous !== undefined && previous.name !== name) return true;
+    // A rolling deployment gives a field its next name as an alias.
+    const expected = [name, ...freedNames, ...(previous?.aliases ?? []), nextStep.get(name)];
+    return namesOf(field).every((one) => !aliases.includes(one) || expected.includes(one));
+  });
+}
