@@ -103,7 +103,6 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
   onRefused: ((method: Method, reason: "overload" | "incompatible") => void) | undefined;
   /** Whether the server accepts calls: true until it drains, also while it is out of rotation. */
   accepting = true;
-  isClosed = false;
   readonly rotation: Rotation = new Rotation();
   readonly drainSignals: DrainSignals = new DrainSignals();
   /** The timeouts since `endedBefore` calls had ended. Undefined once the server has warned of overload. */
@@ -285,7 +284,6 @@ export class ServerCore implements CallAcceptor, CallHost, OnceHost {
   /** Cancels the calls that still run without a connection after the server has closed. */
   end(): void {
     this.#scheduler?.flush();
-    this.isClosed = true;
     const closing = new RpcError("unavailable", "The server is closing");
     const left: WheelEntry[] = [];
     this.wheel.clear((entry) => left.push(entry));

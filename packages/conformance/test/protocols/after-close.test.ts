@@ -1,5 +1,5 @@
 // Once `server.close()` has resolved, no connection remains and no handler starts, wherever a call was waiting.
-// The exception is a one-way call that has reached the interceptors: its sender has seen it succeed.
+// The exception is a call that has reached the interceptors: the application decides whether to call `next`.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect, Server, type Socket } from "node:net";
@@ -137,7 +137,7 @@ test("a TLS handshake that ends while the server drains still gets its answer", 
 for (const method of ["say", "note"] as const) {
   for (const [name, transportOf] of Object.entries({ ...transports, udp: () => udp() })) {
     for (const step of ["authenticate", "identify", "authorize", "interceptor"]) {
-      const runs = method === "note" && step === "interceptor";
+      const runs = step === "interceptor";
       test(`${method} ${runs ? "still runs" : "does not start"} if ${step} returns after close [${name}]`, async () => {
         const held = heldHook();
         const handler = mock.fn<() => never>();

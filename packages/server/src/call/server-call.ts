@@ -54,8 +54,6 @@ export interface CallHost {
   readonly outlived: Set<ServerCall>;
   /** Whether the server accepts calls. False once it drains or closes. */
   readonly accepting: boolean;
-  /** Whether the server has finished closing. */
-  readonly isClosed: boolean;
   readonly drainSignals: DrainSignals;
   /** How long a pending hook, such as `identify`, keeps its call's concurrency slot after the call ends, in ms. */
   readonly hookGraceMs: number;
@@ -385,8 +383,6 @@ export class ServerCall extends RequestContext implements Context, CallContext, 
       const text = "Cannot run the handler: the call was already rejected and its idempotency key released";
       throw new RpcError("cancelled", text);
     }
-    // An interceptor may call `next` after the shutdown. The sender of a one-way call would not learn that it was dropped.
-    if (this.#cancelled !== undefined && this.core.isClosed && this.method.kind !== "oneway") throw this.#cancelled;
     this.#handler = "started";
     return this.entry.handler(input, this);
   }
