@@ -8,9 +8,10 @@ import { copyDefault, isShared } from "./copy-default.ts";
 /** Returns a function that copies `value` as {@link copyDefault} does, but inspects a flat value only on first use. */
 export function defaultCopier(value: unknown): () => unknown {
   if (!isObject(value)) return () => value;
-  let isFlat: boolean | undefined;
-  if (Array.isArray(value)) return () => ((isFlat ??= isFlatData(value)) ? copyArray(value) : copyDefault(value));
-  const copier = (): unknown => ((isFlat ??= isFlatData(value)) ? copyObject(value) : copyDefault(value));
+  let wasFlat: boolean | undefined;
+  const isFlat = (): boolean => (wasFlat ??= isFlatData(value));
+  if (Array.isArray(value)) return () => (isFlat() ? copyArray(value) : copyDefault(value));
+  const copier = (): unknown => (isFlat() ? copyObject(value) : copyDefault(value));
   return Object.assign(copier, { original: value });
 }
 
