@@ -10,11 +10,12 @@ import type {
 import { type Clock, type Method, type Registry, RpcError, streamsInput, streamsOutput } from "@pipit/core";
 import { callListener, getOrInsert, isPrintableError, syncResult, warn } from "@pipit/core/internal";
 import { debug } from "#debug";
-import { type AttemptReport, isPrompt } from "./attempt-report.ts";
+import type { AttemptReport } from "./attempt-report.ts";
 import type { Breaker } from "./breaker.ts";
 import { EjectionTrials } from "./ejection-trials.ts";
 import type { EndpointChannel } from "./endpoint-channel.ts";
 import { restartMs } from "./reconnects.ts";
+import { TotalOutage } from "./total-outage.ts";
 import type { WaitLimit } from "./wait-limit.ts";
 import { type Waiter, Waiters, type WaitQueue } from "./waiters.ts";
 
@@ -88,12 +89,7 @@ export class Route implements WaitQueue {
   #ids = new Map<EndpointChannel, string[]>();
   /** The channels of this route that are failing. */
   #failing = new Set<EndpointChannel>();
-  /** Whether there was a total outage, in which no endpoint was reachable, and no call has been answered since. */
-  #hadOutage = false;
-  /** The channels that have been failing ever since a total outage. */
-  #lostInOutage = new Set<EndpointChannel>();
-  /** When a server last returned from a total outage. */
-  #returnedAtMs = Number.NEGATIVE_INFINITY;
+  readonly #outage = new TotalOutage();
   #resolved = false;
   /** Suffix of the "No endpoints" error message that explains why there are none. Empty if no reason is known. */
   #whyNone = "";
@@ -205,18 +201,17 @@ export class Route implements WaitQueue {
     this.#hasMissingMethods ||= channel.isLacking;
     if (channel.failing) this.#failing.add(channel);
     else this.#failing.delete(channel);
-    if (this.#failing.size === this.#ids.size) this.#noteOutage();
-    else if (!channel.failing && this.#lostInOutage.delete(channel)) this.#noteReturn(channel);
+    if (this.#failing.size === this.#ids.size) this.#outage.begin(this.#failing);
+    else if (!channel.failing) this.#noteReachable(channel);
     this.#resumeIfUsable(channel.failing ? [channel] : this.#failing);
   }
 
   /** Reports an attempt's result to the circuit breaker. Returns whether the breaker opened. */
   record(attempt: AttemptReport): boolean {
-    if (this.#hadOutage && attempt.result === "ok" && this.#failing.size < this.#ids.size) this.#endOutage();
+    if (attempt.result === "ok" && this.#failing.size < this.#ids.size) this.#outage.noteAnswer(this.#failing);
     const breaker = this.#breaker;
     if (this.#trials?.record(attempt) === true) breaker?.startOver(attempt.nowMs);
-    if (attempt.sentAtMs <= this.#returnedAtMs && !isPrompt(attempt)) {
-      // The first server back from a total outage gets all calls that have waited, and is not to blame for that queue.
+    if (this.#outage.excuses(attempt)) {
       this.#forgetFailures(attempt.id);
       this.#pool?.forgetLatencyIfIdle?.(attempt.id);
       return false;
@@ -239,7 +234,7 @@ export class Route implements WaitQueue {
     const reachable = this.#pick(method, hashKey, this.#unusable(method)) ?? this.#pick(method, hashKey, isFailing);
     if (reachable !== undefined) return reachable;
     // Endpoints that the balancer never picks, such as those outside its subset, are not known to fail.
-    this.#noteOutage();
+    this.#outage.begin(this.#failing);
     return this.#pick(method, hashKey, undefined);
   }
 
@@ -333,34 +328,20 @@ export class Route implements WaitQueue {
     this.#ids = new Map();
     for (const { id, channel } of endpoints) getOrInsert(this.#ids, channel, () => []).push(id);
     this.#failing = new Set(endpoints.filter(isFailing).map(({ channel }) => channel));
-    for (const channel of this.#lostInOutage) if (!this.#failing.has(channel)) this.#lostInOutage.delete(channel);
+    this.#outage.retain(this.#failing);
     this.#hasMissingMethods = endpoints.some(hasMissingMethods);
   }
 
-  #noteOutage(): void {
-    this.#hadOutage = true;
-    if (this.#lostInOutage.size < this.#failing.size) this.#lostInOutage = new Set(this.#failing);
-  }
-
   /** A server is no outlier for being the first to leave or the last to return in a total outage. */
-  #noteReturn(channel: EndpointChannel): void {
-    if (this.#options.hasTrials !== true) return;
-    this.#returnedAtMs = this.#options.clock.now();
+  #noteReachable(channel: EndpointChannel): void {
+    const { hasTrials, clock } = this.#options;
+    if (hasTrials !== true || !this.#outage.noteReachable(channel, clock.now())) return;
     for (const id of this.idsOf(channel)) this.#forgetFailures(id);
   }
 
   #forgetFailures(id: string): void {
     this.#breaker?.forget(id);
     this.#pool?.forgetFailures?.(id);
-  }
-
-  /**
-   * Servers that fail together tend to return together, and the first would get all calls until the others' backoffs
-   * end. Only an answer ends an outage, since a proxy accepts connections even without a server.
-   */
-  #endOutage(): void {
-    this.#hadOutage = false;
-    for (const channel of this.#failing) channel.resetBackoff();
   }
 
   /** If any endpoint is usable, resumes the calls that wait for one, or for a stalled server among `failing`. */
