@@ -208,7 +208,9 @@ export class Route implements WaitQueue {
 
   /** Reports an attempt's result to the circuit breaker. Returns whether the breaker opened. */
   record(attempt: AttemptReport): boolean {
-    if (attempt.result === "ok" && this.#failing.size < this.#ids.size) this.#outage.noteAnswer(this.#failing);
+    if (attempt.result === "ok" && this.#failing.size < this.#ids.size) {
+      this.#outage.noteAnswer(this.#failing, attempt.nowMs);
+    }
     const breaker = this.#breaker;
     if (this.#trials?.record(attempt) === true) breaker?.startOver(attempt.nowMs);
     if (this.#outage.excuses(attempt)) {

@@ -1,0 +1,46 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { roundRobin } from "@pipit/balancer";
+import { systemClock } from "@pipit/core";
+import type { EndpointChannel } from "./endpoint-channel.ts";
+import { Route, type RouteEndpoint } from "./route.ts";
+import type { WaitLimit } from "./wait-limit.ts";
+
+/** The ejected endpoints, if `b` is ejected for hanging just before `c` returns, `delayMs` after a total outage. */
+function ejectedAfterReturn(delayMs: number): string[] {
+  let nowMs = 0;
+  const balancer = roundRobin<RouteEndpoint>({ now: () => nowMs });
+  const route = new Route({
+    text: "",
+    policy: "",
+    balancer,
+    hasTrials: true,
+    clock: { ...systemClock, now: () => nowMs },
+    waiting: {} as WaitLimit,
+    openChannel: () => ({ failing: false, failOver() {}, resetBackoff() {} }) as EndpointChannel,
+    closeChannel: () => undefined,
+  });
+  const setFailing = (...ids: string[]): void => {
+    for (const { id, channel } of route.endpoints) {
+      channel.failing = ids.includes(id);
+      route.onChange(channel);
+    }
+  };
+  route.update(["a", "b", "c"].map((id) => ({ id, address: id })));
+  setFailing("a", "b", "c");
+  setFailing("c");
+  route.record({ id: "a", result: "ok", isFault: false, sentAtMs: 0, nowMs, deadlineMs: 1000 });
+  nowMs += delayMs;
+  assert.ok(balancer.pool.eject("b", undefined, "consecutive_failures"));
+  setFailing();
+  route.record({ id: "b", result: "failed", isFault: true, sentAtMs: nowMs - 1000, nowMs, deadlineMs: nowMs });
+  return [...route.ejections.keys()];
+}
+
+test("a total outage excuses timeouts while its servers return", () => {
+  assert.deepEqual(ejectedAfterReturn(5000), []);
+});
+
+test("a server that returns long after a total outage ends no ejection of another server", () => {
+  assert.deepEqual(ejectedAfterReturn(60_000), ["b"]);
+});
