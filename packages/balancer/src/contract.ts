@@ -107,6 +107,8 @@ export interface Balancer<E extends Endpoint = Endpoint> {
   update(endpoints: readonly E[]): void;
   /** Chooses an endpoint synchronously. Returns `undefined` if no endpoint is usable or all are excluded. */
   pick(request?: PickRequest<E>): EndpointPick<E> | undefined;
+  /** @internal Whether requests and outcomes should have `isStream`. True only for the built-in policies. */
+  readonly countsStreams?: boolean | undefined;
 }
 
 /** A source of random numbers. */

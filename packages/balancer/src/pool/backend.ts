@@ -146,7 +146,7 @@ export class Backend<E extends Endpoint> implements EndpointPick<E> {
   done(outcome: Outcome): void {
     if (this.inFlight > 0) {
       this.inFlight -= 1;
-      // A custom balancer that wraps this one may drop `isStream` from the request or from the outcome.
+      // A program that replaces its balancer's `pick` may drop `isStream` from the request or from the outcome.
       if (this.streams > (outcome.isStream === true ? 0 : this.inFlight)) this.streams -= 1;
       this.#pool.inFlight -= 1;
       for (let index = 0; index < this.inFlightSums.length; index += 1) {

@@ -94,6 +94,11 @@ class PolicyBalancerCore<E extends Endpoint> implements PolicyBalancer<E> {
     this.#criteria.isSticky = isSticky;
   }
 
+  /** A getter, so that a custom balancer that spreads this object does not copy it. */
+  get countsStreams(): boolean {
+    return true;
+  }
+
   update(endpoints: readonly E[]): void {
     this.pool.update(endpoints);
     this.#updateViews();

@@ -73,11 +73,12 @@ export class Route implements WaitQueue {
   readonly awaited = "an endpoint";
   readonly text: string;
   readonly policy: string;
+  /** Whether the balancer wants to know which calls are streams. */
+  readonly countsStreams: boolean;
   readonly #options: RouteOptions;
   readonly #request: { -readonly [K in keyof PickRequest]: PickRequest<RouteEndpoint>[K] } = {
     hashKey: undefined,
     exclude: undefined,
-    isStream: false,
   };
   readonly #waiters: Waiters;
   /** The pool from which the breaker ejects endpoints. A custom balancer without a pool has no breaker. */
@@ -105,6 +106,7 @@ export class Route implements WaitQueue {
   constructor(options: RouteOptions, waiters: Waiters = new Waiters(options.waiting)) {
     this.text = options.text;
     this.policy = options.policy;
+    this.countsStreams = options.balancer.countsStreams === true;
     this.#options = options;
     this.#waiters = waiters;
     this.#pool = (options.balancer as Partial<PolicyBalancer<RouteEndpoint>>).pool;
@@ -226,8 +228,7 @@ export class Route implements WaitQueue {
    */
   pickFirst(hashKey: string | undefined, method: Method): RoutePick | undefined {
     if (this.#failing.size === 0 && !this.#hasMissingMethods) {
-      // Only the pool of a built-in policy counts streams.
-      return hashKey === undefined && (this.#pool === undefined || !isStreaming(method))
+      return hashKey === undefined && !(this.countsStreams && isStreaming(method))
         ? this.#options.balancer.pick()
         : this.#pick(method, hashKey, undefined);
     }
@@ -408,7 +409,7 @@ export class Route implements WaitQueue {
     const request = this.#request;
     request.hashKey = hashKey;
     request.exclude = exclude;
-    request.isStream = isStreaming(method);
+    if (this.countsStreams) request.isStream = isStreaming(method);
     return this.#options.balancer.pick(request);
   }
 }
