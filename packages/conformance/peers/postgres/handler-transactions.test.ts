@@ -103,8 +103,8 @@ test("state can be kept per connection, and a failed call's leftover work reache
   await using server = createServer({ replyStore: postgresReplyStore(pool), onError() {} }).handle(Shop, {
     async buy(item, context) {
       const index = connections.indexOf(context.transaction as PoolClient);
-      await connections[index]?.query("BEGIN");
-      if (item === "open") throw context.error("soldOut", { item });
+      await connections[index]?.query(item === "open in an ORM" ? { text: "BEGIN" } : "BEGIN");
+      if (item.startsWith("open")) throw context.error("soldOut", { item });
       await connections[index]?.query("ROLLBACK");
       if (item === "conflict") throw Object.assign(new Error("Conflict"), { code: "40001" });
       if (item === "none") throw context.error("soldOut", { item });
@@ -119,4 +119,6 @@ test("state can be kept per connection, and a failed call's leftover work reache
   await assert.rejects(buy("none"), { error: "soldOut" });
   await assert.rejects(async () => connections[0]?.query(a), /not queryable/);
   assert.equal(await buy("c"), "connection 1");
+  await assert.rejects(buy("open in an ORM"), { error: "soldOut" });
+  await assert.rejects(async () => connections[1]?.query(a), /not queryable/);
 });

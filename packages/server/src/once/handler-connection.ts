@@ -52,6 +52,8 @@ export class HandlerConnection {
   #isReleased = false;
   /** The state of the handler's own transaction. `detached`: the handler has ended the call's transaction instead. */
   #state: "unused" | "open" | "closed" | "detached" = "unused";
+  /** Whether the last transaction began with anything but a plain `query("BEGIN")`. */
+  #isFromOrm = false;
   #nested: DrizzleSavepoints | undefined;
   #handler: "running" | "succeeded" | "failed" = "running";
   /** Once set, this error fails every further query, and the call, even if the handler catches it. */
@@ -92,7 +94,10 @@ export class HandlerConnection {
     // If the handler has wrapped `query`, the store's queries go through that wrapper too.
     this.#queries.restore();
     if (!this.#isReleased) this.#queries = this.#interceptQueries();
-    return this.#failure;
+    const failure = this.#failure;
+    // The ORM would go on writing, and then commit whichever call has the connection by that time.
+    if (!hasSucceeded && this.#state === "open" && this.#isFromOrm) this.#fail(misuse.late);
+    return failure;
   }
 
   #interceptQueries(): Interception {
@@ -110,7 +115,7 @@ export class HandlerConnection {
     }
     const text = typeof config.text === "string" ? config.text.trim() : "";
     const isPlainCall = typeof first === "string" && !Array.isArray(args[1]);
-    const result = this.#replace(text);
+    const result = this.#replace(text, isPlainCall);
     if (result === undefined) {
       const sent = send();
       if (!isPlainCall) this.#nested?.record(text, sent);
@@ -124,7 +129,7 @@ export class HandlerConnection {
   }
 
   /** Runs the replacement of a statement. Returns undefined if the statement is to be sent unchanged. */
-  #replace(text: string): Promise<unknown> | undefined {
+  #replace(text: string, isPlainCall: boolean): Promise<unknown> | undefined {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
     const beginning = begin.exec(text);
     const isCommit = commit.test(text);
@@ -132,7 +137,7 @@ export class HandlerConnection {
     if (this.#handler === "failed") return Promise.reject(this.#fail(misuse.late));
     if (this.#state === "detached") return undefined;
     if (this.#handler === "succeeded") return this.#afterReturn(beginning ? "BEGIN" : isCommit ? "COMMIT" : "ROLLBACK");
-    if (beginning !== null) return this.#begin(beginning[1]?.trim() ?? "");
+    if (beginning !== null) return this.#begin(beginning[1]?.trim() ?? "", isPlainCall);
     if (!isCommit) return this.#rollBack();
     if (this.#state === "open") return this.#commit();
     this.#state = "detached";
@@ -146,10 +151,11 @@ export class HandlerConnection {
     return this.#send(command, doNothing);
   }
 
-  async #begin(modes: string): Promise<unknown> {
+  async #begin(modes: string, isPlainCall: boolean): Promise<unknown> {
     // Savepoints form a stack, so rolling back one of two overlapping transactions would undo writes of the other.
     if (this.#state === "open") throw this.#fail(misuse.overlap);
     this.#state = "open";
+    this.#isFromOrm = !isPlainCall;
     this.#nested = new DrizzleSavepoints();
     try {
       // PostgreSQL accepts the current isolation level here, and ends READ ONLY with the savepoint.
