@@ -4,7 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { readControlPlan } from "./control-plan.ts";
-import type { MeasurementRow } from "./measurements/measurements-file.ts";
+import { type MeasurementRow, ReadingColumns } from "./measurements/reading-columns.ts";
+import { Readings } from "./measurements/readings.ts";
 import { planForFile } from "./report/plan-for-file.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "pipit-demo-test-"));
@@ -81,7 +82,11 @@ function rowsOf(characteristic: string, count: number, unit?: string): Measureme
 
 test("a plan is fitted to a file: fewer points for the baseline, and single values for characteristics that are not in it", () => {
   const given = readControlPlan(plan({ width: { unit: "µm", lower: 1, upper: 2 } }));
-  const fit = (rows: MeasurementRow[]) => planForFile(given, { rows, missing: [], isWide: false }, "m.csv");
+  const fit = (rows: MeasurementRow[]) => {
+    const columns = new ReadingColumns(rows.length);
+    for (const row of rows) columns.add(row);
+    return planForFile(given, { withMissing: Readings.of(columns), isWide: false }, "m.csv");
+  };
   const fitted = fit([...rowsOf("Width", 52, "um"), ...rowsOf("colour", 9, "nm")]);
   assert.deepEqual(
     fitted.map(({ specification: { characteristic, chart, baselinePoints, unit } }) => [

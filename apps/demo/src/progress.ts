@@ -1,5 +1,10 @@
 const barWidth = 30;
 
+/** Starts a progress bar, unless the work is too short to need one. */
+export function progressIfLong(total: number, unit: string): Progress | undefined {
+  return total < 20_000 ? undefined : new Progress(total, unit);
+}
+
 /** A progress bar. Where the output is not a terminal, a few lines of text instead. */
 export class Progress {
   readonly #total: number;
@@ -21,6 +26,10 @@ export class Progress {
     if (step === this.#drawn) return;
     this.#drawn = step;
     this.#draw();
+  }
+
+  advanceTo(done: number): void {
+    this.advance(done - this.#done);
   }
 
   /** Writes a line above the bar. */

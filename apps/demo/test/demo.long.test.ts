@@ -212,12 +212,15 @@ test("when the command itself is killed, no process is left behind, not even a f
   assert.deepEqual(databases(), []);
 });
 
-test("a file with too many rows for the heap is refused", async (t) => {
+test("a long file with a violation in each row shows progress, and needs little heap", async (t) => {
   const folder = mkdtempSync(join(tmpdir(), "pipit-demo-test-"));
   t.after(() => rmSync(folder, { recursive: true }));
   const csv = join(folder, "widths.csv");
-  writeFileSync(csv, `width\n${"5\n6\n".repeat(1e6)}`);
-  const run = startWith({ NODE_OPTIONS: "--max-old-space-size=200" }, "--csv", csv, "--out", folder);
-  assert.equal(await run.ended, 2, run.output());
-  assert.match(run.output(), /has more than \d+ rows, too many for Node's heap/);
+  const plan = join(folder, "plan.json");
+  writeFileSync(csv, `width\n${"5\n6\n".repeat(150_000)}`);
+  writeFileSync(plan, JSON.stringify({ width: { unit: "mm", upper: 4, chart: "xbar-s", subgroupSize: 20 } }));
+  const run = startWith({ NODE_OPTIONS: "--max-old-space-size=80" }, "--csv", csv, "--plan", plan, "--out", folder);
+  assert.equal(await run.ended, 0, run.output());
+  assert.match(run.output(), /150001 of 300001 lines read/);
+  assert.equal(readFileSync(join(folder, "violations.csv"), "utf8").match(/,specification,/g)?.length, 300_000);
 });

@@ -130,7 +130,10 @@ function alarmsOf(
   if (newest === undefined) return [];
   const events: ChartEventBody[] = [];
   for (const chart of ["location", "spread"] as const) {
-    const values = points.slice(-longestPattern).flatMap((point) => point[chart] ?? []);
+    const values = points
+      .slice(-longestPattern)
+      .map((point) => point[chart])
+      .filter((value) => value !== null);
     const before = state.violated[chart];
     const now = [...violatedRules(values, limits[chart], chart)];
     state.violated[chart] = now;

@@ -22,10 +22,13 @@ test("every row is either read or reported with its line number", () => {
     "m.csv",
   );
   const common = { station: "bake-1", characteristic: "flow width", sample: undefined, unit: undefined };
-  assert.deepEqual(rows, [
-    { line: 2, time: new Date("2026-03-02T06:00:00Z"), ...common, value: 1.3235 },
-    { line: 9, time: new Date("2026-03-02T06:00:10Z"), ...common, value: -0.2 },
-  ]);
+  assert.deepEqual(
+    [...rows],
+    [
+      { line: 2, time: new Date("2026-03-02T06:00:00Z"), ...common, value: 1.3235 },
+      { line: 9, time: new Date("2026-03-02T06:00:10Z"), ...common, value: -0.2 },
+    ],
+  );
   assert.deepEqual(bad, [
     { line: 3, reason: "expected 4 fields, got 3" },
     { line: 5, reason: 'timestamp "yesterday" is no time' },

@@ -1,34 +1,22 @@
+import { progressIfLong } from "../progress.ts";
 import { quote, readTextFile, UnusableFile } from "../text-file.ts";
 import { type ColumnChoice, type Header, listColumns, type SampleKind, usualHeader } from "./columns.ts";
-import { type DecimalMark, type NumberFormat, numberFormatOf, readNumber } from "./numbers.ts";
-import { type BadRow, collectRows, type RawRow } from "./raw-rows.ts";
-import type { Refuse } from "./refuse.ts";
+import { type DecimalMark, type NumberFormat, numberFormatOf, NumberSurvey, readNumber } from "./numbers.ts";
+import { type BadRow, eachRawRow, type RawRow } from "./raw-rows.ts";
+import { type MeasurementRow, ReadingColumns } from "./reading-columns.ts";
+import { Readings } from "./readings.ts";
+import type { Cell, Refuse } from "./refuse.ts";
 import { findTable, type Table } from "./table.ts";
 import { type DateOrder, dateOrderOf, hasDate, readTime } from "./times.ts";
 
-/** One reading of the file. */
-export interface MeasurementRow {
-  /** From 1, as editors count. */
-  readonly line: number;
-  /** Undefined if the file only numbers its samples. */
-  readonly time: Date | undefined;
-  /** Empty if the file names no station. */
-  readonly station: string;
-  /** Empty if the file names no characteristic. */
-  readonly characteristic: string;
-  /** The label in the column `sample` or `subgroup`. */
-  readonly sample?: string | undefined;
-  readonly value: number;
-  /** Unit of the value; undefined if the file does not say it. */
-  readonly unit?: string | undefined;
-}
-
 /** The contents of a file, with the rows that could not be read. */
 export interface ReadMeasurements {
-  readonly rows: readonly MeasurementRow[];
-  /** Readings whose value is empty or unreadable, as NaN. They keep their position in a subgroup. */
-  readonly missing: readonly MeasurementRow[];
+  readonly rows: Readings;
+  /** Also has the readings whose value is empty or unreadable, as NaN. They keep their position in a subgroup. */
+  readonly withMissing: Readings;
+  /** The first rows that could not be read. */
   readonly bad: readonly BadRow[];
+  readonly badCount: number;
   /** Whether each line is a subgroup, with a column for each reading. */
   readonly isWide: boolean;
   /** The column that labels the samples, if there is one. */
@@ -53,8 +41,11 @@ interface MeasurementsFile {
   readonly format?: FileFormat;
 }
 
-/** Largest file, in bytes: about a million rows. */
+/** Largest file, in bytes. */
 const maxFileBytes = 50e6;
+
+/** Most bad rows that are retained. The rest are only counted. */
+const maxBadRows = 1000;
 
 /** @throws UnusableFile if the file is missing, too large, empty or ambiguous, or has no measurement */
 export function readMeasurements({ path, format }: MeasurementsFile): ReadMeasurements {
@@ -71,46 +62,30 @@ export function parseMeasurements(text: string, path: string, format: FileFormat
     throw new UnusableFile(`${path} is empty: expected the header "${usualHeader}" and one measurement a line`);
   }
   let table = findTable(text, path, format, format.decimal);
-  let { found, bad } = collectRows(text, table, path);
+  // How dates and numbers are written shows only in all of them together, so the text is parsed twice.
+  let survey = surveyRows(text, table, path);
   const timeCells = table.header.cells.timestamp;
-  const lacksDates = timeCells.length > 0 && !found.some(({ timestamp = "" }) => hasDate(timestamp));
+  const lacksDates = timeCells.length > 0 && !survey.times.some((cell) => hasDate(cell.text));
   if (lacksDates) {
-    table = withoutTimes(
-      table,
-      found.some(({ timestamp }) => timestamp !== ""),
-    );
-    ({ found, bad } = collectRows(text, table, path));
+    table = withoutTimes(table, survey.times.length > 0);
+    survey = surveyRows(text, table, path);
   }
   const { header } = table;
-  const perRow = header.cells.value.length;
 
-  // How dates and numbers are written shows only in all of them together.
-  const describe = (column: "timestamp" | "value", index: number, what: string): string => {
-    const row = found[column === "value" ? Math.floor(index / perRow) : index] as RawRow;
-    const cell = column === "value" ? row.values[index % perRow] : row.timestamp;
-    return `${path} line ${row.line}: ${column} ${quote(cell ?? "")} ${what}`;
-  };
+  const describe = (column: string, cell: Cell, what: string): string =>
+    `${path} line ${cell.line}: ${column} ${quote(cell.text)} ${what}`;
   const refuse =
-    (column: "timestamp" | "value"): Refuse =>
-    (index, why) => {
-      throw new UnusableFile(describe(column, index, why));
+    (column: string): Refuse =>
+    (cell, why) => {
+      throw new UnusableFile(describe(column, cell, why));
     };
-  const dates =
-    format.dates ??
-    dateOrderOf(
-      found.map(({ timestamp }) => timestamp ?? ""),
-      refuse("timestamp"),
-    );
+  const dates = format.dates ?? dateOrderOf(survey.times, refuse("timestamp"));
   const numbers: NumberFormat =
     format.decimal === undefined
-      ? numberFormatOf(
-          found.flatMap(({ values }) => values),
-          table.separator,
-          refuse("value"),
-        )
+      ? numberFormatOf(survey.numbers, table.separator, refuse("value"))
       : { decimal: format.decimal, hasThousands: true };
   const { assumption } = numbers;
-  const warnings = assumption === undefined ? [] : [describe("value", assumption.index, assumption.why)];
+  const warnings = assumption === undefined ? [] : [describe("value", assumption.cell, assumption.why)];
   if (lacksDates)
     warnings.push(`${path} has no complete dates in ${listColumns(header, timeCells)}, so rows are not sorted by time`);
   if (
@@ -125,12 +100,23 @@ export function parseMeasurements(text: string, path: string, format: FileFormat
     );
   }
 
-  const [rows, missing]: [MeasurementRow[], MeasurementRow[]] = [[], []];
-  for (const raw of found) {
-    const { readings, problem } = readRow(raw, header, dates, numbers);
-    if (problem !== undefined) bad.push({ line: raw.line, reason: problem });
-    for (const reading of readings) (Number.isNaN(reading.value) ? missing : rows).push(reading);
-  }
+  const stored = new ReadingColumns(survey.cellCount);
+  const bad: BadRow[] = [];
+  let badCount = 0;
+  const reject = (row: BadRow): void => {
+    if (++badCount <= maxBadRows) bad.push(row);
+  };
+  withProgress(text, "lines read", (onLine) => {
+    const read = (raw: RawRow): void => {
+      const { readings, problem } = readRow(raw, header, dates, numbers);
+      if (problem !== undefined) reject({ line: raw.line, reason: problem });
+      for (const reading of readings) stored.add(reading);
+      onLine(raw.line);
+    };
+    eachRawRow(text, table, path, read, reject);
+  });
+  const withMissing = Readings.of(stored);
+  const rows = withMissing.filter(({ value }) => !Number.isNaN(value));
   bad.sort((a, b) => a.line - b.line);
   if (rows.length === 0) {
     const [first] = bad;
@@ -140,8 +126,55 @@ export function parseMeasurements(text: string, path: string, format: FileFormat
   }
   const { sample } = header.cells;
   const label = sample.length === 0 ? undefined : { column: listColumns(header, sample), kind: header.sampleKind };
-  const columns = describeColumns(header, found[0]?.line);
-  return { rows, missing, bad, isWide: perRow > 1, label, subgroup: format.subgroup, columns, warnings };
+  const columns = describeColumns(header, survey.firstLine);
+  return {
+    rows,
+    withMissing,
+    bad,
+    badCount,
+    isWide: header.cells.value.length > 1,
+    label,
+    subgroup: format.subgroup,
+    columns,
+    warnings,
+  };
+}
+
+/** What the first pass over a file finds. */
+interface Survey {
+  /** The timestamps, without empty ones and immediate repetitions. */
+  readonly times: Cell[];
+  readonly numbers: NumberSurvey;
+  /** The number of cells in the value columns. */
+  cellCount: number;
+  firstLine?: number;
+}
+
+function surveyRows(text: string, table: Table, path: string): Survey {
+  const survey: Survey = { times: [], numbers: new NumberSurvey(), cellCount: 0 };
+  withProgress(text, "lines checked", (onLine) => {
+    eachRawRow(text, table, path, ({ line, timestamp = "", values }) => {
+      survey.firstLine ??= line;
+      survey.cellCount += values.length;
+      if (timestamp !== "" && timestamp !== survey.times.at(-1)?.text) survey.times.push({ text: timestamp, line });
+      for (const value of values) survey.numbers.add({ text: value, line });
+      onLine(line);
+    });
+  });
+  return survey;
+}
+
+/** Runs a pass over the lines of `text`, with a progress bar if there are many. */
+function withProgress(text: string, unit: string, pass: (onLine: (line: number) => void) => void): void {
+  let lines = text.endsWith("\n") ? 0 : 1;
+  for (let at = text.indexOf("\n"); at !== -1; at = text.indexOf("\n", at + 1)) lines++;
+  const progress = progressIfLong(lines, unit);
+  try {
+    pass((line) => progress?.advanceTo(line));
+    progress?.advanceTo(lines);
+  } finally {
+    progress?.end();
+  }
 }
 
 /** Times such as "06:15" or "Sep/28" cannot order the rows, but they label the samples if no other column does. */

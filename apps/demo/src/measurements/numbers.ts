@@ -1,4 +1,4 @@
-import type { Refuse } from "./refuse.ts";
+import type { Cell, Refuse } from "./refuse.ts";
 
 /** The character before the decimals. */
 export type DecimalMark = "." | ",";
@@ -9,7 +9,7 @@ export interface NumberFormat {
   /** Whether the other mark is known to separate thousands, as in 1,234.5. */
   readonly hasThousands: boolean;
   /** Set if the file's decimal mark is ambiguous: a number that could be misread, and advice for that case. */
-  readonly assumption?: { readonly index: number; readonly why: string };
+  readonly assumption?: { readonly cell: Cell; readonly why: string };
 }
 
 /** A number with its unit, if it has one; or why it is none. */
@@ -33,24 +33,35 @@ const shape = /^([+-]?[\d.,]*)(e[+-]?\d+)?\s*([^\d\s.,+-].*)?$/i;
 const units =
   /^(?:[nµμumcdk]?m|in(?:ch)?|mil|thou|["″%°]|°?[CF]|K|deg|[µμum]?rad|[µμumk]?g|t|lbs?|oz|[µμumcd]?l|[mkM]?N|[mckM]?Nm|[hkM]?Pa|m?bar|psi|HRC|HV|HB|[nµμum]?s|min|h|[kM]?Hz|rpm|[µμumk]?[VAW]|[mkM]?Ω|Ra|pcs)[²³23]?$/iu;
 
-/** Detects the number format from all numbers of a file. A lone 1.234 is ambiguous: the point may separate thousands. */
-export function numberFormatOf(texts: readonly string[], separator: string, refuse: Refuse): NumberFormat {
-  const seen = { ".": 0, ",": 0 };
-  let [hasThousands, unclear] = [false, -1];
-  for (const [index, text] of texts.entries()) {
-    const [digits = ""] = /[\d.,]+/.exec(plain(text)) ?? [];
+/** Collects what the numbers of a file show about their format. */
+export class NumberSurvey {
+  /** How many numbers have each decimal mark. */
+  readonly seen = { ".": 0, ",": 0 };
+  hasThousands = false;
+  /** The first number such as 1.234, whose mark may separate thousands. */
+  unclear: Cell | undefined;
+
+  add(cell: Cell): void {
+    const [digits = ""] = /[\d.,]+/.exec(plain(cell.text)) ?? [];
     const mark = grouped.exec(digits)?.[1] as DecimalMark | undefined;
     if (mark === undefined || digits.startsWith("0")) {
-      const [only] = /^\d*[.,]\d*$/.test(digits) ? (digits.match(/[.,]/) as [DecimalMark]) : [];
-      if (only !== undefined) seen[only] += 1;
+      if (/^\d*[.,]\d*$/.test(digits)) this.seen[digits.includes(".") ? "." : ","] += 1;
     } else if (/[.,].*[.,]/.test(digits)) {
-      hasThousands = true;
-      seen[otherMark(mark)] += 1;
-    } else if (unclear === -1) unclear = index;
+      this.hasThousands = true;
+      this.seen[otherMark(mark)] += 1;
+    } else this.unclear ??= cell;
   }
+}
+
+/** Detects the number format from all numbers of a file. */
+export function numberFormatOf(
+  { seen, hasThousands, unclear }: NumberSurvey,
+  separator: string,
+  refuse: Refuse,
+): NumberFormat {
   if (seen["."] + seen[","] > 0) return { decimal: seen["."] >= seen[","] ? "." : ",", hasThousands };
-  if (unclear === -1) return { decimal: ".", hasThousands };
-  const text = plain(texts[unclear] ?? "");
+  if (unclear === undefined) return { decimal: ".", hasThousands };
+  const text = plain(unclear.text);
   const decimal = text.includes(".") ? "." : ",";
   // Who writes commas between the fields has points in the numbers, so this comma may well separate thousands.
   if (separator === "," && decimal === ",") return refuse(unclear, `${readings(text)}: ${remedy}`);
@@ -61,7 +72,7 @@ export function numberFormatOf(texts: readonly string[], separator: string, refu
     decimal,
     hasThousands,
     assumption: {
-      index: unclear,
+      cell: unclear,
       why: `is read as ${text.replace(",", ".")}, not ${text.replace(/[.,]/, "")}: ${remedy}`,
     },
   };

@@ -1,6 +1,4 @@
 import { stripVTControlCharacters } from "node:util";
-import { getHeapStatistics } from "node:v8";
-import { UnusableFile } from "../text-file.ts";
 import { cleanCell, widthOf } from "./cells.ts";
 import type { ColumnName, Header } from "./columns.ts";
 import { isUnit } from "./numbers.ts";
@@ -20,9 +18,6 @@ export interface RawRow {
 /** Labels of the rows that spreadsheets have below their data. */
 const summaryLabel = /^(?:grand |overall )?(?:totals?|sum|mean|average|avg|min|max|range|std ?dev|[ul][cs]l):?$/i;
 
-/** The heap that a report needs, in bytes, as measured with a violation for each reading and an alarm for each row. */
-const heapPer = { process: 100e6, row: 1500, reading: 1000 } as const;
-
 /** A row that cannot be read. */
 export interface BadRow {
   /** From 1, as editors count. */
@@ -30,9 +25,14 @@ export interface BadRow {
   readonly reason: string;
 }
 
-/** The rows of a table that have all cells, and those that have not. */
-export function collectRows(text: string, table: Table, path: string): { found: RawRow[]; bad: BadRow[] } {
-  const [found, bad]: [RawRow[], BadRow[]] = [[], []];
+/** Calls `visit` with each row that has all cells, and `reject` with the others. No row is retained. */
+export function eachRawRow(
+  text: string,
+  table: Table,
+  path: string,
+  visit: (row: RawRow) => void,
+  reject: (row: BadRow) => void = () => {},
+): void {
   const { header } = table;
   const { value: valueCells, ...labelCells } = header.cells;
   // A subgroup's row may end after its last reading.
@@ -49,30 +49,22 @@ export function collectRows(text: string, table: Table, path: string): { found: 
   const timestampOf = timestampReader(header);
   // A single column saves an empty cell as an empty line. Above a reading, that is a missing reading.
   const emptyLines: number[] = [];
-  const heapBytes = getHeapStatistics().heap_size_limit;
-  const freeBytes = Math.max(0, heapBytes - heapPer.process);
-  const maxRows = Math.floor(freeBytes / (heapPer.row + heapPer.reading * valueCells.length));
+  let previous: RawRow | undefined;
   eachRow(text, table, path, (row, line, isBroken) => {
-    if (found.length + bad.length + emptyLines.length >= maxRows) {
-      throw new UnusableFile(
-        `${path} has more than ${maxRows} rows, too many for Node's heap of ${Math.round(heapBytes / 2 ** 20)} MiB: ` +
-          "split the file, or set a larger heap with NODE_OPTIONS=--max-old-space-size=<MiB>",
-      );
-    }
     const width = widthOf(row);
     if (width === 0) {
       if (header.width === 1) emptyLines.push(line);
       return;
     }
     if (isBroken) {
-      bad.push({ line, reason: 'a quote (") in a quoted field is not doubled, or the field has no end' });
+      reject({ line, reason: 'a quote (") in a quoted field is not doubled, or the field has no end' });
     } else if (width > header.width) {
-      bad.push({
+      reject({
         line,
         reason: `expected ${header.width} fields, got ${width}; one with "${table.separator}" in it needs quotes`,
       });
     } else if (row.length < needed) {
-      bad.push({ line, reason: `expected ${header.width} fields, got ${row.length}` });
+      reject({ line, reason: `expected ${header.width} fields, got ${row.length}` });
     } else {
       const raw: RawRow = {
         line,
@@ -85,15 +77,15 @@ export function collectRows(text: string, table: Table, path: string): { found: 
       const label =
         raw.sample ??
         (raw.timestamp === undefined && raw.characteristic === header.characteristic ? cleanCell(row[0] ?? "") : "");
-      if (summaryLabel.test(label)) bad.push({ line, reason: `"${label}" is a summary, not a sample` });
-      else if (found.length === 0 && raw.values.every(isUnit)) bad.push({ line, reason: "has units, not readings" });
+      if (summaryLabel.test(label)) reject({ line, reason: `"${label}" is a summary, not a sample` });
+      else if (previous === undefined && raw.values.every(isUnit)) reject({ line, reason: "has units, not readings" });
       else {
-        for (const empty of emptyLines.splice(0)) found.push({ ...raw, line: empty, values: [""] });
-        found.push(filledDown(raw, found.at(-1)));
+        for (const empty of emptyLines.splice(0)) visit({ ...raw, line: empty, values: [""] });
+        previous = filledDown(raw, previous);
+        visit(previous);
       }
     }
   });
-  return { found, bad };
 }
 
 /** Reads the timestamps of successive rows. A numbered sample without a date has the date above it, as below a merged cell. */

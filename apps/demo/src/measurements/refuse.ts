@@ -1,7 +1,13 @@
 import { UnusableFile } from "../text-file.ts";
 
-/** Ends the reading of a file because of its text at `index`, which has several meanings. `why` goes on after the text itself. */
-export type Refuse = (index: number, why: string) => never;
+/** The text of a cell, and its line in the file. */
+export interface Cell {
+  readonly text: string;
+  readonly line: number;
+}
+
+/** Rejects a file because a cell has several meanings. `why` continues a sentence that begins with the cell's text. */
+export type Refuse = (cell: Cell, why: string) => never;
 
 /** Thrown when the user must name a column. The command line adds the command to run. */
 export class AmbiguousColumns extends UnusableFile {

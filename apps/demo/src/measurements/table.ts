@@ -111,6 +111,8 @@ export function eachRow(
   Papa.parse<string[]>(text, {
     delimiter: separator,
     newline: "\n",
+    // The fast mode splits the whole text into lines first.
+    fastMode: false,
     step({ data, errors }) {
       if (errors.some(({ code }) => code === "MissingQuotes")) {
         throw new UnusableFile(`${path} line ${line}: a field begins with a quote ("), and nothing ends it`);

@@ -1,4 +1,4 @@
-import type { Refuse } from "./refuse.ts";
+import type { Cell, Refuse } from "./refuse.ts";
 
 /** The order of day, month and year in dates such as 03/02/2026. */
 export type DateOrder = "dmy" | "mdy" | "ymd";
@@ -28,15 +28,16 @@ const dayAndName = /^(\d\d?)[-.\s]*([a-z]{3})[a-z]*[-.\s]*(\d{4}|\d\d)$/i;
 const nameAndDay = /^([a-z]{3})[a-z]*\.? (\d\d?),? (\d{4})$/i;
 
 /** Finds out from all times of a file in which order their dates are: the one in which each is a day of the calendar. */
-export function dateOrderOf(texts: readonly string[], refuse: Refuse): DateOrder {
+export function dateOrderOf(cells: readonly Cell[], refuse: Refuse): DateOrder {
   let possible: readonly DateOrder[] = dateOrders;
-  const dates = texts.map((text) => unorderedDate.exec(text)?.[0]);
+  const dates = cells.map(({ text }) => unorderedDate.exec(text)?.[0]);
   for (const [index, date] of dates.entries()) {
     if (date === undefined) continue;
     const readable = dateOrders.filter((order) => !Number.isNaN(readDate(date, order)));
     if (readable.length === 0) continue;
     possible = possible.filter((order) => readable.includes(order));
-    if (possible.length === 0) refuse(index, "has day and month in another order than the dates above it");
+    if (possible.length === 0)
+      refuse(cells[index] as Cell, "has day and month in another order than the dates above it");
   }
   const [order = "dmy", ...others] = possible;
   const unclear = dates.findIndex(
@@ -45,7 +46,7 @@ export function dateOrderOf(texts: readonly string[], refuse: Refuse): DateOrder
   if (unclear === -1) return order;
   const days = possible.map((each) => new Date(readDate(dates[unclear] ?? "", each)).toISOString().slice(0, 10));
   return refuse(
-    unclear,
+    cells[unclear] as Cell,
     `may be ${days.join(" or ")}: say which with ${possible.map((each) => `--dates ${each}`).join(" or ")}`,
   );
 }

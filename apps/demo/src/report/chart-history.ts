@@ -1,36 +1,44 @@
 import type { Client } from "pipit";
-import type { Alarm, ChartLimits, ChartSummary, Charts, Point } from "../contracts/index.ts";
+import type { ChartLimits, ChartSummary, Charts } from "../contracts/index.ts";
+import { progressIfLong } from "../progress.ts";
 
-type PlottedPoint = Pick<Point, "number" | "location" | "spread">;
-
-/** All events of a characteristic's charts. */
+/** A characteristic's charts. Each array has an element per point, of which a file may have millions. */
 export interface ChartHistory {
   readonly limits: ChartLimits | undefined;
-  readonly points: readonly PlottedPoint[];
-  readonly alarms: readonly Alarm[];
+  readonly location: Float64Array;
+  /** NaN for the first individual value, which has no moving range. */
+  readonly spread: Float64Array;
+  /** The alarms of the location chart: bit n is set if Nelson rule n raised one. */
+  readonly alarms: Uint16Array;
 }
 
 /** Reads all events of a characteristic's charts, up to the latest one. */
 export async function readChartHistory(
   charts: Client<typeof Charts>,
-  { characteristic, lastEvent }: ChartSummary,
+  { characteristic, lastEvent, pointCount, limits }: ChartSummary,
   signal: AbortSignal,
 ): Promise<ChartHistory> {
-  const points: PlottedPoint[] = [];
-  const alarms: Alarm[] = [];
-  let limits: ChartLimits | undefined;
-  if (lastEvent === 0) return { limits, points, alarms };
+  const history = {
+    limits,
+    location: new Float64Array(pointCount),
+    spread: new Float64Array(pointCount),
+    alarms: new Uint16Array(pointCount),
+  };
+  if (lastEvent === 0) return history;
+  const progress = progressIfLong(pointCount, "points");
   const options = { signal, timeoutMs: Number.POSITIVE_INFINITY };
   for await (const { number, event } of charts.watch({ characteristic, after: 0 }, options)) {
-    if (event.type === "point") points.push(plotted(event.value));
-    else if (event.type === "alarm") alarms.push(event.value);
-    else if (event.type === "limits") limits = event.value;
+    if (event.type === "point") {
+      const index = event.value.number - 1;
+      history.location[index] = event.value.location;
+      history.spread[index] = event.value.spread ?? Number.NaN;
+      progress?.advance();
+    } else if (event.type === "alarm" && event.value.chart === "location") {
+      const index = event.value.point - 1;
+      history.alarms[index] = (history.alarms[index] ?? 0) | (1 << event.value.rule);
+    }
     if (number >= lastEvent) break;
   }
-  return { limits, points, alarms };
-}
-
-/** Drops the fields that the report does not use, since a file may have millions of points. */
-function plotted({ number, location, spread }: Point): PlottedPoint {
-  return { number, location, spread };
+  progress?.end();
+  return history;
 }

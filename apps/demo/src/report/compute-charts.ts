@@ -2,24 +2,28 @@ import { ChangeSignal } from "nodes/change-signal";
 import { type Client, createClient, createServer } from "pipit";
 import { ChartStore } from "../charts/chart-store.ts";
 import { chartHandlers } from "../charts/handlers.ts";
-import { Charts } from "../contracts/index.ts";
+import { type ChartSummary, Charts } from "../contracts/index.ts";
 import { judge } from "../inspection/judge.ts";
 import { Progress } from "../progress.ts";
 import { readChartHistory } from "./chart-history.ts";
 import type { ReportedCharacteristic } from "./html-report.ts";
 import type { PlannedChart } from "./plan-for-file.ts";
-import { signalsOf } from "./violations.ts";
+import { countOutside, signalsOf } from "./violations.ts";
 
 /** Readings per call. */
 const batchSize = 1000;
 
-/** Serves `demo.Charts` in this process, sends it the readings over TCP, and reads the charts back. */
+/**
+ * Serves `demo.Charts` in this process, sends it the readings over TCP, and reads the charts back. `isComplete` says whether the
+ * service's counts match the file's.
+ */
 export async function computeCharts(
   planned: readonly PlannedChart[],
   signal: AbortSignal,
-): Promise<ReportedCharacteristic[]> {
+): Promise<{ reported: ReportedCharacteristic[]; isComplete: boolean }> {
   const plan = new Map(planned.map(({ specification }) => [specification.characteristic, specification]));
-  const store = await ChartStore.open(":memory:");
+  // Without a path, SQLite spills to a temporary file, which it deletes.
+  const store = await ChartStore.open("");
   const server = createServer().handle(
     Charts,
     chartHandlers({ owner: "charts", plan, store, changes: new ChangeSignal() }),
@@ -32,14 +36,19 @@ export async function computeCharts(
     console.log("Drawing the charts …");
     const summaries = new Map((await charts.list({})).charts.map((summary) => [summary.characteristic, summary]));
     const reported: ReportedCharacteristic[] = [];
+    let isComplete = true;
     for (const chart of planned) {
-      const summary = summaries.get(chart.specification.characteristic);
-      if (summary?.measurementCount !== chart.charted.length)
-        throw new Error("The charts' counts are not those of the file");
+      const { specification, rows, charted } = chart;
+      const summary = summaries.get(specification.characteristic) as ChartSummary;
+      isComplete &&=
+        summary.measurementCount === charted.length &&
+        summary.outOfSpecification === countOutside(charted, specification);
       const history = await readChartHistory(charts, summary, signal);
-      reported.push({ ...chart, history, signals: signalsOf(history) });
+      let signalCount = 0;
+      for (const _ of signalsOf(history)) signalCount++;
+      reported.push({ ...chart, history, signalCount, outsideCount: countOutside(rows, specification) });
     }
-    return reported;
+    return { reported, isComplete };
   } finally {
     await client.close();
     await server.close({ graceMs: 0 });

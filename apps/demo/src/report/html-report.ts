@@ -7,7 +7,7 @@ import { timeOf } from "../subgroups/groups.ts";
 import type { ChartHistory } from "./chart-history.ts";
 import type { PlannedChart } from "./plan-for-file.ts";
 import { controlChart, escapeHtml, histogramChart, type Mark, formatNumber } from "./svg.ts";
-import type { Signal, Violation } from "./violations.ts";
+import { signalsOf, type Violation } from "./violations.ts";
 
 /** Most rows of a table on the page. The CSV file has all of them. */
 const maxRows = 200;
@@ -15,7 +15,9 @@ const maxRows = 200;
 /** A characteristic with everything the report says about it. */
 export interface ReportedCharacteristic extends PlannedChart {
   readonly history: ChartHistory;
-  readonly signals: readonly Signal[];
+  readonly signalCount: number;
+  /** Readings outside the specification limits. */
+  readonly outsideCount: number;
 }
 
 /** The data of a report. */
@@ -25,14 +27,25 @@ export interface ReportData {
   /** How the file was read, in whole sentences. */
   readonly notes: readonly string[];
   readonly characteristics: readonly ReportedCharacteristic[];
-  readonly violations: readonly Violation[];
+  readonly violations: Iterable<Violation>;
+  readonly violationCount: number;
   readonly bad: readonly BadRow[];
+  readonly badCount: number;
 }
 
 const chartNames = { "xbar-r": ["X̄", "R"], "xbar-s": ["X̄", "s"], "i-mr": ["Individuals", "Moving range"] } as const;
 
 /** A self-contained page, without scripts, fonts or pictures. */
-export function htmlReport({ file, notes, characteristics, violations, bad }: ReportData): string {
+export function htmlReport({
+  file,
+  notes,
+  characteristics,
+  violations,
+  violationCount,
+  bad,
+  badCount,
+}: ReportData): string {
+  const leftOut = characteristics.flatMap((chart) => chart.leftOut);
   const count = characteristics.reduce((sum, { rows }) => sum + rows.length, 0);
   return `<!doctype html>
 <html lang="en">
@@ -42,13 +55,14 @@ export function htmlReport({ file, notes, characteristics, violations, bad }: Re
 <style>${style}</style>
 <main>
 <h1>Control charts of ${escapeHtml(file)}</h1>
-<p>${countOf(count, "measurement")} of ${countOf(characteristics.length, "characteristic")}, ${countOf(violations.length, "violation")}, ${countOf(bad.length, "row")} that could not be read.</p>
+<p>${countOf(count, "measurement")} of ${countOf(characteristics.length, "characteristic")}, ${countOf(violationCount, "violation")}, ${countOf(badCount, "row")} that could not be read.</p>
 ${paragraphs(notes)}
 ${characteristics.map(section).join("\n")}
 <h2>Violations</h2>
 ${table(
   ["line", "time", "station", "characteristic", "value", "what", "why"],
-  violations.map(({ line, time, station, characteristic, value, kind, detail }) => [
+  violationCount,
+  firstRows(violations).map(({ line, time, station, characteristic, value, kind, detail }) => [
     String(line),
     time?.toISOString() ?? "",
     station,
@@ -61,12 +75,14 @@ ${table(
 <h2>Subgroups that are not charted</h2>
 ${table(
   ["line", "reason"],
-  characteristics.flatMap(({ leftOut }) => leftOut).map(({ line, reason }) => [String(line), reason]),
+  leftOut.length,
+  firstRows(leftOut).map(({ line, reason }) => [String(line), reason]),
 )}
 <h2>Rows that could not be read</h2>
 ${table(
   ["line", "reason"],
-  bad.map(({ line, reason }) => [String(line), reason]),
+  badCount,
+  firstRows(bad).map(({ line, reason }) => [String(line), reason]),
 )}
 </main>
 </html>
@@ -78,25 +94,22 @@ function section({
   history,
   rows,
   charted,
-  signals,
   leftOut,
   arrangement,
   notes,
 }: ReportedCharacteristic): string {
   const { characteristic, unit, chart, subgroupSize, lower, upper } = specification;
-  const { limits, points } = history;
+  const { limits, location } = history;
   const values = rows.map(({ value }) => value);
   const [locationName, spreadName] = chartNames[chart];
   const labelOf = axisLabels(charted, subgroupSize);
-  const marks = (which: "location" | "spread"): Mark[] =>
-    signals
-      .filter((signal) => signal.chart === which)
-      .map(({ point, rule, description }) => ({
-        index: point - 1,
-        title: `Point ${point}, rule ${rule}: ${description}`,
-      }));
+  function* marks(which: "location" | "spread"): Generator<Mark> {
+    for (const { chart, point, rule, description } of signalsOf(history)) {
+      if (chart === which) yield { index: point - 1, title: `Point ${point}, rule ${rule}: ${description}` };
+    }
+  }
   // The first single value has no moving range. It is drawn at the height of the second one.
-  const spreads = points.map(({ spread }, i) => spread ?? points[i + 1]?.spread ?? 0);
+  const spreads = history.spread.map((value, i, all) => (Number.isNaN(value) ? (all[i + 1] ?? 0) : value));
   const spread = {
     mean: mean(values),
     sigmaWithin: limits?.sigmaWithin,
@@ -126,12 +139,12 @@ function section({
       : `<p><small>Cp and Cpk use σ within, from the baseline of ${limits?.basedOn} points. Pp and Ppk use σ overall, from all measurements. Both Cpk and Ppk use the mean of all measurements.</small></p>`;
   return `<section>
 <h2>${escapeHtml(characteristic)}${unit === "" ? "" : ` <small>${escapeHtml(unit)}</small>`}</h2>
-<p>${countOf(values.length, "measurement")}, ${countOf(points.length, "point")}${subgroupSize > 1 ? ` of ${subgroupSize}` : ""}${omitted}. ${limits === undefined ? "Too few points for control limits." : `Limits from the first ${limits.basedOn}.`}</p>
+<p>${countOf(values.length, "measurement")}, ${countOf(location.length, "point")}${subgroupSize > 1 ? ` of ${subgroupSize}` : ""}${omitted}. ${limits === undefined ? "Too few points for control limits." : `Limits from the first ${limits.basedOn}.`}</p>
 ${paragraphs([arrangement, ...notes])}
 <dl>${figures.map(([name, value]) => `<div><dt>${name}</dt><dd>${value === undefined ? "–" : formatNumber(value)}</dd></div>`).join("")}</dl>${basis}
 <h3>${locationName}</h3>${controlChart(
     `${locationName} chart of ${characteristic}`,
-    points.map(({ location }) => location),
+    location,
     limits?.location,
     marks("location"),
     labelOf,
@@ -143,9 +156,9 @@ ${paragraphs([arrangement, ...notes])}
 
 /** Labels each point with its time, as precisely as the chart's span needs, or else with its label in the file. */
 function axisLabels(charted: PlannedChart["charted"], subgroupSize: number): (index: number) => string {
-  const days = (timeOf(charted.at(-1)) - timeOf(charted[0])) / 86_400_000;
+  const days = (timeOf(charted.at(-1)) - timeOf(charted.at(0))) / 86_400_000;
   return (index) => {
-    const { time, sample = "" } = charted[index * subgroupSize] ?? {};
+    const { time, sample = "" } = charted.at(index * subgroupSize) ?? {};
     if (time === undefined) return sample === String(index + 1) ? "" : sample;
     const iso = time.toISOString();
     return days > 7 ? iso.slice(0, 10) : iso.slice(5, 16).replace("T", " ");
@@ -156,13 +169,18 @@ function paragraphs(sentences: readonly string[]): string {
   return sentences.map((sentence) => `<p>${escapeHtml(sentence)}.</p>`).join("");
 }
 
-function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
+function firstRows<T>(rows: Iterable<T>): T[] {
+  const first: T[] = [];
+  for (const row of rows) if (first.push(row) === maxRows) break;
+  return first;
+}
+
+function table(head: readonly string[], total: number, rows: readonly (readonly string[])[]): string {
   if (rows.length === 0) return "<p>None.</p>";
   const cells = (tag: string, row: readonly string[]): string =>
     `<tr>${row.map((cell) => `<${tag}>${escapeHtml(cell)}</${tag}>`).join("")}</tr>`;
-  const shown = rows.slice(0, maxRows);
-  const more = rows.length > maxRows ? `<p>The first ${maxRows} of ${rows.length}.</p>` : "";
-  return `<div class="table"><table><thead>${cells("th", head)}</thead><tbody>${shown.map((row) => cells("td", row)).join("")}</tbody></table></div>${more}`;
+  const more = total > rows.length ? `<p>The first ${rows.length} of ${total}.</p>` : "";
+  return `<div class="table"><table><thead>${cells("th", head)}</thead><tbody>${rows.map((row) => cells("td", row)).join("")}</tbody></table></div>${more}`;
 }
 
 const style = `

@@ -3,8 +3,8 @@ import type { ControlPlan } from "../control-plan.ts";
 import { countOf } from "../count-of.ts";
 import type { ReadMeasurements } from "../measurements/measurements-file.ts";
 import { maxRangeSubgroup } from "../statistics/constants.ts";
-import { formSubgroups, type Subgroups } from "../subgroups/form-subgroups.ts";
-import { type Group, groupBy } from "../subgroups/groups.ts";
+import { formSubgroups, type Subgroups, withoutMissing } from "../subgroups/form-subgroups.ts";
+import type { Group } from "../subgroups/groups.ts";
 import { quote, UnusableFile } from "../text-file.ts";
 
 /** Fewest points from which limits are computed. */
@@ -35,17 +35,21 @@ export interface PlannedChart {
  */
 export function planForFile(
   plan: ControlPlan,
-  file: Pick<ReadMeasurements, "rows" | "missing" | "isWide" | "label" | "subgroup">,
+  file: Pick<ReadMeasurements, "withMissing" | "isWide" | "label" | "subgroup">,
   path: string,
 ): PlannedChart[] {
   const byCaselessName = new Map([...plan].map(([name, row]) => [caseless(name), row]));
   const [defaultName = "value"] = plan.size === 1 ? plan.keys() : [];
-  const missing = groupBy(file.missing, ({ characteristic }) => characteristic);
-  return [...groupBy(file.rows, ({ characteristic }) => characteristic)].map(([name, rows]) => {
+  const characteristics = file.withMissing
+    .groupBy(({ characteristic }) => characteristic)
+    .map((inFile) => ({ inFile, rows: withoutMissing(inFile) }))
+    .filter(({ rows }) => rows.length > 0)
+    .sort((a, b) => (a.rows.at(0)?.line ?? 0) - (b.rows.at(0)?.line ?? 0));
+  return characteristics.map(({ inFile, rows }) => {
+    const name = rows.at(0)?.characteristic ?? "";
     const characteristic = name === "" ? defaultName : name;
     const planned = plan.get(characteristic) ?? byCaselessName.get(caseless(characteristic));
     const unit = unitOf(rows, { characteristic, unit: planned?.unit ?? "" }, path);
-    const inFile = rows.concat(missing.get(name) ?? []).sort((a, b) => a.line - b.line);
     const subgroups = formSubgroups(inFile, {
       plannedSize: planned?.subgroupSize,
       hasDefaultSize: planned?.hasDefaultSize ?? false,
@@ -114,7 +118,7 @@ function notesOf({ size, method }: Subgroups, planned: Specification | undefined
 }
 
 function describeLeftOut(group: Group, characteristic: string, size: number): PlannedChart["leftOut"][number] {
-  const { line = 0, sample, time } = group[0] ?? {};
+  const { line = 0, sample, time } = group.at(0) ?? {};
   const which = sample === undefined ? (time?.toISOString() ?? "without a number") : quote(sample);
   const count = countOf(group.length, "reading");
   return {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Specification } from "../contracts/index.ts";
+import { parseMeasurements } from "../measurements/measurements-file.ts";
 import { htmlReport } from "./html-report.ts";
 import { controlChart, escapeHtml, histogramChart } from "./svg.ts";
 import { outOfSpecification, ruleViolation, signalsOf, violationsCsv } from "./violations.ts";
@@ -26,7 +27,7 @@ test("violations are written with their line, quoted where they have a comma, a 
     { ...row, line: 12, station: "b, left", characteristic: '=HYPERLINK("a")' },
   );
   assert.equal(
-    violationsCsv([outside, alarm]),
+    [...violationsCsv([outside, alarm])].join(""),
     [
       "line,timestamp,station,characteristic,value,kind,detail",
       "7,2026-03-02T06:00:00.000Z,a,width,2.5,specification,above the upper limit 2",
@@ -38,22 +39,31 @@ test("violations are written with their line, quoted where they have a comma, a 
 
 test("text from the file cannot become markup", () => {
   const hostile = "<script>alert('x')</script>";
+  const { rows } = parseMeasurements("width\n2.5", "m.csv");
   const html = htmlReport({
     file: hostile,
     notes: [hostile],
     characteristics: [
       {
         specification: { ...specification, characteristic: hostile },
-        history: { limits: undefined, points: [], alarms: [] },
-        rows: [row],
-        charted: [row],
-        signals: [],
+        history: {
+          limits: undefined,
+          location: Float64Array.of(),
+          spread: Float64Array.of(),
+          alarms: Uint16Array.of(),
+        },
+        rows,
+        charted: rows,
+        signalCount: 0,
+        outsideCount: 1,
         arrangement: hostile,
         notes: [hostile],
         leftOut: [{ line: 3, reason: hostile }],
       },
     ],
     violations: [{ ...row, station: hostile, kind: "specification", detail: hostile }],
+    violationCount: 1,
+    badCount: 1,
     bad: [{ line: 2, reason: hostile }],
   });
   assert.ok(!html.includes("<script"));
@@ -62,7 +72,7 @@ test("text from the file cannot become markup", () => {
 });
 
 test("a chart has its limits, a mark per violation, and a bounded number of points", () => {
-  const values = Array.from({ length: 100_000 }, (_, i) => (i === 50_000 ? 99 : i % 7));
+  const values = Float64Array.from({ length: 100_000 }, (_, i) => (i === 50_000 ? 99 : i % 7));
   const svg = controlChart("X̄", values, { lower: 0, centre: 3, upper: 6 }, [{ index: 50_000, title: "rule 1" }]);
   assert.match(svg, /UCL 6/);
   assert.equal(svg.match(/class="mark"/g)?.length, 1);
@@ -72,26 +82,21 @@ test("a chart has its limits, a mark per violation, and a bounded number of poin
 });
 
 test("consecutive points beyond the limits are all listed once, although only the first raises an alarm", () => {
-  const origin = { station: "a", sequence: 1, time };
-  const points = [0, 4, 9, -4, 0].map((location, i) => ({ ...origin, number: i + 1, location, spread: i + 1 }));
   const limits = { lower: -3, centre: 0, upper: 3 };
-  const alarm = { ...origin, id: "", characteristic: "", chart: "location", value: 4, description: "" } as const;
   const signals = signalsOf({
-    points,
+    location: Float64Array.of(0, 4, 9, -4, 0),
+    spread: Float64Array.of(Number.NaN, 2, 3, 4, 5),
     limits: { location: limits, spread: limits, sigmaWithin: 1, basedOn: 2 },
-    alarms: [
-      { ...alarm, rule: 1, point: 2 },
-      { ...alarm, rule: 5, point: 3 },
-    ],
+    alarms: Uint16Array.of(0, 1 << 1, 1 << 5, 0, 0),
   });
   assert.deepEqual(
-    signals.map(({ point, chart, rule }) => `${point} ${chart} ${rule}`),
+    [...signals].map(({ point, chart, rule }) => `${point} ${chart} ${rule}`),
     ["2 location 1", "3 location 1", "3 location 5", "4 location 1", "4 spread 1", "5 spread 1"],
   );
 });
 
 test("the horizontal axis has round point numbers, each with its label", () => {
-  const svg = controlChart("", new Array<number>(20).fill(1), undefined, [], (index) => `lot ${index + 101}`);
+  const svg = controlChart("", new Float64Array(20).fill(1), undefined, [], (index) => `lot ${index + 101}`);
   const texts = [...svg.matchAll(/>([^<]+)<\/text>/g)].map(([, text]) => text);
   assert.equal(texts.join(), "5,lot 105,10,lot 110,15,lot 115,20,lot 120");
 });

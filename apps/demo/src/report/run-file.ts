@@ -1,15 +1,16 @@
 import { mkdirSync, writeFileSync } from "node:fs";
+import { writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
-import type { Specification } from "../contracts/index.ts";
 import { readControlPlan } from "../control-plan.ts";
 import { countOf } from "../count-of.ts";
-import { type FileFormat, type MeasurementRow, readMeasurements } from "../measurements/measurements-file.ts";
+import { type FileFormat, readMeasurements } from "../measurements/measurements-file.ts";
 import type { BadRow } from "../measurements/raw-rows.ts";
+import { progressIfLong } from "../progress.ts";
 import { textTable } from "../text-table.ts";
 import { computeCharts } from "./compute-charts.ts";
 import { htmlReport, type ReportedCharacteristic } from "./html-report.ts";
 import { planForFile } from "./plan-for-file.ts";
-import { outOfSpecification, ruleViolation, type Violation, violationsCsv } from "./violations.ts";
+import { violationsCsv, violationsOf } from "./violations.ts";
 
 /** Options of {@link runFile}. */
 export interface FileOptions {
@@ -27,17 +28,18 @@ const maxListed = 50;
 /**
  * Sends a file's measurements to the charts service and writes a report.
  *
+ * @returns whether every charted measurement was recorded
  * @throws UnusableFile if there is nothing to read; Error if the plan is wrong
  */
-export async function runFile({ csvPath, format, planPath, out, signal }: FileOptions): Promise<void> {
+export async function runFile({ csvPath, format, planPath, out, signal }: FileOptions): Promise<boolean> {
   const plan = readControlPlan(planPath);
   const file = readMeasurements({ path: csvPath, format: { ...format, planned: [...plan.keys()] } });
-  const { rows, bad } = file;
+  const { rows, bad, badCount } = file;
   const notes = [file.columns, ...file.warnings];
-  const [measurements, badRows] = [countOf(rows.length, "measurement"), countOf(bad.length, "bad row")];
+  const [measurements, badRows] = [countOf(rows.length, "measurement"), countOf(badCount, "bad row")];
   for (const note of notes) console.log(note);
-  printByLine(csvPath, bad);
-  if (bad.length > 0) console.log(`${badRows} left out, ${measurements} read`);
+  printByLine(csvPath, bad, badCount);
+  if (badCount > 0) console.log(`${badRows} left out, ${measurements} read`);
 
   const planned = planForFile(plan, file, csvPath);
   for (const note of planned.flatMap((chart) => [chart.arrangement, ...chart.notes])) console.log(note);
@@ -46,8 +48,8 @@ export async function runFile({ csvPath, format, planPath, out, signal }: FileOp
     planned.flatMap(({ leftOut }) => leftOut),
   );
 
-  const reported = await computeCharts(planned, signal);
-  const violations = reported.flatMap(violationsOf).sort((a, b) => a.line - b.line);
+  const { reported, isComplete } = await computeCharts(planned, signal);
+  const violationCount = reported.reduce((sum, chart) => sum + chart.outsideCount + chart.signalCount, 0);
 
   mkdirSync(out, { recursive: true });
   const [page, table] = [join(out, "report.html"), join(out, "violations.csv")];
@@ -59,44 +61,37 @@ export async function runFile({ csvPath, format, planPath, out, signal }: FileOp
       file: name,
       notes: notes.map((note) => note.replace(csvPath, () => name)),
       characteristics: reported,
-      violations,
+      violations: violationsOf(reported),
+      violationCount,
       bad,
+      badCount,
     }),
   );
-  writeFileSync(table, violationsCsv(violations));
+  const progress = progressIfLong(violationCount, "violations written");
+  const csv = violationsCsv(violationsOf(reported), () => progress?.advance());
+  await writeFile(table, csv, { signal });
+  progress?.end();
   console.log(`\n${summaryTable(reported)}\n`);
-  console.log(`${measurements}, ${countOf(violations.length, "violation")}, ${badRows}`);
+  console.log(`${measurements}, ${countOf(violationCount, "violation")}, ${badRows}`);
+  if (!isComplete) console.error("The charts' counts are not those of the file");
   console.log(`Report: ${page}\nViolations: ${table}`);
+  return isComplete;
 }
 
-function printByLine(path: string, problems: readonly BadRow[]): void {
+function printByLine(path: string, problems: readonly BadRow[], total = problems.length): void {
   for (const { line, reason } of problems.slice(0, maxListed)) console.log(`${path}:${line}: ${reason}`);
-  if (problems.length > maxListed) console.log(`… and ${problems.length - maxListed} more, in the report`);
-}
-
-function outside(rows: readonly MeasurementRow[], specification: Specification): Violation[] {
-  return rows.flatMap((row) => outOfSpecification(row, specification) ?? []);
-}
-
-/** Every reading is compared with the specification, also if its subgroup is not charted. */
-function violationsOf({ specification, rows, charted, signals }: ReportedCharacteristic): Violation[] {
-  const { characteristic, subgroupSize } = specification;
-  const lastReadingOf = (point: number): MeasurementRow => ({
-    ...(charted[point * subgroupSize - 1] as MeasurementRow),
-    characteristic,
-  });
-  return outside(rows, specification).concat(signals.map((each) => ruleViolation(each, lastReadingOf(each.point))));
+  if (total > maxListed) console.log(`… and ${total - maxListed} more, in the report`);
 }
 
 function summaryTable(reported: readonly ReportedCharacteristic[]): string {
   return textTable(
     ["characteristic", "measurements", "out of specification", "points", "alarms"],
-    reported.map(({ specification, rows, signals, history: { points } }) => [
+    reported.map(({ specification, rows, outsideCount, signalCount, history }) => [
       specification.characteristic,
       String(rows.length),
-      String(outside(rows, specification).length),
-      String(points.length),
-      String(signals.length),
+      String(outsideCount),
+      String(history.location.length),
+      String(signalCount),
     ]),
   );
 }

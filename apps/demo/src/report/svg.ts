@@ -1,6 +1,5 @@
 import type { Limits } from "../statistics/control-limits.ts";
 import type { Histogram } from "../statistics/histogram.ts";
-import { groupBy } from "../subgroups/groups.ts";
 
 /** Heights are in pixels. Horizontal positions are in percent, so that a plot fits any screen while its text keeps its size. */
 const size = { height: 236, top: 12, bottom: 40, textLine: 14 };
@@ -36,13 +35,14 @@ export function formatNumber(value: number): string {
  */
 export function controlChart(
   title: string,
-  values: readonly number[],
+  values: Float64Array,
   limits: Limits | undefined,
-  marks: readonly Mark[],
+  marks: Iterable<Mark>,
   labelOf: (index: number) => string = () => "",
 ): string {
   const lines = limits === undefined ? [] : [limits.lower, limits.centre, limits.upper];
-  const y = scale([...values, ...lines], baseline, size.top);
+  const drawn = thinned(values);
+  const y = scale([...drawn.map(({ value }) => value), ...lines], baseline, size.top);
   const x = scale([0, values.length - 1], 0, 100);
   const parts: string[] = [];
   if (limits !== undefined) {
@@ -63,7 +63,7 @@ export function controlChart(
     }
   }
   // A polyline cannot have percentages, so a symbol stretches it.
-  const path = thinned(values).map(({ index, value }) => `${x(index).toFixed(2)},${y(value).toFixed(1)}`);
+  const path = drawn.map(({ index, value }) => `${x(index).toFixed(2)},${y(value).toFixed(1)}`);
   const id = Buffer.from(title).toString("base64url");
   parts.push(
     `<symbol id="${id}" viewBox="0 0 100 ${size.height}" preserveAspectRatio="none">`,
@@ -73,10 +73,14 @@ export function controlChart(
     for (const [index, value] of values.entries()) parts.push(dot("value", x(index), y(value), 2, ""));
   }
   // Marks that would cover each other are drawn once, which bounds the size of the page.
-  const spots = groupBy(marks, ({ index }) => `${Math.round(x(index) * 4)} ${Math.round(y(values[index] ?? 0) / 2)}`);
-  for (const spot of spots.values()) {
-    const { index } = spot[0] as Mark;
-    const titles = spot.filter((mark) => mark.index === index).map((mark) => mark.title);
+  const spots = new Map<string, { readonly index: number; readonly titles: string[] }>();
+  for (const { index, title } of marks) {
+    const key = `${Math.round(x(index) * 4)} ${Math.round(y(values[index] ?? 0) / 2)}`;
+    const spot = spots.get(key);
+    if (spot === undefined) spots.set(key, { index, titles: [title] });
+    else if (spot.index === index) spot.titles.push(title);
+  }
+  for (const { index, titles } of spots.values()) {
     parts.push(dot("mark", x(index), y(values[index] ?? 0), 4.5, titles.join("\n")));
   }
   const numbers = ticks(1, values.length).filter(Number.isInteger);
@@ -132,12 +136,13 @@ function axis(marks: readonly { readonly x: number; readonly labels: readonly st
   return `<g class="axis">${groups.join("")}</g>`;
 }
 
-function thinned(values: readonly number[]): { readonly index: number; readonly value: number }[] {
-  const all = values.map((value, index) => ({ index, value }));
-  if (all.length <= maxPoints) return all;
-  const stretch = Math.ceil((all.length * 2) / maxPoints);
-  return Array.from({ length: Math.ceil(all.length / stretch) }, (_, i) => {
-    const part = all.slice(i * stretch, (i + 1) * stretch).sort((a, b) => a.value - b.value);
+function thinned(values: Float64Array): { readonly index: number; readonly value: number }[] {
+  const between = (start: number, end: number) =>
+    Array.from(values.subarray(start, end), (value, i) => ({ index: start + i, value }));
+  if (values.length <= maxPoints) return between(0, values.length);
+  const stretch = Math.ceil((values.length * 2) / maxPoints);
+  return Array.from({ length: Math.ceil(values.length / stretch) }, (_, i) => {
+    const part = between(i * stretch, (i + 1) * stretch).sort((a, b) => a.value - b.value);
     return [part[0], part.at(-1)].flatMap((each) => each ?? []).sort((a, b) => a.index - b.index);
   }).flat();
 }

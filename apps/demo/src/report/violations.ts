@@ -1,8 +1,15 @@
 import type { Alarm, Specification } from "../contracts/index.ts";
 import { judge } from "../inspection/judge.ts";
-import type { MeasurementRow } from "../measurements/measurements-file.ts";
-import { describeRule, violatedRules } from "../statistics/nelson-rules.ts";
+import type { MeasurementRow } from "../measurements/reading-columns.ts";
+import type { Readings } from "../measurements/readings.ts";
+import { describeRule, isBeyondLimits, ruleDescriptions } from "../statistics/nelson-rules.ts";
 import type { ChartHistory } from "./chart-history.ts";
+import type { PlannedChart } from "./plan-for-file.ts";
+
+/** The Nelson rules that span several points. */
+const patternRules = Object.keys(ruleDescriptions)
+  .map(Number)
+  .filter((rule) => rule !== 1);
 
 /** A problem in the file that a person should look at. */
 export interface Violation {
@@ -23,7 +30,10 @@ export function outOfSpecification(row: MeasurementRow, specification: Specifica
   if (verdict !== "below" && verdict !== "above") return undefined;
   const limit = verdict === "below" ? specification.lower : specification.upper;
   return {
-    ...row,
+    line: row.line,
+    time: row.time,
+    station: row.station,
+    value: row.value,
     characteristic: specification.characteristic,
     kind: "specification",
     detail: `${verdict} the ${verdict === "below" ? "lower" : "upper"} limit ${limit}`,
@@ -37,16 +47,65 @@ export type Signal = Pick<Alarm, "chart" | "rule" | "point" | "value" | "descrip
  * Every point beyond the control limits, and the point that completes each other pattern. The alarms do not suffice: to avoid duplicate
  * tickets, consecutive points beyond the limits raise only one.
  */
-export function signalsOf({ limits, points, alarms }: ChartHistory): Signal[] {
+export function* signalsOf(history: ChartHistory): Generator<Signal> {
+  for (const index of history.location.keys()) yield* signalsAt(history, index);
+}
+
+function signalsAt(history: ChartHistory, index: number): Signal[] {
+  const { limits, alarms } = history;
   if (limits === undefined) return [];
-  const signals: Signal[] = alarms.filter(({ rule }) => rule !== 1);
+  const signals: Signal[] = [];
   for (const chart of ["location", "spread"] as const) {
-    for (const { number, [chart]: value } of points) {
-      if (value === null || !violatedRules([value], limits[chart], chart).includes(1)) continue;
-      signals.push({ chart, rule: 1, point: number, value, description: describeRule(1, chart) });
-    }
+    const value = history[chart][index] as number;
+    const rules = chart === "location" ? patternRules.filter((rule) => ((alarms[index] ?? 0) & (1 << rule)) !== 0) : [];
+    if (isBeyondLimits(value, limits[chart], chart)) rules.unshift(1);
+    for (const rule of rules)
+      signals.push({ chart, rule, point: index + 1, value, description: describeRule(rule, chart) });
   }
-  return signals.sort((a, b) => a.point - b.point || a.chart.localeCompare(b.chart) || a.rule - b.rule);
+  return signals;
+}
+
+/** The violations of all charts, by line. They are generated on demand, since each reading may have several. */
+export function violationsOf(
+  charts: readonly (PlannedChart & { readonly history: ChartHistory })[],
+): Generator<Violation> {
+  return mergeByLine(charts.flatMap((chart) => [specificationViolations(chart), ruleViolations(chart, chart.history)]));
+}
+
+/** Every reading is compared with the specification, also if its subgroup is not charted. */
+function* specificationViolations({ rows, specification }: PlannedChart): Generator<Violation> {
+  for (const row of rows) {
+    const violation = outOfSpecification(row, specification);
+    if (violation !== undefined) yield violation;
+  }
+}
+
+function* ruleViolations({ charted, specification }: PlannedChart, history: ChartHistory): Generator<Violation> {
+  const { characteristic, subgroupSize } = specification;
+  const lastReadingOf = (index: number): MeasurementRow => charted.at((index + 1) * subgroupSize - 1) as MeasurementRow;
+  const indices = new Uint32Array(history.location.length).map((_, index) => index);
+  for (const index of indices.sort((a, b) => lastReadingOf(a).line - lastReadingOf(b).line)) {
+    for (const signal of signalsAt(history, index))
+      yield ruleViolation(signal, { ...lastReadingOf(index), characteristic });
+  }
+}
+
+/** A stable merge of sources that are each sorted by line. */
+function* mergeByLine(sources: readonly Iterable<Violation>[]): Generator<Violation> {
+  if (sources.length <= 1) return yield* sources[0] ?? [];
+  const half = sources.length >> 1;
+  const right = mergeByLine(sources.slice(half));
+  let next = right.next();
+  for (const violation of mergeByLine(sources.slice(0, half))) {
+    for (; !next.done && next.value.line < violation.line; next = right.next()) yield next.value;
+    yield violation;
+  }
+  for (; !next.done; next = right.next()) yield next.value;
+}
+
+/** The number of readings outside the specification limits. */
+export function countOutside(rows: Readings, specification: Specification): number {
+  return rows.filter(({ value }) => ["below", "above"].includes(judge(value, specification))).length;
 }
 
 /** The violation of a signal, located at the last reading of its point. */
@@ -58,14 +117,18 @@ export function ruleViolation(
   return { line, time, station, characteristic, value, kind: `${chart} chart`, detail };
 }
 
-/** Formats violations as CSV (RFC 4180) with a header. Lines end in LF. */
-export function violationsCsv(violations: readonly Violation[]): string {
-  const lines = violations.map(({ line, time, station, characteristic, value, kind, detail }) =>
-    [String(line), time?.toISOString() ?? "", station, characteristic, String(value), kind, detail]
-      .map(quoted)
-      .join(","),
-  );
-  return `${["line,timestamp,station,characteristic,value,kind,detail", ...lines].join("\n")}\n`;
+/** Formats violations as CSV (RFC 4180) with a header, in chunks of whole lines. Lines end in LF. */
+export function* violationsCsv(violations: Iterable<Violation>, onLine?: () => void): Generator<string> {
+  let chunk = "line,timestamp,station,characteristic,value,kind,detail\n";
+  for (const { line, time, station, characteristic, value, kind, detail } of violations) {
+    const fields = [String(line), time?.toISOString() ?? "", station, characteristic, String(value), kind, detail];
+    chunk += `${fields.map(quoted).join(",")}\n`;
+    onLine?.();
+    if (chunk.length < 65_536) continue;
+    yield chunk;
+    chunk = "";
+  }
+  yield chunk;
 }
 
 function quoted(field: string): string {

@@ -50,17 +50,24 @@ const rules: readonly Rule[] = [
  */
 export function violatedRules(
   values: readonly number[],
-  { lower, centre, upper }: Limits,
+  limits: Limits,
   chart: "location" | "spread",
 ): readonly number[] {
   const value = values.at(-1);
   if (value === undefined) return [];
-  // The lower limit may be cut off at 0, which gives no sigma: compares with the limits themselves.
-  if (chart === "spread") return value > upper || value < lower ? [1] : [];
+  const { centre, upper } = limits;
   const sigma = (upper - centre) / 3;
-  if (!(sigma > 0)) return value === centre ? [] : [1];
+  if (chart === "spread" || !(sigma > 0)) return isBeyondLimits(value, limits, chart) ? [1] : [];
   const z = values.slice(-longestPattern).map((each) => (each - centre) / sigma);
-  return rules.flatMap((violated, index) => (violated(z) ? [index + 1] : []));
+  return rules.map((violated, index) => (violated(z) ? index + 1 : 0)).filter((rule) => rule > 0);
+}
+
+/** Whether a point violates rule 1. */
+export function isBeyondLimits(value: number, { lower, centre, upper }: Limits, chart: "location" | "spread"): boolean {
+  // The lower limit may be cut off at 0, which gives no sigma: compares with the limits themselves.
+  if (chart === "spread") return value > upper || value < lower;
+  const sigma = (upper - centre) / 3;
+  return sigma > 0 ? Math.abs(value - centre) / sigma > 3 : value !== centre;
 }
 
 function newest(z: readonly number[]): number {

@@ -1,5 +1,5 @@
 import { maxSubgroup } from "../statistics/constants.ts";
-import { byStation, type Group, groupBy, splitBefore, timeOf, usualSize } from "./groups.ts";
+import { byStation, type Group, splitBefore, timeOf, usualSize } from "./groups.ts";
 
 const dayMs = 86_400_000;
 
@@ -24,7 +24,7 @@ export function groupByLabel(rows: Group, plannedSize: number | undefined): Grou
   if (runs.length === labelled.length) return ifSubgroups(labelled);
 
   // Some label returns after another: the rows are shuffled or stacked, or the label is used again.
-  const daily = labelled.flatMap((group) => [...groupBy(group, (row) => Math.floor(timeOf(row) / dayMs)).values()]);
+  const daily = labelled.flatMap((group) => group.groupBy((row) => Math.floor(timeOf(row) / dayMs)));
   const candidates = [labelled, daily, runs].filter(ifSubgroups).map((groups) => {
     const size = usualSize(groups);
     return { groups, isPlanned: size === plannedSize, complete: groups.filter(({ length }) => length === size).length };
@@ -46,12 +46,12 @@ export function groupByRun(rows: Group): Group[] {
 }
 
 function runsOf(rows: Group): Group[] {
-  return splitBefore(rows, ({ sample }, index) => sample !== rows[index - 1]?.sample);
+  return splitBefore(rows, ({ sample }, index) => sample !== rows.at(index - 1)?.sample);
 }
 
 /** Groups all readings with the same label, wherever they are. */
 export function sameLabel(rows: Group): Group[] {
-  return [...groupBy(rows, ({ sample, line }) => sample ?? line).values()];
+  return rows.groupBy(({ sample, line }) => sample ?? line);
 }
 
 function ifSubgroups(groups: Group[]): Group[] | undefined {

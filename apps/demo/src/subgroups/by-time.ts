@@ -27,6 +27,10 @@ export interface TimedGroups {
  */
 export function groupByTime(rows: Group, size: number): TimedGroups | number {
   const stations = byStation(rows);
+  // Without times there are no pauses to search for, unless the readings are so few that they may be one sample.
+  if (rows.at(0)?.time === undefined && stations.length === 1 && rows.length > size) {
+    return { groups: countOff(rows, size), isCounted: true };
+  }
   const samples = samplesOfSize(stations, size) ?? (stations.length > 1 ? samplesOfSize([rows], size) : undefined);
   const bursts = samples ?? burstsOf(stations, size);
   if (bursts === undefined) return { groups: stations.flatMap((own) => countOff(own, size)), isCounted: true };
@@ -96,11 +100,13 @@ function countOff(rows: Group, size: number): Group[] {
 }
 
 function splitAtPauses(series: readonly Group[], withinMs: number): Group[] {
-  return series.flatMap((rows) => splitBefore(rows, (row, index) => timeOf(row) - timeOf(rows[index - 1]) > withinMs));
+  return series.flatMap((rows) =>
+    splitBefore(rows, (row, index) => timeOf(row) - timeOf(rows.at(index - 1)) > withinMs),
+  );
 }
 
 function intervalsOf(rows: Group): number[] {
-  return rows.slice(1).map((row, index) => timeOf(row) - timeOf(rows[index]));
+  return rows.slice(1).map((row, index) => timeOf(row) - timeOf(rows.at(index)));
 }
 
 function median(values: readonly number[]): number {

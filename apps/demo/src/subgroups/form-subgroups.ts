@@ -1,4 +1,5 @@
-import type { MeasurementRow, ReadMeasurements } from "../measurements/measurements-file.ts";
+import type { ReadMeasurements } from "../measurements/measurements-file.ts";
+import type { MeasurementRow } from "../measurements/reading-columns.ts";
 import { maxSubgroup } from "../statistics/constants.ts";
 import { groupByLabel, groupByRun, sameLabel } from "./by-label.ts";
 import { groupByTime } from "./by-time.ts";
@@ -23,11 +24,8 @@ export interface Subgroups {
  */
 type Method = "single" | "row" | "label" | "time" | "counted" | "chosen";
 
-interface Grouping {
-  readonly groups: readonly Group[];
-  readonly size: number;
-  readonly method: Method;
-}
+/** Individual values are not wrapped in groups, which would cost an object for each reading. */
+type Grouping = "single" | { readonly groups: readonly Group[]; readonly size: number; readonly method: Method };
 
 /** Options of {@link formSubgroups}. */
 export interface SubgroupOptions extends Pick<ReadMeasurements, "isWide" | "label" | "subgroup"> {
@@ -47,7 +45,20 @@ export interface SubgroupOptions extends Pick<ReadMeasurements, "isWide" | "labe
 export function formSubgroups(inFile: Group, options: SubgroupOptions): Subgroups {
   const rows = inTimeOrder(inFile);
   const isNumbered = hasSampleNumbers(withoutMissing(rows), options);
-  const { groups, size, method } = chosenGroups(rows, isNumbered, options) ?? inferredGroups(rows, inFile, options);
+  const grouping = chosenGroups(rows, isNumbered, options) ?? inferredGroups(rows, inFile, options);
+  const hasTimes = timeOf(rows.at(0)) !== timeOf(rows.at(-1));
+  const sortedBy = hasTimes || !isNumbered ? "time" : "sample number";
+  if (grouping === "single") {
+    const charted = inChartOrder(withoutMissing(rows), (row: MeasurementRow) => row, isNumbered);
+    return {
+      size: 1,
+      charted,
+      leftOut: [],
+      method: "single",
+      order: isSorted(charted, (a, b) => a.line - b.line) ? "file" : sortedBy,
+    };
+  }
+  const { groups, size, method } = grouping;
   if (size > maxSubgroup) {
     options.refuse(
       `has ${size} readings in a ${method === "row" ? "row" : "group"}, but a subgroup has at most ${maxSubgroup}: set a size with --subgroup`,
@@ -55,16 +66,15 @@ export function formSubgroups(inFile: Group, options: SubgroupOptions): Subgroup
   }
   const ordered = inChartOrder(
     groups.map(withoutMissing).filter(({ length }) => length > 0),
+    firstOf,
     isNumbered,
   );
-  const isMoved = ordered.some((group, index) => lineOf(group) < lineOf(ordered[index - 1]));
-  const hasTimes = timeOf(rows[0]) !== timeOf(rows.at(-1));
   return {
     size,
-    charted: ordered.filter(({ length }) => length === size).flat(),
+    charted: rows.joinParts(ordered.filter(({ length }) => length === size)),
     leftOut: ordered.filter(({ length }) => length !== size),
     method,
-    order: !isMoved ? "file" : hasTimes || !isNumbered ? "time" : "sample number",
+    order: isSorted(ordered, (a, b) => firstOf(a).line - firstOf(b).line) ? "file" : sortedBy,
   };
 }
 
@@ -75,9 +85,9 @@ function chosenGroups(
   { subgroup, isWide, plannedSize }: SubgroupOptions,
 ): Grouping | undefined {
   if (subgroup === undefined) return undefined;
-  if (subgroup === 1) return singles(rows);
+  if (subgroup === 1) return "single";
   if (typeof subgroup === "number") {
-    const ordered = isNumbered ? inChartOrder(singles(rows).groups, true).flat() : rows;
+    const ordered = isNumbered ? inChartOrder(rows, (row: MeasurementRow) => row, true) : rows;
     const groups = byStation(ordered).flatMap((own) => splitBefore(own, (_, index) => index % subgroup === 0));
     return { groups, size: subgroup, method: "chosen" };
   }
@@ -90,20 +100,20 @@ function chosenGroups(
 function inferredGroups(rows: Group, inFile: Group, options: SubgroupOptions): Grouping {
   const { plannedSize, isWide, label, refuse } = options;
   const present = withoutMissing(rows);
-  if (plannedSize === 1) return singles(present);
+  if (plannedSize === 1) return "single";
   if (isWide)
     return stated(
-      splitBefore(present, ({ line }, index) => line !== present[index - 1]?.line),
+      splitBefore(present, ({ line }, index) => line !== present.at(index - 1)?.line),
       "row",
     );
   const labelled = label?.kind === "label" ? groupByRun(present) : groupByLabel(present, plannedSize);
   if (labelled !== undefined && usualSize(labelled) > 1) return stated(labelled, "label");
-  if (plannedSize === undefined) return singles(present);
+  if (plannedSize === undefined) return "single";
 
   const timed = groupByTime(rows, plannedSize);
   const timesShowSamples = typeof timed === "number" || !timed.isCounted;
   if (!timesShowSamples && labelsSubgroups(rows, options)) {
-    if (usualSize(labelled ?? sameLabel(present)) === 1) return singles(present);
+    if (usualSize(labelled ?? sameLabel(present)) === 1) return "single";
   }
   const remedy = "use --subgroup with a column or a size";
   if (typeof timed === "number") {
@@ -130,15 +140,23 @@ function stated(groups: readonly Group[], method: Method): Grouping {
   return { groups, size: usualSize(groups), method };
 }
 
-function singles(rows: Group): Grouping {
-  return { groups: rows.map((row) => [row]), size: 1, method: "single" };
+/** What sorting needs of a list of readings or an array of groups. */
+interface List<T, Self = unknown> {
+  at(index: number): T | undefined;
+  some(holds: (item: T, index: number) => boolean): boolean;
+  toSorted(compare: (a: T, b: T) => number): Self;
+}
+
+function isSorted<T>(items: List<T>, compare: (a: T, b: T) => number): boolean {
+  return !items.some((item, index) => index > 0 && compare(items.at(index - 1) as T, item) > 0);
 }
 
 /** Sorts by time. Rows of the same time keep their order, which is reversed if the file has the newest row first. */
 function inTimeOrder(rows: Group): Group {
+  if (rows.at(0)?.time === undefined) return rows;
   const stations = byStation(rows);
   const hasStep = (sign: 1 | -1): boolean =>
-    stations.some((own) => own.some((row, index) => index > 0 && sign * (timeOf(row) - timeOf(own[index - 1])) > 0));
+    stations.some((own) => own.some((row, index) => index > 0 && sign * (timeOf(row) - timeOf(own.at(index - 1))) > 0));
   const direction = hasStep(-1) && !hasStep(1) ? -1 : 1;
   return rows.toSorted((a, b) => timeOf(a) - timeOf(b) || direction * (a.line - b.line));
 }
@@ -146,26 +164,27 @@ function inTimeOrder(rows: Group): Group {
 /** Whether a station's rows of one time are scattered, so that their order means nothing. Whole days may be in any order. */
 function isShuffled(rows: Group): boolean {
   return byStation(rows).some((own) => {
-    const runs = splitBefore(own, (row, index) => timeOf(row) !== timeOf(own[index - 1]));
-    return runs.length > new Set(own.map(timeOf)).size;
+    const starts = own.filter((row, index) => index === 0 || timeOf(row) !== timeOf(own.at(index - 1)));
+    return starts.length > new Set(starts.map(timeOf)).size;
   });
 }
 
 /** A reading that begins a group at the same time and station at which the previous group ends. */
 function tieBetween(groups: readonly Group[]): MeasurementRow | undefined {
-  return groups.find(([first], index) => {
-    const previous = groups[index - 1]?.at(-1);
-    return first?.station === previous?.station && timeOf(first) === timeOf(previous);
-  })?.[0];
+  return groups
+    .find(([first], index) => {
+      const previous = groups[index - 1]?.at(-1);
+      return first?.station === previous?.station && timeOf(first) === timeOf(previous);
+    })
+    ?.at(0);
 }
 
-function withoutMissing(rows: Group): Group {
-  const isPresent = ({ value }: MeasurementRow): boolean => !Number.isNaN(value);
-  return rows.every(isPresent) ? rows : rows.filter(isPresent);
+export function withoutMissing(rows: Group): Group {
+  return rows.filter(({ value }) => !Number.isNaN(value));
 }
 
-function lineOf(group: Group | undefined): number {
-  return group?.[0]?.line ?? 0;
+function firstOf(group: Group): MeasurementRow {
+  return group.at(0) as MeasurementRow;
 }
 
 /** Whether the labels are one series of numbers, such as "7" or "S7". "Sep/30" and "Oct/1" are not, nor is "Day 30". */
@@ -189,23 +208,21 @@ function numberOf(row: MeasurementRow | undefined): number {
 }
 
 /** Sorts subgroups by time, and those of the same time by their sample numbers, unless a number is used twice. */
-function inChartOrder(groups: readonly Group[], isNumbered: boolean): Group[] {
-  const hasTimes = groups[0]?.[0]?.time !== undefined;
-  const byTime = (a: Group, b: Group): number => timeOf(a[0]) - timeOf(b[0]);
-  const inTime = groups.toSorted(hasTimes ? byTime : (a, b) => lineOf(a) - lineOf(b));
+function inChartOrder<T, Points extends List<T, Points>>(
+  points: Points,
+  rowOf: (point: T) => MeasurementRow,
+  isNumbered: boolean,
+): Points {
+  const hasTimes = points.some((point) => rowOf(point).time !== undefined);
+  const byTime = (a: T, b: T): number => timeOf(rowOf(a)) - timeOf(rowOf(b));
+  const inTime = points.toSorted(hasTimes ? byTime : (a, b) => rowOf(a).line - rowOf(b).line);
   if (!hasTimes && !isNumbered) return inTime;
-  if (inTime.every((group, index) => index === 0 || byTime(group, inTime[index - 1] ?? []) > 0)) return inTime;
-  const numbered = inTime.map((group) => ({
-    group,
-    number: isNumbered ? numberOf(group[0]) : 0,
-    station: group[0]?.station ?? "",
-  }));
-  type Numbered = (typeof numbered)[number];
-  const compare = (a: Numbered, b: Numbered): number =>
-    byTime(a.group, b.group) || a.number - b.number || a.station.localeCompare(b.station);
-  numbered.sort(compare);
+  const number = (point: T): number => (isNumbered ? numberOf(rowOf(point)) : 0);
+  const compare = (a: T, b: T): number =>
+    byTime(a, b) || number(a) - number(b) || rowOf(a).station.localeCompare(rowOf(b).station);
+  const numbered = inTime.toSorted(compare);
   const hasRepeats = numbered.some(
-    (each, index) => index > 0 && each.number > 0 && compare(each, numbered[index - 1] as Numbered) === 0,
+    (point, index) => index > 0 && number(point) > 0 && compare(point, numbered.at(index - 1) as T) === 0,
   );
-  return hasRepeats ? inTime : numbered.map(({ group }) => group);
+  return hasRepeats ? inTime : numbered;
 }
