@@ -20,9 +20,9 @@ export interface ColumnChoice {
 
 /**
  * What the column `sample` contains. A `subgroup` is numbered. So is a `sample`, which may also be a single part. A `label`, such as a day
- * or an hour, says nothing about the order. Nor does a `lot`, unless the lots are numbered without gaps.
+ * or an hour, says nothing about the order.
  */
-export type SampleKind = "subgroup" | "sample" | "lot" | "label";
+export type SampleKind = "subgroup" | "sample" | "label";
 
 /** A row, read as the header of a table. */
 export interface Header {
@@ -123,8 +123,14 @@ export function readHeader(row: readonly string[], choice: ColumnChoice, shape: 
     if (choice.value !== undefined) return chosen.value;
     if (isWide) return series;
     if (hasValue) return named(names.value[0]);
-    if (inPlan.length > 0 && found.characteristic.length === 0) return inPlan.length === 1 ? inPlan : [];
     const usual = named(names.value[1]);
+    // A column "reading" with whole numbers may number the pieces, so the planned column wins, unless that is a nominal size.
+    const isNominal = inPlan.every(({ index }) => shape.constant.includes(index));
+    const isMeasured = ({ index }: Heading): boolean =>
+      shape.fractional.includes(index) ||
+      (isNominal && shape.numeric.includes(index) && !shape.counters.includes(index));
+    if (inPlan.length > 0 && found.characteristic.length === 0 && !usual.some(isMeasured))
+      return inPlan.length === 1 ? inPlan : [];
     // Beside other numbers, a column "observation" that counts from 1 may number the pieces.
     const hasOtherNumbers = rest.some(({ index }) => shape.numeric.includes(index) && !shape.counters.includes(index));
     if (usual.length > 0)
@@ -183,7 +189,7 @@ export function readHeader(row: readonly string[], choice: ColumnChoice, shape: 
 function sampleKindOf(name: string, isRowLabel: boolean): SampleKind {
   if (names.sample[0].test(name)) return "subgroup";
   if (sampleNumber.test(name)) return "sample";
-  return isRowLabel && /^(?:lot|batch)/.test(name) ? "lot" : "label";
+  return isRowLabel && /^(?:lot|batch)/.test(name) ? "sample" : "label";
 }
 
 /** Names columns for a message: by heading, or else by letter. */

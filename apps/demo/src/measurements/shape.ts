@@ -15,6 +15,10 @@ export interface Shape {
   readonly numeric: readonly number[];
   /** The numeric columns that count from 1, perhaps repeatedly. */
   readonly counters: readonly number[];
+  /** The numeric columns that have a number with a fraction. */
+  readonly fractional: readonly number[];
+  /** The numeric columns that have the same number in every row. */
+  readonly constant: readonly number[];
   /** Whether the two columns may be one column with decimal commas. */
   readonly mayBeOneColumn: boolean;
 }
@@ -62,6 +66,8 @@ function shapeWith(lines: readonly string[], separator: string): Shape {
     width,
     numeric,
     counters: numeric.filter((column) => isCounter(data.map(({ cells }) => Number(cells[column])))),
+    fractional: numeric.filter((column) => data.some(({ cells }) => /[.,]0*[1-9]/.test(cells[column] ?? ""))),
+    constant: numeric.filter((column) => data.every(({ cells }) => cells[column] === data[0]?.cells[column])),
     mayBeOneColumn: false,
   };
 }

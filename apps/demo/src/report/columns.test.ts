@@ -34,7 +34,8 @@ const twoPairs: readonly (readonly [table: string, format?: FileFormat])[] = [
   ["5,0 / 6,0 / 7,0 / 8,0", { decimal: "," }],
   ["sample,value / SN4711,5 / SN4712,6 / SN4713,7 / SN4714,8"],
   ["date,sample,value / 2026-03-02,1,5 / 2026-03-03,2,6 / 2026-03-04,3,7 / 2026-03-05,4,8"],
-  ["lot,x1,x2 / 99,5,6 / 1,7,8"],
+  ["Subgroup,Observation,Width / 1,104,5 / 1,101,6 / 2,109,7 / 2,107,8"],
+  ["sample,width,reading / 1,6,5 / 1,6,6 / 2,6,7 / 2,6,8"],
   ["lot,x1,x2 / 2,5,6 / 1,7,8", { subgroup: "lot" }],
   ["day,x1,x2 / 30,5,6 / 1,7,8"],
   ["date,hour,x1,x2 / 2026-03-02,23,5,6 / 2026-03-02,1,7,8"],
@@ -70,8 +71,8 @@ test("the columns, the grouping and any reordering are stated", () => {
   assert.match(chart("date,x1,x2 / 2026-03-03,7,8 / 2026-03-02,5,6").arrangement, /reordered by time$/);
 });
 
-test("rows of consecutively numbered lots are sorted", () => {
-  for (const table of ["lot,x1,x2 / 2,5,6 / 3,7,8 / 1,3,4", "Batch No,x1,x2 / B11,7,8 / B10,5,6 / B9,3,4"]) {
+test("rows of numbered lots are sorted, with or without gaps", () => {
+  for (const table of ["lot,x1,x2 / 2,5,6 / 3,7,8 / 1,3,4", "Batch No,x1,x2 / B27,7,8 / B10,5,6 / B9,3,4"]) {
     const { summary, arrangement } = chart(table);
     assert.equal(summary, "width by 2: 3 4 5 6 7 8");
     assert.match(arrangement, /reordered by sample number$/);
@@ -91,6 +92,10 @@ test("--subgroup overrides the plan and the layout", () => {
   assert.equal(chart(table, { subgroup: 1 }).summary, "width by 1: 5 6 7 8");
   const { specification } = chart(table, { subgroup: "lot" }, { ...pairs, chart: "i-mr", subgroupSize: 1 });
   assert.deepEqual([specification.chart, specification.subgroupSize], ["xbar-r", 4]);
+});
+
+test("a column of readings that cannot be a counter is charted beside the planned column", () => {
+  assert.equal(chart("date,width,reading / 2026-03-02,5,5.1 / 2026-03-02,6,5.9").summary, "width by 2: 5.1 5.9");
 });
 
 test("a chosen column does not get the limits of another column", () => {

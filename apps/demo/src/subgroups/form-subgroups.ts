@@ -189,18 +189,13 @@ function firstOf(group: Group): MeasurementRow {
 
 /** Whether the labels are one series of numbers, such as "7" or "S7". "Sep/30" and "Oct/1" are not, nor is "Day 30". */
 function hasSampleNumbers(rows: Group, { label }: SubgroupOptions): boolean {
-  if (label?.kind === "label" || (label?.kind === "lot" && hasGaps(rows))) return false;
+  if (label?.kind === "label") return false;
   const prefixes = new Set<string | undefined>();
   for (const { sample } of rows) {
     if (sample !== undefined) prefixes.add(/^(\D*)\d+$/.exec(sample)?.[1]?.trim().toLowerCase());
   }
   const [prefix] = prefixes;
   return prefixes.size === 1 && prefix !== undefined && !/^(?:hour|day|week|month)/.test(prefix);
-}
-
-function hasGaps(rows: Group): boolean {
-  const numbers = new Set(rows.map(numberOf));
-  return [...numbers].filter((number) => !numbers.has(number + 1)).length > 1;
 }
 
 function numberOf(row: MeasurementRow | undefined): number {
