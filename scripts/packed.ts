@@ -2,7 +2,7 @@
 // the examples, imports and links of the installed docs.
 // Other package managers, the git URL, test runners and the oldest TypeScript are in `npm run test:toolchains`.
 import { spawnSync } from "node:child_process";
-import { cpSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { cpSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { type BuildOptions, build } from "esbuild";
 import {
@@ -16,8 +16,9 @@ import {
   writeFiles,
 } from "./support/consumer.ts";
 import { readManifest } from "./support/manifest.ts";
-import { packPackages, packPipit, withDependencies } from "./support/packing.ts";
+import { packBuilt, packPipit, withDependencies } from "./support/packing.ts";
 import { checkPublicResults } from "./support/public-results.ts";
+import { bytesIn } from "../tooling/folder-size.ts";
 import { examplesIn, writeExample } from "../tooling/readme-examples.ts";
 import { publicPackages, root } from "../tooling/repository.ts";
 import { type RunResult, run } from "../tooling/run.ts";
@@ -28,6 +29,10 @@ const sizeTolerance = 0.15;
 
 /** The arguments of `npm run pick` in the table of docs/setup.md. */
 const picks = [["codec"], ["client"], ["server"], ["client", "grpc"]];
+
+/** The code that the bundles of a default client and of a default server must omit. */
+const unusedByClient = /\b(?:ServerSession|SessionServerConnection|ServerBindings|openPort|TlsAcceptor)\b/g;
+const unusedByServer = /\b(?:ClientSession|SessionClientConnection|TlsAcceptor)\b/g;
 
 /** Exports a value of each type that our functions infer. */
 const exportingProgram = `
@@ -65,6 +70,9 @@ createServer().handle(Echo, { echo: (text) => text }).listen().then(async ({ por
 
 const folder = temporaryFolder();
 const tarball = await packPipit(folder);
+// Right after `npm pack`, which must have restored their CommonJS files.
+const packages = publicPackages();
+const tarballs = await packBuilt(folder, packages);
 const project = emptyProject(join(folder, "full"));
 if (await report("pipit: install", install(project, [tarball]))) {
   console.log(`pipit: ${bytesIn(join(project, "node_modules"))} bytes installed`);
@@ -74,6 +82,7 @@ if (await report("pipit: install", install(project, [tarball]))) {
   await checkPublicResults(project);
   await report("pipit: reads none of its files after the import", run("node", ["after-import.mjs"], { cwd: project }));
   await checkBundledNodeCopy();
+  await checkStrippedCommonJs();
   await checkCommand();
   await checkPlugin();
   await checkContractPackage();
@@ -84,6 +93,9 @@ if (await report("pipit: install", install(project, [tarball]))) {
 
 async function checkEntryPoints(): Promise<void> {
   const entries = publicPackages().flatMap((one) => one.entries);
+  const single = emptyProject(join(folder, "single"));
+  await report("single packages: install", install(single, tarballs, "--legacy-peer-deps"));
+  linkPackages(single, ["@opentelemetry/api"]);
   // Node before 20.19 cannot require an ES module.
   const flags = process.features.require_module ? ["--no-experimental-require-module"] : [];
   await report("pipit: import and require", run("node", [...flags, "entry-points.mjs", ...entries], { cwd: project }));
@@ -122,6 +134,15 @@ async function checkBundledNodeCopy(): Promise<void> {
   }
 }
 
+/** With one of our export conditions, tsx converts the ES modules of `pipit`, which then require the bundled packages. */
+async function checkStrippedCommonJs(): Promise<void> {
+  const bytes = bytesIn(join(project, "node_modules/pipit/node_modules"), ".cjs");
+  await report("pipit: the bundled packages have no CommonJS build", check(bytes < 10_000, `It has ${bytes} bytes`));
+  writeFiles(project, { "converted.cts": callingProgram });
+  const args = ["--conditions=pipit-json-only", "--require", "tsx/cjs", "--eval", 'require("./converted.cts")'];
+  await report("pipit: ES modules converted to CommonJS", run("node", args, { cwd: project }));
+}
+
 async function checkCommand(): Promise<void> {
   const printed = await run("npx", ["--no", "--", "pipit", "--version"], { cwd: project });
   const { version } = readManifest(join(root, "packages/cli"));
@@ -157,8 +178,6 @@ async function checkContractPackage(): Promise<void> {
 
 /** Installs each pick alone, compares its sizes with docs/setup.md, checks its types, and runs it. */
 async function checkPicks(): Promise<void> {
-  const packages = withDependencies(picks.flat());
-  const tarballs = await packPackages(folder, packages);
   for (const pick of picks) {
     const name = pick.join("-");
     const cwd = emptyProject(join(folder, name));
@@ -174,7 +193,8 @@ async function checkPicks(): Promise<void> {
       conditions: pick.includes("grpc") ? ["pipit-no-default-transport"] : [],
     };
     await build({ ...options, outfile: join(cwd, "bundle.mjs"), minify: true });
-    if (name === "client") await checkClientOnly(options);
+    if (name === "client") await checkHalf(name, options, "ClientSession", unusedByClient);
+    if (name === "server") await checkHalf(name, options, "ServerSession", unusedByServer);
     await checkSizes(pick, [bytesIn(join(cwd, "node_modules")), statSync(join(cwd, "bundle.mjs")).size]);
     // The codec runs anywhere, so it must compile without Node's types.
     if (name !== "codec") linkPackages(cwd, ["@types/node"]);
@@ -185,11 +205,14 @@ async function checkPicks(): Promise<void> {
   await report("picks: run", run("node", ["picks.mjs"], { cwd: project }));
 }
 
-async function checkClientOnly(options: BuildOptions): Promise<void> {
+async function checkHalf(name: string, options: BuildOptions, needed: string, unused: RegExp): Promise<void> {
   const code = (await build({ ...options, write: false })).outputFiles[0]?.text ?? "";
-  const found = code.match(/\b(?:ServerSession|SessionServerConnection|ServerBindings|openPort|TlsAcceptor)\b/g);
-  const ok = /\bClientSession\b/.test(code) && found === null;
-  await report("pick client: the bundle has no server code", check(ok, `It has ${[...new Set(found)].join(", ")}`));
+  const found = code.match(unused);
+  const ok = code.includes(needed) && found === null;
+  await report(
+    `pick ${name}: the bundle has only its half of the transport`,
+    check(ok, `It has ${[...new Set(found)].join(", ")}`),
+  );
 }
 
 /** Runs the examples of each package's README in a project that has only the packages of its pick. */
@@ -200,7 +223,7 @@ async function checkReadmes(): Promise<void> {
     if (examples.length === 0) continue;
     const picked = withDependencies([name]);
     for (const one of picked) {
-      cpSync(join(project, "node_modules/pipit/node_modules", one.name), join(cwd, "node_modules", one.name), {
+      cpSync(join(folder, "single/node_modules", one.name), join(cwd, "node_modules", one.name), {
         recursive: true,
       });
     }
@@ -235,18 +258,12 @@ async function checkSizes(pick: readonly string[], sizes: readonly number[]): Pr
 }
 
 /** Installs offline, so that a missing sibling is an error. So is a warning about install scripts. */
-async function install(cwd: string, tarballs: readonly string[]): Promise<RunResult> {
-  const flags = ["--offline", "--no-audit", "--no-package-lock", "--loglevel=warn"];
+async function install(cwd: string, tarballs: readonly string[], ...more: string[]): Promise<RunResult> {
+  const flags = ["--offline", "--no-audit", "--no-package-lock", "--loglevel=warn", ...more];
   const result = await run("npm", ["install", ...flags, ...tarballs], { cwd });
   return { ...result, ok: result.ok && !result.output.includes("install scripts") };
 }
 
 function check(ok: boolean, output: string): RunResult {
   return { ok, output, durationMs: 0 };
-}
-
-function bytesIn(start: string): number {
-  return readdirSync(start, { recursive: true, withFileTypes: true })
-    .filter((entry) => entry.isFile())
-    .reduce((sum, entry) => sum + statSync(join(entry.parentPath, entry.name)).size, 0);
 }

@@ -6,7 +6,7 @@ const { npm_package_resolved: packing, npm_config_user_agent: agent = "" } = pro
 const manager = /^(pnpm|yarn)\//.exec(agent)?.[1];
 if (packing) {
   // npm sets this variable for a git dependency, but not for `npm ci` in a clone.
-  execSync("npm run build", { stdio: "inherit" });
+  execSync("npm run build && node --import tsx scripts/strip-commonjs.ts", { stdio: "inherit" });
 } else if (manager !== undefined) {
   // Both would drop the bundled packages, and install a `pipit` that cannot be imported.
   // yarn stops earlier, at the invalid path in the manifest's `resolutions`, which npm ignores.

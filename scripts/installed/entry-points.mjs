@@ -1,17 +1,18 @@
 // Runs in a project that has `pipit`. The arguments are the entry points of all packages, such as `@pipit/grpc`.
+// The project `../single` has the single packages.
 import assert from "node:assert/strict";
 import { createRequire } from "node:module";
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
 
 const require = createRequire(import.meta.url);
-const requireBundled = createRequire(require.resolve("pipit"));
+const requireSingle = createRequire(new URL("../single/", import.meta.url));
 const names = (exported) => Object.keys(exported).sort();
 
 for (const entry of process.argv.slice(2).filter((name) => !name.endsWith("/internal"))) {
   const subpath = entry.replace(/^@/, "");
   test(`${subpath} has the exports of ${entry}, by import and by require`, async () => {
-    const expected = names(requireBundled(entry));
+    const expected = names(requireSingle(entry));
     assert.notDeepEqual(expected, []);
     assert.deepEqual(names(await import(subpath)), expected);
     assert.deepEqual(names(require(subpath)), expected);
@@ -36,13 +37,13 @@ test("import and require give the same copy of pipit", async () => {
 
 test("CommonJS exports of variables stay live, as the CBOR decoder needs", () => {
   const value = { list: [1, "two", new Uint8Array([3])] };
-  for (const { any } of [require("pipit"), requireBundled("@pipit/codec")]) {
+  for (const { any } of [require("pipit"), requireSingle("@pipit/codec")]) {
     assert.deepEqual(any.decode(any.encode(value)), value);
   }
 });
 
 test("pipit and the single packages are two copies that share errors and the call context", async (t) => {
-  const packages = ["codec", "core", "client", "server"].map((name) => requireBundled(`@pipit/${name}`));
+  const packages = ["codec", "core", "client", "server"].map((name) => requireSingle(`@pipit/${name}`));
   const copies = [await import("pipit"), Object.assign({}, ...packages)];
   assert.notEqual(copies[0].RpcError, copies[1].RpcError);
   for (const [one, other] of [copies, copies.toReversed()]) {
