@@ -24,11 +24,16 @@ import { publicPackages, root } from "../tooling/repository.ts";
 import { type RunResult, run } from "../tooling/run.ts";
 import { setupBlock } from "./support/setup-page.ts";
 
-/** How much a size may differ from the figure in docs/setup.md. */
+/** How much a size may differ from the documented figure. */
 const sizeTolerance = 0.15;
 
-/** The arguments of `npm run pick` in the table of docs/setup.md. */
-const picks = [["codec"], ["client"], ["server"], ["client", "grpc"]];
+/** The arguments of `npm run pick`, by their row in the README's table of sizes. */
+const picks = {
+  "Pipit codec": ["codec"],
+  "Pipit native client": ["client"],
+  "Pipit native server": ["server"],
+  "Pipit gRPC client": ["client", "grpc"],
+};
 
 /** The code that the bundles of a default client and of a default server must omit. */
 const unusedByClient = /\b(?:ServerSession|SessionServerConnection|ServerBindings|openPort|TlsAcceptor)\b/g;
@@ -75,7 +80,7 @@ const packages = publicPackages();
 const tarballs = await packBuilt(folder, packages);
 const project = emptyProject(join(folder, "full"));
 if (await report("pipit: install", install(project, [tarball]))) {
-  console.log(`pipit: ${bytesIn(join(project, "node_modules"))} bytes installed`);
+  await checkSizes("docs/setup.md", "all packages", [bytesIn(join(project, "node_modules"))]);
   linkPackages(project, ["@opentelemetry/api", "@types/node", "tsx"]);
   cpSync(join(root, "scripts/installed"), project, { recursive: true });
   await checkEntryPoints();
@@ -176,9 +181,9 @@ async function checkContractPackage(): Promise<void> {
   await report("shared contract: import", run("node", imported, { cwd }));
 }
 
-/** Installs each pick alone, compares its sizes with docs/setup.md, checks its types, and runs it. */
+/** Installs each pick alone, compares its sizes with the README, checks its types, and runs it. */
 async function checkPicks(): Promise<void> {
-  for (const pick of picks) {
+  for (const [row, pick] of Object.entries(picks)) {
     const name = pick.join("-");
     const cwd = emptyProject(join(folder, name));
     const needed = withDependencies(pick);
@@ -195,7 +200,7 @@ async function checkPicks(): Promise<void> {
     await build({ ...options, outfile: join(cwd, "bundle.mjs"), minify: true });
     if (name === "client") await checkHalf(name, options, "ClientSession", unusedByClient);
     if (name === "server") await checkHalf(name, options, "ServerSession", unusedByServer);
-    await checkSizes(pick, [bytesIn(join(cwd, "node_modules")), statSync(join(cwd, "bundle.mjs")).size]);
+    await checkSizes("README.md", row, [bytesIn(join(cwd, "node_modules")), statSync(join(cwd, "bundle.mjs")).size]);
     // The codec runs anywhere, so it must compile without Node's types.
     if (name !== "codec") linkPackages(cwd, ["@types/node"]);
     const source = importsOf(needed.flatMap(({ entries }) => entries));
@@ -245,16 +250,13 @@ async function checkReadmes(): Promise<void> {
   }
 }
 
-async function checkSizes(pick: readonly string[], sizes: readonly number[]): Promise<void> {
-  const lines = readFileSync(join(root, "docs/setup.md"), "utf8").split("\n");
-  const row =
-    lines.find((line) => line.startsWith("|") && line.includes(`\`npm run pick -- ${pick.join(" ")}\``)) ?? "";
+/** Compares `sizes` with the figures in the line of `page` that contains `label`. */
+async function checkSizes(page: string, label: string, sizes: readonly number[]): Promise<void> {
+  const lines = readFileSync(join(root, page), "utf8").split("\n");
+  const row = lines.find((line) => line.includes(label)) ?? "";
   const stated = [...row.matchAll(/([\d.]+) ([kM])B/g)].map(([, n, unit]) => Number(n) * (unit === "k" ? 1e3 : 1e6));
   const ok = sizes.every((size, i) => Math.abs(size / (stated[i] ?? 0) - 1) <= sizeTolerance);
-  await report(
-    `pick ${pick.join("-")}: ${sizes.join(" bytes installed, ")} bundled`,
-    check(ok, `docs/setup.md has ${row}`),
-  );
+  await report(`size of ${label}: ${sizes.join(" and ")} bytes`, check(ok, `${page} has ${row}`));
 }
 
 /** Installs offline, so that a missing sibling is an error. So is a warning about install scripts. */

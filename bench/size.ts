@@ -1,0 +1,87 @@
+// `npm run bench -- size` prints the README's table of sizes: the packages that a minimal program needs, and its bundle.
+// The other libraries' programs have no generated code and no optional dependencies, so their sizes are lower bounds.
+import { existsSync, readFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { join } from "node:path";
+import { type BuildOptions, build } from "esbuild";
+import { bytesIn } from "../tooling/folder-size.ts";
+import { root } from "../tooling/repository.ts";
+import { printTable } from "./support/table.ts";
+
+const bench = join(root, "bench");
+const browser: BuildOptions = { platform: "browser" };
+
+const pick = (name: string): string => readFileSync(join(root, `scripts/installed/picks/${name}.mjs`), "utf8");
+const fetchClient = `
+  export { string, struct } from "@pipit/codec";
+  export { service, unary } from "@pipit/core";
+  export { createFetchClient } from "@pipit/http/client";`;
+const grpcJs = `
+  export { credentials, loadPackageDefinition, Server, ServerCredentials } from "@grpc/grpc-js";
+  export { loadSync } from "@grpc/proto-loader";`;
+const descriptors = 'export { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";';
+const connectClient = `${descriptors} export { createClient } from "@connectrpc/connect";`;
+
+const programs: [name: string, source: string, options?: BuildOptions][] = [
+  ["Pipit native server", pick("server")],
+  ["Pipit native client", pick("client")],
+  ["Pipit gRPC server", `${pick("server")} export { grpc } from "@pipit/grpc";`],
+  ["Pipit gRPC client", pick("client-grpc"), { conditions: ["pipit-no-default-transport"] }],
+  ["grpc-js server or client", grpcJs],
+  ["Connect server", `${descriptors} export { connectNodeAdapter } from "@connectrpc/connect-node";`],
+  ["Connect gRPC client", `${connectClient} export { createGrpcTransport } from "@connectrpc/connect-node";`],
+  ["Pipit browser client", fetchClient, browser],
+  [
+    "Connect browser client",
+    `${connectClient} export { createConnectTransport } from "@connectrpc/connect-web";`,
+    browser,
+  ],
+  ["Pipit codec", pick("codec")],
+  ["msgpackr", 'export { pack, unpack } from "msgpackr";', { external: ["msgpackr-extract"] }],
+];
+
+const rows: string[][] = [];
+for (const [name, contents, options] of programs) {
+  const { outputFiles } = await build({
+    stdin: { contents, resolveDir: bench },
+    bundle: true,
+    minify: true,
+    format: "esm",
+    platform: "node",
+    ...options,
+    write: false,
+  });
+  const bundle = Buffer.concat(outputFiles.map((file) => file.contents));
+  rows.push([name, `${(installedBytes(contents) / 1e6).toFixed(1)} MB`, `${Math.round(bundle.length / 1e3)} kB`]);
+}
+printTable(["program", "installed", "bundled"], rows);
+
+/** The size of the packages that `source` imports, with their dependencies. */
+function installedBytes(source: string): number {
+  const imported = source.match(/(?<=from ")(?:@[\w-]+\/)?[\w-]+/g) ?? [];
+  const folders = new Set(imported.map((name) => packageFolder(name, bench)));
+  let bytes = 0;
+  for (const folder of folders) {
+    const manifest = JSON.parse(readFileSync(join(folder, "package.json"), "utf8")) as {
+      name: string;
+      dependencies?: object;
+      peerDependencies?: object;
+    };
+    for (const name of Object.keys({ ...manifest.dependencies, ...manifest.peerDependencies })) {
+      folders.add(packageFolder(name, folder));
+    }
+    // A workspace also has sources and tests, which are not published.
+    bytes += bytesIn(manifest.name.startsWith("@pipit/") ? join(folder, "dist") : folder);
+    // Nested packages are counted as dependencies.
+    const nested = join(folder, "node_modules");
+    if (!manifest.name.startsWith("@pipit/") && existsSync(nested)) bytes -= bytesIn(nested);
+  }
+  return bytes;
+}
+
+function packageFolder(name: string, importer: string): string {
+  const searched = createRequire(join(importer, "package.json")).resolve.paths(name) ?? [];
+  const folder = searched.map((path) => join(path, name)).find((path) => existsSync(path));
+  if (folder === undefined) throw new Error(`${name} is not installed`);
+  return folder;
+}
