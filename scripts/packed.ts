@@ -143,8 +143,15 @@ async function checkBundledNodeCopy(): Promise<void> {
 async function checkStrippedCommonJs(): Promise<void> {
   const bytes = bytesIn(join(project, "node_modules/pipit/node_modules"), ".cjs");
   await report("pipit: the bundled packages have no CommonJS build", check(bytes < 10_000, `It has ${bytes} bytes`));
-  writeFiles(project, { "converted.cts": callingProgram });
-  const args = ["--conditions=pipit-json-only", "--require", "tsx/cjs", "--eval", 'require("./converted.cts")'];
+  const program = callingProgram.replace("createClient({", 'createClient({ transport: require("pipit").tcp(),');
+  writeFiles(project, { "converted.cts": program });
+  const args = [
+    "--conditions=pipit-no-default-transport",
+    "--require",
+    "tsx/cjs",
+    "--eval",
+    'require("./converted.cts")',
+  ];
   await report("pipit: ES modules converted to CommonJS", run("node", args, { cwd: project }));
 }
 
