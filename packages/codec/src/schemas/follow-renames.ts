@@ -6,6 +6,11 @@ import { type Composite, typesById, unwrapperOf } from "./schema-refs.ts";
 /** The type that each version has in one position, such as the items of one list. */
 type Position = readonly (Schema | undefined)[];
 
+interface StructHistory extends FieldHistory {
+  /** The position of each field, by its current name. */
+  readonly positions: ReadonlyMap<string, Position>;
+}
+
 /** An earlier schema with the current field names. */
 export interface Renamed {
   readonly schema: Schema;
@@ -20,7 +25,7 @@ export function followRenames(earlier: readonly Schema[], current: Schema): Rena
   const numbers = new Map<Schema | undefined, number>();
   const keyOf = (types: Position): string =>
     types.map((type) => numbers.get(type) ?? numbers.set(type, numbers.size).size - 1).join();
-  const traces = new Map<string, FieldHistory>();
+  const traces = new Map<string, StructHistory>();
 
   return earlier.map((root, version) => {
     const byId = typesById(root);
@@ -67,21 +72,29 @@ export function followRenames(earlier: readonly Schema[], current: Schema): Rena
 
     function copyFields(own: readonly FieldSchema[], types: readonly (Composite | undefined)[]): FieldSchema[] {
       const structs = types.map((type) => (type?.type === "struct" ? type.fields : []));
-      const traced = traces.get(keyOf(types)) ?? traceFields(structs);
+      const traced = traces.get(keyOf(types)) ?? traceStruct(structs);
       traces.set(keyOf(types), traced);
-      const { successors } = traced;
+      const { successors, positions } = traced;
       ambiguousName ??= traced.ambiguousName;
       const currentNames = new Set(structs.at(-1)?.flatMap(({ name, aliases = [] }) => [name, ...aliases]));
       return own.map((field) => {
         const name = successors[version]?.get(field.name);
         isRenamed ||= name === undefined ? currentNames.has(field.name) : name !== field.name;
         if (name === undefined) return { ...field, name: `${field.name} (removed)`, of: copy(field.of, []) };
-        const position = structs.map((fields, i) => fields.find((one) => successors[i]?.get(one.name) === name)?.of);
-        return { ...field, name, of: copy(field.of, position) };
+        return { ...field, name, of: copy(field.of, positions.get(name) as Position) };
       });
     }
 
     const schema = copy(root, versions);
     return { schema: isRenamed && ambiguousName === undefined ? schema : root, ambiguousName };
   });
+}
+
+function traceStruct(versions: readonly (readonly FieldSchema[])[]): StructHistory {
+  const history = traceFields(versions);
+  const typesByName = versions.map(
+    (fields, i) => new Map(fields.map(({ name, of }) => [history.successors[i]?.get(name), of])),
+  );
+  const positions = new Map(versions.at(-1)?.map(({ name }) => [name, typesByName.map((types) => types.get(name))]));
+  return { ...history, positions };
 }

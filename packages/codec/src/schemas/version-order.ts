@@ -1,5 +1,5 @@
 /** Finds the order in which the versions of a struct were written, since users may list them in any order. */
-import { type Fields, hasAlias, type NamesOf, stepBetween } from "./field-aliases.ts";
+import { type Field, type Fields, hasAlias, type NamesOf, stepBetween } from "./field-aliases.ts";
 
 /** The earlier versions, oldest first. */
 type Order = readonly Fields[];
@@ -44,13 +44,15 @@ function isInPlace(versions: readonly Fields[], i: number, namesOf: NamesOf): bo
   const [before = [], fields = [], after = []] = [versions[i - 1], versions[i], versions[i + 1]];
   const [step, nextStep] = [stepBetween(before, fields), stepBetween(fields, after)];
   const removed = before.filter(({ name }) => !step.has(name));
-  const later = versions.slice(i).flat();
-  if (removed.some(({ name, aliases }) => aliases?.some((alias) => hasAlias(later, name, alias)))) return false;
+  const returnsLater = ({ name, aliases = [] }: Field): boolean =>
+    aliases.some((alias) => versions.slice(i).some((later) => hasAlias(later, name, alias)));
+  if (removed.some(returnsLater)) return false;
+  const predecessors = new Map(before.map((field) => [step.get(field.name), field]));
   const removedNames = removed.flatMap(namesOf);
   const freedNames = before.map(({ name }) => name).filter((name) => step.get(name) !== name);
   return fields.every((field) => {
     const { name, aliases = [] } = field;
-    const previous = before.find((one) => step.get(one.name) === name);
+    const previous = predecessors.get(name);
     if (previous === undefined && removedNames.includes(name)) return false;
     if (previous !== undefined && previous.name !== name) return true;
     // A rolling deployment gives a field its next name as an alias.
