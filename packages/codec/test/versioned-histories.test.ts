@@ -277,3 +277,17 @@ test("computed defaults hide no invalid value, and lose no inherited getter", ()
   });
   assert.deepEqual(decode(encode(entity)), { id: 7, children: [{ id: 7 }] });
 });
+
+test("the computed defaults that a computed default omits are stored too, and recursive ones end", () => {
+  let serial = 0;
+  const Meta: Codec = c.struct({
+    id: c.optional(c.u8, { default: () => ++serial }),
+    parent: c.optional(
+      c.lazy(() => Meta),
+      { default: () => ({}) },
+    ),
+  });
+  const { encode, decode } = c.versioned(Meta);
+  const bytes = encode({});
+  for (let i = 0; i < 2; i++) assert.deepEqual(decode(bytes), { id: 1, parent: { id: 2, parent: {} } });
+});

@@ -18,6 +18,9 @@ import type { UnionNode } from "../kinds/union.ts";
 
 type Properties = Record<string, unknown>;
 
+/** Adds the computed defaults that a value omits. */
+type Filler = (value: unknown) => unknown;
+
 /** Returns an encoder that writes computed defaults in place of absent fields. Its results share their memory. */
 export function storingEncoder(codec: CodecOf<Types>): (value: unknown) => Uint8Array {
   const encode = (value: unknown): Uint8Array => codec.encode(value, { copy: false });
@@ -28,7 +31,7 @@ export function storingEncoder(codec: CodecOf<Types>): (value: unknown) => Uint8
 
   const root = planOf(codec["~def"]).node;
   const isComputed = (field: Field): boolean => computed.has(field.makeDefault);
-  const fill = fillerOf(root, isComputed, (field) => field.makeDefault?.());
+  const fill = fillerOf(root, isComputed, (field, complete) => complete(field.makeDefault?.()));
   const fillValid = fillerOf(root, isComputed, validDefault);
   return (value) => {
     try {
@@ -42,9 +45,9 @@ export function storingEncoder(codec: CodecOf<Types>): (value: unknown) => Uint8
 }
 
 /** A default need not be a value of its type, as `Infinity` for a `u32`. Its field then stays absent. */
-function validDefault({ name, node, makeDefault }: Field): unknown {
+function validDefault({ name, node, makeDefault }: Field, complete: Filler): unknown {
   try {
-    const value = makeDefault?.();
+    const value = complete(makeDefault?.());
     if (value !== undefined) interpretEncode({ node, hasText: true }, new Writer(), value);
     return value;
   } catch {
@@ -66,9 +69,21 @@ function typesWith(root: Node, matches: (field: Field) => boolean): ReadonlySet<
 function fillerOf(
   root: Node,
   isComputed: (field: Field) => boolean,
-  compute: (field: Field) => unknown,
-): (value: unknown) => unknown {
+  compute: (field: Field, complete: Filler) => unknown,
+): Filler {
   const affected = typesWith(root, isComputed);
+  const computing = new Set<Field>();
+
+  /** A default's result may omit computed fields too. In a recursive type, that would never end. */
+  function defaultOf(field: Field, depth: number): unknown {
+    if (computing.has(field)) return undefined;
+    computing.add(field);
+    try {
+      return compute(field, (value) => fill(value, field.node, depth));
+    } finally {
+      computing.delete(field);
+    }
+  }
 
   function fill(value: unknown, node: Node | undefined, outerDepth: number): unknown {
     if (typeof value !== "object" || value === null || node === undefined || !affected.has(node)) return value;
@@ -109,7 +124,7 @@ function fillerOf(
     for (const field of fields) {
       const item = field.inherited ? getOwn(value, field.name) : value[field.name];
       const needsDefault = (item === undefined || (item === null && skipsNull(field))) && isComputed(field);
-      setOwn(copy, field.name, needsDefault ? compute(field) : fill(item, field.node, depth));
+      setOwn(copy, field.name, needsDefault ? defaultOf(field, depth) : fill(item, field.node, depth));
     }
     return copy;
   }
