@@ -183,6 +183,12 @@ test("the reverse aliases and the future version of a rolling deployment do not 
   assert.deepEqual(readFirst(versions, { tel: "555" }), { phone: "555" });
 });
 
+test("the oldest records keep their values during the rolling deployment of a third rename", () => {
+  const versions = ["tel", "phone<tel", "cell<mobile", "mobile<phone<cell"].map((text) => structOf(text));
+  for (const earlier of permutations(versions.slice(0, -1)))
+    assert.deepEqual(readFirst(versions, { tel: "555" }, earlier), { mobile: "555" });
+});
+
 function permutations<T>(items: readonly T[]): T[][] {
   if (items.length === 0) return [[]];
   return items.flatMap((item) => permutations(items.filter((one) => one !== item)).map((rest) => [item, ...rest]));

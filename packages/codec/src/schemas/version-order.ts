@@ -47,6 +47,7 @@ function isInPlace(versions: readonly Fields[], i: number, namesOf: NamesOf): bo
   const returnsLater = ({ name, aliases = [] }: Field): boolean =>
     aliases.some((alias) => versions.slice(i).some((later) => hasAlias(later, name, alias)));
   if (removed.some(returnsLater)) return false;
+  if (removed.some(({ name }) => isRenamedLater(name, before, versions.slice(i)))) return false;
   const predecessors = new Map(before.map((field) => [step.get(field.name), field]));
   const removedNames = removed.flatMap(namesOf);
   const freedNames = before.map(({ name }) => name).filter((name) => step.get(name) !== name);
@@ -59,4 +60,11 @@ function isInPlace(versions: readonly Fields[], i: number, namesOf: NamesOf): bo
     const expected = [name, ...freedNames, ...(previous?.aliases ?? []), nextStep.get(name)];
     return namesOf(field).every((one) => !aliases.includes(one) || expected.includes(one));
   });
+}
+
+/** Whether a name next appears as a new alias. Its field was then not removed, and a future version is in between. */
+function isRenamedLater(name: string, before: Fields, later: readonly Fields[]): boolean {
+  const isAlias = (fields: Fields): boolean => fields.some(({ aliases }) => aliases?.includes(name));
+  const next = later.find((fields) => isAlias(fields) || fields.some((field) => field.name === name));
+  return next !== undefined && isAlias(next) && !isAlias(before);
 }
