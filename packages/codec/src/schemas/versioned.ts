@@ -23,8 +23,8 @@ const prefixBytes = 10;
 /** Options of {@link versioned}. */
 export interface VersionedOptions {
   /**
-   * The other schemas that stored messages were written with. Each is a codec, or a saved `codec.schema`. Their
-   * order matters only if several fields have had the same name: then list the oldest first. Default: none.
+   * The other schemas that stored messages were written with. Each is a codec, or a saved `codec.schema`. If
+   * fields were renamed, list the oldest first; in any other order, their history has to be inferred. Default: none.
    */
   readonly earlier?: readonly (Schema | HasDef)[] | undefined;
 }
