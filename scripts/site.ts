@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { after, test, type TestContext } from "node:test";
 import { openPage, type Page } from "nodes/browser";
 import { filesUnder } from "../tooling/repository.ts";
+import { maxColumns } from "./support/code-blocks.ts";
 import { questions } from "./support/search-questions.ts";
 import { buildSite, serveSite, siteFile } from "./support/site.ts";
 
@@ -66,6 +67,19 @@ for (const [scheme, width] of [
         assert.equal(await page.evaluate("document.documentElement.scrollWidth"), width);
       }));
   }
+}
+
+for (const width of [1024, 1280, 1366, 1440, 1920]) {
+  test(`a line of ${maxColumns} columns fits a code block in a window of ${width} pixels`, (t) =>
+    visit(t, "/docs/failover.html", { name: `code-${width}`, scheme: "light", width }, async (page) => {
+      await page.locator(".vp-doc pre").first().waitFor();
+      const overflow = await page.evaluate(`{
+        const block = document.querySelector(".vp-doc pre");
+        block.querySelector("code").append("\\n" + "x".repeat(${maxColumns}));
+        block.scrollWidth - block.clientWidth;
+      }`);
+      assert.equal(overflow, 0);
+    }));
 }
 
 test("a search finds the guide first, and an exported name in the API reference", (t) =>

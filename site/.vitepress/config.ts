@@ -5,14 +5,13 @@ import { sidebar } from "../sidebar.ts";
 
 const linkOf = (file: string): string => `/${file.replace(/(^|\/)README\.md$/, "$1")}`;
 
-// Examples have lines of up to 120 characters, and the default column shows about 80.
-// The rest of a wrapped line is indented, so that it does not look like another command.
+// From 1,024 pixels, the column fits the examples' 80 characters. Tables use the rest of a wide window.
 const wideLayout = `
-html:root { --vp-layout-max-width: 1720px; --vp-code-font-size: 13px; }
+html:root { --vp-layout-max-width: min(100vw, 1720px); --vp-code-font-size: 13px; }
 #app .VPDoc .content-container { max-width: none; }
-@media (min-width: 960px) {
-  #app .vp-doc pre code { white-space: pre-wrap; }
-  #app .vp-doc pre .line { display: inline-block; vertical-align: top; padding-left: 8ch; text-indent: -8ch; }
+#app .vp-doc pre code { padding: 0 16px; }
+@media (min-width: 960px) and (max-width: 1439px) {
+  #app .VPDoc > .container > .content { padding-inline: 0; }
 }`;
 
 export default defineConfig({
