@@ -2,7 +2,7 @@
 // the root package, the private workspaces and the lockfile.
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { root, workspaces } from "../tooling/repository.ts";
+import { filesUnder, publicPackages, root, workspaces } from "../tooling/repository.ts";
 import { run } from "../tooling/run.ts";
 
 type Fields = Record<string, unknown>;
@@ -11,11 +11,23 @@ const read = (path: string): Fields => JSON.parse(readFileSync(join(root, path),
 const write = (path: string, value: Fields): void =>
   writeFileSync(join(root, path), `${JSON.stringify(value, undefined, 2)}\n`);
 
+// Only `pipit` keeps a changelog, so the text of a changeset for other packages would be lost.
+for (const path of filesUnder(".changeset").filter((each) => each.endsWith(".md"))) {
+  if (!/^["']?pipit["']?:/m.test(readFileSync(join(root, path), "utf8")))
+    throw new Error(`${path} must name the package "pipit", whose changelog all packages share`);
+}
+
 if (!(await run("changeset", ["version"], { show: true })).ok) process.exit(1);
 
 // Changesets that bring their own headings leave the heading of Changesets empty.
 const changelog = join(root, "packages/pipit/CHANGELOG.md");
 writeFileSync(changelog, readFileSync(changelog, "utf8").replaceAll(/^### \w+ Changes\n+(?=#)/gm, ""));
+
+const pointer =
+  "All packages share one version, and [one changelog](../pipit/CHANGELOG.md), which includes their security fixes.";
+for (const { name, folder } of publicPackages()) {
+  if (name !== "pipit") writeFileSync(join(root, folder, "CHANGELOG.md"), `# ${name}\n\n${pointer}\n`);
+}
 
 const version = String(read("packages/core/package.json")["version"]);
 const lockfile = read("package-lock.json");
