@@ -58,6 +58,16 @@ const sources: readonly OptionSource[] = [
     name: "ConcurrencyOptions",
   },
   { heading: "Resilience: ejection", file: "packages/balancer/src/pool/ejection.ts", name: "EjectionOptions" },
+  {
+    heading: "Resilience: ejection.successRate",
+    file: "packages/balancer/src/pool/ejection.ts",
+    name: "SuccessRateOptions",
+  },
+  {
+    heading: "Resilience: ejection.failurePercentage",
+    file: "packages/balancer/src/pool/ejection.ts",
+    name: "FailurePercentageOptions",
+  },
   { heading: "Resilience: breaker", file: "packages/client/src/endpoints/breaker.ts", name: "BreakerOptions" },
   {
     heading: "client.service(contract, options)",

@@ -18,7 +18,7 @@ const standardErrors = 3;
 export interface SuccessRateOptions {
   /**
    * Ejects an endpoint whose success rate is this many standard deviations below the mean. Default: 1.9, and the
-   * endpoint must also fail more than twice as often as the others.
+   * endpoint must also fail more than twice as often as the others. Setting it, even to 1.9, drops that condition.
    */
   readonly standardDeviations?: number | undefined;
   /** Minimum number of endpoints with `minCalls` calls for success rate ejection to apply. Default 5. */
@@ -32,9 +32,15 @@ export interface SuccessRateOptions {
  * With an explicit `threshold` or `minEndpoints`, the threshold alone decides, as in gRPC.
  */
 export interface FailurePercentageOptions {
-  /** An endpoint is ejected if more than this percentage of its calls failed. Default 85. */
+  /**
+   * An endpoint is ejected if more than this percentage of its calls failed. Default 85. If set, even to 85, the
+   * endpoint need not be worse than the others, and `minEndpoints` defaults to 5.
+   */
   readonly threshold?: number | undefined;
-  /** Minimum number of endpoints with `minCalls` calls for this rule to apply. Default 2, or 5 with a `threshold`. */
+  /**
+   * Minimum number of endpoints with `minCalls` calls for this rule to apply. Default 2, or 5 with a `threshold`. If
+   * set, even to 2, an endpoint need not be worse than the others.
+   */
   readonly minEndpoints?: number | undefined;
   /** Minimum calls to an endpoint in one detection interval for its failure percentage to be evaluated. Default 50. */
   readonly minCalls?: number | undefined;
@@ -44,7 +50,10 @@ export interface FailurePercentageOptions {
 export interface EjectionOptions {
   /** Interval between outlier detection sweeps, in milliseconds. Default 10,000. */
   readonly intervalMs?: number | undefined;
-  /** Base ejection time, in milliseconds. An endpoint's n-th ejection lasts n times as long. Default 30,000. */
+  /**
+   * Base ejection time, in milliseconds. An endpoint's n-th ejection lasts n times as long. Default 30,000. If set,
+   * even to 30,000, ejections last their full time: no trial call or total outage ends them.
+   */
   readonly baseMs?: number | undefined;
   /** Maximum ejection time, in milliseconds. Default 300,000. */
   readonly longestMs?: number | undefined;

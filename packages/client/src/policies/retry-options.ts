@@ -6,12 +6,13 @@ import type { RetryBudgetOptions } from "./retry-budget.ts";
 export interface RetryOptions {
   /**
    * Most attempts of a call, 1 to 100, counting the first and any hedge, but not transparent retries. The retry budget
-   * and a parent call may allow fewer. Default: 4, and one more after a lost connection.
+   * and a parent call may allow fewer. Default: 4, and one more after a lost connection. Setting it, even to 4, drops
+   * that extra attempt.
    */
   readonly maxAttempts?: number | undefined;
   /**
    * The status codes to retry. A `none` method is still retried only if it did not run. Default: `unavailable`, and
-   * `resource_exhausted` with a retry delay.
+   * `resource_exhausted` with a retry delay. If you list `resource_exhausted`, it is also retried without one.
    */
   readonly codes?: readonly Code[] | undefined;
   /**

@@ -18,7 +18,10 @@ export interface CallEnd {
 
 /** Options of one call. They override, in this order, those of `client.service`, the contract and the client. */
 export interface CallOptions {
-  /** Timeout of the whole call, in milliseconds; Infinity for none. Default 10 s. Capped by the parent's deadline. */
+  /**
+   * Timeout of the whole call, in milliseconds; Infinity for none. Default 10 s. Capped by the parent's deadline. A
+   * stream has no overall deadline unless its call, service or method sets this option, even to 10 s.
+   */
   readonly timeoutMs?: number | undefined;
   /** Cancels the call: it rejects with `cancelled` and `cause: signal.reason`. */
   readonly signal?: AbortSignal | undefined;

@@ -36,7 +36,10 @@ export interface MethodOptions<E> {
   readonly idempotency?: Idempotency | undefined;
   /** Errors that the handler may throw with typed data. */
   readonly errors?: E | undefined;
-  /** Default timeout of a call, in milliseconds. Default: the client's, which is 10 s. */
+  /**
+   * Default timeout of a call, in milliseconds. Default: the client's, which is 10 s. If set, even to 10 s, it also
+   * limits the whole duration of a stream.
+   */
   readonly timeoutMs?: number | undefined;
   /**
    * Whether to compress requests, replies and items of 1 KiB and more, if the peer supports it; never metadata or

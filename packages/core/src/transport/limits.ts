@@ -11,8 +11,9 @@ export interface ConnectionLimits {
   /** Largest message that is sent, in bytes. Default: `maxMessageBytes`; on the native protocol, the peer's limit. */
   readonly maxSendMessageBytes?: number | undefined;
   /**
-   * Largest metadata that is sent or accepted, in bytes. Raise it at both ends. Default 8 KiB; over gRPC and Triple
-   * 16 KiB, where the receiver counts all headers and 32 bytes for each. From 8 to 128 KiB.
+   * Largest metadata that is sent or accepted, in bytes. Raise it at both ends. Default 8 KiB; over gRPC and Triple 16
+   * KiB, where the receiver counts all headers and 32 bytes for each. From 8 to 128 KiB. If set, even to 8 KiB, it also
+   * limits all HTTP request headers together, and a native client's first calls wait for the server's preface.
    */
   readonly maxMetadataBytes?: number | undefined;
   /** Most concurrent calls per connection; a Pipit client queues further calls. Default 4,096; at most 1,048,576. */
@@ -22,7 +23,10 @@ export interface ConnectionLimits {
    * milliseconds. Default 10 s.
    */
   readonly handshakeTimeoutMs: number;
-  /** Keepalive: idle time before a ping is sent while calls are open, in milliseconds. Default 10 s. */
+  /**
+   * Keepalive: idle time before a ping is sent while calls are open, in milliseconds. Default 10 s. A quiet third-party
+   * gRPC server is pinged only every 5 minutes, unless you set this option, even to 10 s.
+   */
   readonly keepaliveMs: number;
   /** Longest wait for the answer to a ping, in milliseconds; ten times as long behind queued data. Default 5 s. */
   readonly keepaliveTimeoutMs: number;
@@ -36,12 +40,14 @@ export interface SessionLimits extends ConnectionLimits {
   /**
    * Most bytes of partly received messages on one connection. Beyond it, further messages wait, but a native message
    * that is already arriving in chunks fails with `resource_exhausted`. A message that has waited may be larger: use
-   * `maxMessageBytes` to limit sizes. The default, 16 MiB, is raised to the size of the memory budget.
+   * `maxMessageBytes` to limit sizes. The default, 16 MiB, is raised to the size of the memory budget. Setting exactly
+   * 16 MiB does the same; any other value applies as given.
    */
   readonly maxReassemblyBytes: number;
   /**
    * The memory budget of the process, for partial messages, decompression, unread items and running requests. Beyond
-   * it, peers are slowed down. The default, 256 MiB, is lowered to a quarter of the heap limit.
+   * it, peers are slowed down. The default, 256 MiB, is lowered to a quarter of the heap limit. Setting exactly 256 MiB
+   * does the same; any other value applies as given.
    */
   readonly maxProcessReassemblyBytes: number;
   /** Initial flow control window of a stream, in bytes. Default 256 KiB, and never less. */
@@ -52,7 +58,8 @@ export interface SessionLimits extends ConnectionLimits {
   readonly connectionWindowBytes: number;
   /**
    * Bytes of unread stream items in the whole process. Windows stop growing at half of it. Beyond it, a connection that
-   * holds more than `streamWindowBytes` receives items only for readers that wait. Default 256 MiB.
+   * holds more than `streamWindowBytes` receives items only for readers that wait. Default 256 MiB. With any other
+   * value, streams from a native peer of Pipit 1.0 fail at the limit.
    */
   readonly maxProcessUnreadBytes: number;
   /** Most bytes buffered for a slow peer before reading from that peer pauses. Default 16 MiB, at least 64 KiB. */
