@@ -49,7 +49,9 @@ export const sidebar: readonly Section[] = [
       ["Timeouts and retries", "docs/resilience.md"],
       ["Idempotency keys", "docs/idempotency.md"],
       ["Databases and ORMs", "docs/databases.md"],
-      ["Failover and circuit breakers", "docs/failover.md"],
+      ["Failover", "docs/failover.md"],
+      ["Circuit breakers", "docs/circuit-breaker.md"],
+      ["Hedging, fallbacks and broadcast", "docs/strategies.md"],
       ["Load shedding", "docs/load-shedding.md"],
       ["Service discovery", "docs/discovery.md"],
       ["Consul", "docs/consul.md"],
@@ -103,6 +105,7 @@ export const sidebar: readonly Section[] = [
     title: "Specifications",
     pages: [
       ["Wire protocol", "docs/wire-protocol.md"],
+      ["UDP datagram format", "docs/udp-format.md"],
       ["Codec format", "docs/codec-format.md"],
       ["JSON mapping", "docs/json.md"],
       ["Gossip membership", "docs/membership.md"],
