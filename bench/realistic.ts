@@ -2,9 +2,11 @@
 //
 // - `workloads`, the default: gRPC with generated contracts, tokens, request ids and deadlines, beside grpc-js, grpc-go and tonic
 //   (`--systems NAME,…`). Needs Go and Rust; `--quick` needs neither, and runs three rows beside grpc-js. `--runs N` takes the median
-//   of N runs in fresh processes. `--save` updates docs/benchmarks.md, and the README's chart and headline.
+//   of N runs in fresh processes. `--save` updates docs/benchmarks.md, and the README's chart and headline, without the rows
+//   that only Pipit and grpc-js run.
 // - `features`: what production features cost, with Pipit on both ends (`--protocol native|grpc|triple`).
 // - `protocols`: tiny calls, large messages and streams over each protocol, with Pipit on both ends.
+// - `tuning`: Pipit's server with and without the manual's performance advice. Needs Go.
 // - `startup`: from the import to the first reply, beside grpc-js.
 //
 // `--against CHECKOUT` compares the rows of the first three tables with another built checkout. Add `--runs 7`: at a fixed
@@ -26,6 +28,7 @@ import {
   type Pace,
   protocols,
   type SystemName,
+  tunings,
   type Workload,
   workloads,
 } from "./realistic/workloads.ts";
@@ -61,6 +64,7 @@ const tables = {
   workloads: compareSystems,
   features: compareFeatures,
   protocols: compareProtocols,
+  tuning: compareTunings,
   startup: compareStartup,
 };
 const chosenTables = choose(positionals.join(",") || "workloads", Object.keys(tables)) as (keyof typeof tables)[];
@@ -80,7 +84,8 @@ async function compareSystems(): Promise<void> {
   const saved: ResultRow[] = [];
   for (const [name, workload] of Object.entries(workloads).filter(([name]) => names.includes(name))) {
     const { about, anchor } = workload;
-    const compared = systems.filter((system) => workload.side === "server" || system !== "tonic");
+    const compared = systems.filter((system) => canRun(system, workload));
+    if (compared.length === 0) continue;
     const runs: Measurement[][] = [];
     while (runs.length < Number(values.runs)) runs.push(await runWorkload(workload, compared));
     const ratios: Record<string, number> = {};
@@ -92,15 +97,25 @@ async function compareSystems(): Promise<void> {
       // Without the anchor, `at(-1)` compares with the last system.
       const cpuUs = (run: Measurement[], at: number): number => (run.at(at) as Measurement).cpuUs;
       const ratio = median(runs.map((run) => cpuUs(run, i) / cpuUs(run, compared.indexOf(anchor))));
-      rows.push([i === 0 ? `${name}: ${about}` : "", system, short(ratio), ...cellsOf(own.at(-1) as Measurement)]);
+      rows.push([
+        i === 0 ? `${name}: ${about}` : "",
+        system,
+        short(ratio),
+        ...cellsOf({ ...(own.at(-1) as Measurement), cpuUs: medianOf("cpuUs") }),
+      ]);
       ratios[system] = Number(ratio.toFixed(2));
       if (!workload.h2load) p99Ms[system] = Number(medianOf("p99Ms").toPrecision(2));
       peakMiB[system] = Math.round(medianOf("peakMiB"));
     }
-    saved.push({ name, about, ratios, p99Ms, peakMiB });
+    if (!workload.hasClient) saved.push({ name, about, ratios, p99Ms, peakMiB });
   }
   printTable(["workload", "system", "ratio", "CPU µs", "spread", "kernel", "peak MiB", "p99 ms"], rows);
   if (values.save) save({ machine, rows: saved });
+}
+
+function canRun(system: SystemName, { hasClient, side }: Workload): boolean {
+  if (hasClient) return system === "Pipit" || system === "grpc-js";
+  return side === "server" || system !== "tonic";
 }
 
 async function runWorkload(workload: Workload, systems: readonly SystemName[]): Promise<Measurement[]> {
@@ -121,16 +136,9 @@ async function compareFeatures(): Promise<void> {
   const results = await measure(setups, {}, longer);
   const rows = chosen.map(([name], i) => {
     const [plain, result] = [results[0], results[i]] as [Measurement, Measurement];
-    return [name, short(result.cpuUs / plain.cpuUs), result.writes.toFixed(2), ...cellsOf(result)];
+    return [name, (result.cpuUs - plain.cpuUs).toFixed(1), result.writes.toFixed(2), ...cellsOf(result)];
   });
-  printTable(["feature", "plain calls", "writes", "CPU µs, both ends", "spread", "kernel", "peak MiB", "p99 ms"], rows);
-  const costs = new Map(chosen.map(([name], i) => [name, (results[i]?.cpuUs ?? 0) / (results[0]?.cpuUs ?? 0) - 1]));
-  for (const [name, together] of chosen) {
-    const parts = Object.entries(features).filter(([other, part]) => other !== name && isPartOf(part, together));
-    if (parts.length < 2 || !parts.every(([part]) => costs.has(part))) continue;
-    const sum = parts.reduce((total, [part]) => total + (costs.get(part) ?? 0), 1);
-    console.log(`The parts of "${name}" add up to ${sum.toFixed(1)} plain calls.`);
-  }
+  printTable(["feature", "added µs", "writes", "CPU µs, both ends", "spread", "kernel", "peak MiB", "p99 ms"], rows);
 }
 
 async function compareProtocols(): Promise<void> {
@@ -143,12 +151,21 @@ async function compareProtocols(): Promise<void> {
   printTable(["calls", "CPU µs, both ends", "spread", "kernel", "peak MiB", "p99 ms"], rows);
 }
 
-/** Runs both checkouts at the same time, since turns differ by more than the builds do. */
+async function compareTunings(): Promise<void> {
+  const names = choose(values.only, Object.keys(tunings));
+  const rows: string[][] = [];
+  for (const [name, [workload, change]] of Object.entries(tunings).filter(([name]) => names.includes(name))) {
+    const setUp = (variant: Workload): Promise<Setup> => setUpWorkload(variant, "Pipit", "grpc-go");
+    rows.push([name, ...(await comparePair([{ ...workload, ...change }, workload], setUp, workload))]);
+  }
+  printTable(["advice", "with it, CPU µs", "without", "median ratio", "each run", "peak MiB"], rows);
+}
+
 async function compareCheckouts(checkout: string): Promise<void> {
-  const folders = [nodeFolder, await nodePrograms(checkout)];
+  const folders = [nodeFolder, await nodePrograms(checkout)] as const;
   const loads = new Map<string, { readonly pace: Pace; setUp(folder: string): Promise<Setup> }>();
   for (const table of chosenTables) {
-    if (table === "startup") throw new Error("--against does not compare the startup");
+    if (table === "startup" || table === "tuning") throw new Error(`--against does not compare the table "${table}"`);
     for (const [name, pace] of Object.entries<Workload | Feature>({ workloads, features, protocols }[table])) {
       const setUp = (folder: string): Promise<Setup> =>
         "side" in pace ? setUpWorkload(pace, "Pipit", partner, folder) : setUpFeature(pace, protocol, folder);
@@ -158,23 +175,31 @@ async function compareCheckouts(checkout: string): Promise<void> {
   const names = choose(values.only, [...loads.keys()]);
   const rows: string[][] = [];
   for (const [name, { pace, setUp }] of [...loads].filter(([name]) => names.includes(name))) {
-    const runs: [ours: Measurement, theirs: Measurement][] = [];
-    while (runs.length < Number(values.runs)) {
-      const setups: Setup[] = [];
-      for (const folder of folders) setups.push(await setUp(folder));
-      runs.push((await measure(setups, pace, { ...longer, together: true })) as [Measurement, Measurement]);
-    }
-    const cpuUs = (side: 0 | 1): string => short(median(runs.map((run) => run[side].cpuUs)));
-    const ratios = runs.map(([ours, theirs]) => ours.cpuUs / theirs.cpuUs);
-    rows.push([name, cpuUs(0), cpuUs(1), short(median(ratios)), ratios.map((ratio) => short(ratio)).join(" ")]);
+    rows.push([name, ...(await comparePair(folders, setUp, pace))]);
   }
-  printTable(["row", "this checkout, CPU µs", "the other", "median ratio", "each run"], rows);
+  printTable(["row", "this checkout, CPU µs", "the other", "median ratio", "each run", "peak MiB"], rows);
 }
 
-/** Whether `part` is a single feature that `together` includes. */
-function isPartOf(part: Feature, together: Feature): boolean {
-  const names = Object.keys(part).filter((name) => name !== "warmUp");
-  return names.length === 1 && names.every((name) => name in together);
+/** Runs two variants at the same time, since turns differ by more than the variants do. Returns the cells of a row. */
+async function comparePair<T>(
+  variants: readonly [T, T],
+  setUp: (variant: T) => Promise<Setup>,
+  pace: Pace,
+): Promise<string[]> {
+  const runs: [Measurement, Measurement][] = [];
+  while (runs.length < Number(values.runs)) {
+    const setups = [await setUp(variants[0]), await setUp(variants[1])];
+    runs.push((await measure(setups, pace, { ...longer, together: true })) as [Measurement, Measurement]);
+  }
+  const medians = (key: keyof Measurement): number[] =>
+    ([0, 1] as const).map((side) => median(runs.map((run) => run[side][key])));
+  const ratios = runs.map(([first, second]) => first.cpuUs / second.cpuUs);
+  return [
+    ...medians("cpuUs").map(short),
+    short(median(ratios)),
+    ratios.map(short).join(" "),
+    medians("peakMiB").map(Math.round).join("/"),
+  ];
 }
 
 function compareStartup(): void {

@@ -1,8 +1,9 @@
 // grpc-js with proto-loader, as in its guide, as a server or a client; see program.ts.
 import { once } from "node:events";
+import { finished } from "node:stream/promises";
 import * as grpc from "@grpc/grpc-js";
 import { loadSync } from "@grpc/proto-loader";
-import { chunk, job, metadataSource, profile, readTls, runRounds } from "./program.ts";
+import { chunk, job, metadataSource, profile, readTls, runRounds, tlsChannelOptions } from "./program.ts";
 import { makeRecords } from "./records.ts";
 
 type Unary<Request = unknown> = grpc.handleUnaryCall<Request, unknown>;
@@ -14,7 +15,13 @@ const { bench } = grpc.loadPackageDefinition(definitions) as { bench: { Bench: g
 if (job.ports === undefined) serve();
 else await call(job.ports[0] as number);
 
+function connect(port: number) {
+  const credentials = job.tls ? grpc.credentials.createSsl(readTls().cert) : grpc.credentials.createInsecure();
+  return new bench.Bench(`127.0.0.1:${port}`, credentials, job.tls ? tlsChannelOptions : {});
+}
+
 function serve(): void {
+  if (job.backend !== undefined) connect(job.backend);
   const records = makeRecords();
   const echo: Unary = ({ request }, reply) => reply(null, request);
   const echoLater: Unary = ({ request, metadata }, reply) => {
@@ -39,8 +46,11 @@ function serve(): void {
 }
 
 function call(port: number): Promise<never> {
-  const client = new bench.Bench(`127.0.0.1:${port}`, grpc.credentials.createInsecure());
+  const client = connect(port);
   const send = (client[job.method] as (...args: unknown[]) => grpc.ClientUnaryCall).bind(client);
+  if (job.method === "Watch" || job.method === "Download") {
+    return runRounds(() => finished((send({ count: job.count }) as grpc.ClientReadableStream<unknown>).resume()));
+  }
   const nextMetadata = job.users === undefined ? undefined : metadataSource(job.users);
   const items = [
     { name: "First notes", kind: "BOOK" },

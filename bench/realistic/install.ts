@@ -43,7 +43,14 @@ export async function nodePrograms(checkout?: string): Promise<string> {
     mkdirSync(outdir, { recursive: true });
     symlinkSync(join(checkout, "node_modules"), join(outdir, "node_modules"));
   }
-  const entryPoints = ["pipit.ts", "pipit-text.ts", "grpc-js.ts", "first-reply.ts"].map(here);
+  const entryPoints = [
+    "pipit.ts",
+    "pipit-text.ts",
+    "grpc-js.ts",
+    "first-reply.ts",
+    "gateway/pipit.ts",
+    "gateway/grpc-js.ts",
+  ].map(here);
   const output = { format: "esm", splitting: true, outdir, outExtension: { ".js": ".mjs" } } as const;
   await build({ entryPoints, bundle: true, packages: "external", platform: "node", ...output });
   return outdir;

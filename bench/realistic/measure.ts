@@ -11,6 +11,8 @@ export interface Setup {
   readonly others: readonly Caller[];
   /** Multiplies the warm-up: compiled languages need less. */
   readonly warmUp: number;
+  /** Runs after the last round, with the number of all calls. Throws if the system has skipped any work. */
+  verify?(calls: number): Promise<void>;
 }
 
 /** How long to measure, in CPU time of the busiest process: a busy machine makes a run longer, not smaller. */
@@ -43,18 +45,27 @@ interface Sample {
 /**
  * Warms the setups up, lets them take turns, and stops their processes.
  *
- * @throws Error if a call fails
+ * @throws Error if a call or a verification fails
  */
 export async function measure(setups: readonly Setup[], pace: Pace, effort: Effort): Promise<Measurement[]> {
   const { warmUpCalls = 5000, rate, messages = 1 } = pace;
   const runs = await Promise.all(
     setups.map(async (setup) => {
       let busiestUs = 0;
+      let earlierCalls = 0;
       for (let ms = 0; ms < setup.warmUp * effort.warmUpMs; ms += (busiestUs * warmUpCalls) / 1000) {
         ({ busiestUs } = await sample(setup, warmUpCalls));
+        earlierCalls += warmUpCalls;
       }
       const calls = Math.ceil(effort.roundMs * (rate === undefined ? 1000 / busiestUs : rate / 1000));
-      return { setup, calls, ticks: setup.measured[0].ticks(), writes: writesOf(setup), samples: [] as Sample[] };
+      return {
+        setup,
+        calls,
+        earlierCalls,
+        ticks: setup.measured[0].ticks(),
+        writes: writesOf(setup),
+        samples: [] as Sample[],
+      };
     }),
   );
   for (let i = 0; i < effort.rounds; i++) {
@@ -66,11 +77,11 @@ export async function measure(setups: readonly Setup[], pace: Pace, effort: Effo
     if (effort.together) await Promise.all(turns.map((turn) => turn()));
     else for (const turn of turns) await turn();
   }
-  return runs.map(({ setup, calls, ticks, writes, samples }) => {
-    const { caller, measured, others } = setup;
+  const results = runs.map(({ setup, calls, ticks, writes, samples }) => {
+    const { measured } = setup;
     const times = samples.map(({ cpuUs }) => cpuUs / messages);
     const [user, kernel] = measured[0].ticks();
-    const result = {
+    return {
       cpuUs: median(times),
       spread: (Math.max(...times) - Math.min(...times)) / median(times) / 2,
       kernelShare: (kernel - ticks[1]) / (user + kernel - ticks[0] - ticks[1]),
@@ -78,9 +89,12 @@ export async function measure(setups: readonly Setup[], pace: Pace, effort: Effo
       writes: (writesOf(setup) - writes) / (calls * samples.length),
       p99Ms: median(samples.map(({ p99Ms }) => p99Ms)),
     };
-    for (const each of new Set([caller, ...measured, ...others])) each.stop();
-    return result;
   });
+  for (const { setup, calls, earlierCalls } of runs) {
+    await setup.verify?.(earlierCalls + calls * effort.rounds);
+    for (const each of new Set([setup.caller, ...setup.measured, ...setup.others])) each.stop();
+  }
+  return results;
 }
 
 function writesOf({ measured }: Setup): number {

@@ -1,6 +1,6 @@
 // Pipit as a server or a client; see program.ts.
 import * as p from "pipit";
-import { Bench as Generated, idl, Small, type SmallInput } from "./bench.gen.ts";
+import { Bench as Generated, idl, type Query, Small, type SmallInput } from "./bench.gen.ts";
 import { chunk, job, metadataSource, profile, readTls, runRounds } from "./program.ts";
 import { makeRecords } from "./records.ts";
 
@@ -37,6 +37,12 @@ async function connect(ports: readonly number[]) {
 async function serve(): Promise<void> {
   const records = makeRecords();
   const backend = job.backend === undefined ? undefined : await connect([job.backend]);
+  async function* watch({ count }: Query) {
+    for (let i = 0; i < count; i++) yield records[i % records.length] as (typeof records)[number];
+  }
+  function* watchSync({ count }: Query) {
+    for (let i = 0; i < count; i++) yield records[i % records.length] as (typeof records)[number];
+  }
   let count = 0;
   const replyStore = job.once ? p.memoryReplyStore({ maxEntries: 1e7, maxBytes: 2 ** 32 }) : undefined;
   const server = p.createServer({ replyStore }).handle(Bench, {
@@ -52,9 +58,7 @@ async function serve(): Promise<void> {
     },
     list: ({ count }) => ({ records: records.slice(0, count) }),
     bulk: (request) => request,
-    async *watch({ count }) {
-      for (let i = 0; i < count; i++) yield records[i % records.length] as (typeof records)[number];
-    },
+    watch: job.syncGenerator ? watchSync : watch,
     async *download({ count }) {
       for (let i = 0; i < count; i++) yield chunk;
     },

@@ -22,6 +22,8 @@ export interface Program extends Caller {
   peakMiB(): number;
   /** The `write` system calls so far; NaN if the kernel does not count them. */
   writes(): number;
+  /** Asks a gateway for its counters. */
+  counters(): Promise<unknown>;
 }
 
 const running = new Set<ChildProcess>();
@@ -46,13 +48,15 @@ export async function startProgram(side: "server" | "client", command: readonly 
     if (line.done === true) throw new Error(`${command.join(" ")} has exited`);
     return line.value;
   };
+  const ask = async (request: unknown): Promise<unknown> => {
+    child.stdin.write(`${JSON.stringify(request)}\n`);
+    return JSON.parse(await nextLine());
+  };
   const read = (file: string): string => readFileSync(`/proc/${child.pid}/${file}`, "utf8");
   return {
     port: Number(await nextLine()),
-    async run(round) {
-      child.stdin.write(`${JSON.stringify(round)}\n`);
-      return JSON.parse(await nextLine()) as RoundResult;
-    },
+    run: (round) => ask(round) as Promise<RoundResult>,
+    counters: () => ask("counters"),
     // `stat` has this sum too, but only in steps of 10 ms.
     cpuUs: () =>
       readdirSync(`/proc/${child.pid}/task`).reduce(

@@ -6,6 +6,7 @@ import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { percentile } from "../support/statistics.ts";
+import { newToken } from "./tokens.ts";
 import type { Load } from "./workloads.ts";
 
 /** The argument of a program. */
@@ -46,6 +47,9 @@ export const readTls = (): { cert: Buffer; key: Buffer } => ({
   key: readFileSync(job.key),
 });
 
+/** Without this option, grpc-js sends an IP address as the TLS server name, which RFC 6066 forbids. */
+export const tlsChannelOptions = { "grpc.ssl_target_name_override": "localhost" };
+
 /** The scalar fields of the small message. */
 export const profile = { name: "Ada L.", score: 3.25, weight: 61.5, active: true, age: 36, serial: 123_456_789_012 };
 /** A message of the download. */
@@ -55,7 +59,7 @@ export const chunk = { data: Buffer.alloc(65_536, 7) };
 export function metadataSource(users: number): () => Record<string, string> {
   const hex = (bytes: number): string => randomBytes(bytes).toString("hex");
   const flatten = (text: string): string => Buffer.from(text).toString();
-  const tokens = Array.from({ length: users }, () => flatten(`Bearer ${randomBytes(445).toString("base64url")}`));
+  const tokens = Array.from({ length: users }, () => flatten(newToken()));
   const ids = Array.from({ length: 8192 }, () => hex(16));
   const traces = ids.map(() => flatten(`00-${hex(16)}-${hex(8)}-01`));
   let count = 0;

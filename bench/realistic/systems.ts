@@ -1,5 +1,6 @@
 /** Starts the processes of a system for a workload. */
 import { join } from "node:path";
+import { verifyGateway } from "./gateway/verify.ts";
 import { h2load, installH2load } from "./h2load.ts";
 import { certificateFiles, goProgram, nodeBinary, nodePrograms, protoPath, tonicProgram } from "./install.ts";
 import type { Setup } from "./measure.ts";
@@ -20,7 +21,13 @@ async function commandOf(system: SystemName, job: Job, folder: string): Promise<
   if (system === "grpc-go") return [await goProgram(), JSON.stringify(job)];
   const flags = process.env["PIPIT_BENCH_NODE_FLAGS"]?.split(" ") ?? [];
   const program = job.textLength === undefined ? system.toLowerCase() : "pipit-text";
-  return [node, ...flags, join(folder, `${program}.mjs`), JSON.stringify(job)];
+  return [
+    node,
+    ...flags,
+    ...(job.nodeFlags ?? []),
+    join(folder, job.gateway ? "gateway" : "", `${program}.mjs`),
+    JSON.stringify(job),
+  ];
 }
 
 async function start(system: SystemName, job: JobOptions, folder = nodeFolder, side?: "client"): Promise<Program> {
@@ -35,17 +42,20 @@ export async function setUpWorkload(
   partner: SystemName,
   folder = nodeFolder,
 ): Promise<Setup> {
-  const warmUp = system === "grpc-go" || system === "tonic" ? 0.1 : 1;
+  const warmUp = system === "grpc-go" || system === "tonic" ? 0.1 : (workload.warmUp ?? 1);
   if (workload.side === "client") {
     const server = await start(partner, workload);
     const caller = await start(system, { ...workload, ports: [server.port], decode: true }, folder);
     return { caller, measured: [caller], others: [server], warmUp };
   }
   if (workload.h2load) await installH2load();
-  const server = await start(system, workload, folder);
+  const partnerJob = { ...workload, gateway: false, nodeFlags: [] };
+  const others = workload.hasClient ? [await start(partner, partnerJob, nodeFolder, "client")] : [];
+  const server = await start(system, { ...workload, ...(others[0] && { backend: others[0].port }) }, folder);
   const ports = [server.port];
-  const caller = workload.h2load ? h2load(server.port, workload) : await start(partner, { ...workload, ports });
-  return { caller, measured: [server], others: [], warmUp };
+  const caller = workload.h2load ? h2load(server.port, workload) : await start(partner, { ...partnerJob, ports });
+  const verify = (calls: number): Promise<void> => verifyGateway(server, calls, files.certificate);
+  return { caller, measured: [server], others, warmUp, ...(workload.gateway && { verify }) };
 }
 
 /** Starts Pipit on both ends, by default with 64 calls in flight. `folder` has the compiled programs. */

@@ -12,6 +12,8 @@ class IdleReader extends MetricReader {
 export function startSdk(share: number): void {
   const sampler = new ParentBasedSampler({ root: new TraceIdRatioBasedSampler(share) });
   new NodeTracerProvider({ sampler }).register();
-  metrics.setGlobalMeterProvider(new MeterProvider({ readers: [new IdleReader()] }));
+  if (!metrics.setGlobalMeterProvider(new MeterProvider({ readers: [new IdleReader()] }))) {
+    throw new Error("bench/package.json must pin the same version of @opentelemetry/api as the repository");
+  }
   startTelemetry();
 }

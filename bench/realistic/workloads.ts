@@ -10,6 +10,11 @@ export interface Load {
   readonly tls?: boolean;
   /** Each call has its own `AbortSignal`. */
   readonly signal?: boolean;
+  /** The server is a production gateway, from the folder of that name. */
+  readonly gateway?: boolean;
+  /** Pipit's `Watch` handler is a synchronous generator. */
+  readonly syncGenerator?: boolean;
+  readonly nodeFlags?: readonly string[];
   /** The rest is for Pipit on both ends. */
   readonly protocol?: "native" | "grpc" | "triple" | "thrift" | "dubbo";
   /** Calls carry only a text of this length, without a deadline. `Watch` streams `count` copies of it. */
@@ -43,6 +48,10 @@ export interface Workload extends Load, Pace {
   readonly side: "server" | "client";
   /** The load comes from h2load, whose headers never change, instead of grpc-go, whose calls have deadlines. */
   readonly h2load?: boolean;
+  /** The server has a client of another server, whose time is not counted. Only Pipit and grpc-js run such a row. */
+  readonly hasClient?: boolean;
+  /** Multiplies the warm-up of Node.js. Default: 1. */
+  readonly warmUp?: number;
   /** The cheapest other system. */
   readonly anchor: SystemName;
 }
@@ -55,6 +64,34 @@ const steady = { ...server, ...metadata, connections: 20, inFlight: 20, rate: 20
 const few = { ...server, connections: 4, inFlight: 4 };
 const records = { method: "List", count: 100, users } as const;
 const client = { side: "client", anchor: "grpc-go", signal: true } as const;
+const withClient = { side: "server", anchor: "grpc-js", hasClient: true } as const;
+const gateway = {
+  ...withClient,
+  gateway: true,
+  method: "Echo",
+  users,
+  tls: true,
+  connections: 20,
+  inFlight: 20,
+  warmUpCalls: 1000,
+  warmUp: 4,
+} as const;
+const bulk: Workload = {
+  ...few,
+  about: "1 MiB each way",
+  method: "Bulk",
+  count: 2 ** 20,
+  warmUpCalls: 20,
+  anchor: "grpc-go",
+};
+const stream: Workload = {
+  ...few,
+  about: "server stream, per record",
+  method: "Watch",
+  count: 1000,
+  messages: 1000,
+  warmUpCalls: 20,
+};
 
 /** The rows of the comparison, by name. */
 export const workloads: Readonly<Record<string, Workload>> = {
@@ -71,8 +108,8 @@ export const workloads: Readonly<Record<string, Workload>> = {
   c: { ...steady, about: "2,000 calls/s over 20 connections, metadata" },
   d: { ...steady, about: "the same with TLS", tls: true },
   e: { ...server, ...records, about: "10 kB reply of 100 records", connections: 20, inFlight: 20, warmUpCalls: 600 },
-  f: { ...few, about: "1 MiB each way", method: "Bulk", count: 2 ** 20, warmUpCalls: 20, anchor: "grpc-go" },
-  g: { ...few, about: "server stream, per record", method: "Watch", count: 1000, messages: 1000, warmUpCalls: 20 },
+  f: bulk,
+  g: stream,
   h: { ...few, about: "stream, per 64 KiB chunk", method: "Download", count: 100, messages: 100, warmUpCalls: 8 },
   "client-1": {
     ...client,
@@ -83,6 +120,15 @@ export const workloads: Readonly<Record<string, Workload>> = {
   },
   "client-32": { ...client, ...metadata, about: "client, 32 in flight", inFlight: 32 },
   "client-10k": { ...client, ...records, about: "client, 10 kB reply", inFlight: 8, warmUpCalls: 400 },
+  "g-client": { ...stream, ...withClient, about: "server stream in a process with a client" },
+  gateway: { ...gateway, about: "production gateway, 20 connections, one call each" },
+  "gateway-steady": { ...gateway, about: "the same at 1,000 calls/s", rate: 1000 },
+};
+
+/** The manual's performance advice, by name: a workload, and the change that should make Pipit's server cheaper. */
+export const tunings: Readonly<Record<string, readonly [Workload, Partial<Load>]>> = {
+  "sync-generator": [stream, { syncGenerator: true }],
+  "initial-heap": [bulk, { nodeFlags: ["--initial-old-space-size=128"] }],
 };
 
 /** A row of the tables of features and protocols, which have Pipit on both ends. */

@@ -2,7 +2,9 @@ package main
 
 import (
 	"context"
+	"crypto/hmac"
 	cryptorand "crypto/rand"
+	"crypto/sha256"
 	"encoding/base64"
 	"fmt"
 	"io"
@@ -78,9 +80,12 @@ func newCaller(j job) func(*grpc.ClientConn) error {
 	}
 	tokens := make([]string, j.Users)
 	for i := range tokens {
-		secret := make([]byte, 445)
-		must(cryptorand.Read(secret))
-		tokens[i] = "Bearer " + base64.RawURLEncoding.EncodeToString(secret)
+		// The format is described in ../tokens.ts.
+		claims := make([]byte, 413)
+		must(cryptorand.Read(claims))
+		signature := hmac.New(sha256.New, []byte("benchmark"))
+		signature.Write(claims)
+		tokens[i] = "Bearer " + base64.RawURLEncoding.EncodeToString(signature.Sum(claims))
 	}
 	return func(connection *grpc.ClientConn) error {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
