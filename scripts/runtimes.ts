@@ -41,7 +41,12 @@ const portable = [
 const quickPaths = [...purePackages, laws, "packages/registry/test/gossip/trace"];
 
 /** What `--quick` tests on the Node versions between the oldest, which runs all tests, and the newest. */
-const betweenPaths = [laws, "packages/registry/test/gossip/trace"];
+const betweenPaths = [
+  laws,
+  "packages/registry/test/gossip/trace",
+  "packages/conformance/test/calls/outliving-calls",
+  "packages/conformance/test/calls/without-context-frames",
+];
 
 /** Long tests that `--quick` keeps, because their results depend on the runtime. */
 const runtimeDependent = /\/guarantees\/\d|\/transport-tcp\//;

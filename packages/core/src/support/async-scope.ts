@@ -1,4 +1,10 @@
-import { asyncHooks, type AsyncScope, isWorkerd, runtimeVersions } from "../runtime/system-runtime.ts";
+import {
+  asyncHooks,
+  type AsyncScope,
+  type AsyncStorage,
+  isWorkerd,
+  runtimeVersions,
+} from "../runtime/system-runtime.ts";
 
 export type { AsyncScope };
 
@@ -11,10 +17,13 @@ export function keepScope(): AsyncScope {
 
 /**
  * Returns a function that creates isolated async contexts that inherit from `home`: a value set in one by
- * `AsyncLocalStorage.enterWith` is not visible in the others or in `home`. Ten times cheaper than {@link keepScope}.
+ * `AsyncLocalStorage.enterWith` is not visible in the others or in `home`.
  */
 export function scopesFrom(home: AsyncScope): () => AsyncScope {
-  if (!storesInResource) return () => home;
+  // Runtimes other than Node also discard such a value when `runInAsyncScope` returns.
+  if (scopesAreImmutable || Number.isNaN(nodeMajor())) return () => home;
+  if (nodeMajor() >= 24) return () => home.runInAsyncScope(keepScope);
+  // Before Node 24, each store is a property of the resource. Inheriting them is ten times cheaper than `keepScope`.
   function Branch(): void {}
   Branch.prototype = home;
   const Scope = Branch as unknown as new () => AsyncScope;
@@ -22,17 +31,27 @@ export function scopesFrom(home: AsyncScope): () => AsyncScope {
 }
 
 /**
- * Whether a value set by `AsyncLocalStorage.enterWith` stays on the current `AsyncResource`, as before Node 24. Each
- * call then needs its own async context object, or the value would leak to other calls. Later versions and other
- * runtimes discard the value when `runInAsyncScope` returns.
+ * Whether an async context is an immutable map of stores, as since Node 24, unless it runs with
+ * `--no-async-context-frame`. `AsyncLocalStorage.run` then copies the map, and nothing that runs in a captured context
+ * changes it.
  */
-const storesInResource = /* @__PURE__ */ nodeMajor() < 24;
+export const scopesAreImmutable: boolean = /* @__PURE__ */ hasContextFrames();
 
-/**
- * Whether an async context is an immutable map of stores, as since Node 24. `AsyncLocalStorage.run` then copies the map,
- * and nothing that runs in a captured context changes it.
- */
-export const scopesAreImmutable: boolean = /* @__PURE__ */ nodeMajor() >= 24;
+function hasContextFrames(): boolean {
+  // On earlier versions, the probe would enable promise hooks.
+  if (!(nodeMajor() >= 24)) return false;
+  const probe = new asyncHooks.AsyncLocalStorage() as NodeStorage;
+  const scope = keepScope();
+  scope.runInAsyncScope(() => probe.enterWith(true));
+  const isDiscarded = scope.runInAsyncScope(() => probe.getStore()) === undefined;
+  probe.disable();
+  return isDiscarded;
+}
+
+interface NodeStorage extends AsyncStorage<unknown> {
+  enterWith(store: unknown): void;
+  disable(): void;
+}
 
 /** The major version of Node, or NaN in other runtimes. */
 function nodeMajor(): number {
