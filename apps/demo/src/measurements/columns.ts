@@ -124,11 +124,10 @@ export function readHeader(row: readonly string[], choice: ColumnChoice, shape: 
     if (isWide) return series;
     if (hasValue) return named(names.value[0]);
     const usual = named(names.value[1]);
-    // A column "reading" with whole numbers may number the pieces, so the planned column wins, unless that is a nominal size.
+    // If a column "reading" may number the pieces, the planned column wins, unless that is a nominal size.
     const isNominal = inPlan.every(({ index }) => shape.constant.includes(index));
     const isMeasured = ({ index }: Heading): boolean =>
-      shape.fractional.includes(index) ||
-      (isNominal && shape.numeric.includes(index) && !shape.counters.includes(index));
+      shape.measured.includes(index) || (isNominal && shape.numeric.includes(index) && !shape.counters.includes(index));
     if (inPlan.length > 0 && found.characteristic.length === 0 && !usual.some(isMeasured))
       return inPlan.length === 1 ? inPlan : [];
     // Beside other numbers, a column "observation" that counts from 1 may number the pieces.

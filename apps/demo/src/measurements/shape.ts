@@ -15,8 +15,8 @@ export interface Shape {
   readonly numeric: readonly number[];
   /** The numeric columns that count from 1, perhaps repeatedly. */
   readonly counters: readonly number[];
-  /** The numeric columns that have a number with a fraction. */
-  readonly fractional: readonly number[];
+  /** The numeric columns that cannot be piece numbers or serial numbers. */
+  readonly measured: readonly number[];
   /** The numeric columns that have the same number in every row. */
   readonly constant: readonly number[];
   /** Whether the two columns may be one column with decimal commas. */
@@ -66,7 +66,7 @@ function shapeWith(lines: readonly string[], separator: string): Shape {
     width,
     numeric,
     counters: numeric.filter((column) => isCounter(data.map(({ cells }) => Number(cells[column])))),
-    fractional: numeric.filter((column) => data.some(({ cells }) => /[.,]0*[1-9]/.test(cells[column] ?? ""))),
+    measured: numeric.filter((column) => !mayNumberPieces(data.map(({ cells }) => cells[column] ?? ""))),
     constant: numeric.filter((column) => data.every(({ cells }) => cells[column] === data[0]?.cells[column])),
     mayBeOneColumn: false,
   };
@@ -79,6 +79,18 @@ function isCounter(numbers: readonly number[]): boolean {
   );
 }
 
-function most<T>(items: readonly T[], holds: (item: T) => boolean): boolean {
+/** Whether the cells are whole numbers that are unique, mostly count up, or cover a range from 0 or 1 in any order. */
+function mayNumberPieces(cells: readonly string[]): boolean {
+  if (cells.some((cell) => /[.,]0*[1-9]/.test(cell))) return false;
+  const numbers = cells.map((cell) => Number.parseInt(cell, 10)).filter(Number.isFinite);
+  const { size } = new Set(numbers);
+  return (
+    size === numbers.length ||
+    most(numbers, (number, at) => numbers[at - 1] === number - 1) ||
+    numbers.every((number) => number >= 0 && number <= size)
+  );
+}
+
+function most<T>(items: readonly T[], holds: (item: T, index: number) => boolean): boolean {
   return items.filter(holds).length > items.length / 2;
 }

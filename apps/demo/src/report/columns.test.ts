@@ -96,6 +96,15 @@ test("--subgroup overrides the plan and the layout", () => {
 
 test("a column of readings that cannot be a counter is charted beside the planned column", () => {
   assert.equal(chart("date,width,reading / 2026-03-02,5,5.1 / 2026-03-02,6,5.9").summary, "width by 2: 5.1 5.9");
+  const whole = "date,width,reading / 2026-03-02,50,51 / 2026-03-02,50,49 / 2026-03-03,52,51 / 2026-03-03,52,53";
+  assert.equal(chart(whole).summary, "width by 2: 51 49 51 53");
+});
+
+test("piece numbers are not charted, whatever their order and first number", () => {
+  for (const pieces of ["3 1 2 2 1 3", "2 1 0 2 1 0", "11 12 13 11 12 13"]) {
+    const rows = pieces.split(" ").map((piece, at) => `${at < 3 ? 1 : 2},${piece},${at + 4}`);
+    assert.equal(chart(`Subgroup,Observation,Width / ${rows.join(" / ")}`).summary, "width by 3: 4 5 6 7 8 9");
+  }
 });
 
 test("a chosen column does not get the limits of another column", () => {
