@@ -33,6 +33,8 @@ export interface Header {
   readonly sampleKind: SampleKind;
   /** Number of cells, without empty ones at the end. */
   readonly width: number;
+  /** Number of cells, with the empty ones that a spreadsheet saves above notes beside the table. */
+  readonly paddedWidth: number;
   /** The unit of each value column, if its heading has one: "value (mm)". */
   readonly units: readonly (string | undefined)[];
   /** The characteristic, if the value columns are named after it: "width", or "width 1" to "width 5". */
@@ -178,6 +180,7 @@ export function readHeader(row: readonly string[], choice: ColumnChoice, shape: 
     names: all.map(({ text }) => text),
     sampleKind: sampleKindOf(found.sample[0]?.name ?? "", isWide && chosen.sample === undefined),
     width,
+    paddedWidth: row.length,
     units: found.value.map(({ unit }) => unit),
     characteristic: characteristic(),
     ignored: ignored.map(({ index }) => index),

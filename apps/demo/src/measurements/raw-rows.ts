@@ -1,7 +1,7 @@
 import { stripVTControlCharacters } from "node:util";
 import { cleanCell, widthOf } from "./cells.ts";
 import type { ColumnName, Header } from "./columns.ts";
-import { isUnit } from "./numbers.ts";
+import { isNumber, isUnit } from "./numbers.ts";
 import { eachRow, type Table } from "./table.ts";
 
 /** The text of a row. A column that the file does not have is undefined. */
@@ -51,7 +51,7 @@ export function eachRawRow(
   const emptyLines: number[] = [];
   let previous: RawRow | undefined;
   eachRow(text, table, path, (row, line, isBroken) => {
-    const width = widthOf(row);
+    const width = widthOf(withoutNotes(row, header));
     if (width === 0) {
       if (header.width === 1) emptyLines.push(line);
       return;
@@ -86,6 +86,13 @@ export function eachRawRow(
       }
     }
   });
+}
+
+/** Drops notes in columns without a heading. A number directly beside the table is no note: an unquoted separator may have shifted it. */
+function withoutNotes(row: readonly string[], { width, paddedWidth }: Header): readonly string[] {
+  if (row.length <= width || row.length !== paddedWidth) return row;
+  const beside = row.slice(width).map(cleanCell);
+  return isNumber(beside[0] ?? "") || beside.some((cell) => summaryLabel.test(cell)) ? row : row.slice(0, width);
 }
 
 /** Reads the timestamps of successive rows. A numbered sample without a date has the date above it, as below a merged cell. */

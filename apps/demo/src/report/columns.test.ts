@@ -37,6 +37,8 @@ const twoPairs: readonly (readonly [table: string, format?: FileFormat])[] = [
   ["Subgroup,Observation,Width / 1,104,5 / 1,101,6 / 2,109,7 / 2,107,8"],
   ["sample,width,reading / 1,6,5 / 1,6,6 / 2,6,7 / 2,6,8"],
   ["lot,x1,x2 / 2,5,6 / 1,7,8", { subgroup: "lot" }],
+  ["Time,x1,x2,, / 23:10,5,6,,Lathe 2 / 06:15,7,8,,4711 / ,,,,Signed"],
+  ["width, / 5,new tool / 6, / 7, / 8, / 6.5,Mean / 3,Range"],
   ["day,x1,x2 / 30,5,6 / 1,7,8"],
   ["date,hour,x1,x2 / 2026-03-02,23,5,6 / 2026-03-02,1,7,8"],
   ["sample,x1,x2 / Sep/30,5,6 / Oct/1,7,8"],
@@ -105,6 +107,14 @@ test("piece numbers are not charted, whatever their order and first number", () 
     const rows = pieces.split(" ").map((piece, at) => `${at < 3 ? 1 : 2},${piece},${at + 4}`);
     assert.equal(chart(`Subgroup,Observation,Width / ${rows.join(" / ")}`).summary, "width by 3: 4 5 6 7 8 9");
   }
+});
+
+test("cells that an unquoted separator has shifted are not taken for notes", () => {
+  const { bad } = parseMeasurements("sample,value,\n1,5,\n1,5,3\n1,5,3,\n1,6,new tool", "m.csv");
+  assert.deepEqual(
+    bad.map(({ line }) => line),
+    [3, 4],
+  );
 });
 
 test("a chosen column does not get the limits of another column", () => {
