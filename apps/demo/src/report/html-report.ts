@@ -191,7 +191,7 @@ main { max-width: 60rem; margin: 0 auto; padding: 1.5rem 1rem 4rem; }
 h2 { margin-top: 2.5rem; border-bottom: 1px solid var(--line); } h3 { margin: 1rem 0 0; font-size: 1rem; } small { color: var(--soft); }
 h1, p { overflow-wrap: anywhere; }
 svg { display: block; width: calc(100% - 108px); margin-left: 16px; overflow: visible; } svg text { fill: var(--soft); font-size: 12px; }
-.tick { stroke: var(--soft); }
+line { pointer-events: none; } .tick { stroke: var(--soft); }
 @media (max-width: 50rem) { .axis g:not(:nth-child(3n + 1)) text { display: none; } }
 .values { fill: none; stroke: var(--values); stroke-width: 1.3; vector-effect: non-scaling-stroke; } .value, .bin { fill: var(--values); } .mark { fill: var(--bad); }
 .centre { stroke: var(--ink); } .limit { stroke: var(--bad); stroke-dasharray: 6 3; } .zone { stroke: var(--line); }

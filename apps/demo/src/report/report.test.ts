@@ -104,3 +104,10 @@ test("the horizontal axis has round point numbers, each with its label", () => {
 test("the label of a specification limit at the left edge extends to the right", () => {
   assert.match(histogramChart("", { from: 74, to: 75, counts: [1] }, 73.9705, 76), /text-anchor="start">LSL 73.9705/);
 });
+
+test("the control limits are drawn over the points and marks", () => {
+  const chart = controlChart("X", Float64Array.of(1, 4), { lower: 0, centre: 1, upper: 2 }, [
+    { index: 1, title: "rule 1" },
+  ]);
+  assert.match(chart, /class="values".*class="mark".*class="limit".*class="centre".*class="limit"/);
+});

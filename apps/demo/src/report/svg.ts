@@ -51,7 +51,6 @@ export function controlChart(
       const at = limits.centre + zone * sigma;
       if (at > limits.lower) parts.push(line("zone", y(at)));
     }
-    parts.push(line("limit", y(limits.lower)), line("centre", y(limits.centre)), line("limit", y(limits.upper)));
     // An outlier squeezes the limits together, but their labels stay a line apart.
     const centre = y(limits.centre);
     for (const [name, value, at] of [
@@ -82,6 +81,10 @@ export function controlChart(
   }
   for (const { index, titles } of spots.values()) {
     parts.push(dot("mark", x(index), y(values[index] ?? 0), 4.5, titles.join("\n")));
+  }
+  // The limits are drawn last, since the points of a long file would hide them.
+  if (limits !== undefined) {
+    parts.push(line("limit", y(limits.lower)), line("centre", y(limits.centre)), line("limit", y(limits.upper)));
   }
   const numbers = ticks(1, values.length).filter(Number.isInteger);
   parts.push(axis(numbers.map((number) => ({ x: x(number - 1), labels: [String(number), labelOf(number - 1)] }))));
