@@ -79,8 +79,10 @@ export function controlChart(
     if (spot === undefined) spots.set(key, { index, titles: [title] });
     else if (spot.index === index) spot.titles.push(title);
   }
+  // Hundreds of large marks would cover the chart.
+  const radius = spots.size > 200 ? 1 : 4.5;
   for (const { index, titles } of spots.values()) {
-    parts.push(dot("mark", x(index), y(values[index] ?? 0), 4.5, titles.join("\n")));
+    parts.push(dot("mark", x(index), y(values[index] ?? 0), radius, titles.join("\n")));
   }
   // The limits are drawn last, since the points of a long file would hide them.
   if (limits !== undefined) {
