@@ -89,6 +89,14 @@ async function tools(): Promise<void> {
     writeFiles(cwd, { "tsconfig.json": { compilerOptions } });
     await report(`Jest with ts-jest, module ${compilerOptions.module}`, run("node", [jest], { cwd }));
   }
+  const converting = {
+    ...nestTemplate.jest,
+    testEnvironmentOptions: { customExportConditions: ["node", "pipit-no-default-transport"] },
+    transformIgnorePatterns: ["/node_modules/(?!pipit/)"],
+  };
+  const compilerOptions = { module: "commonjs", target: "es2022", allowJs: true, isolatedModules: true };
+  writeFiles(cwd, { "package.json": { jest: converting }, "tsconfig.json": { compilerOptions } });
+  await report("Jest with a bundler's export condition, converting only pipit", run("node", [jest], { cwd }));
   writeFiles(cwd, { "package.json": { type: "module" }, "greeter.test.js": test });
   await report("Jest in ES modules", run("node", ["--experimental-vm-modules", jest, "greeter.test.js"], { cwd }));
   const vitest = join(await installedTool("vitest", "4.1.0"), "vitest.mjs");
