@@ -18,7 +18,7 @@ const files = workspaces()
   .filter((path) => /^import .* from "(zod|valibot|\.\/5-once-replays)/mu.test(textOf(path)));
 
 describe(`with Valibot ${oldest.valibot}`, { concurrency: true }, () => {
-  for (const { zod, only, failures } of runs) {
+  for (const { zod, only, except, failures } of runs) {
     test(`with Zod ${zod}, exactly the tests fail that versions.ts lists`, async () => {
       const validators = {
         zod: zodFolders[zod],
@@ -26,7 +26,7 @@ describe(`with Valibot ${oldest.valibot}`, { concurrency: true }, () => {
         "zod/v3": zodFolders[oldest.zod3],
         valibot: process.env["VALIBOT"],
       };
-      const selected = files.filter((path) => only?.test(textOf(path)) ?? true);
+      const selected = files.filter((path) => (only?.test(textOf(path)) ?? true) && !except?.test(textOf(path)));
       const args = ["--conditions=pipit-source", "--import", "tsx", "--test-reporter=tap", program, ...selected];
       // With an inherited NODE_TEST_CONTEXT, the process would report in the runner's binary format.
       const env = { NODE_TEST_CONTEXT: "", VALIDATORS: JSON.stringify(validators) };

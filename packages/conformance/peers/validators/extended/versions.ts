@@ -6,6 +6,8 @@ export interface Run {
   readonly zod: string;
   /** Selects the test files by their text. Default: all that use a validator. */
   readonly only?: RegExp;
+  /** Leaves out test files by their text. */
+  readonly except?: RegExp;
   /** The tests that cannot pass, by the start of their names. Each must fail, and no other may. */
   readonly failures: readonly string[];
 }
@@ -48,6 +50,7 @@ const writtenForZod4 = [
   "packages/http/test/files.test.ts loads",
   "packages/server/src/validation/strip-fields.test.ts loads",
   "plain JSON is converted",
+  "the search for dates ends",
   "toOpenApi is silent about forms that arrive",
   "the issues after which Zod continues get a bounded number of messages",
   "a bigint does not make a refinement run twice",
@@ -76,10 +79,18 @@ const beforeZod42 = [
   ...needLooseRecord,
 ];
 
+/** Snapshots need Zod 4.3 (docs/cli.md). With an older one, the check lists messages as not judged. */
+const snapshots = /\bfindingsOf\b/u;
+
 export const runs: readonly Run[] = [
-  { zod: oldest.zod3, failures: [...beforeZod42, ...writtenForZod4, ...needSyncExceptions, ...needSyncRefinements] },
-  { zod: oldest.zod4, failures: beforeZod42 },
+  {
+    zod: oldest.zod3,
+    except: snapshots,
+    failures: [...beforeZod42, ...writtenForZod4, ...needSyncExceptions, ...needSyncRefinements],
+  },
+  { zod: oldest.zod4, except: snapshots, failures: beforeZod42 },
   { zod: "4.2.0", only: /\btoOpenApi\b/u, failures: needTupleLength },
+  { zod: "4.3.0", only: snapshots, failures: [] },
   // Many tests cover both libraries, so only this run shows that those pass with the oldest Valibot.
   { zod: "4.6.0", failures: needLengthFirst },
 ];
