@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { test } from "node:test";
 
-const flag = "--no-async-context-frame";
-const skip = !process.allowedNodeEnvironmentFlags.has(flag) && "needs Node 24";
+/** Before Node 24, context frames are off without a flag. */
+const flags = ["--no-async-context-frame"].filter((flag) => process.allowedNodeEnvironmentFlags.has(flag));
 
 const program = `
 import { AsyncLocalStorage } from "node:async_hooks";
@@ -24,8 +24,8 @@ for (const name of ["alice", "bob"]) console.log(await client.service(Session).e
 await Promise.all([client.close(), server.close()]);
 `;
 
-test(`with ${flag}, a store that a handler enters does not reach the next call`, { skip }, () => {
-  const args = [flag, "--conditions=pipit-source", "--import=tsx", "--input-type=module", "--eval", program];
+test("without context frames, a store that a handler enters does not reach the next call", () => {
+  const args = [...flags, "--conditions=pipit-source", "--import=tsx", "--input-type=module", "--eval", program];
   const { stdout, stderr } = spawnSync(process.execPath, args, { encoding: "utf8" });
   assert.equal(stdout, "nobody\nnobody\n", stdout + stderr);
 });
