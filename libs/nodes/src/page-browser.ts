@@ -49,6 +49,8 @@ export async function openPage(
   const page = await context.newPage();
   const complaints: string[] = [];
   page.on("console", (message) => {
+    // Chromium logs this when a connection attempt times out, as on a busy machine. The client then connects again.
+    if (message.text().endsWith("WebSocket is closed before the connection is established.")) return;
     if (message.type() === "error" || message.type() === "warning") complaints.push(message.text());
   });
   page.on("pageerror", (error) => complaints.push(String(error)));
