@@ -60,7 +60,7 @@ export async function startCluster(): Promise<Cluster> {
     return {
       api,
       kubectl: async (...args) =>
-        (await run(join(programs, "kubectl"), [`--kubeconfig=${kubeconfig}`, ...args], { timeout: 60_000 })).stdout,
+        (await run(join(programs, "kubectl"), [`--kubeconfig=${kubeconfig}`, ...args], { timeout: 240_000 })).stdout,
       async close() {
         api.close();
         await close();
