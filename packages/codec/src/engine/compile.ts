@@ -1,5 +1,4 @@
 /** Assembles a schema's generated statements into one program and compiles it. generator.ts lists the variables. */
-import { compileCopier } from "./compile-copier.ts";
 import { Generator } from "./generator.ts";
 import type { Plan } from "./plan.ts";
 import { viewOf } from "../bytes/reader.ts";
@@ -159,5 +158,5 @@ return{encode,decode};
 /** Generates and evaluates the code of a plan. Needs `new Function`. */
 export function compile(plan: Plan): Compiled {
   const { source, externals } = generate(plan);
-  return (new Function("x", source) as Factory)(externals.map(compileCopier));
+  return (new Function("x", source) as Factory)(externals);
 }

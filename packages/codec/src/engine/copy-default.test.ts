@@ -3,7 +3,6 @@ import { test } from "node:test";
 import { runInNewContext } from "node:vm";
 import { decodedSize } from "../bytes/decoded-size.ts";
 import { any, array, bytes, implicit, optional, struct, u32 } from "../index.ts";
-import { compileCopier } from "./compile-copier.ts";
 import { copyDefault } from "./copy-default.ts";
 import { defaultCopier } from "./default-copier.ts";
 
@@ -106,24 +105,21 @@ test("a flat default is inspected once, and its copies still follow later change
   assert.ok(![...read().list, ...Object.values(read().object)].includes(added));
 });
 
-for (const isCompiled of [false, true])
-  test(`a flat default keeps its keys, its memory charge and later changes${isCompiled ? ", when compiled" : ""}`, (t) => {
-    t.after(() => (decodedSize.wordsLeft = Infinity));
-    for (const key of ["b", "7", '"};\n', "__proto__", Symbol("b")]) {
-      const object: Record<PropertyKey, unknown> = { a: 1, [key]: 2 };
-      const general = defaultCopier(object);
-      const copy = isCompiled ? (compileCopier(general) as typeof general) : general;
-      if (key === "b") assert.equal(copy !== general, isCompiled);
-      assert.notEqual(copy(), copy());
-      decodedSize.wordsLeft = 7;
-      assert.throws(copy);
-      decodedSize.wordsLeft = Infinity;
-      for (const change of [() => (object[key] = 3), () => (object[key] = []), () => delete object[key]]) {
-        change();
-        assert.deepEqual(copy(), object);
-        if (Array.isArray(object[key])) assert.notEqual((copy() as typeof object)[key], object[key]);
-      }
-      Object.assign(object, { other: 1 });
+test("a flat default keeps its keys, its memory charge and later changes", (t) => {
+  t.after(() => (decodedSize.wordsLeft = Infinity));
+  for (const key of ["b", "__proto__", Symbol("b")]) {
+    const object: Record<PropertyKey, unknown> = { a: 1, [key]: 2 };
+    const copy = defaultCopier(object);
+    assert.notEqual(copy(), copy());
+    decodedSize.wordsLeft = 7;
+    assert.throws(copy);
+    decodedSize.wordsLeft = Infinity;
+    for (const change of [() => (object[key] = 3), () => (object[key] = []), () => delete object[key]]) {
+      change();
       assert.deepEqual(copy(), object);
+      if (Array.isArray(object[key])) assert.notEqual((copy() as typeof object)[key], object[key]);
     }
-  });
+    Object.assign(object, { other: 1 });
+    assert.deepEqual(copy(), object);
+  }
+});

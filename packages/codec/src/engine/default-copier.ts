@@ -8,17 +8,12 @@ import { copyDefault, isShared } from "./copy-default.ts";
 /** Returns a function that copies `value` as {@link copyDefault} does, but inspects a flat value only on first use. */
 export function defaultCopier(value: unknown): () => unknown {
   if (!isObject(value)) return () => value;
-  let wasFlat: boolean | undefined;
-  const isFlat = (): boolean => (wasFlat ??= isFlatData(value));
-  if (Array.isArray(value)) return () => (isFlat() ? copyArray(value) : copyDefault(value));
-  const copier = (): unknown => (isFlat() ? copyObject(value) : copyDefault(value));
-  return Object.assign(copier, { original: value });
-}
-
-/** Returns the flat object that `copier` copies, if it is such a result of {@link defaultCopier}. */
-export function flatObjectOf(copier: unknown): object | undefined {
-  const original = typeof copier === "function" ? (copier as { original?: object }).original : undefined;
-  return original !== undefined && isFlatData(original) ? original : undefined;
+  let isFlat: boolean | undefined;
+  return () => {
+    isFlat ??= isFlatData(value);
+    if (!isFlat) return copyDefault(value);
+    return Array.isArray(value) ? copyArray(value) : copyObject(value);
+  };
 }
 
 function isObject(value: unknown): value is object {
