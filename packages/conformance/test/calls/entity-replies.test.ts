@@ -36,6 +36,25 @@ class Team {
   }
 }
 
+/** Masks a clone of itself, as with Lodash's `clone`. */
+class Account {
+  readonly name = "Ada";
+  hash?: string = "secret";
+  toJSON(): Account {
+    const clone = new Account();
+    delete clone.hash;
+    return clone;
+  }
+}
+
+class Card {
+  readonly card: string;
+  constructor(card: string) {
+    this.card = card;
+  }
+  readonly toJSON = () => new Card(`**${this.card.slice(2)}`);
+}
+
 const ada = new User("Ada");
 const { id } = ada;
 const text = z.string();
@@ -55,6 +74,12 @@ const cases: Readonly<Record<string, readonly [schema: object, value: unknown, s
     z.tuple([z.object({ card: text }), z.object({})]),
     [{ toJSON: () => ada }, new Team()],
     [{ card: "**42" }, {}],
+  ],
+  "toJSON may return a clone": [z.object({ name: text, hash: text.optional() }), new Account(), { name: "Ada" }],
+  "an instance's own toJSON may return another instance": [
+    z.object({ card: text }),
+    new Card("4242"),
+    { card: "**42" },
   ],
   "optional fields are not read": [Id.extend({ hash: text.optional(), lazy: text.default("") }), ada, { id }],
   "a loose object gets nothing more": [Id.loose(), ada, { id, ...ada.toJSON() }],

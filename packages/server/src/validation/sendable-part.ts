@@ -79,8 +79,13 @@ export function dataOf(value: unknown): unknown {
   const isBuiltIn = contentOf(value) !== value && !(value instanceof URL);
   if (typeof toJSON !== "function" || isBuiltIn) return value;
   const data: unknown = toJSON.call(value);
-  // `{ ...this }` copies an own `toJSON`, which has already run.
-  return data === value || (isPlainObject(data) && data["toJSON"] === toJSON) ? data : dataOf(data);
+  return isObject(data) && !isCopyOf(value, data) ? dataOf(data) : data;
+}
+
+/** Whether the result of `toJSON` is a copy of its object, such as `{ ...this }` or a clone, whose `toJSON` has run. */
+function isCopyOf(value: object, data: object): boolean {
+  if ((data as Fields)["toJSON"] === (value as Fields)["toJSON"]) return true;
+  return !isPlainObject(data) && Object.getPrototypeOf(data) === Object.getPrototypeOf(value);
 }
 
 /** Whether a value is an object literal or an instance of a class, and not of a built-in type. */
