@@ -21,7 +21,7 @@ export function keepScope(): AsyncScope {
  */
 export function scopesFrom(home: AsyncScope): () => AsyncScope {
   // Runtimes other than Node also discard such a value when `runInAsyncScope` returns.
-  if (scopesAreImmutable || Number.isNaN(nodeMajor())) return () => home;
+  if (scopesAreImmutable() || Number.isNaN(nodeMajor())) return () => home;
   if (nodeMajor() >= 24) return () => home.runInAsyncScope(keepScope);
   // Before Node 24, each store is a property of the resource. Inheriting them is ten times cheaper than `keepScope`.
   function Branch(): void {}
@@ -35,12 +35,18 @@ export function scopesFrom(home: AsyncScope): () => AsyncScope {
  * `--no-async-context-frame`. `AsyncLocalStorage.run` then copies the map, and nothing that runs in a captured context
  * changes it.
  */
-export const scopesAreImmutable: boolean = /* @__PURE__ */ hasContextFrames();
+export function scopesAreImmutable(): boolean {
+  return (hasContextFrames ??= probeContextFrames());
+}
 
-function hasContextFrames(): boolean {
+let hasContextFrames: boolean | undefined;
+
+function probeContextFrames(): boolean {
   // On earlier versions, the probe would enable promise hooks.
   if (!(nodeMajor() >= 24)) return false;
   const probe = new asyncHooks.AsyncLocalStorage() as NodeStorage;
+  // A sandbox may report a version of Node without offering its modules.
+  if (typeof probe.enterWith !== "function") return false;
   const scope = keepScope();
   scope.runInAsyncScope(() => probe.enterWith(true));
   const isDiscarded = scope.runInAsyncScope(() => probe.getStore()) === undefined;

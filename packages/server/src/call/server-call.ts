@@ -398,7 +398,7 @@ export class ServerCall extends RequestContext implements Context, CallContext, 
    * a client, which it may create during the stream.
    */
   runStep<T>(fn: () => T): T {
-    if (!scopesAreImmutable || this.#observed?.run !== undefined || !contextEnabled()) return this.run(fn);
+    if (!scopesAreImmutable() || this.#observed?.run !== undefined || !contextEnabled()) return this.run(fn);
     this.#stepScope ??= this.run(keepScope);
     return this.#stepScope.runInAsyncScope(fn);
   }
