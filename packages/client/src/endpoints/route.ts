@@ -236,8 +236,9 @@ export class Route implements WaitQueue {
     this.#hasMissingMethods &&= this.#endpoints.some(hasMissingMethods);
     const reachable = this.#pick(method, hashKey, this.#unusable(method)) ?? this.#pick(method, hashKey, isFailing);
     if (reachable !== undefined) return reachable;
-    // Endpoints that the balancer never picks, such as those outside its subset, are not known to fail.
-    this.#outage.begin(this.#failing);
+    // Endpoints that the balancer never picks, such as those outside its subset, are not known to fail. But a custom
+    // balancer may have only one shard for a key, and that says nothing about the others.
+    if (hashKey === undefined || this.#pool !== undefined) this.#outage.begin(this.#failing);
     return this.#pick(method, hashKey, undefined);
   }
 

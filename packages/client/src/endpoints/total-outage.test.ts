@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { roundRobin } from "@pipit/balancer";
-import { systemClock } from "@pipit/core";
+import { service, systemClock, unary } from "@pipit/core";
 import type { EndpointChannel } from "./endpoint-channel.ts";
 import { Route, type RouteEndpoint } from "./route.ts";
 import type { WaitLimit } from "./wait-limit.ts";
@@ -43,4 +43,30 @@ test("a total outage excuses timeouts while its servers return", () => {
 
 test("a server that returns long after a total outage ends no ejection of another server", () => {
   assert.deepEqual(ejectedAfterReturn(60_000), ["b"]);
+});
+
+test("a key whose only shard is down is no total outage, so dead shards keep their backoff", () => {
+  let resets = 0;
+  const route = new Route({
+    text: "",
+    policy: "",
+    balancer: {
+      update() {},
+      pick(request) {
+        const endpoint = route.endpoints.find(({ id }) => id === request?.hashKey);
+        return endpoint === undefined || request?.exclude?.(endpoint) ? undefined : { endpoint, tier: "up", done() {} };
+      },
+    },
+    clock: systemClock,
+    waiting: {} as WaitLimit,
+    openChannel: () => ({ failing: false, failOver() {}, resetBackoff: () => void resets++ }) as EndpointChannel,
+    closeChannel: () => undefined,
+  });
+  route.update(["a", "b"].map((id) => ({ id, address: id })));
+  const { channel } = route.endpoints[0] as RouteEndpoint;
+  channel.failing = true;
+  route.onChange(channel);
+  assert.equal(route.pickFirst("a", service("test.Shards", { get: unary() }).methods.get)?.endpoint.id, "a");
+  route.record({ id: "b", result: "ok", isFault: false, sentAtMs: 0, nowMs: 0, deadlineMs: 1000 });
+  assert.equal(resets, 0);
 });
