@@ -21,7 +21,14 @@ function forwarder(name: string, path: string): string {
   const esModule = `require("./${posix.basename(stem)}.js")`;
   const nodeCopy = `packages/pipit/dist/pipit-node/${`${name}/${stem}`.replace(/\/index$/, "")}.cjs`;
   if (!existsSync(join(root, nodeCopy))) return `module.exports = ${esModule};\n`;
-  // Jest may convert `pipit` but not the bundled packages, so it gets the copy for Node. Bundlers do not follow this call.
+  // Jest may convert `pipit` but not the bundled packages. It then gets the copy for Node, by a call that bundlers ignore.
   const inTarball = posix.relative(posix.dirname(`node_modules/@pipit/${name}/dist/${stem}`), nodeCopy);
-  return `module.exports = typeof jest === "undefined" ? ${esModule} : jest.requireActual("${inTarball}");\n`;
+  return `try {
+  module.exports = ${esModule};
+} catch (error) {
+  const load = module.require;
+  if (error.name !== "SyntaxError" || load === undefined) throw error;
+  module.exports = load.call(module, "${inTarball}");
+}
+`;
 }

@@ -93,9 +93,15 @@ async function tools(): Promise<void> {
     ...nestTemplate.jest,
     testEnvironmentOptions: { customExportConditions: ["node", "pipit-no-default-transport"] },
     transformIgnorePatterns: ["/node_modules/(?!pipit/)"],
+    injectGlobals: false,
   };
+  const importingTest = `import { expect, test } from "@jest/globals";\n${importsOf(entries)}${test}`;
   const compilerOptions = { module: "commonjs", target: "es2022", allowJs: true, isolatedModules: true };
-  writeFiles(cwd, { "package.json": { jest: converting }, "tsconfig.json": { compilerOptions } });
+  writeFiles(cwd, {
+    "package.json": { jest: converting },
+    "tsconfig.json": { compilerOptions },
+    "src/greeter.spec.ts": importingTest,
+  });
   await report("Jest with a bundler's export condition, converting only pipit", run("node", [jest], { cwd }));
   writeFiles(cwd, { "package.json": { type: "module" }, "greeter.test.js": test });
   await report("Jest in ES modules", run("node", ["--experimental-vm-modules", jest, "greeter.test.js"], { cwd }));
