@@ -132,8 +132,10 @@ function checkHistory(
   return compared;
 }
 
-test("after a dozen edits that reuse names, each read of each version's record gives the stored values", () => {
+test("after a dozen edits that reuse names, each read of each version's record gives the stored values", (t) => {
+  const { mock } = t.mock.method(process, "emitWarning", () => undefined);
   for (let seed = 1; seed <= 60; seed++) assert.ok(checkHistory(seed, true, (_, list) => list) > 50);
+  assert.equal(mock.callCount(), 0);
 });
 
 test("the earlier versions may also be listed newest first", () => {
@@ -148,6 +150,40 @@ test("if no name is reused, the order of the earlier versions does not matter", 
   for (let seed = 1; seed <= 30; seed++) assert.ok(checkHistory(seed, false, shuffled) > 50);
 });
 
+test("in a rolling deployment, the current version reads the next one and all earlier ones, or warns", (t) => {
+  const { mock } = t.mock.method(process, "emitWarning", () => undefined);
+  let exact = 0;
+  for (let seed = 1; seed <= 150; seed++) {
+    // Each warning is emitted once, so each history has its own names.
+    const history = randomHistory(seededRandom(seed), true)
+      .slice(0, 3 + (seed % 11))
+      .map((fields) => fields.map((field) => withSuffix(field, `_${seed}`)));
+    const [fields, next] = history.slice(-2) as [Field[], Field[]];
+    const nextName = ({ id }: Field): string[] => next.filter((field) => field.id === id).map(({ name }) => name);
+    const current = fields.map((field) => ({
+      ...field,
+      aliases: [...new Set([...field.aliases, ...nextName(field)])].filter((alias) => alias !== field.name),
+    }));
+    const listed = [...history.slice(0, -2), next];
+    const codecOf = (version: Field[]): Codec =>
+      structOf(version.map(({ name, aliases }) => [name, ...aliases].join("<")).join(" "), c.u32);
+    const rowOf = (version: Field[]): Row => Object.fromEntries(version.map(({ name, id }) => [name, id]));
+    mock.resetCalls();
+    const { decode } = c.versioned(codecOf(current), { earlier: listed.map(codecOf) });
+    if (mock.callCount() > 0) continue;
+    for (const version of listed) {
+      const shared = current.filter(({ id }) => version.some((field) => field.id === id));
+      assert.deepEqual(decode(c.versioned(codecOf(version)).encode(rowOf(version))), rowOf(shared), `seed ${seed}`);
+    }
+    exact++;
+  }
+  assert.ok(exact > 135, `only ${exact} deployments had no warning`);
+});
+
+function withSuffix(field: Field, suffix: string): Field {
+  return { ...field, name: field.name + suffix, aliases: field.aliases.map((alias) => alias + suffix) };
+}
+
 /** A struct of optional strings. `phone<tel` is the field `phone` with the alias `tel`. */
 function structOf(text: string, type: Codec = c.string): Codec {
   const fields = text.split(" ").map((field) => field.split("<") as [string, ...string[]]);
@@ -159,7 +195,8 @@ function readFirst(versions: readonly Codec[], value: unknown, earlier = version
   return c.versioned(versions.at(-1) as Codec, { earlier }).decode(c.versioned(versions[0] as Codec).encode(value));
 }
 
-test("a reused name does not get the value of the field that was renamed, in either order of the list", () => {
+test("a reused name does not get the value of the field that was renamed, in either order of the list", (t) => {
+  t.mock.method(process, "emitWarning", () => undefined);
   for (const history of [
     ["tel", "phone<tel", "mobile<phone tel"],
     ["tel", "phone<tel", "mobile<phone phone"],
@@ -196,12 +233,44 @@ function permutations<T>(items: readonly T[]): T[][] {
 
 test("a rename and the reuse of the old name are followed in every order of the list", (t) => {
   const { mock } = t.mock.method(process, "emitWarning", () => undefined);
-  const versions = ["tel", "phone<tel", "phone<tel tel", "mobile<phone tel"].map((text) => structOf(text));
-  for (const earlier of permutations(versions.slice(0, -1))) {
-    assert.deepEqual(readFirst(versions, { tel: "1" }, earlier), { mobile: "1" });
-    assert.deepEqual(readFirst(versions.slice(2), { phone: "1", tel: "2" }, earlier), { mobile: "1", tel: "2" });
-  }
+  const versions = ["sms", "cell<sms", "cell<sms sms", "mobile<cell sms"].map((text) => structOf(text));
+  readFirst(versions, {});
+  readFirst(versions, {}, versions.slice(0, -1).reverse());
   assert.equal(mock.callCount(), 0);
+  for (const earlier of permutations(versions.slice(0, -1))) {
+    assert.deepEqual(readFirst(versions, { sms: "1" }, earlier), { mobile: "1" });
+    assert.deepEqual(readFirst(versions.slice(2), { cell: "1", sms: "2" }, earlier), { mobile: "1", sms: "2" });
+  }
+  assert.match(String(mock.calls[0]?.arguments[0]), /is ambiguous.*oldest first/, "a guessed order gives a warning");
+});
+
+test("a field that replaces another, after both were declared, keeps its own value and inherits the older ones", () => {
+  for (const history of [
+    ["tel", "tel phone", "phone<tel"],
+    ["tel", "tel phone<tel", "phone<tel"],
+    ["tel", "tel phone", "phone<tel", "mobile<phone"],
+  ]) {
+    const versions = history.map((text) => structOf(text));
+    const name = history.length === 3 ? "phone" : "mobile";
+    const earlier = versions.slice(0, -1);
+    assert.deepEqual(readFirst(versions, { tel: "old" }), { [name]: "old" }, String(history));
+    assert.deepEqual(readFirst(versions.slice(1), { tel: "old", phone: "new" }, earlier), { [name]: "new" });
+  }
+});
+
+test("a field that was never freed keeps its value, with a warning, if another takes its name as an alias", (t) => {
+  const { mock } = t.mock.method(process, "emitWarning", () => undefined);
+  const [first, between, last] = [structOf("fax"), structOf("line<fax"), structOf("line<fax fax")];
+  assert.deepEqual(readFirst([first, between, last], { fax: "555" }), { line: "555" });
+  assert.equal(mock.callCount(), 0);
+  assert.deepEqual(readFirst([first, last], { fax: "555" }), { fax: "555" });
+  assert.match(String(mock.calls[0]?.arguments[0]), /"fax" is ambiguous.*only after a version without it/);
+});
+
+test("a renamed field that keeps all its aliases continues the field that had them", () => {
+  const versions = ["a b", "a c<b", "d<a c<b b", "d<a e<c<b c", "d<a e<c<b"].map((text) => structOf(text));
+  assert.deepEqual(readFirst(versions, { a: "1", b: "2" }), { d: "1", e: "2" });
+  assert.deepEqual(readFirst(versions.slice(2), { c: "2", b: "3" }, versions.slice(0, -1)), { e: "2" });
 });
 
 test("a field that is removed and declared again gets its old values back, as after a rollback", () => {
@@ -209,7 +278,8 @@ test("a field that is removed and declared again gets its old values back, as af
   assert.deepEqual(readFirst(versions, { tel: "555" }), { tel: "555" });
 });
 
-test("two fields can swap their names, and an alias that two fields share counts for the first", () => {
+test("two fields can swap their names, and an alias that two fields share counts for the first", (t) => {
+  t.mock.method(process, "emitWarning", () => undefined);
   assert.deepEqual(readFirst([structOf("a b"), structOf("b<a a<b")], { a: "1", b: "2" }), { b: "1", a: "2" });
   assert.deepEqual(readFirst([structOf("a"), structOf("x<a y<a")], { a: "1" }), { x: "1" });
 });
@@ -242,7 +312,7 @@ test("if a name is reused and no order fits, versioned warns, and reads by the c
   const { mock } = t.mock.method(process, "emitWarning", () => undefined);
   const versions = ["a id", "x<a id", "y<a id", "x y id"].map((text) => structOf(text));
   assert.deepEqual(readFirst(versions, { a: "1", id: "2" }), { id: "2" });
-  assert.match(String(mock.calls[0]?.arguments[0]), /have had the name "a".*oldest first/);
+  assert.match(String(mock.calls[0]?.arguments[0]), /field "x" is ambiguous.*oldest first/);
 });
 
 test("constant and implicit defaults are not stored, nor are results that their type cannot hold", (t) => {

@@ -6,7 +6,7 @@ export type Field = Pick<FieldSchema, "name" | "aliases">;
 /** The fields of one version. */
 export type Fields = readonly Field[];
 
-/** Maps the field names of one version to those of a later one. Removed fields have no entry. */
+/** Maps the field names of one version to those of another. Fields that the other lacks have no entry. */
 export type Step = ReadonlyMap<string, string>;
 
 /** Returns a field's name, its aliases, their aliases in any version, and so on, nearest first. */
@@ -14,8 +14,8 @@ export type NamesOf = (field: Field) => string[];
 
 /** Takes the fields of all versions. */
 export function aliasFollower(all: Fields): NamesOf {
-  const known = new Map<string, string[]>();
-  for (const { name, aliases = [] } of all) known.set(name, [...(known.get(name) ?? []), ...aliases]);
+  const known = new Map<string, Set<string>>();
+  for (const { name, aliases = [] } of all) known.set(name, new Set([...(known.get(name) ?? []), ...aliases]));
   return ({ name, aliases = [] }) => {
     const names = new Set([name, ...aliases]);
     for (const one of names) for (const alias of known.get(one) ?? []) names.add(alias);
@@ -23,29 +23,63 @@ export function aliasFollower(all: Fields): NamesOf {
   };
 }
 
+/** Matches fields as a reader does that knows no other version: by name, and then by alias. */
+export function matchByName(written: Fields, current: Fields): Step {
+  const names = byName(written);
+  const matches = [
+    ...current.map(({ name }) => [name, name] as const),
+    ...current.flatMap(({ name, aliases = [] }) => aliases.map((alias) => [alias, name] as const)),
+  ];
+  return firstMatches(matches.filter(([from]) => names.has(from)));
+}
+
 /** Matches two consecutive versions. A rename frees the old name, so a field that has it afterwards is another one. */
 export function stepBetween(before: Fields, after: Fields): Step {
-  const unmatched = new Set(before.map(({ name }) => name));
+  const [earlier, later] = [byName(before), byName(after)];
+  const unmatched = new Map(earlier);
   const step = new Map<string, string>();
   const gainsAlias = (name: string, alias: string): boolean =>
-    hasAlias(after, name, alias) && !hasAlias(before, name, alias);
+    later.get(name)?.aliases?.includes(alias) === true && !earlier.get(name)?.aliases?.includes(alias);
   const isSwapped = ({ name, aliases = [] }: Field): boolean =>
     aliases.some((alias) => alias !== name && gainsAlias(name, alias) && gainsAlias(alias, name));
-  const newcomers = new Set(after.filter((field) => !unmatched.has(field.name) || isSwapped(field)));
-  for (const { name, aliases = [] } of newcomers) {
-    // A field may keep all its aliases, and the older ones may name other fields by now.
-    const candidates = aliases.filter((alias) => unmatched.has(alias));
-    const from = candidates.find((alias) => !after.some((field) => field.name === alias)) ?? candidates[0];
+  const newcomers = new Set(after.filter((field) => !earlier.has(field.name) || isSwapped(field)));
+  for (const field of newcomers) {
+    // A field may keep all its aliases, and the older ones may name other fields by now. Its predecessor is the one
+    // that had those aliases, or else the one whose name is gone.
+    const candidates = (field.aliases ?? []).flatMap((alias) =>
+      alias === field.name ? [] : (unmatched.get(alias) ?? []),
+    );
+    const [from] = candidates.sort(
+      (a, b) =>
+        addedAliases(a, field).length - addedAliases(b, field).length ||
+        Number(later.has(a.name)) - Number(later.has(b.name)),
+    );
     if (from === undefined) continue;
-    step.set(from, name);
-    unmatched.delete(from);
-    for (const field of after) if (field.name === from) newcomers.add(field);
+    step.set(from.name, field.name);
+    unmatched.delete(from.name);
+    if (later.has(from.name)) newcomers.add(later.get(from.name) as Field);
   }
-  for (const { name } of after) if (unmatched.has(name)) step.set(name, name);
+  for (const field of after) if (!newcomers.has(field) && unmatched.has(field.name)) step.set(field.name, field.name);
   return step;
 }
 
-/** Whether the field called `name` has this alias. */
-export function hasAlias(fields: Fields, name: string, alias: string): boolean {
-  return fields.some((field) => field.name === name && field.aliases?.includes(alias));
+/** The aliases of `field` that were neither the name nor an alias of `previous`, the same field one version earlier. */
+export function addedAliases(previous: Field | undefined, field: Field): string[] {
+  return (field.aliases ?? []).filter((alias) => alias !== previous?.name && !previous?.aliases?.includes(alias));
+}
+
+/** Keeps each match unless an earlier one has taken either of its names. */
+export function firstMatches(matches: Iterable<readonly [from: string, to: string | undefined]>): Step {
+  const step = new Map<string, string>();
+  const taken = new Set<string>();
+  for (const [from, to] of matches) {
+    if (to === undefined || step.has(from) || taken.has(to)) continue;
+    step.set(from, to);
+    taken.add(to);
+  }
+  return step;
+}
+
+export function byName(fields: Fields): Map<string, Field> {
+  return new Map(fields.map((field) => [field.name, field]));
 }

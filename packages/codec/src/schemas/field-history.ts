@@ -1,83 +1,66 @@
 /** Works out which fields are the same in the versions of one struct. */
-import { aliasFollower, type Field, type Fields, type NamesOf, type Step, stepBetween } from "./field-aliases.ts";
-import { inferredOrder, listedOrder } from "./version-order.ts";
+import {
+  aliasFollower,
+  byName,
+  type Fields,
+  firstMatches,
+  matchByName,
+  type NamesOf,
+  type Step,
+} from "./field-aliases.ts";
+import { type Trace, tracerOf } from "./trace-in-order.ts";
+import { guessedOrders, listedOrders } from "./version-order.ts";
 
-/** What became of the fields of each version. */
-export interface FieldHistory {
-  /** For each version, the current names of its fields. */
-  readonly successors: readonly Step[];
-  /** A name that several fields have had, if the order of the versions is unknown. The successors are then unreliable. */
-  readonly ambiguousName: string | undefined;
-}
-
-/** Follows the fields of all versions to the last one, which is the current one. */
-export function traceFields(versions: readonly Fields[]): FieldHistory {
+/** Follows the fields of each version to the last one, which is the current one. */
+export function traceFields(versions: readonly Fields[]): Trace[] {
   // Copied, so that a struct that two versions share has a place in the order for each.
   const earlier = versions.slice(0, -1).map((fields) => [...fields]);
   const current = versions.at(-1) ?? [];
   const namesOf = aliasFollower(versions.flat());
-  const reused = reusedName(versions, namesOf);
-  let order = listedOrder(earlier, current, namesOf);
-  if (reused !== undefined) order ??= inferredOrder(earlier, current, namesOf);
-  const inOrder = order && traceInOrder(order, current);
-  const traced = earlier.map((fields) => inOrder?.get(fields) ?? traceAliases(fields, current, namesOf));
-  return {
-    successors: [...traced, new Map(current.map(({ name }) => [name, name]))],
-    ambiguousName: order === undefined ? reused : undefined,
-  };
+  const reused = reusedNames(versions, namesOf);
+  let orders = listedOrders(earlier, current, namesOf, reused.size > 0);
+  const isOrderUnknown = orders.length === 0;
+  if (isOrderUnknown && reused.size > 0) orders = guessedOrders(earlier, current, namesOf);
+  const tracers = orders.map((order) => tracerOf(order, current));
+
+  const traces = earlier.map((fields): Trace => {
+    const direct = matchByName(fields, current);
+    const candidates = tracers.map((trace) => trace(fields));
+    const disagreement = (a: Step, b: Step): string | undefined =>
+      fields.find(({ name }) => a.get(name) !== b.get(name))?.name;
+    // If several histories are possible, names and the current aliases decide, as for any other reader.
+    const chosen = candidates.find(({ successors }) => disagreement(successors, direct) === undefined) ?? candidates[0];
+    const successors =
+      chosen?.successors ?? firstMatches([...direct, ...aliasMatches(fields, current, namesOf, reused)]);
+    const doubts = [
+      chosen?.ambiguousName,
+      ...candidates.map((trace) => disagreement(trace.successors, successors)),
+      isOrderUnknown ? fields.find(({ name }) => reused.has(name))?.name : undefined,
+    ];
+    return { successors, ambiguousName: doubts.find((name) => name !== undefined) };
+  });
+  return [...traces, { successors: matchByName(current, current), ambiguousName: undefined }];
 }
 
-/** Returns a name that the aliases connect with two fields of one version, if there is one. */
-function reusedName(versions: readonly Fields[], namesOf: NamesOf): string | undefined {
+/** Returns the names that the aliases connect with two fields of one version. */
+function reusedNames(versions: readonly Fields[], namesOf: NamesOf): Set<string> {
+  const reused = new Set<string>();
   for (const fields of versions) {
     const seen = new Set<string>();
-    for (const name of fields.flatMap(namesOf)) {
-      if (seen.has(name)) return name;
-      seen.add(name);
-    }
+    for (const name of fields.flatMap(namesOf)) (seen.has(name) ? reused : seen).add(name);
   }
-  return undefined;
+  const connected = versions.flat().map(namesOf);
+  return new Set(connected.filter((names) => names.some((name) => reused.has(name))).flat());
 }
 
-/** Follows each field from one version to the next. */
-function traceInOrder(earlier: readonly Fields[], current: Fields): Map<Fields, Step> {
-  const steps = earlier.map((fields, i) => stepBetween(fields, earlier[i + 1] ?? current));
-  const traced = new Map<Fields, Step>();
-  for (const [i, fields] of earlier.entries()) {
-    const successors = new Map<string, string>();
-    const missing: Field[] = [];
-    for (const field of fields) {
-      const { name, isRemoved } = follow(field.name, steps.slice(i));
-      if (!isRemoved) successors.set(field.name, name);
-      else if (name === field.name) missing.push(field);
-    }
-    // A gap does not prove that a field was removed, because the version without it may be out of order.
-    const taken = new Set(successors.values());
-    const untaken = current.filter(({ name }) => !taken.has(name));
-    for (const [written, name] of stepBetween(missing, untaken)) successors.set(written, name);
-    traced.set(fields, successors);
-  }
-  return traced;
-}
-
-/** Returns the last name that a field has in the course of `steps`. */
-function follow(written: string, steps: readonly Step[]): { readonly name: string; readonly isRemoved: boolean } {
-  let name = written;
-  for (const step of steps) {
-    const next = step.get(name);
-    if (next === undefined) return { name, isRemoved: true };
-    name = next;
-  }
-  return { name, isRemoved: false };
-}
-
-/** Matches each current field with the nearest name that its aliases lead to. Right in any order, if no name is reused. */
-function traceAliases(fields: Fields, current: Fields, namesOf: NamesOf): Step {
-  const written = new Set(fields.map(({ name }) => name));
-  const successors = new Map<string, string>();
-  for (const field of current) {
-    const name = namesOf(field).find((one) => written.has(one));
-    if (name !== undefined) successors.set(name, field.name);
-  }
-  return successors;
+/** Matches the names that the aliases of a current field lead to, nearest first. Right in any order, unless reused. */
+function aliasMatches(
+  fields: Fields,
+  current: Fields,
+  namesOf: NamesOf,
+  reused: ReadonlySet<string>,
+): [string, string][] {
+  const matches = current.flatMap((field) => namesOf(field).map((name): [string, string] => [name, field.name]));
+  const written = byName(fields);
+  return matches.filter(([name]) => written.has(name) && !reused.has(name));
 }

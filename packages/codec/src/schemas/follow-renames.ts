@@ -1,12 +1,15 @@
 /** Gives the fields of earlier schemas their current names. Names do not affect the bytes. */
 import { childrenOf, type FieldSchema, type Schema } from "../engine/schema.ts";
-import { type FieldHistory, traceFields } from "./field-history.ts";
+import { traceFields } from "./field-history.ts";
 import { type Composite, typesById, unwrapperOf } from "./schema-refs.ts";
+import type { Trace } from "./trace-in-order.ts";
 
 /** The type that each version has in one position, such as the items of one list. */
 type Position = readonly (Schema | undefined)[];
 
-interface StructHistory extends FieldHistory {
+interface StructHistory {
+  /** One for each version. */
+  readonly traces: readonly Trace[];
   /** The position of each field, by its current name. */
   readonly positions: ReadonlyMap<string, Position>;
 }
@@ -14,7 +17,7 @@ interface StructHistory extends FieldHistory {
 /** An earlier schema with the current field names. */
 export interface Renamed {
   readonly schema: Schema;
-  /** A name that several fields have had, in versions whose order is unknown. Nothing is renamed then. */
+  /** A field that may have had another history than the one that was followed. */
   readonly ambiguousName: string | undefined;
 }
 
@@ -25,7 +28,7 @@ export function followRenames(earlier: readonly Schema[], current: Schema): Rena
   const numbers = new Map<Schema | undefined, number>();
   const keyOf = (types: Position): string =>
     types.map((type) => numbers.get(type) ?? numbers.set(type, numbers.size).size - 1).join();
-  const traces = new Map<string, StructHistory>();
+  const histories = new Map<string, StructHistory>();
 
   return earlier.map((root, version) => {
     const byId = typesById(root);
@@ -72,29 +75,29 @@ export function followRenames(earlier: readonly Schema[], current: Schema): Rena
 
     function copyFields(own: readonly FieldSchema[], types: readonly (Composite | undefined)[]): FieldSchema[] {
       const structs = types.map((type) => (type?.type === "struct" ? type.fields : []));
-      const traced = traces.get(keyOf(types)) ?? traceStruct(structs);
-      traces.set(keyOf(types), traced);
-      const { successors, positions } = traced;
-      ambiguousName ??= traced.ambiguousName;
+      const history = histories.get(keyOf(types)) ?? traceStruct(structs);
+      histories.set(keyOf(types), history);
+      const trace = history.traces[version];
+      ambiguousName ??= trace?.ambiguousName;
       const currentNames = new Set(structs.at(-1)?.flatMap(({ name, aliases = [] }) => [name, ...aliases]));
       return own.map((field) => {
-        const name = successors[version]?.get(field.name);
+        const name = trace?.successors.get(field.name);
         isRenamed ||= name === undefined ? currentNames.has(field.name) : name !== field.name;
         if (name === undefined) return { ...field, name: `${field.name} (removed)`, of: copy(field.of, []) };
-        return { ...field, name, of: copy(field.of, positions.get(name) as Position) };
+        return { ...field, name, of: copy(field.of, history.positions.get(name) as Position) };
       });
     }
 
     const schema = copy(root, versions);
-    return { schema: isRenamed && ambiguousName === undefined ? schema : root, ambiguousName };
+    return { schema: isRenamed ? schema : root, ambiguousName };
   });
 }
 
 function traceStruct(versions: readonly (readonly FieldSchema[])[]): StructHistory {
-  const history = traceFields(versions);
+  const traces = traceFields(versions);
   const typesByName = versions.map(
-    (fields, i) => new Map(fields.map(({ name, of }) => [history.successors[i]?.get(name), of])),
+    (fields, i) => new Map(fields.map(({ name, of }) => [traces[i]?.successors.get(name), of])),
   );
   const positions = new Map(versions.at(-1)?.map(({ name }) => [name, typesByName.map((types) => types.get(name))]));
-  return { ...history, positions };
+  return { traces, positions };
 }

@@ -1,70 +1,87 @@
 /** Finds the order in which the versions of a struct were written, since users may list them in any order. */
-import { type Field, type Fields, hasAlias, type NamesOf, stepBetween } from "./field-aliases.ts";
+import { addedAliases, type Field, type Fields, type NamesOf, stepBetween } from "./field-aliases.ts";
 
-/** The earlier versions, oldest first. */
-type Order = readonly Fields[];
+/** All versions, oldest first. In a rolling deployment, the next version follows the current one. */
+export type Order = readonly Fields[];
 
-/** Returns the listed order, or else its reverse, unless the aliases contradict both. */
-export function listedOrder(earlier: readonly Fields[], current: Fields, namesOf: NamesOf): Order | undefined {
-  return [earlier, [...earlier].reverse()].find((order) =>
-    [...order, current].every((_, i, versions) => isInPlace(versions, i, namesOf)),
-  );
+/**
+ * Returns the ways to read the list that the aliases allow, the likeliest first: oldest first or newest first, and with
+ * or without the next version of a rolling deployment.
+ *
+ * @param mayLackOldest whether the aliases of the first version may refer to versions that are no longer listed
+ */
+export function listedOrders(earlier: Order, current: Fields, namesOf: NamesOf, mayLackOldest: boolean): Order[] {
+  const lists = [earlier, [...earlier].reverse()];
+  // The current version must be able to read the next, so it has the reverse alias for each of its renames.
+  const endsWithNext = (list: Order): boolean =>
+    [...stepBetween(current, list.at(-1) ?? [])].every(([from, to]) => from === to || hasAlias(current, from, to));
+  const possible = [
+    ...lists.map((list) => [...list, current]),
+    ...lists.filter(endsWithNext).map((list) => [...list.slice(0, -1), current, ...list.slice(-1)]),
+  ].filter((order) => fitsAfterFirst(order, namesOf));
+  // Another order is no serious alternative if it takes more edits.
+  const edits = possible.map((order) => sum(order.slice(1).map((fields, i) => countEdits(order[i] ?? [], fields))));
+  const likely = possible.filter((_, i) => (edits[i] as number) <= (edits[0] as number));
+  const complete = likely.filter((order) => isInPlace(order, 0, namesOf));
+  return complete.length === 0 && mayLackOldest ? likely : complete;
 }
 
 /**
- * Returns an order that the aliases allow, for a list that is shuffled or has lost its oldest versions. The aliases of
- * the first version are not checked, because they may refer to those.
+ * Guesses the order of a shuffled list: goes back from the current version, each time to the version that is the fewest
+ * edits away. Returns nothing if the aliases contradict the result.
  */
-export function inferredOrder(earlier: readonly Fields[], current: Fields, namesOf: NamesOf): Order | undefined {
-  return [earlier, [...earlier].reverse(), bySimilarity(earlier, current)].find((order) =>
-    [...order, current].every((_, i, versions) => i === 0 || isInPlace(versions, i, namesOf)),
+export function guessedOrders(earlier: Order, current: Fields, namesOf: NamesOf): Order[] {
+  const left = [...earlier];
+  const order = [current];
+  while (left.length > 0) {
+    const edits = left.map((fields) => countEdits(fields, order[0] as Fields));
+    order.unshift(...left.splice(edits.lastIndexOf(Math.min(...edits)), 1));
+  }
+  return fitsAfterFirst(order, namesOf) ? [order] : [];
+}
+
+/** Counts the fields that were added, removed or renamed, and the aliases that no rename explains. */
+function countEdits(before: Fields, after: Fields): number {
+  const step = stepBetween(before, after);
+  const predecessors = new Map(before.map((field) => [step.get(field.name), field]));
+  const renames = [...step].filter(([from, to]) => from !== to);
+  const aliases = after.flatMap((field) => addedAliases(predecessors.get(field.name), field));
+  return before.length + after.length - 2 * step.size + renames.length + aliases.length;
+}
+
+function fitsAfterFirst(order: Order, namesOf: NamesOf): boolean {
+  return order.every((_, i) => i === 0 || isInPlace(order, i, namesOf));
+}
+
+/** Whether each new alias of a version has a reason, and no rename runs backwards or happens twice. */
+function isInPlace(order: Order, i: number, namesOf: NamesOf): boolean {
+  const [before = [], fields = [], after = []] = [order[i - 1], order[i], order[i + 1]];
+  const [step, nextStep] = [stepBetween(before, fields), stepBetween(fields, after)];
+  const predecessors = new Map(before.map((field) => [step.get(field.name), field]));
+  const removed = before.filter(({ name }) => !step.has(name));
+  const returnsLater = ({ name, aliases = [] }: Field): boolean =>
+    aliases.some((alias) => order.slice(i).some((later) => hasAlias(later, name, alias)));
+  if (removed.some(returnsLater)) return false;
+  const removedNames = new Set(removed.flatMap(namesOf));
+  const hasReason = (field: Field, alias: string): boolean =>
+    alias === field.name ||
+    // No listed version has this name.
+    !namesOf(field).includes(alias) ||
+    // A rolling deployment gives a field its next name as an alias.
+    alias === nextStep.get(field.name) ||
+    // A field replaces another, after both were declared for a while.
+    (predecessors.has(field.name) && removed.some(({ name }) => name === alias));
+  return fields.every(
+    (field) =>
+      (predecessors.has(field.name) || !removedNames.has(field.name)) &&
+      addedAliases(predecessors.get(field.name), field).every((alias) => hasReason(field, alias)),
   );
 }
 
-/** Goes back from the current version, each time to the version that is the fewest edits away. */
-function bySimilarity(earlier: readonly Fields[], current: Fields): Fields[] {
-  const left = [...earlier];
-  const order: Fields[] = [];
-  while (left.length > 0) {
-    const edits = left.map((fields) => countEdits(fields, order[0] ?? current));
-    order.unshift(...left.splice(edits.lastIndexOf(Math.min(...edits)), 1));
-  }
-  return order;
+function hasAlias(fields: Fields, name: string, alias: string): boolean {
+  return fields.some((field) => field.name === name && field.aliases?.includes(alias));
 }
 
-/** Counts the fields that were added or removed, and the aliases that were added. */
-function countEdits(before: Fields, after: Fields): number {
-  const kept = stepBetween(before, after).size;
-  const aliased = after.filter(({ name, aliases }) => aliases?.some((alias) => !hasAlias(before, name, alias)));
-  return before.length + after.length - 2 * kept + aliased.length;
-}
-
-/** Whether each new alias of a version belongs to a rename, and no rename runs backwards or happens twice. */
-function isInPlace(versions: readonly Fields[], i: number, namesOf: NamesOf): boolean {
-  const [before = [], fields = [], after = []] = [versions[i - 1], versions[i], versions[i + 1]];
-  const [step, nextStep] = [stepBetween(before, fields), stepBetween(fields, after)];
-  const removed = before.filter(({ name }) => !step.has(name));
-  const returnsLater = ({ name, aliases = [] }: Field): boolean =>
-    aliases.some((alias) => versions.slice(i).some((later) => hasAlias(later, name, alias)));
-  if (removed.some(returnsLater)) return false;
-  if (removed.some(({ name }) => isRenamedLater(name, before, versions.slice(i)))) return false;
-  const predecessors = new Map(before.map((field) => [step.get(field.name), field]));
-  const removedNames = removed.flatMap(namesOf);
-  const freedNames = before.map(({ name }) => name).filter((name) => step.get(name) !== name);
-  return fields.every((field) => {
-    const { name, aliases = [] } = field;
-    const previous = predecessors.get(name);
-    if (previous === undefined && removedNames.includes(name)) return false;
-    if (previous !== undefined && previous.name !== name) return true;
-    // A rolling deployment gives a field its next name as an alias.
-    const expected = [name, ...freedNames, ...(previous?.aliases ?? []), nextStep.get(name)];
-    return namesOf(field).every((one) => !aliases.includes(one) || expected.includes(one));
-  });
-}
-
-/** Whether a name next appears as a new alias. Its field was then not removed, and a future version is in between. */
-function isRenamedLater(name: string, before: Fields, later: readonly Fields[]): boolean {
-  const isAlias = (fields: Fields): boolean => fields.some(({ aliases }) => aliases?.includes(name));
-  const next = later.find((fields) => isAlias(fields) || fields.some((field) => field.name === name));
-  return next !== undefined && isAlias(next) && !isAlias(before);
+function sum(numbers: readonly number[]): number {
+  return numbers.reduce((total, number) => total + number, 0);
 }

@@ -141,8 +141,8 @@ function decoderOf(version: Version, renamed: Renamed, codec: CodecOf<Types>, cu
   };
   if (renamed.ambiguousName !== undefined) {
     warnOnce(
-      `versioned(): several fields have had the name "${renamed.ambiguousName}", and the order of the versions is ` +
-        "unclear, so a field may get another's value. List all earlier versions, oldest first",
+      `versioned(): the history of the field "${renamed.ambiguousName}" is ambiguous, so its old values may be dropped, ` +
+        "or reach another field. List all versions, oldest first, and reuse a name only after a version without it",
     );
   }
   try {

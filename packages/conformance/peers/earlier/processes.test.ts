@@ -77,6 +77,8 @@ for (const [writer, reader] of pairsWithToday(releasesSince("c1c3c0d1"))) {
       rolledBack: { id: 2, customer: "Bob", state: "open", lines, currency: "EUR" },
       unlisted: "incompatible",
       computed: { id: 3, tags: ["new"] },
+      expanded: { tel: "old" },
+      contracted: [{ phone: "old" }, { phone: "new" }],
     });
   });
 }

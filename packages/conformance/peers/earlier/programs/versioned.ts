@@ -9,6 +9,9 @@ export interface StoredOrders {
   readonly second: string;
   /** A record whose field has a computed default. c1c3c0d1 omits that field, and later releases store it. */
   readonly computed: string;
+  /** Records from a migration that replaces `tel` with `phone`: before it, and while both fields were declared. */
+  readonly before: string;
+  readonly during: string;
 }
 
 const Lines = array(struct({ item: string, count: u32 }));
@@ -30,12 +33,17 @@ const OrderV2 = struct(
 );
 const Tagged = versioned(struct({ id: u32, tags: optional(array(string), { default: () => ["new"] }) }));
 
+const [tel, phone, aliases] = [optional(string), optional(string), { phone: ["tel"] }];
+const [Before, During] = [struct({ tel }), struct({ tel, phone })];
+
 const lines = [{ item: "Tee 🐦", count: 2 }];
 const stored: StoredOrders = {
   first: versioned(OrderV1).encode({ id: 1, customer: "Åda", state: "paid", lines }).toString("hex"),
   firstSchema: OrderV1.schema,
   second: versioned(OrderV2).encode({ id: 2, buyer: "Bob", state: "sent", lines, note: "Fragile" }).toString("hex"),
   computed: Tagged.encode({ id: 3 }).toString("hex"),
+  before: versioned(Before).encode({ tel: "old" }).toString("hex"),
+  during: versioned(During).encode({ tel: "old", phone: "new" }).toString("hex"),
 };
 console.log(JSON.stringify(stored));
 
@@ -48,14 +56,17 @@ function valueOrCode(codec: { decode(bytes: Uint8Array): unknown }, hex: string)
 }
 
 for await (const line of createInterface(process.stdin)) {
-  const { first, firstSchema, second, computed } = JSON.parse(line) as StoredOrders;
+  const { first, firstSchema, second, computed, before, during } = JSON.parse(line) as StoredOrders;
   const Order = versioned(OrderV2, { earlier: [firstSchema] });
+  const After = versioned(struct({ phone }, { aliases }), { earlier: [Before, During] });
   const values = {
     upgraded: valueOrCode(Order, first),
     current: valueOrCode(Order, second),
     rolledBack: valueOrCode(versioned(OrderV1, { earlier: [OrderV2] }), second),
     unlisted: valueOrCode(versioned(OrderV1), second),
     computed: valueOrCode(Tagged, computed),
+    expanded: valueOrCode(versioned(struct({ tel, phone }, { aliases }), { earlier: [Before] }), before),
+    contracted: [valueOrCode(After, before), valueOrCode(After, during)],
   };
   console.log(JSON.stringify(values));
 }
