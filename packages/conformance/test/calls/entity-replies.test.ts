@@ -47,13 +47,7 @@ class Account {
   }
 }
 
-class Card {
-  readonly card: string;
-  constructor(card: string) {
-    this.card = card;
-  }
-  readonly toJSON = () => new Card(`**${this.card.slice(2)}`);
-}
+const cardOf = (card: string): object => ({ card, toJSON: () => cardOf(`**${card.slice(2)}`) });
 
 const ada = new User("Ada");
 const { id } = ada;
@@ -76,11 +70,7 @@ const cases: Readonly<Record<string, readonly [schema: object, value: unknown, s
     [{ card: "**42" }, {}],
   ],
   "toJSON may return a clone": [z.object({ name: text, hash: text.optional() }), new Account(), { name: "Ada" }],
-  "an instance's own toJSON may return another instance": [
-    z.object({ card: text }),
-    new Card("4242"),
-    { card: "**42" },
-  ],
+  "toJSON may return another object from its factory": [z.object({ card: text }), cardOf("4242"), { card: "**42" }],
   "optional fields are not read": [Id.extend({ hash: text.optional(), lazy: text.default("") }), ada, { id }],
   "a loose object gets nothing more": [Id.loose(), ada, { id, ...ada.toJSON() }],
   "a getter's entity is masked and stripped": [

@@ -1,5 +1,5 @@
 import { setOwn } from "@pipit/codec/internal";
-import { contentOf, type Fields, isObject, isPlainObject } from "./same-value.ts";
+import { contentOf, type Fields, isObject } from "./same-value.ts";
 import { readAll } from "./tracked-message.ts";
 
 /** As deep as a message may be nested. A validator that goes deeper is following a cycle. */
@@ -79,13 +79,10 @@ export function dataOf(value: unknown): unknown {
   const isBuiltIn = contentOf(value) !== value && !(value instanceof URL);
   if (typeof toJSON !== "function" || isBuiltIn) return value;
   const data: unknown = toJSON.call(value);
-  return isObject(data) && !isCopyOf(value, data) ? dataOf(data) : data;
-}
-
-/** Whether the result of `toJSON` is a copy of its object, such as `{ ...this }` or a clone, whose `toJSON` has run. */
-function isCopyOf(value: object, data: object): boolean {
-  if ((data as Fields)["toJSON"] === (value as Fields)["toJSON"]) return true;
-  return !isPlainObject(data) && Object.getPrototypeOf(data) === Object.getPrototypeOf(value);
+  // The result may be a masked copy with the same `toJSON`, which has already run. A factory makes a new closure of it
+  // for each object, so only their sources are equal.
+  const next = isObject(data) ? (data as Fields)["toJSON"] : undefined;
+  return typeof next === "function" && String(next) !== String(toJSON) ? dataOf(data) : data;
 }
 
 /** Whether a value is an object literal or an instance of a class, and not of a built-in type. */
