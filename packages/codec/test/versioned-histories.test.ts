@@ -95,7 +95,7 @@ const containers: [(of: Codec) => Codec, (row: Row) => unknown, (value: never) =
 function checkHistory(
   seed: number,
   reusesNames: boolean,
-  order: <T>(random: Random, list: T[]) => T[],
+  order: <T>(random: Random, list: T[], current: T) => T[],
   oldest = 0,
 ): number {
   const random = seededRandom(seed);
@@ -112,6 +112,7 @@ function checkHistory(
     const earlier = order(
       random,
       records.map((record) => pick(random, [record.codec, record.codec.schema])),
+      codec,
     );
     const row = byName(() => pick(random, [undefined, ++serial]));
     computed.clear();
@@ -133,8 +134,13 @@ function checkHistory(
 }
 
 test("after a dozen edits that reuse names, each read of each version's record gives the stored values", (t) => {
-  const { mock } = t.mock.method(process, "emitWarning", () => undefined);
+  t.mock.method(process, "emitWarning", () => undefined);
   for (let seed = 1; seed <= 60; seed++) assert.ok(checkHistory(seed, true, (_, list) => list) > 50);
+});
+
+test("a list that is oldest first and ends with the current version is never ambiguous", (t) => {
+  const { mock } = t.mock.method(process, "emitWarning", () => undefined);
+  for (let seed = 61; seed <= 100; seed++) assert.ok(checkHistory(seed, true, (_, list, own) => [...list, own]) > 50);
   assert.equal(mock.callCount(), 0);
 });
 
@@ -249,6 +255,8 @@ test("a field that replaces another, after both were declared, keeps its own val
     ["tel", "tel phone", "phone<tel"],
     ["tel", "tel phone<tel", "phone<tel"],
     ["tel", "tel phone", "phone<tel", "mobile<phone"],
+    ["tel", "tel phone", "phone<tel", "cell<phone", "cell<phone mobile", "mobile<cell"],
+    ["tel", "tel phone<tel", "phone<tel", "phone<tel mobile<phone", "mobile<phone"],
   ]) {
     const versions = history.map((text) => structOf(text));
     const name = history.length === 3 ? "phone" : "mobile";
@@ -261,10 +269,20 @@ test("a field that replaces another, after both were declared, keeps its own val
 test("a field that was never freed keeps its value, with a warning, if another takes its name as an alias", (t) => {
   const { mock } = t.mock.method(process, "emitWarning", () => undefined);
   const [first, between, last] = [structOf("fax"), structOf("line<fax"), structOf("line<fax fax")];
-  assert.deepEqual(readFirst([first, between, last], { fax: "555" }), { line: "555" });
+  assert.deepEqual(readFirst([first, between, last, last], { fax: "555" }), { line: "555" });
   assert.equal(mock.callCount(), 0);
   assert.deepEqual(readFirst([first, last], { fax: "555" }), { fax: "555" });
   assert.match(String(mock.calls[0]?.arguments[0]), /"fax" is ambiguous.*only after a version without it/);
+});
+
+test("a list that may be a reuse or the end of a replacement warns, until the current version has its place in it", (t) => {
+  const { mock } = t.mock.method(process, "emitWarning", () => undefined);
+  const [first, both, replaced] = [structOf("zip"), structOf("zip code"), structOf("code<zip")];
+  assert.deepEqual(readFirst([first, both], { zip: "1" }, [first, both, replaced]), { zip: "1" });
+  assert.deepEqual(readFirst([first, both], { zip: "1" }, [first, replaced, both]), { code: "1" });
+  assert.equal(mock.callCount(), 0);
+  assert.deepEqual(readFirst([first, both], { zip: "1" }, [first, replaced]), { code: "1" });
+  assert.match(String(mock.calls[0]?.arguments[0]), /"zip" is ambiguous.*including the current one/);
 });
 
 test("a renamed field that keeps all its aliases continues the field that had them", () => {

@@ -42,13 +42,18 @@ export function stepBetween(before: Fields, after: Fields): Step {
     later.get(name)?.aliases?.includes(alias) === true && !earlier.get(name)?.aliases?.includes(alias);
   const isSwapped = ({ name, aliases = [] }: Field): boolean =>
     aliases.some((alias) => alias !== name && gainsAlias(name, alias) && gainsAlias(alias, name));
+  // A new field has no aliases, so one that keeps those of an earlier rename is still the same field.
+  const continues = (old: Field): boolean => {
+    const aliases = later.get(old.name)?.aliases ?? [];
+    return aliases.length > 0 && aliases.every((alias) => old.aliases?.includes(alias) && !earlier.has(alias));
+  };
   const newcomers = new Set(after.filter((field) => !earlier.has(field.name) || isSwapped(field)));
   for (const field of newcomers) {
     // A field may keep all its aliases, and the older ones may name other fields by now. Its predecessor is the one
     // that had those aliases, or else the one whose name is gone.
-    const candidates = (field.aliases ?? []).flatMap((alias) =>
-      alias === field.name ? [] : (unmatched.get(alias) ?? []),
-    );
+    const candidates = (field.aliases ?? [])
+      .flatMap((alias) => unmatched.get(alias) ?? [])
+      .filter((old) => old.name !== field.name && !continues(old));
     const [from] = candidates.sort(
       (a, b) =>
         addedAliases(a, field).length - addedAliases(b, field).length ||

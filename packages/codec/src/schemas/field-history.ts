@@ -18,10 +18,11 @@ export function traceFields(versions: readonly Fields[]): Trace[] {
   const current = versions.at(-1) ?? [];
   const namesOf = aliasFollower(versions.flat());
   const reused = reusedNames(versions, namesOf);
-  let orders = listedOrders(earlier, current, namesOf, reused.size > 0);
-  const isOrderUnknown = orders.length === 0;
-  if (isOrderUnknown && reused.size > 0) orders = guessedOrders(earlier, current, namesOf);
+  const { likely, unlikely } = listedOrders(earlier, current, namesOf, reused.size > 0);
+  const isOrderUnknown = likely.length === 0;
+  const orders = isOrderUnknown && reused.size > 0 ? guessedOrders(earlier, current, namesOf) : likely;
   const tracers = orders.map((order) => tracerOf(order, current));
+  const unlikelyTracers = unlikely.map((order) => tracerOf(order, current));
 
   const traces = earlier.map((fields): Trace => {
     const direct = matchByName(fields, current);
@@ -29,12 +30,15 @@ export function traceFields(versions: readonly Fields[]): Trace[] {
     const disagreement = (a: Step, b: Step): string | undefined =>
       fields.find(({ name }) => a.get(name) !== b.get(name))?.name;
     // If several histories are possible, names and the current aliases decide, as for any other reader.
-    const chosen = candidates.find(({ successors }) => disagreement(successors, direct) === undefined) ?? candidates[0];
+    const isDirect = ({ successors }: Trace): boolean => disagreement(successors, direct) === undefined;
+    const chosen = candidates.find(isDirect) ?? candidates[0];
+    // An unlikely history is worth a warning only if the names alone would read it correctly.
+    const alternatives = [...candidates, ...unlikelyTracers.map((trace) => trace(fields)).filter(isDirect)];
     const successors =
       chosen?.successors ?? firstMatches([...direct, ...aliasMatches(fields, current, namesOf, reused)]);
     const doubts = [
       chosen?.ambiguousName,
-      ...candidates.map((trace) => disagreement(trace.successors, successors)),
+      ...alternatives.map((trace) => disagreement(trace.successors, successors)),
       isOrderUnknown ? fields.find(({ name }) => reused.has(name))?.name : undefined,
     ];
     return { successors, ambiguousName: doubts.find((name) => name !== undefined) };

@@ -23,7 +23,7 @@ interface Change {
   readonly step: Step;
   /** The names that the next version omits, or gives to another field by a rename. */
   readonly freed: ReadonlySet<string>;
-  /** For a removed field, the field that replaces it by taking its name as an alias. */
+  /** The names that become another field's alias without a rename. That field takes over when theirs is removed. */
   readonly replacements: Step;
 }
 
@@ -33,7 +33,8 @@ interface Fate {
   readonly name: string | undefined;
   /** A rename is uncertain if a field with the old name lives on: the new field may merely have been added beside it. */
   readonly firstRename: "certain" | "uncertain" | undefined;
-  readonly isReplaced: boolean;
+  /** How often the field was replaced by another, whose own value takes precedence. */
+  readonly replacementCount: number;
 }
 
 /**
@@ -47,7 +48,7 @@ export function tracerOf(order: Order, current: Fields): (fields: Fields) => Tra
     const start = order.indexOf(fields);
     const path = start < end ? changes.slice(start) : [changeBack(fields, current)];
     const direct = matchByName(fields, current);
-    const fates = fields.map(({ name }) => fateOf(name, path));
+    const fates = fields.map(({ name }) => fateOf(name, path)).sort((a, b) => a.replacementCount - b.replacementCount);
     const matched = (when: (fate: Fate) => boolean): [string, string | undefined][] =>
       fates.filter(when).map(({ written }) => [written, direct.get(written)]);
     const followed = (when: (fate: Fate) => boolean): [string, string | undefined][] =>
@@ -55,13 +56,13 @@ export function tracerOf(order: Order, current: Fields): (fields: Fields) => Tra
     const successors = firstMatches([
       ...matched(({ firstRename }) => firstRename === "uncertain"),
       ...matched(({ written, firstRename }) => firstRename === undefined && direct.get(written) === written),
-      ...followed(({ isReplaced }) => !isReplaced),
+      ...followed(({ replacementCount }) => replacementCount === 0),
       ...matched(({ firstRename }) => firstRename === undefined),
-      ...followed(({ isReplaced }) => isReplaced),
+      ...followed(({ replacementCount }) => replacementCount > 0),
     ]);
     const overruled = fates.find(
-      ({ written, name, firstRename, isReplaced }) =>
-        !isReplaced && (name ?? firstRename) !== undefined && successors.get(written) !== name,
+      ({ written, name, firstRename, replacementCount }) =>
+        replacementCount === 0 && (name ?? firstRename) !== undefined && successors.get(written) !== name,
     );
     return { successors, ambiguousName: overruled?.written };
   };
@@ -70,16 +71,18 @@ export function tracerOf(order: Order, current: Fields): (fields: Fields) => Tra
 function fateOf(written: string, path: readonly Change[]): Fate {
   let name: string | undefined = written;
   let firstRename: Fate["firstRename"];
-  let isReplaced = false;
+  let replacement: string | undefined;
+  let replacementCount = 0;
   for (const [i, { step, freed, replacements }] of path.entries()) {
     if (name === undefined) break;
     const next: string | undefined = step.get(name);
-    if (next !== undefined && next !== name)
+    if (next !== undefined && next !== name && replacementCount === 0)
       firstRename ??= freed.has(name) || !survives(name, path.slice(i + 1)) ? "certain" : "uncertain";
-    isReplaced ||= replacements.has(name);
-    name = next ?? replacements.get(name);
+    replacement = replacements.get(name) ?? (replacement === undefined ? undefined : step.get(replacement));
+    if (next === undefined && replacement !== undefined) replacementCount++;
+    name = next ?? replacement;
   }
-  return { written, name, firstRename, isReplaced };
+  return { written, name, firstRename, replacementCount };
 }
 
 function survives(name: string, path: readonly Change[]): boolean {
@@ -91,12 +94,10 @@ function survives(name: string, path: readonly Change[]): boolean {
 
 function changeBetween(before: Fields, after: Fields): Change {
   const step = stepBetween(before, after);
-  const [earlier, later] = [byName(before), byName(after)];
+  const predecessors = new Map(before.map((field) => [step.get(field.name), field]));
   const replacements = new Map<string, string>();
-  for (const [from, to] of step) {
-    const aliases = addedAliases(earlier.get(from), later.get(to) ?? { name: to });
-    for (const alias of aliases) if (earlier.has(alias) && !step.has(alias)) replacements.set(alias, to);
-  }
+  for (const field of after)
+    for (const alias of addedAliases(predecessors.get(field.name), field)) replacements.set(alias, field.name);
   return { step, freed: freedBy(step, after), replacements };
 }
 

@@ -4,13 +4,19 @@ import { addedAliases, type Field, type Fields, type NamesOf, stepBetween } from
 /** All versions, oldest first. In a rolling deployment, the next version follows the current one. */
 export type Order = readonly Fields[];
 
+export interface ListedOrders {
+  readonly likely: readonly Order[];
+  /** The orders that start with the same version, but take more edits. */
+  readonly unlikely: readonly Order[];
+}
+
 /**
  * Returns the ways to read the list that the aliases allow, the likeliest first: oldest first or newest first, and with
  * or without the next version of a rolling deployment.
  *
  * @param mayLackOldest whether the aliases of the first version may refer to versions that are no longer listed
  */
-export function listedOrders(earlier: Order, current: Fields, namesOf: NamesOf, mayLackOldest: boolean): Order[] {
+export function listedOrders(earlier: Order, current: Fields, namesOf: NamesOf, mayLackOldest: boolean): ListedOrders {
   const lists = [earlier, [...earlier].reverse()];
   // The current version must be able to read the next, so it has the reverse alias for each of its renames.
   const endsWithNext = (list: Order): boolean =>
@@ -19,11 +25,13 @@ export function listedOrders(earlier: Order, current: Fields, namesOf: NamesOf, 
     ...lists.map((list) => [...list, current]),
     ...lists.filter(endsWithNext).map((list) => [...list.slice(0, -1), current, ...list.slice(-1)]),
   ].filter((order) => fitsAfterFirst(order, namesOf));
-  // Another order is no serious alternative if it takes more edits.
   const edits = possible.map((order) => sum(order.slice(1).map((fields, i) => countEdits(order[i] ?? [], fields))));
   const likely = possible.filter((_, i) => (edits[i] as number) <= (edits[0] as number));
   const complete = likely.filter((order) => isInPlace(order, 0, namesOf));
-  return complete.length === 0 && mayLackOldest ? likely : complete;
+  return {
+    likely: complete.length === 0 && mayLackOldest ? likely : complete,
+    unlikely: possible.filter((order) => !likely.includes(order) && order[0] === likely[0]?.[0]),
+  };
 }
 
 /**
@@ -69,8 +77,8 @@ function isInPlace(order: Order, i: number, namesOf: NamesOf): boolean {
     !namesOf(field).includes(alias) ||
     // A rolling deployment gives a field its next name as an alias.
     alias === nextStep.get(field.name) ||
-    // A field replaces another, after both were declared for a while.
-    (predecessors.has(field.name) && removed.some(({ name }) => name === alias));
+    // A field replaces another, and both are declared for a while. It gets the alias at the start or the end of that.
+    (predecessors.has(field.name) ? removed.some(({ name }) => name === alias) : step.get(alias) === alias);
   return fields.every(
     (field) =>
       (predecessors.has(field.name) || !removedNames.has(field.name)) &&

@@ -142,7 +142,8 @@ function decoderOf(version: Version, renamed: Renamed, codec: CodecOf<Types>, cu
   if (renamed.ambiguousName !== undefined) {
     warnOnce(
       `versioned(): the history of the field "${renamed.ambiguousName}" is ambiguous, so its old values may be dropped, ` +
-        "or reach another field. List all versions, oldest first, and reuse a name only after a version without it",
+        "or reach another field. List all versions, including the current one, oldest first, and reuse a name only " +
+        "after a version without it",
     );
   }
   try {
