@@ -84,7 +84,8 @@ async function tools(): Promise<void> {
 
   const test = setupBlock("Unit tests with Jest and Vitest", "js", "docs/testing.md");
   const jest = "node_modules/jest/bin/jest.js";
-  writeFiles(cwd, { "package.json": { jest: nestTemplate.jest }, "src/greeter.spec.ts": importsOf(entries) + test });
+  const spec = importsOf(entries) + test;
+  writeFiles(cwd, { "package.json": { jest: nestTemplate.jest }, "src/greeter.spec.ts": spec });
   for (const compilerOptions of nestTemplate.compilerOptions) {
     writeFiles(cwd, { "tsconfig.json": { compilerOptions } });
     await report(`Jest with ts-jest, module ${compilerOptions.module}`, run("node", [jest], { cwd }));
@@ -95,7 +96,7 @@ async function tools(): Promise<void> {
     transformIgnorePatterns: ["/node_modules/(?!pipit/)"],
     injectGlobals: false,
   };
-  const importingTest = `import { expect, test } from "@jest/globals";\n${importsOf(entries)}${test}`;
+  const importingTest = `import { expect, test } from "@jest/globals";\n${spec}`;
   const compilerOptions = { module: "commonjs", target: "es2022", allowJs: true, isolatedModules: true };
   writeFiles(cwd, {
     "package.json": { jest: converting },
@@ -103,7 +104,7 @@ async function tools(): Promise<void> {
     "src/greeter.spec.ts": importingTest,
   });
   await report("Jest with a bundler's export condition, converting only pipit", run("node", [jest], { cwd }));
-  writeFiles(cwd, { "package.json": { type: "module" }, "greeter.test.js": test });
+  writeFiles(cwd, { "package.json": { type: "module" }, "greeter.test.js": test, "src/greeter.spec.ts": spec });
   await report("Jest in ES modules", run("node", ["--experimental-vm-modules", jest, "greeter.test.js"], { cwd }));
   const vitest = join(await installedTool("vitest", "4.1.0"), "vitest.mjs");
   await report("Vitest", run("node", [vitest, "run", "--globals"], { cwd }));
