@@ -281,7 +281,7 @@ test("a list that may be a reuse or the end of a replacement warns, until the cu
   assert.deepEqual(readFirst([first, both], { zip: "1" }, [first, both, replaced]), { zip: "1" });
   assert.deepEqual(readFirst([first, both], { zip: "1" }, [first, replaced, both]), { code: "1" });
   assert.equal(mock.callCount(), 0);
-  assert.deepEqual(readFirst([first, both], { zip: "1" }, [first, replaced]), { code: "1" });
+  assert.deepEqual(readFirst([first, both], { zip: "1" }, [first, replaced]), { zip: "1" });
   assert.match(String(mock.calls[0]?.arguments[0]), /"zip" is ambiguous.*including the current one/);
 });
 
@@ -324,6 +324,13 @@ test("two versions with one fingerprint, whose fields have exchanged names, give
   assert.equal(mock.callCount(), 0);
   c.versioned(structOf("a b<x"), { earlier: ["a b", "x<a b", "x a<b"].map((text) => structOf(text)) });
   assert.match(String(mock.calls[0]?.arguments[0]), /earlier\[0\].*same fingerprint/);
+});
+
+test("two earlier versions with one fingerprint and different fields are read by the current schema alone", (t) => {
+  const { mock } = t.mock.method(process, "emitWarning", () => undefined);
+  const versions = ["a", "b<a", "b a", "a", "c<a"].map((text) => structOf(text));
+  assert.deepEqual(readFirst(versions.slice(3), { a: "1" }, versions.slice(0, -1)), { c: "1" });
+  assert.match(String(mock.calls.at(-1)?.arguments[0]), /earlier\[3\] and earlier\[0\] have the same fingerprint/);
 });
 
 test("if a name is reused and no order fits, versioned warns, and reads by the current schema alone", (t) => {

@@ -86,10 +86,9 @@ function fateOf(written: string, path: readonly Change[]): Fate {
 }
 
 function survives(name: string, path: readonly Change[]): boolean {
-  return (
-    path.reduce<string | undefined>((last, { step }) => (last === undefined ? last : step.get(last)), name) !==
-    undefined
-  );
+  let last: string | undefined = name;
+  for (const { step } of path) if (last !== undefined) last = step.get(last);
+  return last !== undefined;
 }
 
 function changeBetween(before: Fields, after: Fields): Change {

@@ -1,5 +1,5 @@
 /** Finds the order in which the versions of a struct were written, since users may list them in any order. */
-import { addedAliases, type Field, type Fields, type NamesOf, stepBetween } from "./field-aliases.ts";
+import { addedAliases, byName, type Field, type Fields, type NamesOf, stepBetween } from "./field-aliases.ts";
 
 /** All versions, oldest first. In a rolling deployment, the next version follows the current one. */
 export type Order = readonly Fields[];
@@ -48,12 +48,17 @@ export function guessedOrders(earlier: Order, current: Fields, namesOf: NamesOf)
   return fitsAfterFirst(order, namesOf) ? [order] : [];
 }
 
-/** Counts the fields that were added, removed or renamed, and the aliases that no rename explains. */
+/** Counts the fields that were added, removed or renamed, other new aliases, and aliases that gave way to a field. */
 function countEdits(before: Fields, after: Fields): number {
   const step = stepBetween(before, after);
   const predecessors = new Map(before.map((field) => [step.get(field.name), field]));
+  const names = byName(after);
   const renames = [...step].filter(([from, to]) => from !== to);
-  const aliases = after.flatMap((field) => addedAliases(predecessors.get(field.name), field));
+  const aliases = after.flatMap((field) => {
+    const previous = predecessors.get(field.name);
+    const dropped = previous?.name === field.name ? addedAliases(field, previous) : [];
+    return [...addedAliases(previous, field), ...dropped.filter((alias) => names.has(alias))];
+  });
   return before.length + after.length - 2 * step.size + renames.length + aliases.length;
 }
 

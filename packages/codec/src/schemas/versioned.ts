@@ -90,9 +90,10 @@ export function versioned<X extends Types>(
     for (const other of versions.filter(({ prefix }) => startsWith(prefix, version.prefix))) {
       assertSameEnums(version, other);
       if (fingerprintOf({ schema: readAs }) === fingerprintOf({ schema: other.readAs })) continue;
+      if (other !== versions[0]) other.decoder = withAdvice(other.label, () => readerOf(codec, other.schema));
       warnOnce(
-        `versioned(): records of ${version.label} are read as those of ${other.label}, which has the same fingerprint, ` +
-          "although the aliases say that their fields differ. Do not reuse the names of these fields",
+        `versioned(): ${version.label} and ${other.label} have the same fingerprint, although the aliases say that ` +
+          "their fields differ. Both are read by the current names and aliases alone. Do not reuse these names",
       );
     }
     versions.push({ ...version, readAs, decoder });
