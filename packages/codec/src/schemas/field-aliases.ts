@@ -68,6 +68,11 @@ export function stepBetween(before: Fields, after: Fields): Step {
   return step;
 }
 
+/** Indexes the fields of `before` by the names that they have after `step`. */
+export function predecessorsOf(before: Fields, step: Step): ReadonlyMap<string | undefined, Field> {
+  return new Map(before.map((field) => [step.get(field.name), field]));
+}
+
 /** The aliases of `field` that were neither the name nor an alias of `previous`, the same field one version earlier. */
 export function addedAliases(previous: Field | undefined, field: Field): string[] {
   return (field.aliases ?? []).filter((alias) => alias !== previous?.name && !previous?.aliases?.includes(alias));
@@ -85,6 +90,7 @@ export function firstMatches(matches: Iterable<readonly [from: string, to: strin
   return step;
 }
 
+/** Indexes fields by their names. */
 export function byName(fields: Fields): Map<string, Field> {
   return new Map(fields.map((field) => [field.name, field]));
 }

@@ -26,14 +26,14 @@ export function traceFields(versions: readonly Fields[]): Trace[] {
 
   const traces = earlier.map((fields): Trace => {
     const direct = matchByName(fields, current);
-    const candidates = tracers.map((trace) => trace(fields));
+    const candidates = tracers.map((trace) => trace(fields, direct));
     const disagreement = (a: Step, b: Step): string | undefined =>
       fields.find(({ name }) => a.get(name) !== b.get(name))?.name;
     // If several histories are possible, names and the current aliases decide, as for any other reader.
     const isDirect = ({ successors }: Trace): boolean => disagreement(successors, direct) === undefined;
     const chosen = candidates.find(isDirect) ?? candidates[0];
     // An unlikely history is worth a warning only if the names alone would read it correctly.
-    const alternatives = [...candidates, ...unlikelyTracers.map((trace) => trace(fields)).filter(isDirect)];
+    const alternatives = [...candidates, ...unlikelyTracers.map((trace) => trace(fields, direct)).filter(isDirect)];
     const successors =
       chosen?.successors ?? firstMatches([...direct, ...aliasMatches(fields, current, namesOf, reused)]);
     const doubts = [

@@ -4,7 +4,7 @@ import {
   byName,
   type Fields,
   firstMatches,
-  matchByName,
+  predecessorsOf,
   type Step,
   stepBetween,
 } from "./field-aliases.ts";
@@ -38,16 +38,15 @@ interface Fate {
 }
 
 /**
- * Returns a function that traces a version of `order`. A field's match by name or alias stands unless a rename
- * disproves it. A version that lacks the field proves nothing, since it may be a rollback, or out of order.
+ * Returns a function that traces a version of `order`. A field's `direct` match, by name or alias, stands unless a
+ * rename disproves it. A version that lacks the field proves nothing, since it may be a rollback, or out of order.
  */
-export function tracerOf(order: Order, current: Fields): (fields: Fields) => Trace {
+export function tracerOf(order: Order, current: Fields): (fields: Fields, direct: Step) => Trace {
   const end = order.indexOf(current);
   const changes = order.slice(0, end).map((before, i) => changeBetween(before, order[i + 1] as Fields));
-  return (fields) => {
+  return (fields, direct) => {
     const start = order.indexOf(fields);
     const path = start < end ? changes.slice(start) : [changeBack(fields, current)];
-    const direct = matchByName(fields, current);
     const fates = fields.map(({ name }) => fateOf(name, path)).sort((a, b) => a.replacementCount - b.replacementCount);
     const matched = (when: (fate: Fate) => boolean): [string, string | undefined][] =>
       fates.filter(when).map(({ written }) => [written, direct.get(written)]);
@@ -93,7 +92,7 @@ function survives(name: string, path: readonly Change[]): boolean {
 
 function changeBetween(before: Fields, after: Fields): Change {
   const step = stepBetween(before, after);
-  const predecessors = new Map(before.map((field) => [step.get(field.name), field]));
+  const predecessors = predecessorsOf(before, step);
   const replacements = new Map<string, string>();
   for (const field of after)
     for (const alias of addedAliases(predecessors.get(field.name), field)) replacements.set(alias, field.name);

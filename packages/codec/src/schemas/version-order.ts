@@ -1,5 +1,13 @@
 /** Finds the order in which the versions of a struct were written, since users may list them in any order. */
-import { addedAliases, byName, type Field, type Fields, type NamesOf, stepBetween } from "./field-aliases.ts";
+import {
+  addedAliases,
+  byName,
+  type Field,
+  type Fields,
+  type NamesOf,
+  predecessorsOf,
+  stepBetween,
+} from "./field-aliases.ts";
 
 /** All versions, oldest first. In a rolling deployment, the next version follows the current one. */
 export type Order = readonly Fields[];
@@ -51,7 +59,7 @@ export function guessedOrders(earlier: Order, current: Fields, namesOf: NamesOf)
 /** Counts the fields that were added, removed or renamed, other new aliases, and aliases that gave way to a field. */
 function countEdits(before: Fields, after: Fields): number {
   const step = stepBetween(before, after);
-  const predecessors = new Map(before.map((field) => [step.get(field.name), field]));
+  const predecessors = predecessorsOf(before, step);
   const names = byName(after);
   const renames = [...step].filter(([from, to]) => from !== to);
   const aliases = after.flatMap((field) => {
@@ -70,7 +78,7 @@ function fitsAfterFirst(order: Order, namesOf: NamesOf): boolean {
 function isInPlace(order: Order, i: number, namesOf: NamesOf): boolean {
   const [before = [], fields = [], after = []] = [order[i - 1], order[i], order[i + 1]];
   const [step, nextStep] = [stepBetween(before, fields), stepBetween(fields, after)];
-  const predecessors = new Map(before.map((field) => [step.get(field.name), field]));
+  const predecessors = predecessorsOf(before, step);
   const removed = before.filter(({ name }) => !step.has(name));
   const returnsLater = ({ name, aliases = [] }: Field): boolean =>
     aliases.some((alias) => order.slice(i).some((later) => hasAlias(later, name, alias)));
