@@ -49,6 +49,22 @@ class Account {
   }
 }
 
+class Login {
+  readonly #hash: string | undefined;
+  constructor(hash?: string) {
+    this.#hash = hash;
+  }
+  get hasPassword(): boolean {
+    return this.#hash !== undefined;
+  }
+}
+
+class CardView {
+  get card(): string {
+    return "**42";
+  }
+}
+
 const cardOf = (card: string): object => ({ card, toJSON: () => cardOf(`**${card.slice(2)}`) });
 
 const muteWarnings = (t: TestContext): unknown => t.mock.method(process, "emitWarning", () => undefined);
@@ -75,6 +91,16 @@ const cases: Readonly<Record<string, readonly [schema: object, value: unknown, s
   ],
   "toJSON may return a clone": [z.object({ name: text, hash: text.optional() }), new Account(), { name: "Ada" }],
   "toJSON may return another object from its factory": [z.object({ card: text }), cardOf("4242"), { card: "**42" }],
+  "a getter may depend on a private field that toJSON leaves out of an instance": [
+    z.object({ hasPassword: z.boolean() }),
+    Object.assign(new Login("secret"), { toJSON: () => new Login() }),
+    { hasPassword: true },
+  ],
+  "a mask may be a getter of the instance that toJSON returns": [
+    z.object({ card: text }),
+    { card: "4242", toJSON: () => new CardView() },
+    { card: "**42" },
+  ],
   "optional fields are not read": [Id.extend({ hash: text.optional(), lazy: text.default("") }), ada, { id }],
   "a loose object gets nothing more": [Id.loose(), ada, { id, ...ada.toJSON() }],
   "a getter's entity is masked and stripped": [

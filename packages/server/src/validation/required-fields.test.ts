@@ -153,13 +153,33 @@ test("a child may be a deep clone with a back reference", () => {
   assert.deepEqual(send(childWith("email"), parent), { child: { email } });
 });
 
-test("a getter of the instance that toJSON returns is a mask", () => {
-  class View {
-    get email(): string {
-      return "***";
-    }
+/** Computes its fields, so an encoder sees none. */
+class View {
+  get email(): string {
+    return "***";
   }
-  assertHidden(fieldOf("email"), { email, toJSON: () => new View() }, "$.email");
+  get friend(): Person {
+    return new Person();
+  }
+  get author(): object {
+    return { name: "Anonymous" };
+  }
+  get editor(): object {
+    return { name: "Ann" };
+  }
+}
+
+const viewed = { email, friend: new Person(), author: user, editor: user, toJSON: () => new View() };
+
+test("a getter of the instance that toJSON returns overwrites a field or a getter of the entity", () => {
+  for (const entity of [viewed, Object.assign(new User(), { toJSON: () => new View() })])
+    assert.deepEqual(send(fieldOf("email"), entity), { email: "***" });
+});
+
+test("an object from such a getter gets its required fields, unless it replaces the entity's object", () => {
+  const Reply = z.object({ friend: fieldOf("nick"), editor: fieldOf("id") });
+  assert.deepEqual(send(Reply, viewed), { friend: { nick: "A" }, editor: { id: "7" } });
+  assertHidden(z.object({ author: fieldOf("email") }), viewed, "$.author.email");
 });
 
 class Member {
@@ -203,13 +223,17 @@ test("a getter may depend on a field that a clone leaves out", () => {
   assert.deepEqual(send(Reply, new StoredMember()), { login: "password", algorithm: "bcrypt" });
 });
 
-test("a getter whose value differs on each read is read from the clone", () => {
-  const Reply = z.object({ friend: fieldOf("nick"), visit: fieldOf("email") });
-  assert.deepEqual(send(Reply, new StoredMember()), { friend: { nick: "A" }, visit: { email: "***" } });
+test("a getter that a clone shares sees the unmasked entity, and is reported", () => {
+  const Reply = z.object({ email: text, phone: text, friend: fieldOf("nick"), visit: fieldOf("email") });
+  const revealed: string[] = [];
+  const sent = send(Reply, new StoredMember(), revealed);
+  assert.deepEqual(sent, { email, phone: "06", friend: { nick: "A" }, visit: { email } });
+  assert.deepEqual(revealed, ["email", "phone", "friend", "visit"]);
 });
 
-test("a getter does not reveal a value that a clone has overwritten", () => {
-  for (const key of ["email", "phone"]) assertHidden(fieldOf(key), new StoredMember(), `$.${key}`);
+test("a field that a clone has overwritten stays masked beside such a getter", () => {
+  const Reply = z.object({ login: text, props: fieldOf("email") });
+  assert.deepEqual(send(Reply, new StoredMember()), { login: "password", props: { email: "***" } });
 });
 
 test("a clone's enumerable getter stays a mask if a parent leaves it out", () => {

@@ -97,6 +97,12 @@ const regressions: readonly Difference[] = [
     observations: ["all who wait are served"],
     since: { "1.0": true, "1.3": false, today: true },
   },
+  {
+    reason: "1.3 completed a placeholder with the fields of the object that toJSON had replaced",
+    programs: ["entities with a toJSON"],
+    observations: ["a replaced author"],
+    since: { "1.0": "internal", "1.3": { author: { name: "Anonymous", email: "ada@example.com" } }, today: "internal" },
+  },
 ];
 
 /** Security fixes, and corrections of wrong results. */
@@ -175,6 +181,12 @@ const corrections: readonly Difference[] = [
     over: ["HTTP"],
     observations: ["the caller gets the proxy's headers"],
     since: { "1.0": true, "1.3": false },
+  },
+  {
+    reason: "A required getter was not read from the entity, so a reply of the right type failed its call",
+    programs: ["entities with a toJSON"],
+    observations: ["a getter of a private field"],
+    since: { "1.0": "internal", "1.3": { hasPassword: true } },
   },
   {
     reason: "A slow DNS lookup gets 5 s more than the connect timeout, so that one lost packet does not fail a call",

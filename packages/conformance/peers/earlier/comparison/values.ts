@@ -41,6 +41,28 @@ const Accounts = service("compared.Accounts", {
   fail: unary(string, string, { errors: { taken: struct({ by: string }) } }),
 });
 
+class Login {
+  readonly #hash: string | undefined;
+  constructor(hash?: string) {
+    this.#hash = hash;
+  }
+  get hasPassword(): boolean {
+    return this.#hash !== undefined;
+  }
+}
+
+class AnonymousPost {
+  readonly author = { name: "Ada", email: "ada@example.com" };
+  toJSON(): object {
+    return { author: { name: "Anonymous" } };
+  }
+}
+
+const Entities = service("compared.Entities", {
+  login: unary(u32, z.object({ hasPassword: z.boolean() })),
+  post: unary(u32, z.object({ author: z.object({ name: z.string(), email: z.string() }) })),
+});
+
 const Post = struct({ title: string, tags: optional(array(string), { default: [] }) });
 
 /** Programs about the values that handlers and callers receive. */
@@ -122,6 +144,17 @@ export const valuePrograms: Readonly<Record<string, Program>> = {
       "a transformed reply": await accounts.createdAt(1),
       "a declared error": await accounts.fail("declared").catch(describe),
       "an unexpected error": await accounts.fail("unexpected").catch(describe),
+    });
+  }),
+
+  "entities with a toJSON": overSockets(Entities, (server) => {
+    server.handle(Entities, {
+      login: () => Object.assign(new Login("secret"), { toJSON: () => new Login() }),
+      post: () => new AnonymousPost(),
+    });
+    return async (entities) => ({
+      "a getter of a private field": await replyOrCode(entities.login(1)),
+      "a replaced author": await replyOrCode(entities.post(1)),
     });
   }),
 
