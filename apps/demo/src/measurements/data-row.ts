@@ -5,6 +5,9 @@ import { hasFraction, most } from "./shape.ts";
 
 type Row = readonly string[];
 
+/** An `ambiguous` row is read as the header, with a warning: `Part,1,2` and `Ann,1,2` differ only in meaning. */
+export type RowKind = "header" | "data" | "ambiguous";
+
 const limitName = /^(?:[ul]sl|nominal|target|(?:upper|lower) (?:spec\w* )?limit)\b/i;
 
 /**
@@ -15,7 +18,7 @@ const limitName = /^(?:[ul]sl|nominal|target|(?:upper|lower) (?:spec\w* )?limit)
  * @param index the position of the row that `header` was read from
  * @param isChosen whether `--value` names the columns with the readings
  */
-export function isDataRow({ cells }: Header, rows: readonly Row[], index: number, isChosen: boolean): boolean {
+export function kindOfRow({ cells }: Header, rows: readonly Row[], index: number, isChosen: boolean): RowKind {
   const row = rows[index] ?? [];
   // An export may repeat its header on each page.
   const below = rows.slice(index + 1).filter((other) => other.join() !== row.join() && other.some(hasNumber));
@@ -26,16 +29,16 @@ export function isDataRow({ cells }: Header, rows: readonly Row[], index: number
 
   const { value, ...labels } = cells;
   const labelColumns = Object.values(labels).flat();
-  if (below.length === 0 || [...labelColumns, ...value].some(recurs)) return true;
-  if (value.length === 0) return false;
-  if (!below.some((other) => value.some((column) => hasNumber(other[column])))) return true;
-  if (labelColumns.length > 0 || value.some(isWord)) return false;
+  if (below.length === 0 || [...labelColumns, ...value].some(recurs)) return "data";
+  if (value.length === 0) return "header";
+  if (!below.some((other) => value.some((column) => hasNumber(other[column])))) return "data";
+  if (labelColumns.length > 0 || value.some(isWord)) return "header";
 
   // Only the numbers 1, 2 and so on make this row a header.
   const others = [...row.keys()].filter((column) => !value.includes(column));
-  if (others.some((column) => hasNumber(row[column]) && isNumeric(column))) return true;
-  if (isChosen) return false;
-  if (others.some(recurs)) return true;
+  if (others.some((column) => hasNumber(row[column]) && isNumeric(column))) return "data";
+  if (isChosen) return "header";
+  if (others.some(recurs)) return "data";
   // Specification limits are not readings. They are named to their left, or above.
   const hasLimits = (at: number): boolean =>
     isLimitName(rows[at]?.[0]) || value.every((column) => isLimitName(rows[at - 1]?.[column]));
@@ -44,16 +47,16 @@ export function isDataRow({ cells }: Header, rows: readonly Row[], index: number
     .filter((above, at) => value.every((column) => hasNumber(above[column])) && !hasLimits(at));
   // "Part" is the heading of "P1" and "P2", also below a row of other numbers.
   const isNumbered = ([first = ""]: Row): boolean => /\d/.test(first);
-  if (isWord(0) && !isNumbered(row) && most(below, isNumbered) && !numbersAbove.some(isNumbered)) return false;
-  if (numbersAbove.length > 0) return true;
+  if (isWord(0) && !isNumbered(row) && most(below, isNumbered) && !numbersAbove.some(isNumbered)) return "header";
   // Among whole numbers, "Ann,1,2" may be the first row below "Name,Piece,Defects".
   const above = rows[index - 1] ?? [];
-  return (
+  const mayFollowHeader =
     !hasLimits(index - 1) &&
     widthOf(above) === widthOf(row) &&
     value.every((column) => cleanCell(above[column] ?? "") !== "") &&
-    !below.some((other) => value.every((column) => hasFraction(other[column] ?? "")))
-  );
+    !below.some((other) => value.every((column) => hasFraction(other[column] ?? "")));
+  if (numbersAbove.length === 0 && !mayFollowHeader) return "header";
+  return isNumbered(row) && !isWord(0) ? "data" : "ambiguous";
 }
 
 function isLimitName(cell = ""): boolean {

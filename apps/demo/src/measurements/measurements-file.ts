@@ -86,6 +86,12 @@ export function parseMeasurements(text: string, path: string, format: FileFormat
       : { decimal: format.decimal, hasThousands: true };
   const { assumption } = numbers;
   const warnings = assumption === undefined ? [] : [describe("value", assumption.cell, assumption.why)];
+  if (table.isAmbiguous === true) {
+    warnings.push(
+      `${path}: row ${table.rowsAbove} (${listColumns(header, [...header.names.keys()])}) is read as the header, and the ` +
+        "rows above it are skipped. If it is a row of data, name the columns with the readings by --value",
+    );
+  }
   if (lacksDates)
     warnings.push(`${path} has no complete dates in ${listColumns(header, timeCells)}, so rows are not sorted by time`);
   if (
