@@ -9,7 +9,6 @@ import type { IdlFormat } from "./idl/format.ts";
 import { readFromGit, readIfThere } from "./node-files.ts";
 import { protoFormat } from "./idl/proto/proto-format.ts";
 import { thriftFormat } from "./idl/thrift/thrift-format.ts";
-import { maxListed } from "./snapshot/report.ts";
 
 /** The import, export and check operations of each IDL (Protobuf, Thrift), by file extension. */
 const formats: Readonly<Record<string, IdlFormat>> = { ".proto": protoFormat, ".thrift": thriftFormat };
@@ -69,9 +68,7 @@ export async function checkFile(
   }
   for (const line of found) await terminal.print(line);
   const unverified = format.unverified(module, path, readIfThere);
-  const isSummarized = against !== undefined && unverified.length > maxListed;
-  const summary = `${unverified.length} parts. For a list, run the check without --against`;
-  for (const line of isSummarized ? [summary] : unverified) await terminal.print(`Not verified: ${line}`);
+  for (const line of unverified) await terminal.print(`Not verified: ${line}`);
   const reservation = unverified.length === 0 ? "" : ", as far as it was verified";
   if (found.length === 0) await terminal.print(`${basename(contract)} matches ${path}${reservation}`);
   await terminal.print(

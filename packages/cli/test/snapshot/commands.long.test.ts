@@ -286,7 +286,7 @@ test("a stale snapshot names the path that differs, and a default that the modul
   }
 });
 
-test("the check of a .proto against a revision counts many unverified parts in one line", async (t) => {
+test("the check of a .proto against a revision lists every unverified part, since any may be new", async (t) => {
   const { folder, contract, write, commit } = await project(t);
   const fields = Array.from({ length: 20 }, (_, i) => `f${i}: z.string().catch("")`).join();
   write(`find: unary(z.object({ ${fields} }), z.object({}))`);
@@ -295,5 +295,5 @@ test("the check of a .proto against a revision counts many unverified parts in o
   await run("export");
   commit();
   assert.equal((await run("check")).out.match(/^Not verified/gm)?.length, 20);
-  assertResult(await run("check", "--against", "HEAD"), 0, /^Not verified: 20 parts\..*\n.* matches /);
+  assertResult(await run("check", "--against", "HEAD"), 0, /^(?:Not verified: .*\n){20}.* matches /);
 });
