@@ -40,7 +40,7 @@ interface GrpcRequests {
   readonly isAmbiguous: boolean;
   /** Returns `value` if it is a valid request. For a validator, strings may stand for dates, bigints and bytes. */
   check(value: unknown): unknown;
-  /** Converts those strings if all are valid, so that the encoder reports the field that `check` rejected. */
+  /** Converts those strings. For a validator, it throws for an invalid string or an unknown key. */
   convertStrings(value: unknown): unknown;
   /** Converts ProtoJSON to a request for {@link grpcTransport}. */
   fromProtoJson(text: string): unknown;
@@ -65,13 +65,7 @@ export function grpcRequests(method: Method, protos: readonly Proto[]): GrpcRequ
         return encodable(readJson(value));
       }
     },
-    convertStrings(value) {
-      try {
-        return readJson === undefined ? value : readJson(value);
-      } catch {
-        return value;
-      }
-    },
+    convertStrings: readJson ?? ((value) => value),
     fromProtoJson: (text) => ({ [encoded]: toWire(text) }),
   };
 }

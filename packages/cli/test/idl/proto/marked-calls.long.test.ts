@@ -85,10 +85,27 @@ test("pipit call with --idl and --contract has the Zod shapes", async () => {
 });
 
 test("pipit call names the invalid field, and not a valid date before it", async () => {
-  const json = `{"dueAt":"${at}","tags":[1]}`;
+  for (const [field, expected] of [
+    ['"tags":[1]', /invalid_argument: \$\.tags\[0\]: expected string/],
+    ['"task_id":"x"', /invalid_argument: \$\.task_id: expected i64/],
+    ['"typo":1', /invalid_argument: \$ has no field "typo"\. Available fields: task_id, title/],
+  ] as const) {
+    const json = `{"dueAt":"${at}",${field}}`;
+    const { code, errors } = await pipit(["call", `grpc://${address}`, "Tasks/update", json, ...files]);
+    assert.equal(code, 1);
+    assert.match(errors, expected);
+  }
+});
+
+test("pipit call with --idl and --contract reads ProtoJSON only with --protojson, since null differs", async () => {
+  const json = '{"taskId":"1","title":null}';
+  received = undefined;
   const { code, errors } = await pipit(["call", `grpc://${address}`, "Tasks/update", json, ...files]);
   assert.equal(code, 1);
-  assert.match(errors, /invalid_argument: \$\.tags\[0\]: expected string/);
+  assert.match(errors, /has no field "taskId"/);
+  assert.equal(received, undefined);
+  await call("update", json, ...files, "--protojson");
+  assert.deepEqual(received, { task_id: 1n });
 });
 
 test("in ProtoJSON and with reflection, an empty wrapper clears a field, and null leaves it unchanged", async () => {
