@@ -67,8 +67,8 @@ export function exportContracts<Idl>(
     const idl = parse(written);
     const hint = ". A field number cannot change its type: rename the field";
     for (const contract of contracts) {
-      for (const { isHandWritten, contradictions, unverified } of compare(contract, idl)) {
-        (isHandWritten ? notes : problems).push(...contradictions);
+      for (const { isHandWritten, contradictions, unverified, unexportable = [] } of compare(contract, idl)) {
+        (isHandWritten ? notes : problems).push(...contradictions, ...unexportable);
         notes.push(...unverified.map((line) => `Not verified: ${line}`));
       }
       const result = match(contract, idl);

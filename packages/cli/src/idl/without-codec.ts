@@ -9,6 +9,8 @@ export interface Comparison {
   readonly contradictions: readonly string[];
   /** The parts that cannot be compared, or of which only some values arrive intact. */
   readonly unverified: readonly string[];
+  /** The unverified parts that the export can no longer keep up to date. They stop the export, but pass the check. */
+  readonly unexportable?: readonly string[];
 }
 
 interface Message {

@@ -80,7 +80,7 @@ test("a shared message gets presence only if no method loses a zero value, which
     const passing: readonly (readonly [ReturnType<typeof edit>, RegExp])[] = [
       [edit(z.email(), { x: z.email().optional() }), /optional string x/],
       [edit(z.boolean(), { x: z.boolean().default(false) }), /\n {2}bool x/],
-      [edit(z.int(), { x: z.int(), y: z.int().optional() }, { y: z.int() }), /optional int64 y/],
+      [edit(z.int(), { x: z.int(), y: z.int().optional() }, { y: z.int().default(0) }), /optional int64 y/],
     ];
     for (const [{ text, problems }, expected] of passing) {
       assert.deepEqual(problems, []);
@@ -168,15 +168,51 @@ test("a typed field that becomes z.unknown() is listed, because null cannot arri
   assert.deepEqual(edited(z.unknown(), z.unknown().optional()).notes, []);
 });
 
-test("a new field of a shared message has presence only if a method needs it, and the warning says what follows", () => {
-  const contract = (a: z.ZodType, b: z.ZodType) => service("a.A", { a: unary(a, z.void()), b: unary(b, z.void()) });
+const sharing = (a: z.ZodType, b: z.ZodType) => service("a.A", { a: unary(a, z.void()), b: unary(b, z.void()) });
+const sharingField = (a: z.ZodType, b: z.ZodType) => sharing(z.object({ y: a }), z.object({ y: b }));
+
+function sharedEmptyMessage(): string {
   const Task = z.object({});
-  const { text } = exported(contract(Task, Task), undefined, { Task });
-  const add = (y: z.ZodType) => exported(contract(z.object({ y: z.string() }), z.object({ y })), text);
-  const [withDefault, optional] = [add(z.string().default("")), add(z.string().optional())];
-  assert.deepEqual([withDefault.problems, optional.problems], [[], []]);
-  assert.match(withDefault.text, /\n {2}string y/);
-  assert.match(withDefault.notes.join(), /old clients omit it, so it defaults to zero/);
-  assert.match(optional.text, /optional string y/);
-  assert.match(optional.notes.join(), /old clients omit it, so their calls fail/);
+  return exported(sharing(Task, Task), undefined, { Task }).text;
+}
+
+test("a new field of a shared message has presence only if a method needs it, and the warning says what follows", () => {
+  const cases = [
+    [z.string(), z.string().default(""), /\n {2}string y/, /so it defaults to zero/],
+    [z.int().min(1), z.int().default(0), /\n {2}int64 y/, /so it defaults to zero/],
+    [z.string().min(1), z.string().optional(), /optional string y/, /so their calls fail/],
+    [z.string().optional(), z.string(), /optional string y/, /so their calls fail/],
+  ] as const;
+  for (const [a, b, field, warning] of cases) {
+    const { text, problems, notes } = exported(sharingField(a, b), sharedEmptyMessage());
+    assert.deepEqual(problems, []);
+    assert.match(text, field);
+    assert.match(notes.join(), warning);
+    assert.equal(exported(sharingField(a, b), text).text, text);
+  }
+});
+
+test("a new field of a shared message is refused if one method needs its zero value, and another its absence", () => {
+  const contract = sharingField(z.boolean(), z.boolean().optional());
+  assert.match(exported(contract, sharedEmptyMessage()).problems.join(), /^Task\.y is new.*give it a default/);
+  const { text, problems } = exported(
+    sharingField(z.boolean().default(false), z.boolean().optional()),
+    sharedEmptyMessage(),
+  );
+  assert.deepEqual(problems, []);
+  assert.match(text, /optional bool y/);
+  assert.deepEqual(exported(contract, text).problems, []);
+});
+
+test("a preprocessor around an exported field or request passes the check as unverified, but stops the export", () => {
+  const { text } = exported(contractOf(z.string()));
+  const request = z.preprocess((value) => value, z.object({ x: z.string() }));
+  for (const contract of [
+    contractOf(z.preprocess(String, z.string())),
+    service("a.A", { put: unary(request, z.object({})) }),
+  ]) {
+    assert.deepEqual(mismatches(contract, text), []);
+    assert.match(protoFormat.unverified(moduleOf(contract), "a.proto", reader(text)).join(), /^a\.A\/put request/);
+    assert.match(exported(contract, text).problems.join(), /^a\.A\/put request.*To change/);
+  }
 });
