@@ -96,11 +96,6 @@ const cases: Readonly<Record<string, readonly [schema: object, value: unknown, s
     Object.assign(new Login("secret"), { toJSON: () => new Login() }),
     { hasPassword: true },
   ],
-  "a mask may be a getter of the instance that toJSON returns": [
-    z.object({ card: text }),
-    { card: "4242", toJSON: () => new CardView() },
-    { card: "**42" },
-  ],
   "optional fields are not read": [Id.extend({ hash: text.optional(), lazy: text.default("") }), ada, { id }],
   "a loose object gets nothing more": [Id.loose(), ada, { id, ...ada.toJSON() }],
   "a getter's entity is masked and stripped": [
@@ -136,6 +131,9 @@ for (const [what, [schema, value, sent]] of Object.entries(cases)) {
 
 test("a mask that the schema rejects is not replaced by the original", () =>
   assertNotSent(Id.extend({ card: text.regex(/^\d+$/) }), ada, /\$\.card/));
+
+test("a stored field is not sent if toJSON returns an instance whose getter masks it", () =>
+  assertNotSent(z.object({ card: text }), { card: "4242", toJSON: () => new CardView() }, /toJSON lacks \$\.card/));
 
 test("a masked field is not read from an entity that its parent's toJSON has summarized", async (t) => {
   muteWarnings(t);

@@ -15,8 +15,11 @@ type Fields = Record<string, unknown>;
 
 /** Describes an entity, its children, and the schema for them. */
 export interface Blueprint {
-  /** A `document` has getters for its columns, as in Mongoose and Sequelize. */
-  readonly style: "literal" | "instance" | "document";
+  /**
+   * A `document` has getters for its columns, as in Mongoose and Sequelize. A `view` stores them, but its `toJSON`
+   * returns an instance that has getters for them.
+   */
+  readonly style: "literal" | "instance" | "document" | "view";
   readonly hasId: boolean;
   /** What the entity's `toJSON` does to each column. */
   readonly edits: readonly (typeof edits)[number][];
@@ -42,7 +45,7 @@ export function blueprints(depth: number): fc.Arbitrary<Blueprint> {
       treatment: fc.constantFrom(...conversions, ...replacements),
     });
   return fc.record({
-    style: fc.constantFrom("literal", "instance", "document"),
+    style: fc.constantFrom("literal", "instance", "document", "view"),
     hasId: fc.boolean(),
     edits: fc.array(fc.constantFrom(...edits), { minLength: 3, maxLength: 3 }),
     demands: fc.array(fc.constantFrom(...demands), { minLength: 4, maxLength: 4 }),
@@ -90,6 +93,7 @@ export class EntityFactory {
     const toJSON = (): Fields => definedFields({ ...row, ...overrides });
     const url = this.#unique();
     if (blueprint.style === "literal") return { ...row, url, toJSON };
+    if (blueprint.style === "view") return { ...row, url, toJSON: () => viewOf(toJSON()) };
     const getters = blueprint.style === "document" ? { ...row, url } : { url };
     const prototype = { toJSON };
     for (const [key, value] of Object.entries(getters)) Object.defineProperty(prototype, key, { get: () => value });
@@ -140,6 +144,13 @@ export class EntityFactory {
     this.#values.push(value);
     return value;
   }
+}
+
+/** An instance with the same fields, whose columns are getters of its class. */
+function viewOf(fields: Fields): Fields {
+  const getters = Object.fromEntries(columns.map((key) => [key, { get: () => fields[key] }]));
+  const stored = Object.entries(fields).filter(([key]) => !(key in getters));
+  return Object.assign(Object.create(Object.defineProperties({}, getters)) as Fields, Object.fromEntries(stored));
 }
 
 function definedFields(fields: Fields): Fields {

@@ -158,8 +158,8 @@ class View {
   get email(): string {
     return "***";
   }
-  get friend(): Person {
-    return new Person();
+  total(): number {
+    return 5;
   }
   get author(): object {
     return { name: "Anonymous" };
@@ -169,17 +169,24 @@ class View {
   }
 }
 
-const viewed = { email, friend: new Person(), author: user, editor: user, toJSON: () => new View() };
+const viewed = { email, total: 5, author: user, editor: user, toJSON: () => new View() };
 
-test("a getter of the instance that toJSON returns overwrites a field or a getter of the entity", () => {
-  for (const entity of [viewed, Object.assign(new User(), { toJSON: () => new View() })])
-    assert.deepEqual(send(fieldOf("email"), entity), { email: "***" });
+test("a getter of the instance that toJSON returns masks a stored field", () => {
+  assertHidden(fieldOf("email"), viewed, "$.email");
+  assertHidden(z.object({ author: fieldOf("email") }), viewed, "$.author");
 });
 
-test("an object from such a getter gets its required fields, unless it replaces the entity's object", () => {
-  const Reply = z.object({ friend: fieldOf("nick"), editor: fieldOf("id") });
-  assert.deepEqual(send(Reply, viewed), { friend: { nick: "A" }, editor: { id: "7" } });
-  assertHidden(z.object({ author: fieldOf("email") }), viewed, "$.author.email");
+test("a method of that instance is no mask, nor is a getter that only leaves fields out", () => {
+  const Reply = z.object({ total: z.number(), editor: fieldOf("id") });
+  assert.deepEqual(send(Reply, viewed), { total: 5, editor: { id: "7" } });
+});
+
+test("a getter that masks is never bypassed for the getter of a replaced or wrapped object", () => {
+  const original = Object.defineProperty({}, "email", { get: () => email });
+  const post = parentOf(original, (child) => child);
+  const feed = parentOf(post, () => ({ child: new View() }));
+  assert.deepEqual(send(z.object({ child: childWith("email") }), feed), { child: { child: { email: "***" } } });
+  assert.deepEqual(send(fieldOf("email"), Object.assign(new View(), { toJSON: () => original })), { email: "***" });
 });
 
 class Member {
