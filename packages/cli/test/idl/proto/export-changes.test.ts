@@ -194,7 +194,9 @@ test("a new field of a shared message has presence only if a method needs it, an
 
 test("a new field of a shared message is refused if one method needs its zero value, and another its absence", () => {
   const contract = sharingField(z.boolean(), z.boolean().optional());
-  assert.match(exported(contract, sharedEmptyMessage()).problems.join(), /^Task\.y is new.*give it a default/);
+  assert.match(exported(contract, sharedEmptyMessage()).problems.join(), /^Task\.y is new.*Make it optional in all/);
+  for (const y of [z.literal([0, 1]), z.literal(false), z.enum(["", "X"]), z.enum(["unspecified", "a"])])
+    assert.match(exported(sharingField(y, y.optional()), sharedEmptyMessage()).problems.join(), /^Task\.y is new/);
   const { text, problems } = exported(
     sharingField(z.boolean().default(false), z.boolean().optional()),
     sharedEmptyMessage(),

@@ -80,6 +80,8 @@ test("pipit call with --idl and --contract has the Zod shapes", async () => {
     assert.equal(await call("update", json, ...files), json);
     assert.deepEqual(received, value);
   }
+  await call("update", JSON.stringify({ cost: 1e20 }), ...files);
+  assert.deepEqual(received, { cost: 1e20 });
   assert.equal(await call("count", ...files), "null");
   assert.equal(await call("remove", "[]", ...files), "");
 });

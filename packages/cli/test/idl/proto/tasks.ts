@@ -6,6 +6,7 @@ export const Update = z.object({
   title: z.string().nullish(),
   dueAt: z.date().nullish(),
   tags: z.array(z.string()).optional(),
+  cost: z.number().optional(),
 });
 
 const Owner = z.discriminatedUnion("type", [
