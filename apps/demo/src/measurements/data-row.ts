@@ -46,7 +46,7 @@ export function kindOfRow({ cells }: Header, rows: readonly Row[], index: number
   if (!mayContinueTable) return others.some(recurs) ? "ambiguous" : "header";
   const hasDecimals = below.some((other) => value.every((column) => hasFraction(other[column] ?? "")));
   const startsWithNumber = /\d/.test(row[0] ?? "") && !isWord(0);
-  return others.some(recurs) || (startsWithNumber && !hasDecimals) ? "data" : "ambiguous";
+  return !hasDecimals && (others.some(recurs) || startsWithNumber) ? "data" : "ambiguous";
 }
 
 function hasNumber(cell = ""): boolean {
