@@ -176,6 +176,13 @@ test("a getter of the instance that toJSON returns masks a stored field", () => 
   assertHidden(z.object({ author: fieldOf("email") }), viewed, "$.author");
 });
 
+test("such a getter stays a mask if a parent picks from its result", () => {
+  const view = Object.defineProperty({}, "child", { get: () => ({ name: "Ann", email: "***" }) });
+  const post = { child: { name: "Ann", email }, toJSON: () => view };
+  const feed = parentOf(post, () => ({ child: { name: "Ann" } }));
+  assertHidden(z.object({ child: childWith("email") }), feed, "$.child.child.email");
+});
+
 test("a method of that instance is no mask, nor is a getter that only leaves fields out", () => {
   const Reply = z.object({ total: z.number(), editor: fieldOf("id") });
   assert.deepEqual(send(Reply, viewed), { total: 5, editor: { id: "7" } });
