@@ -52,7 +52,8 @@ export const deadlineGuarantee: Guarantee = (it) => {
     const client = world.client(await world.listen(server));
     const end = failure(client.call(Probe.methods.plain, { text: "" }, { timeoutMs: world.span(100) }));
     await world.run(begun.promise);
-    world.faults.freeze();
+    // Over HTTP/1.1, the client closes its connection at the deadline, which would race with the server's timer.
+    world.faults.freeze(reason.promise);
     assert.equal(await world.run(reason.promise), "deadline_exceeded");
     assert.equal((await world.run(end)).code, "deadline_exceeded");
   });

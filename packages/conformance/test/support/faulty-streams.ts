@@ -14,8 +14,8 @@ import {
 export interface Faults {
   /** Resets open connections, to one address or all. */
   reset(address?: string): void;
-  /** Loses all further bytes in both directions, without an error. */
-  freeze(): void;
+  /** Loses all further bytes in both directions, without an error. A client's close also waits for `closeAfter`. */
+  freeze(closeAfter?: Promise<unknown>): void;
   /** Lets new connections to this address fail, until `allow`. */
   refuse(address: string): void;
   allow(address: string): void;
@@ -74,8 +74,11 @@ export class FaultyStreams implements ByteTransport, Faults {
     }
   }
 
-  freeze(): void {
-    for (const stream of this.#open) stream.frozen = true;
+  freeze(closeAfter?: Promise<unknown>): void {
+    for (const stream of this.#open) {
+      stream.frozen = true;
+      stream.closeAfter = closeAfter;
+    }
   }
 
   refuse(address: string): void {
@@ -98,6 +101,7 @@ class FaultyStream implements ByteStream, ByteStreamHandler {
   #handler: ByteStreamHandler | undefined;
   budget: { direction: "sent" | "received"; byteCount: number } | undefined;
   frozen = false;
+  closeAfter: Promise<unknown> | undefined;
 
   constructor(inner: ByteStream, address: string, passedBytes: Record<"sent" | "received", number>) {
     this.#inner = inner;
@@ -136,7 +140,9 @@ class FaultyStream implements ByteStream, ByteStreamHandler {
   }
 
   destroy(error?: Error): void {
-    this.#inner.destroy(error);
+    if (this.closeAfter === undefined) this.#inner.destroy(error);
+    // oxlint-disable-next-line promise/no-promise-in-callback -- `destroy` is no callback, although it takes an error
+    else void this.closeAfter.then(() => this.#inner.destroy(error));
   }
 
   pause(): void {
