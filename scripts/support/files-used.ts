@@ -8,13 +8,16 @@ const typeImportPattern = /^(?:import|export) type \{[^}]*\} from "[^"]+";/gm;
 const commentPattern = /^\s*(?:\/\/|\/?\*).*/gm;
 /** A relative path in a string, or the folder before a template's first placeholder. */
 const pathPattern = /["`](\.\.?\/[\w./-]+?)(["`]|\/\$\{)/g;
+/** A page's path from the root, as `codeBlock` of tooling/manual.ts takes it. */
+const pagePattern = /["`]((?:[\w.-]+\/)*[\w.-]+\.md)["`]/g;
 
 const require = createRequire(import.meta.url);
 const references = new Map<string, readonly string[]>();
 
 /**
- * The repository's files that `entries` import or name by a relative path, directly or through other modules. Each is mapped
- * to a file that uses it. Paths that a program computes are not found. All paths are relative to the root.
+ * The repository's files that `entries` import, name by a relative path or read through tooling/manual.ts, directly or through
+ * other modules. Each is mapped to a file that uses it. Paths that a program computes are not found.
+ * All paths are relative to the root.
  */
 export function filesUsed(entries: readonly string[]): Map<string, string> {
   const used = new Map(entries.map((entry) => [entry, entry]));
@@ -35,7 +38,12 @@ function referencesOf(file: string): string[] {
     const isFolder = end === "/${" && statOf(path)?.isDirectory() === true;
     return isFolder ? readdirSync(join(root, path)).map((name) => posix.join(path, name)) : [path];
   });
-  return [...packages, ...paths].flat().filter((path) => !path.includes("node_modules/") && statOf(path)?.isFile());
+  const pages = text.includes("tooling/manual.ts")
+    ? Array.from(text.matchAll(pagePattern), ([, page = ""]) => page)
+    : [];
+  return [...packages, ...paths, ...pages]
+    .flat()
+    .filter((path) => !path.includes("node_modules/") && statOf(path)?.isFile());
 }
 
 function resolvePackage(specifier: string): string[] {
