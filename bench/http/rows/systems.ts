@@ -40,6 +40,21 @@ function pipit(schemas: "zod" | "struct"): System {
   };
 }
 
+/** Pipit with a handler that converts and parses its rows, as docs/validation.md advises. */
+const pipitParsing: System = {
+  keepsDates: true,
+  runsFunctions: true,
+  async serve({ inHandler }) {
+    const [{ createServer, service, unary }, { httpHandler }] = await Promise.all([
+      import("pipit"),
+      import("pipit/http"),
+    ]);
+    const contract = service("bench.Rows", { list: unary(Query, inHandler.schema) });
+    return httpHandler(createServer().handle(contract, { list: inHandler.reply })).node;
+  },
+  call: (page, url, fetch) => pipit("zod").call({ ...page, schema: page.inHandler.schema }, url, fetch),
+};
+
 function trpc(keepsDates: boolean): System {
   const transformer = async () => (keepsDates ? { transformer: (await import("superjson")).default } : {});
   async function routerOf({ schema, reply }: Page) {
@@ -115,6 +130,7 @@ export const systems = {
   orpc,
   hono,
   "pipit-zod": pipit("zod"),
+  "pipit-parsing": pipitParsing,
   "pipit-struct": pipit("struct"),
 };
 
