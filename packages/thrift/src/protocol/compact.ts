@@ -64,7 +64,7 @@ export class CompactInput extends Input {
 
   length(): number {
     const size = this.#size();
-    if (size > this.end - this.pos) failTruncated();
+    if (size > this.end - this.pos && !this.isOpenEnded) failTruncated();
     return size;
   }
 

@@ -11,6 +11,8 @@ export abstract class Input extends MessageInput {
   keyType: WireType = WireType.stop;
   itemType: WireType = WireType.stop;
   count = 0;
+  /** Whether more bytes may follow the input, so that a length or count may exceed it. Set it only to skip values. */
+  isOpenEnded = false;
 
   /** The minimum size of a value, by wire type. */
   protected abstract readonly minBytes: readonly number[];
@@ -48,7 +50,7 @@ export abstract class Input extends MessageInput {
     let size = 0;
     for (const type of types) size += this.minBytes[type] || fail("malformed", `unknown wire type ${type}`);
     if (this.count < 0) fail("malformed", `negative element count ${this.count}`);
-    if (this.count * size > this.end - this.pos) failTruncated();
+    if (this.count * size > this.end - this.pos && !this.isOpenEnded) failTruncated();
   }
 
   /** Skips the value of the current field. Copies the field to `out`, if given, which may use the other protocol. */

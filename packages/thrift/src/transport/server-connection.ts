@@ -1,12 +1,11 @@
 import {
   LengthPrefixedSplitter,
   type MessageFormat,
-  type MessageSink,
   type Splitter,
   UnaryServerConnection,
 } from "@pipit/connection/unstable";
 import { type ByteStream, isRpcError, type Method, RpcError, type ServeOptions } from "@pipit/core";
-import { BufferedSplitter } from "../protocol/buffered-splitter.ts";
+import { type BufferedSink, BufferedSplitter } from "../protocol/buffered-splitter.ts";
 import { HeadReader, MessageType } from "../protocol/message-head.ts";
 import { recogniseStyle, type Style } from "../protocol/recognise.ts";
 import { describeUnsupported, detectUnsupported, type Unsupported } from "../protocol/unsupported.ts";
@@ -34,7 +33,7 @@ interface Route {
 }
 
 /** The server side of a Thrift connection. */
-export class ThriftServerConnection extends UnaryServerConnection<ThriftServerCall> implements MessageSink {
+export class ThriftServerConnection extends UnaryServerConnection<ThriftServerCall> implements BufferedSink {
   readonly hasCancellations = false;
   readonly context: ThriftContext;
   /** The client's protocol and framing, detected from its first bytes. */
@@ -80,7 +79,7 @@ export class ThriftServerConnection extends UnaryServerConnection<ThriftServerCa
     call.request.keep();
   }
 
-  onTooLong(bytes: Uint8Array, start: number, end: number, size: number): void {
+  onTooLong(bytes: Uint8Array, start: number, end: number, size: number | undefined): void {
     if (this.#head.read(this.style.protocol, bytes, start, end) !== "ok")
       this.onFault("malformed Thrift message header");
     else this.#refuse(this.tooLong(size), bytes, false);
