@@ -117,3 +117,20 @@ test("replies and stream items do not tag the undefined properties that no schem
     );
   }
 });
+
+test("a cached row with a required undefined property is stripped each time that it is sent", () => {
+  const shape = { name: z.string(), settings: z.undefined() };
+  const contractOf = (User: Untyped) =>
+    service("values.Users", { get: unary(any, User), buy: unary(any, User, { idempotency: "once" }) });
+  const sent = { name: "Ada", settings: undefined };
+  const row = { ...sent, passwordHash: "secret" };
+  const setup = {
+    contract: contractOf(z.object(shape)),
+    // The client's schema strips nothing, so that it shows what was sent.
+    clientContract: contractOf(z.looseObject(shape)),
+    handlers: { get: () => row, buy: () => ({ ...row }) },
+  };
+  return overEveryTransport(setup, async (client: Untyped, transport) => {
+    assert.deepEqual([await client.get(1), await client.get(1), await client.buy(1)], [sent, sent, sent], transport);
+  });
+});

@@ -73,6 +73,10 @@ export class ThriftServerCall<O extends CallOwner = CallOwner> extends UnaryServ
     return this.request.decode(this.connection.context.reader, this.#format.request);
   }
 
+  get ignoresToJson(): boolean {
+    return true;
+  }
+
   roundTrip(part: "response" | { readonly error: string }, message: unknown): unknown {
     const { response, errors } = this.#format;
     const format = part === "response" ? response : errors.get(part.error)?.format;
