@@ -1,7 +1,8 @@
 // Runs in its own process: msw replaces `fetch`.
 // Runs the files of docs/recipes.md with the libraries that they name.
 import assert from "node:assert/strict";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { once } from "node:events";
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -10,9 +11,9 @@ import { pathToFileURL } from "node:url";
 import { Worker } from "node:worker_threads";
 import { build } from "esbuild";
 import { createFetchClient } from "@pipit/http/client";
+import { codeBlock, replaced } from "../../../../tooling/manual.ts";
 import { root } from "../../../../tooling/repository.ts";
 import { run } from "../../../../tooling/run.ts";
-import { namedFilesOf } from "../../../../tooling/tutorial.ts";
 import { createClient } from "../../src/index.ts";
 
 /** The libraries are installed outside of the workspaces, so their types are missing. */
@@ -20,11 +21,14 @@ import { createClient } from "../../src/index.ts";
 type Untyped = any;
 
 const libraries = process.env["RECIPE_LIBRARIES"] as string;
-const files = namedFilesOf(readFileSync(join(root, "docs/recipes.md"), "utf8"));
+const printed = (name: string): string => codeBlock("docs/recipes.md", `// ${name}\n`);
+const files = ["shop", "rest", "tools", "mcp", "ai-tools", "mocks", "thread-transport", "threads"].map(
+  (name) => `${name}.ts`,
+);
 const folder = mkdtempSync(join(tmpdir(), "pipit-recipes-"));
 after(() => rmSync(folder, { recursive: true }));
 writeFileSync(join(folder, "package.json"), '{ "type": "module" }');
-for (const [name, text] of files) writeFileSync(join(folder, name), text);
+for (const name of files) writeFileSync(join(folder, name), printed(name));
 const modules = join(folder, "node_modules");
 mkdirSync(modules);
 for (const name of ["@modelcontextprotocol", "ai", "hono", "msw", "zod"])
@@ -33,6 +37,20 @@ for (const name of ["pipit", "@types"]) symlinkSync(join(root, "node_modules", n
 
 const library: (name: string) => Untyped = createRequire(libraries);
 const recipe = (name: string): Promise<Untyped> => import(pathToFileURL(join(folder, name)).href);
+
+/** Writes the recipes into a folder of their own, with some of their files replaced. */
+function variant(name: string, changed: Record<string, string>): void {
+  mkdirSync(join(folder, name));
+  for (const file of files) writeFileSync(join(folder, name, file), changed[file] ?? printed(file));
+}
+
+/** Writes a variant whose shop has a second user, and lists the orders that it has run. */
+async function shopWithOrders(name: string): Promise<string[]> {
+  let shop = replaced(printed("shop.ts"), '"ada"]', '"ada"], ["Bearer b0b", "bob"]');
+  shop = replaced(shop, "{ user }) => ", "{ user }) => orders.push(user) && ");
+  variant(name, { "shop.ts": `export const orders = [];\n${shop}` });
+  return (await recipe(`${name}/shop.ts`)).orders;
+}
 
 const token = "Bearer s3cret";
 const order = { sku: "tea", at: "2030-01-31T12:00:00Z" };
@@ -47,7 +65,7 @@ test("the recipes compile", async () => {
     "--noUncheckedIndexedAccess",
     "--customConditions",
     "pipit-source",
-    ...files.keys(),
+    ...files,
   ];
   const { ok, output } = await run(join(root, "node_modules/.bin/tsc"), args, { cwd: folder, timeoutMs: 600_000 });
   assert.ok(ok, output);
@@ -68,8 +86,28 @@ test("the Hono route lets caches keep and revalidate replies, but not errors", a
   }
 });
 
-/** Connects MCP's client to the `handleMcp` of a file. */
-async function connectMcp(t: TestContext, file: string, headers: object): Promise<Untyped> {
+test("the Hono route decodes its id, and cancels the call when its caller leaves", async () => {
+  variant("routes", { "shop.ts": replaced(printed("shop.ts"), '["tea", 450]', '["A 7", 700]') });
+  const [{ app }, { server }] = [await recipe("routes/rest.ts"), await recipe("routes/shop.ts")];
+  assert.deepEqual(await (await app.request("/prices/A%207?from=mail")).json(), { cents: 700 });
+
+  const caller = new AbortController();
+  const cancelled = new Promise((resolve) => {
+    server.use(async (request: Untyped, next: Untyped) => {
+      const aborted = once(request.signal, "abort");
+      setImmediate(() => caller.abort());
+      resolve(await aborted);
+      return next(request);
+    });
+  });
+  app.onError((_error: unknown, c: Untyped) => c.body(null, 500));
+  const response = await app.request("/prices/A%207", { signal: caller.signal });
+  await cancelled;
+  assert.deepEqual([response.status, response.headers.get("cache-control")], [500, null]);
+});
+
+/** Connects MCP's client to the `handleMcp` of a file. Each request is delivered `deliveries` times. */
+async function connectMcp(t: TestContext, file: string, headers: object, deliveries = 1): Promise<Untyped> {
   const { handleMcp } = await recipe(file);
   const { Client } = library("@modelcontextprotocol/sdk/client/index.js");
   const { StreamableHTTPClientTransport } = library("@modelcontextprotocol/sdk/client/streamableHttp.js");
@@ -77,7 +115,10 @@ async function connectMcp(t: TestContext, file: string, headers: object): Promis
   t.after(() => client.close());
   const options = {
     requestInit: { headers },
-    fetch: (url: URL, init: RequestInit) => handleMcp(new Request(url, init)),
+    async fetch(url: URL, init: RequestInit) {
+      for (let lost = 1; lost < deliveries; lost++) await handleMcp(new Request(url, init));
+      return handleMcp(new Request(url, init));
+    },
   };
   await client.connect(new StreamableHTTPClientTransport(new URL("http://localhost/mcp"), options));
   return client;
@@ -114,24 +155,51 @@ const Note = z.discriminatedUnion("kind", [z.object({ kind: z.literal("link") })
 const [Keys, Tags] = ["app.Keys", "app.Tags"].map((name) => service(name, { create: unary(Note, z.string()) }));
 export const offered = [Keys.methods.create, Tags.methods.create];
 export const rpc = httpHandler(createServer().handle(Keys, { create: () => "key" }).handle(Tags, { create: () => "tag" }));`;
-  const tools = files
-    .get("tools.ts")
-    ?.replace(/const offered = .*/, "")
-    .replace("rpc, Shop }", "offered, rpc }");
-  mkdirSync(join(folder, "notes"));
-  for (const [name, text = ""] of [
-    ["shop.ts", notes],
-    ["tools.ts", tools],
-    ["mcp.ts", files.get("mcp.ts")],
-  ] as const) {
-    writeFileSync(join(folder, "notes", name), text);
-  }
+  const tools = replaced(replaced(printed("tools.ts"), /const offered = .*/, ""), "rpc, Shop }", "offered, rpc }");
+  variant("notes", { "shop.ts": notes, "tools.ts": tools });
   const client = await connectMcp(t, "notes/mcp.ts", {});
   const replies = [];
   for (const { name } of (await client.listTools()).tools) {
     replies.push((await client.callTool({ name, arguments: { kind: "text" } })).content[0].text);
   }
   assert.deepEqual(replies, ['"key"', '"tag"']);
+});
+
+test("an MCP request that is delivered twice orders once, and equal request ids of other sessions order again", async (t) => {
+  const orders = await shopWithOrders("mcp-orders");
+  const connect = (authorization: string) => connectMcp(t, "mcp-orders/mcp.ts", { authorization }, 2);
+  const clients = await Promise.all([token, token, "Bearer b0b"].map(connect));
+  const buy = async (client: Untyped) =>
+    (await client.callTool({ name: "example_Shop_order", arguments: order })).content[0].text;
+  const replies = await Promise.all(clients.map(buy));
+  assert.deepEqual(
+    replies.map((text) => JSON.parse(text).split(" ")[0]),
+    ["ada", "ada", "bob"],
+  );
+  assert.deepEqual(orders.toSorted(), ["ada", "ada", "bob"]);
+  await buy(clients[0]);
+  assert.equal(orders.length, 4);
+});
+
+test("a repeated tool call of the AI SDK orders once for each user and chat, and other methods get no key", async (t) => {
+  const orders = await shopWithOrders("ai-orders");
+  const [{ toolsFor }, { rpc }] = [await recipe("ai-orders/ai-tools.ts"), await recipe("ai-orders/shop.ts")];
+  const buy = (authorization: string, chat: string, toolCallId: string) =>
+    toolsFor(authorization, chat).example_Shop_order.execute(order, { toolCallId });
+  const longId = "茶".repeat(500);
+  const replies = await Promise.all([buy(token, "a", longId), buy(token, "a", longId), buy("Bearer b0b", "a", longId)]);
+  assert.deepEqual(
+    replies.map(({ text }) => JSON.parse(text).split(" ")[0]),
+    ["ada", "ada", "bob"],
+  );
+  assert.deepEqual(orders.toSorted(), ["ada", "bob"]);
+  await buy(token, "a", "next");
+  await buy(token, "b", longId);
+  assert.equal(orders.length, 4);
+
+  const sent = t.mock.method(rpc, "fetch");
+  await toolsFor(token, "a").example_Shop_price.execute({ sku: "tea" }, { toolCallId: "1" });
+  assert.equal(sent.mock.calls[0]?.arguments[0].headers.has("pipit-key"), false);
 });
 
 test("a model of the AI SDK calls only the offered tools, and never sees the token", async () => {
@@ -146,7 +214,12 @@ test("a model of the AI SDK calls only the offered tools, and never sees the tok
         warnings: [],
       },
     });
-    await generateText({ model, prompt: "Tea, please", tools: toolsFor(authorization), stopWhen: stepCountIs(2) });
+    await generateText({
+      model,
+      prompt: "Tea, please",
+      tools: toolsFor(authorization, "chat"),
+      stopWhen: stepCountIs(2),
+    });
     const [first, second] = model.doGenerateCalls;
     assert.deepEqual(
       first.tools.map(({ name }: Untyped) => name),
@@ -173,12 +246,12 @@ test("MSW answers the fetch client with replies and errors", async (t) => {
   await assert.rejects(shop.price({ sku: "gin" }), { code: "not_found" });
 });
 
-test("a worker thread serves bursts and large messages, and its exit fails calls", async (t) => {
-  // On Node 20, tsx does not load TypeScript in workers.
-  const outfile = join(folder, "threads.mjs");
-  const entryPoints = [join(folder, "threads.ts")];
+/** Bundles the `threads.ts` of a variant, because on Node 20, tsx does not load TypeScript in workers. */
+async function bundleThreads(name: string, changed: Record<string, string>): Promise<string> {
+  variant(name, changed);
+  const outfile = join(folder, name, "threads.mjs");
   await build({
-    entryPoints,
+    entryPoints: [join(folder, name, "threads.ts")],
     outfile,
     bundle: true,
     platform: "node",
@@ -186,6 +259,58 @@ test("a worker thread serves bursts and large messages, and its exit fails calls
     target: "node20",
     conditions: ["pipit-source"],
   });
+  return outfile;
+}
+
+test("a worker's crash is logged and fails its call, but does not end the main process", async () => {
+  const crash = 'price({ sku }) { return new Promise(() => setTimeout(() => { throw new Error("A bug"); }));';
+  const file = await bundleThreads("crash", {
+    "shop.ts": replaced(printed("shop.ts"), "price({ sku }) {", crash),
+    "threads.ts": replaced(printed("threads.ts"), '{ sku: "tea" })', "$&.catch((error) => error.code)"),
+  });
+  const { ok, output } = await run("node", [file]);
+  assert.ok(ok, output);
+  assert.match(output, /^unavailable$/m);
+  assert.match(output, /Error: A bug/);
+});
+
+test("a slow reader applies backpressure to a worker's stream, and its cancellation ends the handler", async (t) => {
+  const total = 2000;
+  const shop = `import { bytes, createServer, serverStream, service, u32, unary } from "pipit";
+export const Shop = service("example.Shop", { rows: serverStream(u32, bytes), sent: unary(u32, u32), ended: unary(u32, u32) });
+let [sent, end] = [0];
+const ended = new Promise((resolve) => (end = resolve));
+export const server = createServer().handle(Shop, {
+  async *rows(total) {
+    try {
+      for (; sent < total; sent++) yield new Uint8Array(65_536);
+    } finally {
+      end(sent);
+    }
+  },
+  sent: () => sent,
+  ended: () => ended,
+});`;
+  const worker = new Worker(await bundleThreads("stream", { "shop.ts": shop }), { execArgv: [] });
+  t.after(() => worker.terminate());
+  const [{ thread }, { Shop }] = [await recipe("thread-transport.ts"), await recipe("stream/shop.ts")];
+  await using client = createClient({
+    target: "thread:1",
+    transport: thread(worker),
+    defaults: { timeoutMs: 120_000 },
+  });
+  const service: Untyped = client.service(Shop);
+  const rows = service.rows(total);
+  await rows.next();
+  // Waits until the producer has stopped.
+  let [before, sent] = [-1, 0];
+  while (sent !== before) [before, sent] = [sent, await service.sent(0)];
+  await rows.return();
+  assert.ok((await service.ended(0)) < total / 10);
+});
+
+test("a worker thread serves bursts and large messages, and its exit fails calls", async (t) => {
+  const outfile = await bundleThreads("worker", {});
   assert.equal((await run("node", [outfile])).output.trim(), "450");
 
   const [{ thread }, { Shop }] = [await recipe("thread-transport.ts"), await recipe("shop.ts")];
