@@ -1,5 +1,6 @@
 // Shows what docs/migrating-from-grpc-js.md says. In every pair of results, grpc-js comes first and Pipit second.
 import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
 import { Readable } from "node:stream";
 import { test, type TestContext } from "node:test";
 import { fileURLToPath } from "node:url";
@@ -46,20 +47,37 @@ test("each client of the guide works with each server, and the metadata example 
   assert.deepEqual((await shell.run(node("metadata.ts"), folder)).trim().split("\n").toSorted(), ["1", "Ada", "acme"]);
 });
 
-test("the guide's interceptor converts numeric codes, and still hides other errors", async (t) => {
-  const { grpcErrors } = await import(`${projectOf(t, guide)}/grpc-errors.ts`);
-  const { server, port } = await pipitServer(t, ({ paid }) =>
-    paid ? Promise.reject(new Error("Bug")) : failNotFound(),
-  );
+test("the guide's interceptor converts the user's error class, for unary calls and streams", async (t) => {
+  const { grpcErrors, GrpcError } = await import(`${projectOf(t, guide)}/grpc-errors.ts`);
+  const { server, port } = await pipitServer(t, () => Promise.reject(new GrpcError(notFound.code, notFound.details)));
   server.use(grpcErrors);
   const client = jsClient(t, port);
   await assert.rejects(client.send({}), notFound);
   await assert.rejects(client.list({}).toArray(), notFound);
-  await assert.rejects(client.send({ paid: true }), { code: js.status.INTERNAL });
 });
 
-test("the guide's interceptor keeps trailers, also those of a nested grpc-js call", async (t) => {
+test("the guide's interceptor hides all other errors, also those with a numeric code", async (t) => {
   const { grpcErrors } = await import(`${projectOf(t, guide)}/grpc-errors.ts`);
+  const backend = jsClient(t, await jsServer(t, () => Promise.reject({ code: 5, details: "s3cret" })));
+  const handlers = [
+    () => Promise.reject(new Error("s3cret")),
+    () => promisify(execFile)(process.execPath, ["--eval", "process.exit(3)", "s3cret"]),
+    () => Promise.reject(new DOMException("s3cret", "NotFoundError")),
+    () => backend.send({}),
+  ];
+  for (const handler of handlers) {
+    const { server, port } = await pipitServer(t, handler);
+    server.use(grpcErrors);
+    const client = jsClient(t, port);
+    for (const error of await Promise.all([client.send({}).catch(caught), client.list({}).toArray().catch(caught)])) {
+      assert.equal(error.code, js.status.INTERNAL);
+      assert.doesNotMatch(error.details, /s3cret/);
+    }
+  }
+});
+
+test("the guide's interceptor keeps trailers, also those of a nested grpc-js call that is passed on", async (t) => {
+  const { grpcErrors, GrpcError } = await import(`${projectOf(t, guide)}/grpc-errors.ts`);
   const trailers = js.Metadata.fromHttp2Headers({
     field: ["a", "b"],
     "id-bin": "AP8=",
@@ -67,7 +85,8 @@ test("the guide's interceptor keeps trailers, also those of a nested grpc-js cal
   });
   const fail = (): Promise<never> => failNotFound(trailers);
   const backend = jsClient(t, await jsServer(t, fail));
-  for (const handler of [fail, () => backend.send({})]) {
+  const passOn = (error: Untyped) => Promise.reject(new GrpcError(error.code, error.details, error.metadata));
+  for (const handler of [() => fail().catch(passOn), () => backend.send({}).catch(passOn)]) {
     const { server, port } = await pipitServer(t, handler);
     server.use(grpcErrors);
     const { code, metadata } = await jsClient(t, port).send({}).catch(caught);

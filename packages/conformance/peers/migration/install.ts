@@ -1,5 +1,4 @@
-import { run } from "../../../../tooling/run.ts";
-import { installOnce } from "../../../../tooling/tools.ts";
+import { installLibraries } from "../../../../tooling/libraries.ts";
 
 const packages = [
   "@grpc/grpc-js@1.14.7",
@@ -13,9 +12,5 @@ const packages = [
 
 /** `MIGRATION` is a `node_modules` folder with the libraries that the migration guides compare. */
 export async function install(): Promise<Record<"MIGRATION", string>> {
-  const versions = packages.map((name) => name.replace(/.*@/, ""));
-  const folder = await installOnce(`migration-${versions.join("-")}`, (to) =>
-    run("npm", ["install", "--prefix", to, "--no-audit", "--prefer-offline", ...packages]),
-  );
-  return { MIGRATION: `${folder}/node_modules` };
+  return { MIGRATION: `${await installLibraries("migration", packages)}/node_modules` };
 }
