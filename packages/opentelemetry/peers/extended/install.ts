@@ -1,6 +1,7 @@
-import { installedTool } from "../../../../tooling/tools.ts";
+import { installLibraries } from "../../../../tooling/libraries.ts";
 
 /** Installs Sentry's SDK for Node. */
 export async function install(): Promise<Record<string, string>> {
-  return { SENTRY_SDK: await installedTool("@sentry/node", "11.27.0") };
+  const folder = await installLibraries("sentry", ["@sentry/node@11.27.0"]);
+  return { SENTRY_SDK: `${folder}/node_modules/@sentry/node` };
 }
