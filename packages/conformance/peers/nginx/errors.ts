@@ -8,10 +8,8 @@ import { ReverseProxy } from "../../../grpc/peers/proxies/proxies.ts";
 import { connect, serveForms, testLargeErrors } from "../../test/support/large-errors.ts";
 
 /** Replaces the manual's configuration, so that every setting has its default. */
-const defaults = `\`\`\`nginx
-events {}
-http { server { listen 0.0.0.0:8080; http2 on; location / { grpc_pass grpc://10.0.0.1:50051; } } }
-\`\`\``;
+const defaults = `events {}
+http { server { listen 0.0.0.0:8080; http2 on; location / { grpc_pass grpc://10.0.0.1:50051; } } }`;
 
 async function startNginx(t: TestContext, port: number): Promise<number> {
   const proxy = await ReverseProxy.start("nginx", [port], () => defaults);

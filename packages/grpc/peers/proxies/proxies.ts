@@ -7,12 +7,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { installDebianPackages } from "../../../../tooling/debian-packages.ts";
 import { freePort } from "../../../../tooling/free-port.ts";
+import { codeBlock } from "../../../../tooling/manual.ts";
 import { run } from "../../../../tooling/run.ts";
 import { installedFromConda } from "../../../../tooling/tools.ts";
 
 interface Program {
-  /** The files for the code blocks under the proxy's heading, in order. */
-  readonly files: readonly string[];
+  /** For each configuration file, a text that only its code block contains. */
+  readonly files: Readonly<Record<string, string>>;
   readonly command: readonly [string, ...string[]];
   /** Absent if the proxy watches its files. */
   readonly reloadSignal?: NodeJS.Signals;
@@ -26,22 +27,22 @@ const bin = await installedFromConda("nginx-1.31.1-traefik-3.7.1", ["nginx=1.31.
 const nginxUser = process.getuid?.() === 0 ? "user nobody nogroup;" : "";
 const nginxGlobals = `daemon off; pid nginx.pid; error_log stderr; ${nginxUser}`;
 const nginx: Program = {
-  files: ["nginx.conf"],
+  files: { "nginx.conf": "grpc_read_timeout" },
   command: [join(bin, "../sbin/nginx"), "-p", ".", "-c", "nginx.conf", "-e", "stderr", "-g", nginxGlobals],
   reloadSignal: "SIGHUP",
 };
 const haproxy: Program = {
-  files: ["haproxy.cfg"],
+  files: { "haproxy.cfg": "frontend grpc" },
   command: [haproxyPath, "-W", "-db", "-f", "haproxy.cfg"],
   reloadSignal: "SIGUSR2",
 };
 const programs = {
   nginx,
-  "HTTP/1.1 load balancer": nginx,
+  "HTTP/1.1 load balancer": { ...nginx, files: { "nginx.conf": "upstream api" } },
   HAProxy: haproxy,
-  "HTTP/1.1 behind HAProxy": haproxy,
+  "HTTP/1.1 behind HAProxy": { ...haproxy, files: { "haproxy.cfg": "listen api" } },
   Traefik: {
-    files: ["traefik.yml", "routes.yml"],
+    files: { "traefik.yml": "entryPoints:", "routes.yml": "routers:" },
     command: [join(bin, "traefik"), "--configFile=traefik.yml"],
   },
 } satisfies Record<string, Program>;
@@ -49,8 +50,6 @@ const programs = {
 export type ProxyName = keyof typeof programs;
 /** The proxies that are configured for gRPC. */
 export const proxyNames: readonly ProxyName[] = ["nginx", "HAProxy", "Traefik"];
-
-const page = readFileSync(new URL("../../../../docs/proxies.md", import.meta.url), "utf8");
 
 type Edit = (configuration: string) => string;
 
@@ -65,7 +64,7 @@ export class ReverseProxy implements AsyncDisposable {
 
   /**
    * @param backends the ports that replace the page's servers 10.0.0.1, 10.0.0.2 and 10.0.0.3
-   * @param edit changes the page's configuration, until a reload
+   * @param edit changes each file of the page's configuration, until a reload
    */
   static async start(name: ProxyName, backends: readonly number[], edit?: Edit): Promise<ReverseProxy> {
     const folder = mkdtempSync(join(tmpdir(), "pipit-proxy-"));
@@ -118,20 +117,16 @@ export class ReverseProxy implements AsyncDisposable {
 
   /** Writes the page's configuration, changed only in its addresses and folders. */
   #configure(backends: readonly number[], edit: Edit = (text) => text): void {
-    const section = edit(page.split("\n### ").find((text) => text.startsWith(this.#name)) ?? "");
-    const blocks = [...section.matchAll(/```\w+\n(.*?)```/gs)].map(([, block = ""]) =>
-      block
+    const { files }: Program = programs[this.#name];
+    for (const [file, text] of Object.entries(files)) {
+      const configuration = edit(codeBlock("docs/proxies.md", text))
         .replaceAll(/10\.0\.0\.(\d):50051/g, (_, host: string) => `127.0.0.1:${backends[Number(host) - 1]}`)
         .replaceAll("0.0.0.0:8080", `127.0.0.1:${this.ports.plain}`)
         .replaceAll("0.0.0.0:8443", `127.0.0.1:${this.ports.tls}`)
-        .replaceAll(/\/etc\/(?:certs|traefik)/g, this.#folder),
-    );
-    const { files } = programs[this.#name];
-    assert.equal(blocks.length, files.length);
-    assert.doesNotMatch(blocks.join(""), /\b(?!127\.)\d+\.\d+\.\d+\.\d+/, "Every address must be on loopback");
-    for (const [i, file] of files.entries()) {
+        .replaceAll(/\/etc\/(?:certs|traefik)/g, this.#folder);
+      assert.doesNotMatch(configuration, /\b(?!127\.)\d+\.\d+\.\d+\.\d+/, "Every address must be on loopback");
       // Traefik watches its routes, and would answer 404 if it read the file while it is empty.
-      writeFileSync(join(this.#folder, "next"), blocks[i] as string);
+      writeFileSync(join(this.#folder, "next"), configuration);
       renameSync(join(this.#folder, "next"), join(this.#folder, file));
     }
   }
