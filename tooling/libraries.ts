@@ -62,8 +62,9 @@ async function installLatest(
   const folder = mkdtempSync(join(tmpdir(), `pipit-latest-${folderName}-`));
   process.setMaxListeners(process.getMaxListeners() + 1);
   process.once("exit", () => rmSync(folder, { recursive: true, force: true }));
-  // Without this flag, npm may resolve a tag from its own cache.
-  const { ok, output } = await npmInstall(folder, ["--prefer-online", ...wanted]);
+  // Without --prefer-online, npm may resolve a tag from its own cache. Without --force, it installs nothing while one library's
+  // peer range lags behind another's release, although the recipe may well work.
+  const { ok, output } = await npmInstall(folder, ["--force", "--prefer-online", ...wanted]);
   if (!ok) throw new Error(`Cannot install ${wanted.join(", ")}: ${output}`);
   for (const { name, pinned } of libraries) {
     const manifest = readFileSync(join(folder, "node_modules", name, "package.json"), "utf8");
