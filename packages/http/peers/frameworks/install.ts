@@ -1,5 +1,4 @@
-import { run } from "../../../../tooling/run.ts";
-import { installOnce } from "../../../../tooling/tools.ts";
+import { installLibraries } from "../../../../tooling/libraries.ts";
 
 /** The newest versions that run on Node 20. */
 const packages = [
@@ -16,8 +15,5 @@ const packages = [
 
 /** `FRAMEWORKS` is a folder whose `node_modules` has the web frameworks. */
 export async function install(): Promise<Readonly<Record<string, string>>> {
-  const name = `frameworks-${packages.map((one) => one.split("@").at(-1)).join("-")}`;
-  return {
-    FRAMEWORKS: await installOnce(name, (to) => run("npm", ["install", "--prefix", to, "--no-save", ...packages])),
-  };
+  return { FRAMEWORKS: await installLibraries("frameworks", packages) };
 }
