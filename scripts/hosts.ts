@@ -23,7 +23,7 @@ const sections = readFileSync(join(root, "docs/frameworks.md"), "utf8").split(/^
 const PATH = `${join(await installedTool("node", "24"), "../.bin")}:${process.env["PATH"]}`;
 
 test("every recipe in the manual is tested", () => {
-  const recipes = sections.filter((text) => text.includes("the stage hosts")).map((text) => text.split("\n")[0]);
+  const recipes = sections.filter((text) => text.includes("scripts/hosts.ts")).map((text) => text.split("\n")[0]);
   assert.deepEqual(new Set(recipes), new Set(Object.values(hosts).map(({ heading }) => heading)));
 });
 

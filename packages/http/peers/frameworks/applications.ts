@@ -23,6 +23,15 @@ export function urlOf(t: TestContext, app: Server): string {
   return `http://${host}:${(app.address() as AddressInfo).port}`;
 }
 
+/** A WebSocket class that sends a cookie in its handshake, as a browser does. */
+export function webSocketWithCookie(cookie: string): Untyped {
+  return class extends require("ws") {
+    constructor(url: string, protocol: string) {
+      super(url, protocol, { headers: { cookie } });
+    }
+  };
+}
+
 /** Routes `/rpc/*` to `handler`, in a plugin that does not parse bodies. */
 export async function listenWithFastify(
   app: Untyped,

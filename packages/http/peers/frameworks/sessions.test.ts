@@ -19,6 +19,7 @@ import {
   toFetchRequest,
   type Untyped,
   urlOf,
+  webSocketWithCookie,
 } from "./applications.ts";
 
 const Account = service("app.Account", {
@@ -134,12 +135,7 @@ async function assertOwnUsers(cookies: Record<string, string>, connect: (cookie:
 }
 
 function overWebSocket(t: TestContext, target: string, cookie: string): Names {
-  const WebSocket = class extends require("ws") {
-    constructor(url: string, protocol: string) {
-      super(url, protocol, { headers: { cookie } });
-    }
-  };
-  const client = createClient({ target, transport: webSocket({ WebSocket: WebSocket as never }) });
+  const client = createClient({ target, transport: webSocket({ WebSocket: webSocketWithCookie(cookie) }) });
   t.after(() => client.close({ graceMs: 0 }));
   return client.service(Account).names;
 }
