@@ -218,3 +218,49 @@ test("a preprocessor around an exported field or request passes the check as unv
     assert.match(exported(contract, text).problems.join(), /^a\.A\/put request.*To change/);
   }
 });
+
+const replying = (x: z.ZodType): Service => service("a.A", { get: unary(z.object({}), z.object({ x })) });
+const failing = (x: z.ZodType): Service =>
+  service("a.A", { get: unary(z.object({}), z.object({}), { errors: { refused: z.object({ x }) } }) });
+
+test("a catch does not hide a value that the .proto cannot carry", () => {
+  const [old, now] = [z.enum(["open", "unknown"]), z.enum(["open", "unknown", "inReview"])];
+  const cases: readonly (readonly [z.ZodType, z.ZodType, RegExp])[] = [
+    [old.catch("unknown"), now.catch("unknown"), /never gives "inReview"/],
+    [old.nullish().catch(null), now.nullish().catch(null), /never gives "inReview"/],
+    [z.array(old.catch("unknown")), z.array(now.catch("unknown")), /never gives "inReview"/],
+    [z.string(), z.number().catch(0), /the contract has number, the .proto gives string/],
+    [z.string(), z.object({}).catch({}), /the contract has object, the .proto gives string/],
+  ];
+  for (const contract of [contractOf, replying, failing]) {
+    for (const [before, after, expected] of cases) {
+      const { text, problems } = exported(contract(after), exported(contract(before)).text);
+      assert.match(problems.join(), expected);
+      // Release 1.4 wrote this text.
+      assert.match(mismatches(contract(after), text).join(), expected);
+    }
+  }
+});
+
+test("a caught enum takes new values that the .proto can carry", () => {
+  const caught = (...values: string[]) => replying(z.enum(["unknown", ...values]).catch("unknown"));
+  assert.deepEqual(exported(caught("open", "in_review"), exported(caught("open")).text).problems, []);
+  assert.deepEqual(exported(caught("onHold", "inReview"), exported(caught("onHold")).text).problems, []);
+});
+
+test("a coercion with a catch, and a catch in a hand-written message, are only listed", () => {
+  const number = z.coerce.number();
+  const coercions = [number.catch(0), number.optional().catch(0), number.or(z.literal(1)).catch(0)];
+  for (const contract of [contractOf, replying]) {
+    const { text } = exported(contract(z.string().optional()));
+    const handWritten = text.replaceAll("// Maintained by pipit export.\n", "");
+    for (const [x, file] of [
+      ...coercions.map((x) => [x, text] as const),
+      [z.number().catch(0), handWritten] as const,
+    ]) {
+      const { problems, notes } = exported(contract(x), file);
+      assert.deepEqual([problems, mismatches(contract(x), file)], [[], []]);
+      assert.match(notes.join(), /^Not verified: .+x: a coercion or catch/);
+    }
+  }
+});
