@@ -8,6 +8,8 @@ export interface ExportTarget extends Draft {
   readonly file: ProtoFile;
   /** The types used by methods that are in the `.proto` but not in the contracts. Export removes nothing from them. */
   readonly usedByOthers: ReadonlySet<ProtoType>;
+  /** The types in the requests of the `.proto` before the export. Old clients send no other types. */
+  readonly sentByClients: ReadonlySet<ProtoType>;
   /** The fully qualified names declared in the `.proto` file. New enum values must not collide with them. */
   readonly declared: Set<string>;
   /** New declarations to append to the file. */

@@ -8,6 +8,8 @@ export interface ExportTarget extends Draft {
   readonly file: ThriftFile;
   /** The types used by functions in the `.thrift` that the contracts lack. Export removes nothing from these types. */
   readonly usedByOthers: ReadonlySet<ThriftType>;
+  /** The types in the arguments of the `.thrift` before the export. Old clients send no other types. */
+  readonly sentByClients: ReadonlySet<ThriftType>;
 }
 
 /** The largest field id: ids are 16-bit signed integers. */
