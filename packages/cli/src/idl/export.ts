@@ -13,6 +13,12 @@ export interface ContractModule {
   readonly names: ReadonlyMap<unknown, string>;
 }
 
+/** The options of `pipit export`. */
+export interface ExportOptions {
+  /** Whether new unnamed requests and responses of a `.proto` start with their service's name. Default: false. */
+  readonly servicePrefix?: boolean;
+}
+
 /** The result of exporting contracts to an IDL file. */
 export interface ExportedFile {
   /** The new content of the file. Valid only if `problems` is empty. */
@@ -24,7 +30,7 @@ export interface ExportedFile {
 }
 
 /** An export in progress: its input, the pending edits, and the warnings and errors so far. */
-export interface Draft extends ContractModule, ContractPackage {
+export interface Draft extends ContractModule, ContractPackage, ExportOptions {
   /** The content of the file before the edits, with `\n` line endings. */
   readonly text: string;
   readonly edits: TextEdits;
@@ -57,10 +63,12 @@ export function exportContracts<Idl>(
   { contracts: all, names }: ContractModule,
   old: string | undefined,
   parse: (text: string) => Idl,
+  { servicePrefix = false }: ExportOptions = {},
 ): ExportedFile {
   const { packageName, contracts } = contractsIn(old === undefined ? undefined : parse(old), all);
   const { text, lineEnd } = normalizeLineEnds(old ?? emptyFile(packageName));
-  const draft: Draft = { packageName, contracts, names, text, edits: new TextEdits(text), notes: [], problems: [] };
+  const edits = new TextEdits(text);
+  const draft: Draft = { packageName, contracts, names, servicePrefix, text, edits, notes: [], problems: [] };
   const written = write(draft, parse(text));
   const { notes, problems } = draft;
   if (problems.length === 0) {

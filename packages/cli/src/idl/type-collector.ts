@@ -26,6 +26,8 @@ export interface NeededEnum<Enum> {
 export class TypeCollector<Struct extends { readonly kind: string; readonly name: string }, Enum> {
   /** The structs, messages and enums that the IDL file must declare, by name. Each precedes the types that it uses. */
   readonly needed: Map<string, Struct | NeededEnum<Enum>> = new Map();
+  /** The names that got a number, each with the wanted name that was taken: `ListRequest2` with `ListRequest`. */
+  protected readonly numbered: Map<string, string> = new Map();
   readonly #constants: ReadonlyMap<unknown, string>;
   readonly #taken: Set<string>;
   /** The IDL names given to types so far, by role (message, enum, exception) and then by contract declaration. */
@@ -81,9 +83,15 @@ export class TypeCollector<Struct extends { readonly kind: string; readonly name
     const base = pascalCase(lastPart(wanted));
     let name = base;
     for (let count = 2; this.#taken.has(name) || !isFree(name); count++) name = `${base}${count}`;
+    if (name !== base) this.numbered.set(name, base);
     this.#taken.add(name);
     this.#names.set(role, names.set(declaration, name));
     return name;
+  }
+
+  /** Makes the next {@link assignName} give a type a new name, and so a declaration of its own. */
+  protected forgetName(role: string, schema: Schema): void {
+    this.#names.get(role)?.delete(this.declarationOf(schema));
   }
 
   /** Records a struct or message to export. Returns it so the caller can add fields, or undefined if it was visited. */

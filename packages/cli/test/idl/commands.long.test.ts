@@ -139,3 +139,18 @@ test("a wrong command line says what is wrong", async () => {
     assert.ok(code > 0 && errors.startsWith(message), errors);
   }
 });
+
+test("--service-prefix names the messages of a .proto, and is refused elsewhere", async () => {
+  const name = contract("struct({ id: u32 })");
+  assert.equal((await pipit("export", name, "prefixed.proto", "--service-prefix")).code, 0);
+  assert.match(read("prefixed.proto"), /rpc Find\(OrdersFindRequest\) returns \(OrdersFindResponse\)/);
+  for (const [command, file] of [
+    ["export", "prefixed.thrift"],
+    ["export", "prefixed.json"],
+    ["check", "prefixed.proto"],
+  ] as const) {
+    const { code, errors } = await pipit(command, name, file, "--service-prefix");
+    assert.equal(code, 2);
+    assert.match(errors, /--service-prefix is an option of/);
+  }
+});

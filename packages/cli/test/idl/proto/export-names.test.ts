@@ -7,13 +7,14 @@ import { protoFormat } from "../../../src/idl/proto/proto-format.ts";
 
 interface Options {
   readonly named?: object;
+  readonly servicePrefix?: boolean;
   readonly files?: Readonly<Record<string, string>>;
 }
 
-function exported(contracts: readonly Service[], { named = {}, files = {} }: Options = {}) {
+function exported(contracts: readonly Service[], { named = {}, files = {}, servicePrefix = false }: Options = {}) {
   const names = new Map(Object.entries(named).map(([name, schema]) => [schema as unknown, name]));
   const read = (path: string) => (files[path] === undefined ? undefined : Buffer.from(files[path]));
-  const result = protoFormat.exportFile({ contracts, names }, "a.proto", read);
+  const result = protoFormat.exportFile({ contracts, names }, "a.proto", read, { servicePrefix });
   assert.deepEqual(result.problems, []);
   return result;
 }
@@ -58,4 +59,53 @@ service Users {
   };
   const { text } = exported([service("shop.v1.Users", { user: unary(struct({}), struct({})) })], { files });
   assert.ok(text.includes("rpc Watch /* {(User) */ ( shop . User ) returns (stream .shop.User // (User)\n"), text);
+});
+
+const list = unary(z.object({ filter: z.object({}) }), z.array(z.string()));
+const [Orders, Webhooks] = [service("shop.Orders", { list }), service("shop.Webhooks", { list })];
+
+test("with the service prefix, unnamed requests and responses start with their service's name", () => {
+  const Users = service("shop.Users", {
+    add: unary(named.CreateUser, named.User, { errors: { taken: z.object({}) } }),
+  });
+  const { text, notes } = exported([Orders, Webhooks, Users], { named, servicePrefix: true });
+  assert.deepEqual(rpcsOf(text), [
+    "List(OrdersListRequest) returns (OrdersListResponse)",
+    "List(WebhooksListRequest) returns (WebhooksListResponse)",
+    "Add(CreateUser) returns (User)",
+  ]);
+  assert.match(text, /message WebhooksListRequestFilter [^]*message Taken /);
+  assert.deepEqual(notes, []);
+});
+
+test("methods that share an unnamed codec share its message only without the service prefix", () => {
+  const page = struct({ token: string });
+  const contracts = ["shop.Orders", "shop.Webhooks"].map((name) => service(name, { list: unary(page, page) }));
+  const plain = exported(contracts);
+  assert.deepEqual([plain.text.match(/(?<=message )\w+/g), plain.notes], [["ListRequest"], []]);
+  assert.deepEqual(rpcsOf(exported(contracts, { servicePrefix: true }).text), [
+    "List(OrdersListRequest) returns (OrdersListResponse)",
+    "List(WebhooksListRequest) returns (WebhooksListResponse)",
+  ]);
+});
+
+test("the names in an existing file stay, whether or not its export had the service prefix", () => {
+  for (const servicePrefix of [false, true]) {
+    const { text } = exported([Orders, Webhooks], { servicePrefix });
+    const again = exported([Orders, Webhooks], { files: { "a.proto": text }, servicePrefix: !servicePrefix });
+    assert.deepEqual([again.text, again.notes], [text, []]);
+  }
+  const files = { "a.proto": exported([Orders]).text };
+  assert.deepEqual(rpcsOf(exported([Orders, Webhooks], { files, servicePrefix: true }).text), [
+    "List(ListRequest) returns (ListResponse)",
+    "List(WebhooksListRequest) returns (WebhooksListResponse)",
+  ]);
+});
+
+test("an export suggests the service prefix only for the numbered names that it would avoid", () => {
+  assert.match(exported([Orders, Webhooks]).notes.join(), /^ListRequest2 and 1 more got a number.*--service-prefix$/);
+  const twoNames = { order_line: struct({ a: string }), OrderLine: struct({ b: string }) };
+  const contract = service("shop.Orders", { put: unary(twoNames.order_line, twoNames.OrderLine) });
+  const { text, notes } = exported([contract], { named: twoNames });
+  assert.deepEqual([rpcsOf(text), notes], [["Put(OrderLine) returns (OrderLine2)"], []]);
 });
