@@ -1,7 +1,7 @@
 // Edits of a Zod contract whose `.proto` is already deployed.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { enumeration, type Service, service, struct, unary } from "pipit";
+import { array, enumeration, nullable, type Service, service, string, struct, unary, union } from "pipit";
 import * as z from "zod";
 import { protoFormat } from "../../../src/idl/proto/proto-format.ts";
 
@@ -263,4 +263,11 @@ test("a coercion with a catch, and a catch in a hand-written message, are only l
       assert.match(notes.join(), /^Not verified: .+x: a coercion or catch/);
     }
   }
+});
+
+test("a list of nullable unions can be exported again", () => {
+  const list = array(nullable(union({ card: string, cash: string })));
+  const contract = service("a.A", { put: unary(struct({ list }), struct({})) });
+  const { text } = exported(contract);
+  assert.deepEqual(exported(contract, text), { text, notes: [], problems: [] });
 });
