@@ -7,6 +7,7 @@ import { exportContracts } from "../../../src/idl/export.ts";
 import { protoExporter } from "../../../src/idl/proto/export-proto.ts";
 import { protoBreaks } from "../../../src/idl/proto/proto-breaks.ts";
 import { anyFields, anyType } from "../random-contracts.ts";
+import { growingModules } from "./random-modules.ts";
 
 /** Exports a contract. Returns the old text if the export is rejected because a new field has a reserved name. */
 function write(contract: Service, old = ""): string {
@@ -37,7 +38,8 @@ test("any contract fits the file that is written for it, and a second run change
     fc.property(anyType, anyType, (request, reply) => {
       const contract = service("a.A", { put: unary(request, reply), get: unary(reply, request) });
       const text = write(contract);
-      assert.equal(write(contract, text), text);
+      const again = exportContracts(protoExporter, { contracts: [contract], names: new Map() }, text, parse);
+      assert.deepEqual([again.text, again.problems], [text, []]);
     }),
     { numRuns: 300 },
   );
@@ -54,5 +56,22 @@ test("whatever changes in a contract, old clients can go on", () => {
       assert.deepEqual(protoBreaks(parseProto(old), parseProto(text)), []);
     }),
     { numRuns: 300 },
+  );
+});
+
+test("whatever names clash, new methods break no client, and a run with either prefix setting changes nothing", () => {
+  fc.assert(
+    fc.property(growingModules, (versionsIn) => {
+      let old: string | undefined;
+      for (const { module, servicePrefix } of versionsIn("a")) {
+        const { text, problems } = exportContracts(protoExporter, module, old, parse, { servicePrefix });
+        assert.deepEqual(problems, [], text);
+        assert.deepEqual(protoBreaks(parse(old ?? text), parse(text)), [], text);
+        const again = exportContracts(protoExporter, module, text, parse, { servicePrefix: !servicePrefix });
+        assert.equal(again.text, text);
+        old = text;
+      }
+    }),
+    { numRuns: 100, seed: 1 },
   );
 });
