@@ -56,7 +56,7 @@ class Database {
               inserts.push(() => rows.push(row));
               return row;
             };
-            Object.assign(tx, { [name]: { create } });
+            Object.assign(tx as object, { [name]: { create } });
           }
           const ran = await run(tx);
           if (inserts.length === 0 || !this.losesNextCommit) return ran;
