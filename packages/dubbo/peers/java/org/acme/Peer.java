@@ -24,9 +24,10 @@ import org.apache.dubbo.rpc.service.EchoService;
  * A provider and a consumer, as their users write them. Each line of the input is a command:
  *
  * <ul>
- *   <li>{@code provide PROTOCOL PORT [REGISTRY [VERSION GROUP]]} serves {@link UserService}
+ *   <li>{@code provide PROTOCOL PORT [REGISTRY [VERSION GROUP]]} serves {@link UserService}; separate several protocols and ports with commas
  *   <li>{@code call URL} calls all of its methods, and prints what comes back
  *   <li>{@code provide-shop PROTOCOL PORT} and {@code call-shop URL} do the same for {@link Shop}
+ *   <li>{@code provide-catalog PROTOCOL PORT} and {@code call-catalog URL} do the same for {@link Catalog}
  *   <li>{@code find REGISTRY [VERSION GROUP]} calls one method, as soon as there is a provider
  *   <li>{@code load REGISTRY} calls without pause and without retries, until {@code stop} prints how these calls have ended
  *   <li>{@code provide-canary REGISTRY}, {@code trace REGISTRY PROTOCOL [TAG [force]]} and {@code generic URL}: see {@link Canary}
@@ -53,6 +54,8 @@ public class Peer {
         else if (words[0].equals("call")) callAll(refer(bootstrap, words[1], words));
         else if (words[0].equals("provide-shop")) provide(bootstrap, words, Shop.class, new ShopImpl());
         else if (words[0].equals("call-shop")) ShopImpl.callAll(referShop(bootstrap, words[1]));
+        else if (words[0].equals("provide-catalog")) provide(bootstrap, words, Catalog.class, new GuavaCatalog());
+        else if (words[0].equals("call-catalog")) GuavaCatalog.call(bootstrap, words[1]);
         else if (words[0].equals("find")) callOne(bootstrap, words);
         else if (words[0].equals("load")) load(refer(bootstrap, null, words));
         else if (words[0].equals("provide-canary")) Canary.provide(bootstrap, registry(bootstrap, words[1]));
@@ -70,11 +73,16 @@ public class Peer {
   }
 
   private static <T> void provide(DubboBootstrap bootstrap, String[] words, Class<T> type, T implementation) {
-    ProtocolConfig protocol = new ProtocolConfig(words[1], Integer.parseInt(words[2]));
+    String[] names = words[1].split(",");
+    String[] ports = words[2].split(",");
+    List<ProtocolConfig> protocols = new ArrayList<>();
+    for (int i = 0; i < names.length; i++) protocols.add(new ProtocolConfig(names[i], Integer.parseInt(ports[i])));
+    // Dubbo chooses the ports of its metadata service from the protocols of the whole application.
+    if (protocols.size() > 1) bootstrap.protocols(protocols);
     ServiceConfig<T> service = new ServiceConfig<>();
     service.setInterface(type);
     service.setRef(implementation);
-    service.setProtocol(protocol);
+    service.setProtocols(protocols);
     service.setRegistry(registry(bootstrap, words.length > 3 ? words[3] : RegistryConfig.NO_AVAILABLE));
     if (words.length > 5) {
       service.setVersion(words[4]);
