@@ -1,9 +1,10 @@
+import { installLibraries } from "../../../../tooling/libraries.ts";
 import { installPostgres } from "../../../../tooling/postgres.ts";
-import { run } from "../../../../tooling/run.ts";
-import { installOnce } from "../../../../tooling/tools.ts";
+import { drizzleCandidate } from "../orms/installers.ts";
 
 const packages = [
   "drizzle-orm@0.45.4",
+  `drizzle-1@npm:drizzle-orm@${drizzleCandidate}`,
   "kysely@0.28.21",
   "knex@3.3.0",
   "mongoose@8.24.15",
@@ -13,7 +14,6 @@ const packages = [
 
 /** Installs PostgreSQL. `VALUE_LIBRARIES` is a folder whose `node_modules` has the ORMs. */
 export async function install(): Promise<Readonly<Record<string, string>>> {
-  const name = `orms-${packages.map((one) => one.split("@").at(-1)).join("-")}`;
-  const folder = await installOnce(name, (to) => run("npm", ["install", "--prefix", to, "--no-save", ...packages]));
+  const folder = await installLibraries("orms", packages, { latest: { "drizzle-1": drizzleCandidate } });
   return { ...(await installPostgres()), VALUE_LIBRARIES: folder };
 }

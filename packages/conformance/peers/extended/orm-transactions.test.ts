@@ -75,7 +75,7 @@ for (const [name, open] of Object.entries(orms)) {
     });
   }
 
-  if (name === "Drizzle") {
+  if (name.startsWith("Drizzle")) {
     test(`${name}: nesting twice through the outer transaction is no overlap`, async () => {
       const clicks = await run((db) =>
         db.transaction((tx) =>
@@ -180,7 +180,7 @@ test("numeric, bigint and bytea columns arrive unchanged", async () => {
   const pool = new Pool(database.connection).on("error", () => {});
   await pool.query("CREATE TABLE wide AS SELECT 9.90 AS price, 9007199254740993 AS id, '\\x07'::bytea AS photo");
   const [row] = (await pool.query("SELECT * FROM wide")).rows;
-  const [mapped] = await drizzle(pool)
+  const [mapped] = await drizzle({ client: pool })
     .select()
     .from(pgTable("wide", { id: bigint({ mode: "bigint" }) }));
   await pool.end();

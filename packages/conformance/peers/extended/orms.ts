@@ -1,11 +1,6 @@
 import { load, type Untyped } from "../values/libraries.ts";
 
-const [{ drizzle }, { pgTable, text }, { Kysely, PostgresDialect }, { default: createKnex }] = await Promise.all([
-  load("drizzle-orm/node-postgres"),
-  load("drizzle-orm/pg-core"),
-  load("kysely"),
-  load("knex"),
-]);
+const [{ Kysely, PostgresDialect }, { default: createKnex }] = await Promise.all([load("kysely"), load("knex")]);
 
 interface Modes {
   readonly isolationLevel?: string;
@@ -18,14 +13,17 @@ export interface Orm {
   transaction(work: (inner: Orm) => Promise<unknown>, modes?: Modes): Promise<unknown>;
 }
 
-const paid = pgTable("paid", { item: text() });
 const knex = createKnex({ client: "pg" });
 
-function withDrizzle(db: Untyped): Orm {
-  return {
+/** @param name under which `install.ts` has installed a version of Drizzle */
+async function loadDrizzle(name: string): Promise<(connection: unknown) => Orm> {
+  const [{ drizzle }, { pgTable, text }] = await Promise.all([load(`${name}/node-postgres`), load(`${name}/pg-core`)]);
+  const paid = pgTable("paid", { item: text() });
+  const withDrizzle = (db: Untyped): Orm => ({
     insert: async (item) => db.insert(paid).values({ item }),
     transaction: (work, modes) => db.transaction((tx: Untyped) => work(withDrizzle(tx)), modes),
-  };
+  });
+  return (client) => withDrizzle(drizzle({ client }));
 }
 
 function withKysely(db: Untyped): Orm {
@@ -60,7 +58,8 @@ export function kyselyOn(connection: unknown): Untyped {
 
 /** Each ORM on `context.transaction`, as in docs/databases.md. */
 export const orms: Readonly<Record<string, (connection: unknown) => Orm>> = {
-  Drizzle: (connection) => withDrizzle(drizzle(connection)),
+  Drizzle: await loadDrizzle("drizzle-orm"),
+  "Drizzle 1.0": await loadDrizzle("drizzle-1"),
   Kysely: (connection) => withKysely(kyselyOn(connection)),
   Knex: (connection) => withKnex(knex, connection),
 };

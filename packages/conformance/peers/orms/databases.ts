@@ -6,8 +6,8 @@ import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Client } from "pg";
+import { codeBlock } from "../../../../tooling/manual.ts";
 import { startDatabase } from "../postgres/database.ts";
-import { codeBlock } from "./manual.ts";
 
 /** The names are those in the manual's `CREATE TABLE` blocks. */
 export type DatabaseName = "PostgreSQL" | "MariaDB" | "SQLite";
@@ -30,9 +30,9 @@ export interface Database {
 export async function openDatabase(name: DatabaseName): Promise<Database> {
   const database = await { PostgreSQL: startPostgres, MariaDB: startMariaDb, SQLite: openSqlite }[name]();
   const id = name === "SQLite" ? "integer" : "serial";
-  const schema = `${codeBlock(`-- ${name}`)}
+  const schema = `${codeBlock("docs/databases.md", `-- ${name}`)}
     CREATE TABLE orders (id ${id} PRIMARY KEY, item text NOT NULL);
-    CREATE TABLE counters (id integer PRIMARY KEY, n integer NOT NULL);
+    CREATE TABLE counters (id integer PRIMARY KEY, n integer NOT NULL CHECK (n >= 0));
     INSERT INTO counters VALUES (1, 0), (2, 0)`;
   for (const statement of schema.split(";")) await database.query(statement);
   return database;

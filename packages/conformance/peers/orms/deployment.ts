@@ -23,6 +23,8 @@ export interface Server {
   /** Like {@link buy}, but clicks again while the result is `unavailable`. */
   insist(item: string, click?: Click): Promise<string>;
   reserve(item: string): Promise<object>;
+  /** See `execute` of {@link Shop}. */
+  execute(on: string, ...statements: string[]): Promise<string>;
   /** Starts another server in the same process, with a new store: "correct", or one with a mistake. */
   open(kind: string): Promise<Server>;
   /** What `onError` has got in this process since the last time. */
@@ -65,9 +67,12 @@ export class Deployment {
   }
 
   /** Starts a process of a program that `Project` has built. */
-  async start(program: string): Promise<Server & { kill(): Promise<unknown> }> {
+  async start(
+    program: string,
+    databaseUrl: string = this.#database.url,
+  ): Promise<Server & { kill(): Promise<unknown> }> {
     const { port } = await this.#listening;
-    const env = { ...process.env, DATABASE_URL: this.#database.url, DIRECTOR: `127.0.0.1:${port}` };
+    const env = { ...process.env, DATABASE_URL: databaseUrl, DIRECTOR: `127.0.0.1:${port}` };
     const child = fork(program, { env, execArgv: [], stdio: ["ignore", "ignore", "inherit", "ipc"] });
     const exited = once(child, "exit");
     const kill = (): Promise<unknown> => (child.kill("SIGKILL"), exited);
@@ -105,6 +110,7 @@ export class Deployment {
         return result;
       },
       reserve: (item) => shop.reserve(item, { idempotencyKey: item }),
+      execute: (on, ...statements) => shop.execute({ on, statements }),
       open: async (kind) => this.#serverAt(await shop.open(kind)),
       takeErrors: async () => (await shop.takeErrors({})).join("\n"),
     };
@@ -123,4 +129,11 @@ export async function eventually(condition: () => Awaitable<boolean>): Promise<v
     if (tries === 300) throw new Error(`Still not true: ${condition.toString()}`);
     await sleep(20 + Math.min(tries * 5, 100));
   }
+}
+
+/** A promise that the test resolves. */
+export function gate(): { readonly opened: Promise<void>; readonly open: () => void } {
+  let open = (): void => {};
+  const opened = new Promise<void>((resolve) => (open = resolve));
+  return { opened, open };
 }

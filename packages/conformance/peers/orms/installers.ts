@@ -1,27 +1,40 @@
 import { join } from "node:path";
+import { installLibraries } from "../../../../tooling/libraries.ts";
 import { installPostgres } from "../../../../tooling/postgres.ts";
 import { run } from "../../../../tooling/run.ts";
 import { installOnce } from "../../../../tooling/tools.ts";
 
-export const prismaVersion = "7.10.1";
+const prisma7Version = "7.10.1";
+/** It stays pinned in the stage `latest`, which otherwise tests Drizzle 1.0 as soon as that is released. */
+export const drizzleCandidate = "1.0.0-rc.6";
 
 /** The last release without `databaseReplyStore`. */
 const release13 = "158ae5194df29d69eee42bfb99c6cbfb649434f4";
+/** The last release without `transactionGuard`. */
+const release14 = "0f752de4d5d61c67f51b708723944ed5bcc925bc";
 
-/** Installs packages from npm, and returns the folder whose `node_modules` has them. */
-export function installLibraries(name: string, packages: readonly string[]): Promise<string> {
-  const versions = packages.map((one) => one.split("@").at(-1)).join("-");
-  // Prisma's install script downloads an engine that only migrations need.
-  const flags = ["--no-save", "--ignore-scripts", "--no-audit"];
-  return installOnce(`${name}-${versions}`, (to) => run("npm", ["install", "--prefix", to, ...flags, ...packages]));
+/** Installs Prisma 7 with its adapters and other packages, and returns the folder whose `node_modules` has them. */
+export function installPrisma7(name: string, adapters: readonly string[], others: readonly string[]): Promise<string> {
+  const prisma = ["prisma", "@prisma/client", ...adapters];
+  const latest = Object.fromEntries(prisma.map((one) => [one, "7"]));
+  return installLibraries(name, [...prisma.map((one) => `${one}@${prisma7Version}`), ...others], { latest });
 }
 
 /** Installs PostgreSQL. `RELEASE_1_3` is a folder with the sources of that release's packages. */
 export async function installPostgresAndRelease(): Promise<Record<string, string>> {
-  const release = await installOnce(`pipit-packages-${release13}`, async (to) => {
-    const tar = join(to, "packages.tar");
-    const archived = await run("git", ["archive", "--output", tar, release13, "packages"]);
+  return { ...(await installPostgres()), RELEASE_1_3: await extract(release13, "packages") };
+}
+
+/** `MANUAL_1_4` is the page on databases of that release. */
+export async function installManualOf14(): Promise<Record<string, string>> {
+  return { MANUAL_1_4: join(await extract(release14, "docs"), "docs/databases.md") };
+}
+
+/** Returns a folder that contains one of the repository's folders, as it was in a commit. */
+function extract(commit: string, folder: string): Promise<string> {
+  return installOnce(`pipit-${folder}-${commit}`, async (to) => {
+    const tar = join(to, `${folder}.tar`);
+    const archived = await run("git", ["archive", "--output", tar, commit, folder]);
     return archived.ok ? run("tar", ["-xf", tar, "-C", to]) : archived;
   });
-  return { ...(await installPostgres()), RELEASE_1_3: release };
 }

@@ -4,11 +4,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
+import { codeBlock, replaced } from "../../../../tooling/manual.ts";
 import { root } from "../../../../tooling/repository.ts";
 import { run } from "../../../../tooling/run.ts";
 import { entriesIn } from "../earlier/sources.ts";
 import type { Library } from "./libraries.ts";
-import { codeBlock, replaced } from "./manual.ts";
 
 const programs = fileURLToPath(new URL("programs", import.meta.url));
 
@@ -23,7 +23,7 @@ export class Project {
   }
 
   static async create(library: Library): Promise<Project> {
-    const installed = process.env["ORMS"];
+    const installed = process.env[library.installedIn ?? "ORMS"];
     if (installed === undefined) throw new Error("Run this test with npm run test:peers -- conformance/peers/orms");
     const project = new Project(library);
     symlinkSync(join(installed, "node_modules"), join(project.folder, "node_modules"));
@@ -36,6 +36,7 @@ export class Project {
       type Tx = ReturnType<typeof store.transactionOf>;
       ${library.queries}`,
     );
+    if (library.prismaContract !== undefined) project.write("contract.ts", library.prismaContract);
     if (library.prismaSchema !== undefined) await project.#generate(library.prismaSchema);
     return project;
   }
@@ -46,21 +47,23 @@ export class Project {
 
   /** Builds a shop with the manual's store, after `edit` has changed its settings. Returns the program's file. */
   buildShop(edit: (store: string) => string = (store) => store): Promise<string> {
-    const recording = JSON.stringify(join(programs, "recording-pipit.ts"));
-    this.write("store.ts", replaced(edit(this.#library.store), '"pipit"', recording));
+    const standIn = (file: string): string => JSON.stringify(join(programs, file));
+    let store = replaced(edit(this.#library.store), '"pipit"', standIn("recording-pipit.ts"));
+    if (this.#library.isGuarded) store = replaced(store, '"pipit/server/postgres"', standIn("recording-postgres.ts"));
+    this.write("store.ts", store);
     const main = `import * as queries from "./queries.ts";
       import { runOrmShop } from ${JSON.stringify(join(programs, "orm-shop.ts"))};
       await runOrmShop(queries);`;
-    return this.#build(main, root);
+    return this.build(main);
   }
 
   /** Builds a shop with `postgresReplyStore`, from the packages of this repository or of an earlier release. */
   buildPostgresShop(repository: string): Promise<string> {
-    this.write("freeing-store.ts", codeBlock("// freeing-store.ts"));
+    this.write("freeing-store.ts", codeBlock("docs/databases.md", "// freeing-store.ts"));
     const main = `import { freeingKeys } from "./freeing-store.ts";
       import { runPostgresShop } from ${JSON.stringify(join(programs, "postgres-shop.ts"))};
       await runPostgresShop(freeingKeys);`;
-    return this.#build(main, repository);
+    return this.build(main, repository);
   }
 
   remove(): void {
@@ -78,7 +81,8 @@ export class Project {
     assert.ok(ok, output);
   }
 
-  async #build(main: string, repository: string): Promise<string> {
+  /** Bundles a program with the packages of this repository or of an earlier release, and returns its file. */
+  async build(main: string, repository: string = root): Promise<string> {
     const outfile = join(this.folder, `shop-${++this.#builds}.js`);
     const sources = Array.from(
       entriesIn(repository),

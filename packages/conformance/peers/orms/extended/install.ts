@@ -1,19 +1,25 @@
+import { installLibraries } from "../../../../../tooling/libraries.ts";
 import { installMariaDb } from "../../../../../tooling/mariadb.ts";
-import { installLibraries, installPostgresAndRelease, prismaVersion } from "../installers.ts";
+import { drizzleCandidate, installManualOf14, installPostgresAndRelease, installPrisma7 } from "../installers.ts";
 
-const prisma = ["prisma", "@prisma/client", "@prisma/adapter-pg", "@prisma/adapter-libsql"];
-const packages = [
-  ...prisma.map((name) => `${name}@${prismaVersion}`),
-  "drizzle-orm@0.45.4",
-  "typeorm@1.1.4",
-  "kysely@0.28.21",
-  "mysql2@3.27.0",
-  "pg@8.23.1",
-  "@types/pg@8.23.1",
-];
+const pg = ["pg@8.23.1", "@types/pg@8.23.1"];
+const others = ["drizzle-orm@0.45.4", "typeorm@1.1.4", "kysely@0.28.21", "mysql2@3.27.0", ...pg];
 
-/** `ORMS` is a folder whose `node_modules` has the libraries. */
+/** `ORMS`, `PRISMA_8` and `DRIZZLE_1` are folders whose `node_modules` have the libraries. */
 export async function install(): Promise<Readonly<Record<string, string>>> {
-  const folder = await installLibraries("reply-store-orms", packages);
-  return { ORMS: folder, ...(await installPostgresAndRelease()), ...(await installMariaDb()) };
+  const [ORMS, PRISMA_8, DRIZZLE_1] = await Promise.all([
+    installPrisma7("reply-store-orms", ["@prisma/adapter-pg", "@prisma/adapter-libsql"], others),
+    installLibraries("prisma-8", ["@prisma/orm-postgres@8.0.1", ...pg]),
+    installLibraries("drizzle-1", [`drizzle-orm@${drizzleCandidate}`, ...pg], {
+      latest: { "drizzle-orm": drizzleCandidate },
+    }),
+  ]);
+  return {
+    ORMS,
+    PRISMA_8,
+    DRIZZLE_1,
+    ...(await installPostgresAndRelease()),
+    ...(await installManualOf14()),
+    ...(await installMariaDb()),
+  };
 }

@@ -1,8 +1,6 @@
-import { installLibraries, installPostgresAndRelease, prismaVersion } from "../installers.ts";
+import { installPostgresAndRelease, installPrisma7 } from "../installers.ts";
 
-const packages = ["prisma", "@prisma/client", "@prisma/adapter-pg"].map((name) => `${name}@${prismaVersion}`);
-
-/** `ORMS` is a folder whose `node_modules` has Prisma. */
+/** `ORMS` is a folder whose `node_modules` has Prisma 7. */
 export async function install(): Promise<Readonly<Record<string, string>>> {
-  return { ORMS: await installLibraries("prisma", packages), ...(await installPostgresAndRelease()) };
+  return { ORMS: await installPrisma7("prisma-7", ["@prisma/adapter-pg"], []), ...(await installPostgresAndRelease()) };
 }

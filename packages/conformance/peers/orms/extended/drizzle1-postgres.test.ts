@@ -1,0 +1,4 @@
+import { drizzle1OnPostgres } from "../libraries.ts";
+import { testLibrary } from "../suite.ts";
+
+await testLibrary(drizzle1OnPostgres);
