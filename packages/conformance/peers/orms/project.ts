@@ -89,7 +89,7 @@ export class Project {
       ([name, file]) => [name, join(repository, `${file}.ts`)] as const,
     );
     await build({
-      stdin: { contents: main, resolveDir: this.folder },
+      stdin: { contents: main, loader: "ts", resolveDir: this.folder },
       outfile,
       bundle: true,
       format: "esm",
