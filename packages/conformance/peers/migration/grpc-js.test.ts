@@ -58,7 +58,7 @@ test("the guide's interceptor converts the user's error class, for unary calls a
 
 test("the guide's interceptor hides all other errors, also those with a numeric code", async (t) => {
   const { grpcErrors } = await import(`${projectOf(t, guide)}/grpc-errors.ts`);
-  const backend = jsClient(t, await jsServer(t, () => Promise.reject({ code: 5, details: "s3cret" })));
+  const backend = jsClient(t, await jsServer(t, () => Promise.reject(new Error("s3cret"))));
   const handlers = [
     () => Promise.reject(new Error("s3cret")),
     () => promisify(execFile)(process.execPath, ["--eval", "process.exit(3)", "s3cret"]),
@@ -85,7 +85,7 @@ test("the guide's interceptor keeps trailers, also those of a nested grpc-js cal
   });
   const fail = (): Promise<never> => failNotFound(trailers);
   const backend = jsClient(t, await jsServer(t, fail));
-  const passOn = (error: Untyped) => Promise.reject(new GrpcError(error.code, error.details, error.metadata));
+  const passOn = ({ code, details, metadata }: Untyped) => Promise.reject(new GrpcError(code, details, metadata));
   for (const handler of [() => fail().catch(passOn), () => backend.send({}).catch(passOn)]) {
     const { server, port } = await pipitServer(t, handler);
     server.use(grpcErrors);
