@@ -89,6 +89,46 @@ test("the source files that the documents name exist", () => {
   );
 });
 
+test("a `not run` mark that claims a test names its file, and the file exists", () => {
+  const marks = documents.flatMap((path) =>
+    (textOf(path).match(/^<!-- not run: .*/gm) ?? []).map((mark) => ({ path, mark })),
+  );
+  assert.ok(marks.length > 0);
+  assert.deepEqual(
+    marks.filter(({ mark }) => !isSound(mark)),
+    [],
+  );
+});
+
+test("a mark is unsound if it claims a test without a file, or names a folder or a missing file", () => {
+  for (const reason of [
+    "needs a browser",
+    "needs a server; scripts/docs.test.ts runs it",
+    "needs Jaeger's .thrift files",
+  ]) {
+    assert.ok(isSound(`<!-- not run: ${reason} -->`), reason);
+  }
+  for (const reason of [
+    "test:extended runs it",
+    "the stage hosts runs it",
+    "the peer tests cover it",
+    "scripts/support runs it",
+    "scripts/missing.test.ts runs it",
+    "scripts/docs.test.ts and scripts/missing.test.ts run it",
+    "see scripts/missing.test.ts",
+  ]) {
+    assert.ok(!isSound(`<!-- not run: ${reason} -->`), reason);
+  }
+});
+
+/** Whether each file that a `not run` mark names exists, and it names one if it claims a test. */
+function isSound(mark: string): boolean {
+  const reason = mark.slice("<!-- not run:".length);
+  const files = reason.match(/(?:[\w.-]+\/)+[\w.-]+\.[cm]?[jt]sx?\b/g) ?? [];
+  const claimsTest = /\b(?:test(?:s|ed)?|runs?|stage|(?:check|cover)(?:s|ed))\b/.test(reason);
+  return files.every((file) => existsSync(join(root, file))) && (files.length > 0 || !claimsTest);
+}
+
 function textOf(path: string): string {
   return readFileSync(join(root, path), "utf8");
 }
