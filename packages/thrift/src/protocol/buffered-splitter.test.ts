@@ -43,7 +43,7 @@ for (const protocol of [binary, compact]) {
         isReading: true,
         onMessage: record("message"),
         onTooLong: record("too long"),
-        onFault: assert.fail,
+        onFault: (message) => assert.fail(message),
       });
       for (let at = 0; at < stream.length; at += chunkBytes) {
         splitter.push(stream.subarray(at, at + chunkBytes));
