@@ -6,17 +6,25 @@ import { type ByVersion, differences, versions } from "./comparison/differences.
 import type { Observations } from "./comparison/program.ts";
 import { programs } from "./comparison/programs.ts";
 import { Releases } from "./releases.ts";
+import { peersSince, type Release } from "./sources.ts";
 
 /* Ordinary programs observe the same with every release since 1.0, except as listed in comparison/differences.ts. */
 
-const releases = new Releases(Object.values(versions).filter((release) => release !== "today"));
+const earlier = peersSince(versions["1.0"]);
+const tested: readonly Release[] = [...earlier, "today"];
+const compared = Object.entries(versions).filter(([, release]) => tested.includes(release));
+const releases = new Releases(earlier);
 after(() => releases[Symbol.asyncDispose]());
 const runners = await Promise.all(
-  Object.entries(versions).map(async ([version, release]) => ({
+  compared.map(async ([version, release]) => ({
     version,
     runner: await releases.start(release, "compared"),
   })),
 );
+
+function differsFromToday(values: Partial<ByVersion>): boolean {
+  return Object.values(values).some((value) => !isDeepStrictEqual(value, values.today));
+}
 
 /** Runs a program with each version, and returns the observations on which they disagree. */
 async function observedDifferences(program: string, transport: string): Promise<Record<string, Partial<ByVersion>>> {
@@ -32,25 +40,27 @@ async function observedDifferences(program: string, transport: string): Promise<
   const found: Record<string, Partial<ByVersion>> = {};
   for (const name of runs.flatMap(([, observed]) => Object.keys(observed))) {
     const values = Object.fromEntries(runs.map(([version, observed]) => [version, observed[name]]));
-    if (Object.values(values).some((value) => !isDeepStrictEqual(value, values["today"]))) found[name] = values;
+    if (differsFromToday(values)) found[name] = values;
   }
   return found;
 }
 
-/** Gives each version that is not listed the value of its predecessor. */
-function inEachVersion(since: Readonly<Record<string, unknown>>): ByVersion {
+/** The value in each compared version. A version that is not listed has the value of its predecessor. */
+function inEachVersion(since: Readonly<Record<string, unknown>>): Partial<ByVersion> {
+  const values: Record<string, unknown> = {};
   let value: unknown;
-  const entries = Object.keys(versions).map((version) => {
+  for (const [version, release] of Object.entries(versions)) {
     if (version in since) value = since[version];
-    return [version, value];
-  });
-  return Object.fromEntries(entries) as ByVersion;
+    if (tested.includes(release)) values[version] = value;
+  }
+  return values;
 }
 
-function listedDifferences(program: string, transport: string): Record<string, ByVersion> {
+function listedDifferences(program: string, transport: string): Record<string, Partial<ByVersion>> {
   return Object.fromEntries(
     differences
       .filter((listed) => listed.programs.includes(program) && (listed.over?.includes(transport) ?? true))
+      .filter(({ since }) => differsFromToday(inEachVersion(since)))
       .flatMap(({ observations, since }) => observations.map((name) => [name, inEachVersion(since)])),
   );
 }
@@ -63,8 +73,10 @@ for (const [program, variants] of Object.entries(programs)) {
   }
 }
 
-test("every listed difference names programs and transports that exist", () => {
-  for (const { programs: names, over = [] } of differences) {
+test("every listed difference has two values, and names programs and transports that exist", () => {
+  for (const { reason, programs: names, over = [], since } of differences) {
+    const changes = Object.values(since).some((value) => !isDeepStrictEqual(value, since["1.0"]));
+    assert.ok(changes, reason);
     for (const name of names) {
       const variants = programs[name];
       assert.ok(variants !== undefined && over.every((transport) => transport in variants), name);

@@ -3,6 +3,7 @@ import { cpSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import { run } from "../../../../tooling/run.ts";
+import { patches } from "./programs/marked-api.ts";
 import { Releases } from "./releases.ts";
 import { type Release, releasesSince } from "./sources.ts";
 
@@ -13,10 +14,10 @@ const releases = new Releases(earlier);
 after(() => releases[Symbol.asyncDispose]());
 const project = releases.folder("today");
 
-/** Runs `pipit export` or `pipit check` of a release on the contract and a file. */
-function pipit(release: Release, [command, ...args]: readonly [string, ...string[]], env: Record<string, string> = {}) {
-  const cwd = releases.folder(release);
-  return run("node", [releases.command(release), command, "exported-api.js", ...args], { cwd, env });
+/** Returns a function that runs `pipit export` or `pipit check` of a release on a contract and a file. */
+function commandFor(contract: string) {
+  return (release: Release, [command, ...args]: readonly [string, ...string[]], env: Record<string, string> = {}) =>
+    run("node", [releases.command(release), command, contract, ...args], { cwd: releases.folder(release), env });
 }
 
 async function succeeds(running: ReturnType<typeof run>): Promise<void> {
@@ -29,31 +30,39 @@ function git(...args: readonly string[]): Promise<void> {
   return succeeds(run("git", [...settings, ...args], { cwd: project }));
 }
 
+/** Exports a contract of `programs` with a release, and tests that today's commands accept the files. */
+function testExportedFiles(release: Release, contract: string) {
+  const pipit = commandFor(`${contract}.js`);
+  const [snapshot, proto] = [`${contract}-${release}.json`, `${contract}-${release}.proto`];
+  const original = join(releases.folder(release), proto);
+
+  before(async () => {
+    for (const file of [snapshot, proto]) {
+      await succeeds(pipit(release, ["export", file]));
+      cpSync(join(releases.folder(release), file), join(project, file));
+    }
+    await git("init");
+    await git("add", snapshot, proto);
+    await git("commit", "--no-verify", "--message", release);
+  });
+
+  test("pass today's check, also as the deployed revision", async () => {
+    for (const file of [snapshot, proto]) await succeeds(pipit("today", ["check", file, "--against", "HEAD"]));
+  });
+
+  test("today's export writes the same .proto, over the earlier file and anew", async () => {
+    for (const file of [proto, `new-${proto}`]) {
+      await succeeds(pipit("today", ["export", file]));
+      assert.equal(readFileSync(join(project, file), "utf8"), readFileSync(original, "utf8"));
+    }
+  });
+
+  return { pipit, snapshot, original };
+}
+
 for (const release of earlier) {
   describe(`the files that ${release} exported`, () => {
-    const [snapshot, proto] = [`${release}.json`, `${release}.proto`];
-    const original = join(releases.folder(release), proto);
-
-    before(async () => {
-      for (const file of [snapshot, proto]) {
-        await succeeds(pipit(release, ["export", file]));
-        cpSync(join(releases.folder(release), file), join(project, file));
-      }
-      await git("init");
-      await git("add", snapshot, proto);
-      await git("commit", "--no-verify", "--message", release);
-    });
-
-    test("pass today's check, also as the deployed revision", async () => {
-      for (const file of [snapshot, proto]) await succeeds(pipit("today", ["check", file, "--against", "HEAD"]));
-    });
-
-    test("today's export writes the same .proto, over the earlier file and anew", async () => {
-      for (const file of [proto, `new-${proto}`]) {
-        await succeeds(pipit("today", ["export", file]));
-        assert.equal(readFileSync(join(project, file), "utf8"), readFileSync(original, "utf8"));
-      }
-    });
+    const { pipit, snapshot, original } = testExportedFiles(release, "exported-api");
 
     test("today's check finds a change that breaks the clients of the snapshot", async () => {
       const change = { MAX_NAME: "20" };
@@ -81,6 +90,31 @@ for (const release of earlier) {
         query: { name: "Tee 🐦", limit: 20, sort: "Price", note: null, tags: ["green"] },
       };
       assert.deepEqual([await old.ask(todayAddress), await today.ask(oldAddress)], [product, product]);
+    });
+  });
+}
+
+for (const release of releasesSince("0f752de4")) {
+  describe(`the files with marks that ${release} exported`, () => {
+    const { original } = testExportedFiles(release, "marked-api");
+
+    test("the .proto has every kind of mark", () => {
+      assert.deepEqual(
+        new Set(readFileSync(original, "utf8").match(/Pipit: .*/gu)),
+        new Set([
+          "Pipit: absent means null.",
+          "Pipit: stands for its only field, if any.",
+          "Pipit: the key is spelled like the field.",
+        ]),
+      );
+    });
+
+    test("processes of both releases keep null, absent and empty values apart over gRPC", async () => {
+      const old = await releases.start(release, "marked", original);
+      const today = await releases.start("today", "marked", original);
+      const [oldAddress, todayAddress] = [String(old.last), String(today.last)];
+      const expected = { requests: patches, replies: patches, titles: [null, [], ["", "Tee 🐦"]], reset: "undefined" };
+      assert.deepEqual([await old.ask(todayAddress), await today.ask(oldAddress)], [expected, expected]);
     });
   });
 }

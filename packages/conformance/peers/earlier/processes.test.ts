@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { run } from "../../../../tooling/run.ts";
+import type { StoredContacts } from "./programs/migrated.ts";
 import type { StoredOrders } from "./programs/versioned.ts";
 import { Releases } from "./releases.ts";
 import { earlierReleases, pairsWithToday, peersSince, releasesBefore, releasesSince } from "./sources.ts";
@@ -86,6 +87,24 @@ for (const [writer, reader] of pairsWithToday(releasesSince("c1c3c0d1"))) {
       expanded: { tel: "old" },
       contracted: [{ phone: "old" }, { phone: "new" }],
     });
+  });
+}
+
+for (const release of releasesSince("0f752de4")) {
+  test(`${release} and today store equal bytes with migrated, and convert what the other has stored`, async () => {
+    const [earlier, today] = [await releases.start(release, "migrated"), await releases.start("today", "migrated")];
+    assert.deepEqual(today.last, earlier.last);
+    const stored = earlier.last as StoredContacts;
+    for (const program of [earlier, today]) {
+      assert.deepEqual(await program.request(stored), {
+        upgraded: [
+          { name: { given: "Åda", family: "Byron" }, phones: ["1"], language: "en" },
+          { name: { given: "Bob", family: "🐦" }, phones: ["2", "3"], language: "en" },
+          { name: { given: "Cy", family: "" }, phones: [], language: "de" },
+        ],
+        rolledBack: [{ name: "Åda Byron", tel: "1" }, { name: "Bob 🐦", tel: "2" }, "incompatible"],
+      });
+    }
   });
 }
 

@@ -73,6 +73,7 @@ for (const [first, file] of [
   ["5b9d9de3", "mocks-1.1.ts"],
   ["c1c3c0d1", "mocks-1.2.ts"],
   ["158ae519", "mocks-1.3.ts"],
+  ["0f752de4", "mocks-1.4.ts"],
 ] as const) {
   for (const release of [first, "today"]) {
     test(`the typed mocks of ${first} compile with ${release}`, async () => {
@@ -109,4 +110,13 @@ test("versioned of today can replace its mock of c1c3c0d1", async () => {
 
 test("a server of today works with the observer and options of 158ae519", async () => {
   assert.deepEqual((await releases.start("today", "mocks-1.3")).last, ["not_found", "no row"]);
+});
+
+test("a server of today works with the reply store, its options and the step keys of 0f752de4", async () => {
+  assert.deepEqual((await releases.start("today", "mocks-1.4")).last, {
+    replies: ["run 1 in a transaction", "run 1 in a transaction"],
+    columns: [["body", "call", "digest", "error", "expires", "id"]],
+    mocked: "run 2 in a mock",
+    keyLengths: [64, 64],
+  });
 });

@@ -3,8 +3,9 @@ import { after, test } from "node:test";
 import { Client } from "pg";
 import { startDatabase } from "../postgres/database.ts";
 import type { Protocol } from "./programs/shop.ts";
+import type { ServerCommand } from "./programs/shop-server.ts";
 import { keys, startShops } from "./shops.ts";
-import { isTestedInFull, releasesSince } from "./sources.ts";
+import { isTestedInFull, pairsWithToday, type Release, releasesSince } from "./sources.ts";
 
 /* Servers of earlier releases and of today share the reply table in PostgreSQL, as in an upgrade or a rollback. */
 
@@ -24,53 +25,98 @@ await sql.query("CREATE TABLE placed (key text)");
 const protocols: readonly Protocol[] = ["native", "grpc", "dubbo", "triple"];
 const callers = ["anonymous", "authenticated", "named by callerKey", "authorized by a token"] as const;
 
+type Caller = (typeof callers)[number];
+
+const createTable = `CREATE TABLE pipit_reply (id text PRIMARY KEY, call text NOT NULL, digest text NOT NULL,
+  expires timestamptz NOT NULL, error text, body bytea)`;
+
 const upgrades = earlier.map((release) => [release, "today"] as const);
 const rollbacks = earlier.filter(isTestedInFull).map((release) => ["today", release] as const);
 
 for (const [writer, reader] of [...upgrades, ...rollbacks]) {
   for (const protocol of protocols) {
-    for (const caller of callers) {
-      test(`${protocol}: ${reader} replays what ${writer} stored for a caller who is ${caller}`, async () => {
-        // The writer creates the table anew, so each release also reads a table that the other has created.
-        await sql.query("DROP TABLE IF EXISTS pipit_reply; TRUNCATE placed");
-        const first = await shops.serve(writer, { protocol, caller, database });
-        const second = await shops.serve(reader, { protocol, caller, database });
-        const metadata = caller === "authorized by a token" ? { authorization: "Bearer t" } : {};
-        const call = { protocol, scenario: "place", metadata } as const;
+    for (const caller of callers) testReplay(writer, reader, { protocol, caller, store: "postgresReplyStore" });
+  }
+}
 
-        const requests = [
-          ...keys.map((key) => ({ key })),
-          { key: "declared error", item: "sold out" },
-          { key: "large", item: "x".repeat(protocol === "dubbo" || protocol === "triple" ? 8000 : 100_000) },
-        ];
-        for (const [i, request] of requests.entries()) {
-          const text = `run ${i + 1} at ${writer}`;
-          const stored =
-            request.key === "declared error"
-              ? { code: "failed_precondition", error: "soldOut", data: { left: i + 1 }, message: text }
-              : { text };
-          // Clients of both releases make the first call, and both repeat it.
-          const sendings = [
-            [i % 2 === 0 ? writer : reader, first],
-            [writer, second],
-            [reader, second],
-          ] as const;
-          for (const [client, address] of sendings) {
-            const reply = await shops.call(client, { ...call, ...request, target: [address] });
-            assert.deepEqual({ key: request.key, client, reply }, { key: request.key, client, reply: stored });
+// Both stores get the same name and digests of a call, so here each protocol and each kind of caller occurs once.
+for (const [writer, reader] of pairsWithToday(releasesSince("0f752de4"))) {
+  for (const [i, protocol] of protocols.entries()) {
+    testReplay(writer, reader, { protocol, caller: callers[i] as Caller, store: "databaseReplyStore" });
+  }
+}
+
+// Other services store these keys. If a retry reached an upgraded server and got another key, its step would run twice.
+for (const release of releasesSince("0f752de4")) {
+  for (const protocol of protocols) {
+    test(`${protocol}: servers of ${release} and of today derive the same step keys`, async () => {
+      const stepKeysOf = async (server: Release): Promise<string[]> => {
+        const stepKeys: string[] = [];
+        for (const caller of callers) {
+          const target = [await shops.serve(server, { protocol, caller })];
+          const call = { protocol, scenario: "place", item: "step key", metadata: metadataOf(caller), target } as const;
+          for (const key of keys) {
+            const reply = (await shops.call(release, { ...call, key })) as { readonly text: string };
+            assert.match(reply.text, /^[\da-f]{64}$/u, JSON.stringify(reply));
+            stepKeys.push(reply.text);
           }
         }
-
-        const changed = await shops.call(reader, { ...call, key: "large", item: "another", target: [second] });
-        assert.equal((changed as { readonly code?: string }).code, "invalid_argument", JSON.stringify(changed));
-        const { rows } = await sql.query<{ key: string }>("SELECT key FROM placed");
-        assert.deepEqual(rows.map(({ key }) => key).sort(), [...keys, "large"].sort());
-
-        const other = await shops.serve(reader, { protocol, caller: "authenticated as another", database });
-        assert.deepEqual(await shops.call(reader, { ...call, key: "plain-1", target: [other] }), {
-          text: `run 1 at ${reader}`,
-        });
-      });
-    }
+        return stepKeys;
+      };
+      assert.deepEqual(await stepKeysOf("today"), await stepKeysOf(release));
+    });
   }
+}
+
+function metadataOf(caller: ServerCommand["caller"]): Record<string, string> {
+  return caller === "authorized by a token" ? { authorization: "Bearer t" } : {};
+}
+
+function testReplay(
+  writer: Release,
+  reader: Release,
+  { protocol, caller, store }: Required<Pick<ServerCommand, "protocol" | "caller" | "store">>,
+): void {
+  test(`${protocol}: ${reader} replays what the ${store} of ${writer} stored for a caller who is ${caller}`, async () => {
+    // The writer creates the table anew, so each release also reads a table that the other has created.
+    await sql.query("DROP TABLE IF EXISTS pipit_reply; TRUNCATE placed");
+    // `databaseReplyStore` leaves that to its user.
+    if (store === "databaseReplyStore") await sql.query(createTable);
+    const first = await shops.serve(writer, { protocol, caller, database, store });
+    const second = await shops.serve(reader, { protocol, caller, database, store });
+    const call = { protocol, scenario: "place", metadata: metadataOf(caller) } as const;
+
+    const requests = [
+      ...keys.map((key) => ({ key })),
+      { key: "declared error", item: "sold out" },
+      { key: "large", item: "x".repeat(protocol === "dubbo" || protocol === "triple" ? 8000 : 100_000) },
+    ];
+    for (const [i, request] of requests.entries()) {
+      const text = `run ${i + 1} at ${writer}`;
+      const stored =
+        request.key === "declared error"
+          ? { code: "failed_precondition", error: "soldOut", data: { left: i + 1 }, message: text }
+          : { text };
+      // Clients of both releases make the first call, and both repeat it.
+      const sendings = [
+        [i % 2 === 0 ? writer : reader, first],
+        [writer, second],
+        [reader, second],
+      ] as const;
+      for (const [client, address] of sendings) {
+        const reply = await shops.call(client, { ...call, ...request, target: [address] });
+        assert.deepEqual({ key: request.key, client, reply }, { key: request.key, client, reply: stored });
+      }
+    }
+
+    const changed = await shops.call(reader, { ...call, key: "large", item: "another", target: [second] });
+    assert.equal((changed as { readonly code?: string }).code, "invalid_argument", JSON.stringify(changed));
+    const { rows } = await sql.query<{ key: string }>("SELECT key FROM placed");
+    assert.deepEqual(rows.map(({ key }) => key).sort(), [...keys, "large"].sort());
+
+    const other = await shops.serve(reader, { protocol, caller: "authenticated as another", database, store });
+    assert.deepEqual(await shops.call(reader, { ...call, key: "plain-1", target: [other] }), {
+      text: `run 1 at ${reader}`,
+    });
+  });
 }

@@ -13,6 +13,7 @@ export const commits = {
   "5b9d9de3": "5b9d9de30e821a94dd32f8a2d76438b33c115aff",
   c1c3c0d1: "c1c3c0d18157a3d3c657211f6132bffc5dd4ea1e",
   "158ae519": "158ae5194df29d69eee42bfb99c6cbfb649434f4",
+  "0f752de4": "0f752de4d5d61c67f51b708723944ed5bcc925bc",
 } as const;
 
 export type EarlierRelease = keyof typeof commits;

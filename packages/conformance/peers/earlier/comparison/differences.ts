@@ -4,6 +4,7 @@ export const versions = {
   "1.1": "5b9d9de3",
   "1.2": "c1c3c0d1",
   "1.3": "158ae519",
+  "1.4": "0f752de4",
   today: "today",
 } as const;
 
@@ -95,13 +96,13 @@ const regressions: readonly Difference[] = [
     reason: "1.3 took a method that is slow by nature for an overloaded one, if many of its callers left",
     programs: ["a slow report that many users leave"],
     observations: ["all who wait are served"],
-    since: { "1.0": true, "1.3": false, today: true },
+    since: { "1.0": true, "1.3": false, "1.4": true },
   },
   {
     reason: "1.3 completed a placeholder with the fields of the object that toJSON had replaced",
     programs: ["entities with a toJSON"],
     observations: ["a replaced author"],
-    since: { "1.0": "internal", "1.3": { author: { name: "Anonymous", email: "ada@example.com" } }, today: "internal" },
+    since: { "1.0": "internal", "1.3": { author: { name: "Anonymous", email: "ada@example.com" } }, "1.4": "internal" },
   },
 ];
 

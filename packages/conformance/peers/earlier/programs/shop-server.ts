@@ -2,8 +2,11 @@
 // Argument: the name by which it signs the replies of `once` calls.
 import { createInterface } from "node:readline";
 import { Pool, type PoolClient, type PoolConfig } from "pg";
-import { createServer, RpcError, type ServerOptions } from "pipit";
+// Not by name, since releases before 0f752de4 lack `databaseReplyStore` and `stepKey`.
+import * as pipit from "pipit";
+import { createServer, type ReplyStore, RpcError, type ServerOptions } from "pipit";
 import { postgresReplyStore } from "pipit/server/postgres";
+import { replyQueries } from "./reply-queries.ts";
 import {
   Added,
   After,
@@ -28,7 +31,14 @@ export interface ServerCommand {
   readonly caller?: keyof typeof callers;
   /** A database with the table `placed`, for replies and orders. */
   readonly database?: PoolConfig;
+  /** The store that keeps replies in that database. Default `postgresReplyStore`. */
+  readonly store?: keyof typeof stores;
 }
+
+const stores = {
+  postgresReplyStore,
+  databaseReplyStore: (connections) => pipit.databaseReplyStore(replyQueries(connections)),
+} satisfies Record<string, (connections: Pool) => ReplyStore>;
 
 const callers = {
   anonymous: {},
@@ -51,12 +61,13 @@ async function start({
   upgraded = false,
   caller = "anonymous",
   database,
+  store = "postgresReplyStore",
   maxMetadataBytes,
 }: ServerCommand): Promise<string> {
-  const store = database === undefined ? {} : { replyStore: postgresReplyStore((pool ??= new Pool(database))) };
+  if (database !== undefined) pool ??= new Pool(database);
   const server = createServer({
     ...callers[caller],
-    ...store,
+    ...(database === undefined ? {} : { replyStore: stores[store](pool as Pool) }),
     ...(maxMetadataBytes === undefined ? {} : { limits: { maxMetadataBytes }, onError: () => undefined }),
   });
   let runs = 0;
@@ -96,7 +107,9 @@ async function start({
       },
     });
     server.handle(Orders, {
-      async place({ item }, { transaction, idempotencyKey, error }) {
+      async place({ item }, context) {
+        const { transaction, idempotencyKey, error } = context;
+        if (item === "step key") return { text: pipit.stepKey(context, "charge 🐦") };
         const text = `run ${++runs} at ${name}`;
         if (item === "sold out") throw error("soldOut", { left: runs }, { message: text });
         await (transaction as PoolClient | undefined)?.query("INSERT INTO placed VALUES ($1)", [idempotencyKey]);
