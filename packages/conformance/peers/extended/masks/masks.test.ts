@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { z } from "zod";
 import { assertSent } from "../../../test/support/sent-reply.ts";
 import { warningsOf } from "../../../test/support/warnings.ts";
-import { load, type Untyped } from "../../values/libraries.ts";
+import { load } from "../../values/libraries.ts";
 
 const { Schema, model } = (await load("mongoose")).default;
 const { DataTypes, Model, Sequelize } = (await load("sequelize")).default;
