@@ -1,0 +1,106 @@
+/* oxlint-disable no-restricted-imports -- these are the functions behind `pipit export`, which no package exports */
+import assert from "node:assert/strict";
+import { clientStream, type Method, type Service, serverStream, service, string, struct, unary } from "pipit";
+import { type Proto, parseProto } from "pipit/protobuf";
+import { parseThrift, type Thrift } from "pipit/thrift";
+import { z } from "zod";
+import type { IdlFormat } from "../../../cli/src/idl/format.ts";
+import { protoFormat } from "../../../cli/src/idl/proto/proto-format.ts";
+import { thriftFormat } from "../../../cli/src/idl/thrift/thrift-format.ts";
+import type { Untyped } from "../support/random-schemas.ts";
+import { fieldTypes, type SchemaKind, type TypeName } from "./field-types.ts";
+
+/** The part of a call that carries the value. `once` is the reply of a call that is then repeated with its key. */
+export type Place = "request" | "reply" | "error" | "requestItem" | "replyItem" | "once";
+
+/** A service with a method for each place and type, and the file that `pipit export` writes for it. */
+export interface Contract<Idl> {
+  readonly service: Service;
+  readonly idl: Idl;
+}
+
+/** The contracts of one kind of schema. */
+export interface Contracts {
+  readonly proto: Contract<Proto>;
+  /** Has only the places and types that Thrift can carry. */
+  readonly thrift: Contract<Thrift>;
+}
+
+/** The message in the direction that a case does not test. */
+export const blank = { text: "" };
+
+/** Every place. */
+export const places: readonly Place[] = ["request", "reply", "error", "requestItem", "replyItem", "once"];
+
+/** The name of the method that carries a type in a place. */
+export function methodName(place: Place, type: TypeName): string {
+  return place + capitalized(type);
+}
+
+/** The name of the declared error whose data has a type. */
+export function errorName(type: TypeName): string {
+  return `bad${capitalized(type)}`;
+}
+
+/** Builds the contracts for some types in both kinds of schema, and exports them. */
+export function exportedContracts(typeNames: readonly TypeName[]): Readonly<Record<SchemaKind, Contracts>> {
+  const thriftTypes = typeNames.filter((name) => fieldTypes[name].lacksThrift !== true);
+  const overThrift = (kind: SchemaKind): Declared => declare(kind, ["request", "reply", "error"], thriftTypes);
+  // A `.thrift` file can be exported only from structs. The Zod contract is served with the same file.
+  const thriftIdl = parseThrift(exported(thriftFormat, overThrift("struct"), "api.thrift"));
+  const contractsOf = (kind: SchemaKind): Contracts => {
+    const types = typeNames.filter((name) => fieldTypes[name][kind] !== undefined);
+    const all = declare(kind, places, types);
+    return {
+      proto: { service: all.service, idl: parseProto(exported(protoFormat, all, "api.proto")) },
+      thrift: { service: overThrift(kind).service, idl: thriftIdl },
+    };
+  };
+  return { zod: contractsOf("zod"), struct: contractsOf("struct") };
+}
+
+/** A service, and the names under which a module would export its schemas. */
+interface Declared {
+  readonly service: Service;
+  readonly names: ReadonlyMap<unknown, string>;
+}
+
+function declare(kind: SchemaKind, somePlaces: readonly Place[], types: readonly TypeName[]): Declared {
+  const names = new Map<unknown, string>();
+  function message(name: string, fields: Untyped): Untyped {
+    const schema: Untyped = kind === "zod" ? z.object(fields) : struct(fields);
+    names.set(schema, name).set(schema["~def"] ?? schema, name);
+    return schema;
+  }
+  const Blank = message("Blank", { text: kind === "zod" ? z.string() : string });
+  // Safe methods are retried, which shows a failure that one protocol mistakes for an outage.
+  const idempotency = "safe";
+  const methods: Record<string, Method> = {};
+  for (const type of types) {
+    const fields = { v: fieldTypes[type][kind] };
+    const Holder = message(`Has${capitalized(type)}`, fields);
+    const errors = { [errorName(type)]: message(capitalized(errorName(type)), fields) };
+    const byPlace: Record<Place, Untyped> = {
+      request: unary(Holder, Blank, { idempotency }),
+      reply: unary(Blank, Holder, { idempotency }),
+      error: unary(Blank, Blank, { idempotency, errors }),
+      requestItem: clientStream(Holder, Blank),
+      replyItem: serverStream(Blank, Holder),
+      once: unary(Blank, Holder, { idempotency: "once" }),
+    };
+    for (const place of somePlaces) methods[methodName(place, type)] = byPlace[place];
+  }
+  return { service: service("same.Values", methods), names };
+}
+
+function exported(format: IdlFormat, declared: Declared, path: string): string {
+  const module = { contracts: [declared.service], names: declared.names };
+  const { text, problems } = format.exportFile(module, path, () => undefined);
+  assert.deepEqual(problems, []);
+  return text;
+}
+
+/** Makes the first letter of a name upper case. */
+export function capitalized(name: string): string {
+  return name.charAt(0).toUpperCase() + name.slice(1);
+}

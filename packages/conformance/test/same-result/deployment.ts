@@ -1,0 +1,88 @@
+import { type ClientOptions, createClient, createServer, type Service } from "pipit";
+import { createLocalClient, httpHandler } from "pipit/http";
+import { createFetchClient } from "pipit/http/client";
+import type { Untyped } from "../support/random-schemas.ts";
+import type { Contracts } from "./contracts.ts";
+import type { Route } from "./routes.ts";
+import { grpcWebClient, plainJsonClient, type Send } from "./third-party-clients.ts";
+import { type Traffic, tapTcp, tapUdp } from "./wiretap.ts";
+
+/** The message size limits of both ends. Default: Pipit's. */
+export interface SizeLimits {
+  readonly client?: ClientOptions["limits"];
+  readonly server?: ClientOptions["limits"];
+}
+
+/** A handler of any kind of method. */
+export type Handler = (request: Untyped, context: Untyped) => unknown;
+
+/** A server and a client, with a wiretap between them. */
+export interface Deployment {
+  /** The route's client. */
+  readonly api: Untyped;
+  /** A client of the native protocol to the same server, without the wiretap. */
+  readonly nativeApi: Untyped;
+  readonly traffic: Traffic;
+  /** The handlers by method name, which each case sets. */
+  readonly handlers: Map<string, Handler>;
+  close(): Promise<void>;
+}
+
+const host = "127.0.0.1";
+
+/** The service that a route can carry. */
+export function serviceOf(route: Route, contracts: Contracts): Service {
+  return (route.encoding === "thrift" ? contracts.thrift : contracts.proto).service;
+}
+
+/** Serves the contracts over a route. */
+export async function deploy(route: Route, contracts: Contracts, limits: SizeLimits = {}): Promise<Deployment> {
+  const service = serviceOf(route, contracts);
+  const handlers = new Map<string, Handler>();
+  const forwarders: Untyped = {};
+  for (const name of Object.keys(service.methods))
+    forwarders[name] = (request: unknown, context: unknown) => handlers.get(name)?.(request, context);
+  const server = createServer({ limits: limits.server, onError() {} }).handle(service, forwarders);
+
+  const traffic: Traffic = { toServer: [], toClient: [] };
+  const { port } = await server.listen({ host, transport: route.server(contracts) });
+  const tap = await (route.name === "UDP" ? tapUdp : tapTcp)(port, traffic);
+  const url = `http://${host}:${tap.port}`;
+  const { port: nativePort } = await server.listen({ host });
+  const nativeClient = createClient({ target: `${host}:${nativePort}`, limits: limits.client });
+  const clients = [nativeClient];
+
+  function connect(): unknown {
+    const { client = route.server, scheme = "" } = route;
+    if (client === "fetch") return createFetchClient(service, { url });
+    if (client === "local") return createLocalClient(service, httpHandler(server));
+    if (client === "plain JSON") return stubOf(service, plainJsonClient(url));
+    if (client === "gRPC-Web") return stubOf(service, grpcWebClient(url, contracts.proto.idl));
+    const target = `${scheme}${host}:${tap.port}`;
+    const retry = { baseMs: 1, maxMs: 5 };
+    const created = createClient({ target, transport: client(contracts), limits: limits.client, retry });
+    clients.push(created);
+    return created.service(service);
+  }
+
+  return {
+    api: connect(),
+    nativeApi: nativeClient.service(service),
+    traffic,
+    handlers,
+    async close() {
+      await Promise.all(clients.map((client) => client.close()));
+      await server.close({ graceMs: 0 });
+      tap.close();
+    },
+  };
+}
+
+function stubOf(service: Service, send: Send): object {
+  const methods = Object.values(service.methods).map((method) => [
+    method.name,
+    (request: unknown, { idempotencyKey }: { idempotencyKey?: string } = {}) =>
+      send(method, request, idempotencyKey === undefined ? {} : { "pipit-key": idempotencyKey }),
+  ]);
+  return Object.fromEntries(methods);
+}
