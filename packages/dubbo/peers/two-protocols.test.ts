@@ -9,7 +9,7 @@ const zooKeeper = new TestRegistry();
 const byApplication = { "dubbo.application.register-mode": "instance" };
 
 for (const [where, group, ports, settings] of [
-  ["its default port", "default", "20880,50051", {}],
+  ["its dubbo:// port", "default", "20880,50051", {}],
   ["its Triple port", "tri", "20881,50052", { "dubbo.application.metadata-service-protocol": "tri" }],
 ] as const) {
   test(`a client finds a provider with two protocols whose metadata service is on ${where}`, { timeout }, async (t) => {

@@ -77,8 +77,12 @@ public class Peer {
     String[] ports = words[2].split(",");
     List<ProtocolConfig> protocols = new ArrayList<>();
     for (int i = 0; i < names.length; i++) protocols.add(new ProtocolConfig(names[i], Integer.parseInt(ports[i])));
-    // Dubbo chooses the ports of its metadata service from the protocols of the whole application.
-    if (protocols.size() > 1) bootstrap.protocols(protocols);
+    // Dubbo serves version 1 of its metadata service on the application's first protocol, in the hash order of their ids.
+    // With the ids of `dubbo.protocols.dubbo` and `dubbo.protocols.tri`, that is dubbo://.
+    if (protocols.size() > 1) {
+      for (ProtocolConfig protocol : protocols) protocol.setId(protocol.getName());
+      bootstrap.protocols(protocols);
+    }
     ServiceConfig<T> service = new ServiceConfig<>();
     service.setInterface(type);
     service.setRef(implementation);
