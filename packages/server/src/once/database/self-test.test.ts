@@ -30,6 +30,10 @@ const mistakes: Record<string, readonly [RegExp, (database: ModelDatabase, right
     /^Options insert and find must keep every column/,
     (_, right) => ({ insert: (tx, row) => right.insert(tx, { ...row, error: null }) }),
   ],
+  "an insert that leaves out the body": [
+    /^Options insert and find must keep every column/,
+    (_, right) => ({ insert: (tx, row) => right.insert(tx, { ...row, body: null }) }),
+  ],
   "no transaction": [
     /^Option transaction must roll back/,
     (database) => ({ transaction: (run) => run(autocommit(database)) }),
@@ -58,6 +62,10 @@ const mistakes: Record<string, readonly [RegExp, (database: ModelDatabase, right
     /^Option update must use its transaction/,
     (database, right) => ({ update: (_, id, reply) => right.update(autocommit(database), id, reply) }),
   ],
+  "an update that loses the row": [
+    /^Option update must use its transaction/,
+    () => ({ update: ({ writes }, id) => writes.delete(id) }),
+  ],
   "an update that writes text": [
     /^Option update .* body as bytes/,
     (_, right) => ({ update: (tx, id, reply) => right.update(tx, id, { ...reply, body: asText(reply) }) }),
@@ -82,6 +90,14 @@ test("correct functions pass, and leave no row", async () => {
   const database = new ModelDatabase();
   assert.equal(await findMistake(database.options), undefined);
   assert.deepEqual([database.rows.size, database.open.size], [0, 0]);
+});
+
+test("the test's rows have every column, since a table requires them", async () => {
+  const { options } = new ModelDatabase();
+  const columns = new Set<string>();
+  const insert: Options["insert"] = (tx, row) => (columns.add(Object.keys(row).sort().join()), options.insert(tx, row));
+  await findMistake({ ...options, insert });
+  assert.deepEqual([...columns], ["body,call,digest,error,expires,id"]);
 });
 
 test("a transaction that drops the result of run, or does not wait for it, is named", async () => {
@@ -120,6 +136,12 @@ test("a test that the database fails is repeated by the next call, and names the
   }
 });
 
+test("the error of a failed query is kept as the cause", async () => {
+  const database = new ModelDatabase();
+  database.failOnce("find");
+  await assert.rejects(findMistake(database.options), { cause: new Error("Connection lost at find") });
+});
+
 test("a call does not wait for the test of an earlier call, which may hang", async () => {
   const database = new ModelDatabase();
   const store = databaseReplyStore(database.options);
@@ -133,4 +155,18 @@ test("an upsert does not pass because the connection was lost at its duplicate",
   database.failOnce("insert", 1);
   const insert: Options["insert"] = async (tx, row) => (await database.before("insert"), upsert(tx, row));
   assert.match((await findMistake({ ...database.options, insert })) ?? "", /no upsert/);
+});
+
+test("a test that passes does not overrule one that has found a mistake at the same time", async () => {
+  const database = new ModelDatabase();
+  let resume = (): void => {};
+  database.before = () => ((database.before = () => {}), new Promise<void>((resolve) => (resume = resolve)));
+  let { insert } = database.options;
+  const store = databaseReplyStore<ModelTransaction>({ ...database.options, insert: (tx, row) => insert(tx, row) });
+  const slow = store.claim(request);
+  insert = upsert;
+  await assert.rejects(async () => store.claim(request), /no upsert/);
+  ({ insert } = database.options);
+  resume();
+  await assert.rejects(async () => slow, /no upsert/);
 });
