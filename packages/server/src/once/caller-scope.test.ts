@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { hostOf } from "./caller-scope.ts";
+import { service, unary } from "@pipit/core";
+import type { ServerCall } from "../call/server-call.ts";
+import { callerScope, hostOf } from "./caller-scope.ts";
 
 const cases: readonly (readonly [address: string, host: string])[] = [
   ["10.0.0.1:5000", "10.0.0.1"],
@@ -15,9 +17,14 @@ const cases: readonly (readonly [address: string, host: string])[] = [
   ["[fe80::1%eth0]:5000", "fe80:0:0:0::/64"],
   ["[::ffff:192.0.2.7]:5000", "192.0.2.7"],
   ["[::ffff:c000:207]:5000", "192.0.2.7"],
+  ["[::ffff:192.168.100.200]:5000", "192.168.100.200"],
+  ["[::ffff:192.0.2.7%eth0]:5000", "192.0.2.7"],
+  ["[2001:db8::ffff:c000:207]:5000", "2001:db8:0:0::/64"],
   ["[64:ff9b::192.0.2.7]:5000", "64:ff9b:0:0::/64"],
   ["unix:/run/x.sock", "unix"],
   ["client-3:1", "client-3"],
+  ["2001:db8::1:5000", "2001:db8::1"],
+  ["[1:2:3:4:5:6:7:10000]:1", "[1:2:3:4:5:6:7:10000]"],
   ["[what]:1", "[what]"],
   ["[1:2:3]:1", "[1:2:3]"],
   ["[1:2:3:4:5:6:7:8:9]:1", "[1:2:3:4:5:6:7:8:9]"],
@@ -26,3 +33,43 @@ const cases: readonly (readonly [address: string, host: string])[] = [
 for (const [address, host] of cases) {
   test(`${address} calls from ${host}`, () => assert.equal(hostOf(address), host));
 }
+
+const Orders = service("scope.Orders", { place: unary<string, string>({ idempotency: "once" }) });
+const certificate = { fingerprint256: "AB:CD" };
+
+/** A call with only the members that name its caller. */
+function callWith({ identity, certificate: own, ...rest }: Readonly<Record<string, unknown>>): ServerCall {
+  const incoming = { peer: { certificate: own } };
+  return { method: Orders.methods.place, peer: { identity }, incoming, ...rest } as unknown as ServerCall;
+}
+
+// Reply stores persist these names.
+test("a caller is named by its user, or else by callerKey, its identity or its certificate", () => {
+  const [plain, keyed] = [callerScope(undefined, false), callerScope(() => "tenant", false)];
+  assert.equal(plain(callWith({ userId: "ada", identity: "gateway" })), '{"user":"ada"}');
+  assert.equal(keyed(callWith({ userId: "ada" })), '{"user":"ada","key":"tenant"}');
+  assert.equal(keyed(callWith({ identity: "billing" })), "tenant");
+  assert.equal(plain(callWith({ identity: "billing", certificate })), "billing");
+  for (const identity of [undefined, "", { name: "billing" }]) {
+    assert.equal(plain(callWith({ identity, certificate })), "AB:CD");
+  }
+  for (const identity of [undefined, ""]) assert.equal(plain(callWith({ identity })), "");
+  assert.throws(() => plain(callWith({ identity: {} })), { code: "failed_precondition", message: /callerKey/ });
+});
+
+test("an anonymous caller's key, if it sends one, needs 20 characters", () => {
+  const scope = callerScope(undefined, true);
+  for (const idempotencyKey of [undefined, "k".repeat(20)]) {
+    assert.equal(scope(callWith({ idempotencyKey, identity: "gateway" })), '{"anonymous":"gateway"}');
+  }
+  const refusal = { code: "invalid_argument", handled: "no", message: /at least 20 characters/ };
+  assert.throws(() => scope(callWith({ idempotencyKey: "k".repeat(19) })), refusal);
+});
+
+test("a server without identify warns if a once call has locals, which may hold its user", (t) => {
+  const warn = t.mock.method(process, "emitWarning", () => {});
+  callerScope(undefined, false)(callWith({ getLocals: () => "ada" }));
+  const [text, type] = warn.mock.calls[0]?.arguments ?? [];
+  assert.match(String(text), /scope\.Orders\/place has locals, .* Set the identify option/);
+  assert.equal(type, "PipitWarning");
+});

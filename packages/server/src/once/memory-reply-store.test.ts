@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { mock, test } from "node:test";
+import { test, type TestContext } from "node:test";
 import type { RpcError } from "@pipit/core";
 import { virtualClock } from "@pipit/simulation";
 import { memoryReplyStore } from "./memory-reply-store.ts";
-import type { ReplyClaim, ReplyClaimRequest } from "./reply-store.ts";
+import type { ReplyClaim, ReplyClaimRequest, StoredReply } from "./reply-store.ts";
 
 const request: ReplyClaimRequest = {
   caller: "alice",
@@ -13,8 +13,11 @@ const request: ReplyClaimRequest = {
   requestDigest: "d",
   remainingMs: 1000,
 };
-// Stores this small warn at once. The warning is tested in memory-reply-store.long.test.ts.
-mock.method(process, "emitWarning", () => {});
+
+/** Small stores soon warn that they are nearly full. */
+function captureWarnings(t: TestContext) {
+  return t.mock.method(process, "emitWarning", () => {});
+}
 
 /** The prototype of the iterators over maps. */
 const mapIterator = Object.getPrototypeOf(new Map().entries()) as { next: Iterator<unknown>["next"] };
@@ -37,7 +40,8 @@ test("a key is claimed once; later claims wait for its reply, then get it", asyn
   assert.deepEqual(store.claim(request), { type: "replied", reply });
 });
 
-test("a released key can be claimed again, takes no space, and calls that wait for it get a retryable error", async () => {
+test("a released key can be claimed again, takes no space, and calls that wait for it get a retryable error", async (t) => {
+  captureWarnings(t);
   const store = memoryReplyStore({ clock: virtualClock(), maxEntries: 1 });
   const first = claimed(store.claim(request));
   const second = store.claim(request) as ReplyClaim;
@@ -93,7 +97,8 @@ test("an entry expires after ttlMs, but not earlier than a minute after the dead
   claimed(store.claim(request));
 });
 
-test("an entry with a late deadline does not keep others from expiring, and a full store says when the next one expires", async () => {
+test("an entry with a late deadline does not keep others from expiring, and a full store says when the next one expires", async (t) => {
+  captureWarnings(t);
   const clock = virtualClock();
   const store = memoryReplyStore({ clock, maxEntries: 3 });
   await claimed(store.claim({ ...request, key: "long", remainingMs: 2 ** 53 })).commit(reply);
@@ -107,7 +112,8 @@ test("an entry with a late deadline does not keep others from expiring, and a fu
   claimed(store.claim({ ...request, key: "short" }));
 });
 
-test("a store that is full by entries or bytes refuses new calls, and removes no entry before its time", async () => {
+test("a store that is full by entries or bytes refuses new calls, and removes no entry before its time", async (t) => {
+  captureWarnings(t);
   const clock = virtualClock();
   const byCount = memoryReplyStore({ clock, maxEntries: 2 });
   claimed(byCount.claim({ ...request, key: "running" }));
@@ -122,7 +128,8 @@ test("a store that is full by entries or bytes refuses new calls, and removes no
   assert.equal((byBytes.claim({ ...request, key: "new" }) as ReplyClaim).type, "full");
 });
 
-test("a store that is full by bytes drops the oldest replies whose callers cannot wait any more, and keeps their keys", async () => {
+test("a store that is full by bytes drops the oldest replies whose callers cannot wait any more, and keeps their keys", async (t) => {
+  captureWarnings(t);
   const clock = virtualClock();
   const store = memoryReplyStore({ clock, maxBytes: 9_000 });
   const large = { type: "reply", bytes: new Uint8Array(4_000) } as const;
@@ -138,7 +145,8 @@ test("a store that is full by bytes drops the oldest replies whose callers canno
   assert.equal((store.claim({ ...request, key: "old", requestDigest: "other" }) as ReplyClaim).type, "mismatch");
 });
 
-test("20 calls a second with replies of 10 kB fill no store, however long they go on", async () => {
+test("20 calls a second with replies of 10 kB fill no store, however long they go on", async (t) => {
+  captureWarnings(t);
   const clock = virtualClock();
   const store = memoryReplyStore({ clock });
   const large = { type: "reply", bytes: new Uint8Array(10_000) } as const;
@@ -148,7 +156,8 @@ test("20 calls a second with replies of 10 kB fill no store, however long they g
   }
 });
 
-test("a caller can fill only its share of the store, by entries or bytes, and has capacity again when its entries expire", async () => {
+test("a caller can fill only its share of the store, by entries or bytes, and has capacity again when its entries expire", async (t) => {
+  captureWarnings(t);
   const clock = virtualClock();
   const reply = { type: "reply", bytes: new Uint8Array(1000) } as const;
   for (const options of [{ maxEntries: 100 }, { maxBytes: 200_000 }]) {
@@ -172,6 +181,140 @@ test("a caller can fill only its share of the store, by entries or bytes, and ha
     assert.equal(await callUntilFull("greedy"), 0);
     await clock.advance(600_001);
     assert.equal(await callUntilFull("greedy"), greedy);
+  }
+});
+
+test("a running call refuses another request with its key", () => {
+  const store = memoryReplyStore({ clock: virtualClock() });
+  claimed(store.claim({ ...request, valueDigest: "v" }));
+  const typeOf = (valueDigest: string) =>
+    (store.claim({ ...request, requestDigest: "e", valueDigest }) as ReplyClaim).type;
+  assert.deepEqual([typeOf("v"), typeOf("w")], ["running", "mismatch"]);
+});
+
+test("a full store asks for a retry when its first entry expires, or after ttlMs if all calls are running", async (t) => {
+  captureWarnings(t);
+  const clock = virtualClock();
+  const store = memoryReplyStore({ clock, maxEntries: 1, ttlMs: 100_000 });
+  const other = () => store.claim({ ...request, key: "other" });
+  const first = claimed(store.claim(request));
+  assert.deepEqual(other(), { type: "full", retryAfterMs: 100_000 });
+  await first.commit(reply);
+  await clock.advance(40_000);
+  assert.deepEqual(other(), { type: "full", retryAfterMs: 60_000 });
+  await clock.advance(60_000);
+  claimed(other());
+});
+
+test("an entry counts with its key and its reply or error, until it is released or has expired", async (t) => {
+  captureWarnings(t);
+  const failure = { type: "error", code: "aborted", message: "m".repeat(100) } as const;
+  /** The size of an entry of `request` without a reply, and of an empty reply. */
+  const [entryBytes, replyBytes] = [592 + 2 * '["alice","a/b","k"]'.length, 280];
+  for (const [stored, contentBytes] of [
+    [reply, 10],
+    [failure, 200],
+    [{ ...failure, data: new Uint8Array(50) }, 250],
+  ] as const) {
+    for (const missingBytes of [0, 1]) {
+      const clock = virtualClock();
+      const store = memoryReplyStore({ clock, maxBytes: 2 * entryBytes + replyBytes + contentBytes - missingBytes });
+      for (let round = 0; round < 3; round++) {
+        await claimed(store.claim(request)).release?.();
+        await claimed(store.claim(request)).commit(stored);
+        const second = store.claim({ ...request, caller: "bobby", owner: "bobby" }) as ReplyClaim;
+        assert.equal(second.type, missingBytes === 0 ? "claimed" : "full");
+        if (second.type === "claimed") await second.release?.();
+        await clock.advance(600_000);
+      }
+    }
+  }
+});
+
+test("a store whose bytes are all taken by running calls is full", () => {
+  const store = memoryReplyStore({ clock: virtualClock(), maxBytes: 1000 });
+  claimed(store.claim(request));
+  assert.equal((store.claim({ ...request, key: "other" }) as ReplyClaim).type, "full");
+});
+
+test("a dropped reply frees its bytes only once", async (t) => {
+  captureWarnings(t);
+  const clock = virtualClock();
+  const store = memoryReplyStore({ clock, maxBytes: 5000 });
+  const call = (key: string) => store.claim({ ...request, key }) as ReplyClaim;
+  const large = { type: "reply", bytes: new Uint8Array(4000) } as const;
+  for (let round = 0; round < 2; round++) {
+    await claimed(call("old")).commit(large);
+    assert.equal(call("new").type, "full");
+    await clock.advance(1000);
+    await claimed(call("new")).release?.();
+    await clock.advance(600_000);
+  }
+});
+
+test("a caller gets its whole share back by releasing its calls, and keeps what it still holds", async () => {
+  const store = memoryReplyStore({ clock: virtualClock(), maxEntries: 100 });
+  let keys = 0;
+  const claimUntilFull = () => {
+    const claims = [];
+    while (claims.length <= 100) {
+      const claim = store.claim({ ...request, key: `${keys++}` }) as ReplyClaim;
+      if (claim.type !== "claimed") break;
+      claims.push(claim);
+    }
+    return claims;
+  };
+  const claims = claimUntilFull();
+  assert.equal(claims.length, 94);
+  for (const claim of claims.slice(1)) await claim.release?.();
+  assert.equal(claimUntilFull().length, 93);
+});
+
+test("bytes that are a view are copied, so that the store keeps no larger buffer alive", async () => {
+  const store = memoryReplyStore({ clock: virtualClock() });
+  const storedAs = async (key: string, given: StoredReply): Promise<StoredReply> => {
+    await claimed(store.claim({ ...request, key })).commit(given);
+    return (store.claim({ ...request, key }) as Extract<ReplyClaim, { type: "replied" }>).reply;
+  };
+  const view = Uint8Array.of(1, 2, 3).subarray(1);
+  const failure = { type: "error", code: "aborted", message: "m" } as const;
+  for (const given of [
+    { type: "reply", bytes: view },
+    { ...failure, data: view },
+  ] as const) {
+    const stored = await storedAs(given.type, given);
+    assert.deepEqual(stored, given);
+    assert.equal((stored.type === "reply" ? stored.bytes : stored.data)?.buffer.byteLength, 2);
+  }
+  assert.deepEqual(await storedAs("no data", failure), failure);
+});
+
+test("running calls count towards the warning", async (t) => {
+  const warn = captureWarnings(t);
+  const store = memoryReplyStore({ clock: virtualClock(), maxEntries: 10 });
+  for (let key = 0; key < 8; key++) claimed(store.claim({ ...request, key: `${key}` }));
+  await claimed(store.claim(request)).commit(reply);
+  assert.equal(warn.mock.callCount(), 1);
+});
+
+test("a store warns once when it reaches 90 % of a limit, and names that limit", async (t) => {
+  const warn = captureWarnings(t);
+  // With its reply, each entry takes 920 bytes.
+  for (const [name, limit] of [
+    ["maxEntries", 10],
+    ["maxBytes", 9200],
+  ] as const) {
+    warn.mock.resetCalls();
+    const store = memoryReplyStore({ clock: virtualClock(), [name]: limit });
+    const counts: number[] = [];
+    for (let key = 0; key < 10; key++) {
+      await claimed(store.claim({ ...request, owner: `${key}`, key: `${key}` })).commit(reply);
+      counts.push(warn.mock.callCount());
+    }
+    assert.deepEqual(counts, [0, 0, 0, 0, 0, 0, 0, 0, 1, 1]);
+    const [text, type] = warn.mock.calls[0]?.arguments ?? [];
+    assert.match(String(text), new RegExp(`nearly full.*raise ${name} from ${limit}, or lower ttlMs from 600000`));
+    assert.equal(type, "PipitWarning");
   }
 });
 

@@ -68,5 +68,6 @@ test("a caller that sent no key is refused, since its retry would repeat the ste
 test("stepKey needs the context of a once call, and the name of a step", async () => {
   assert.match(String(await keyOf({ method: "find" })), /^TypeError: .*"once"/);
   assert.throws(() => stepKey({ idempotencyKey: "cart-7" }, "charge"), /not a copy/);
+  assert.throws(() => stepKey(undefined as never, "charge"), /needs the context/);
   assert.match(String(await keyOf({ step: {} as string })), /^TypeError: stepKey needs the name of a step/);
 });
