@@ -1,4 +1,4 @@
-import { type Connection, emptyQuery, isInTransaction } from "./connection.ts";
+import { becomesIdle, type Connection, isInTransaction } from "./connection.ts";
 
 /** Ends the search in a pool whose hooks begin a transaction on every connection. PostgreSQL's default limit is as high. */
 const maxConnectionsTried = 100;
@@ -23,14 +23,4 @@ export async function checkOutIdle(connect: () => Promise<Connection>): Promise<
     connection.release(true);
   }
   throw new Error("The pool has no connection that is outside a transaction");
-}
-
-/** Waits for the connection's queries, of which one may be a COMMIT. False if a transaction remains, or on an error. */
-async function becomesIdle(connection: Connection): Promise<boolean> {
-  try {
-    await connection.query(emptyQuery);
-    return !isInTransaction(connection);
-  } catch {
-    return false;
-  }
 }

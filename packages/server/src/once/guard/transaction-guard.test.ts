@@ -41,7 +41,7 @@ class FakeClient extends EventEmitter {
     setImmediate(callback);
   }
 
-  end(callback: () => void) {
+  end(callback = () => {}) {
     this.isClosed = true;
     setImmediate(callback);
   }
@@ -61,7 +61,7 @@ class FakeClient extends EventEmitter {
     const callback = rest.find((arg) => typeof arg === "function") as Callback | undefined;
     // oxlint-disable-next-line promise/no-callback-in-promise -- the callback form of `pg`
     if (callback) result.then((answer) => callback(null, answer), callback);
-    return (typeof query !== "string" ? query : callback ? undefined : result) as never;
+    return (query instanceof Cursor ? query : callback ? undefined : result) as never;
   }
 
   async #run(text: string): Promise<Answer | Answer[]> {
@@ -367,7 +367,8 @@ test("a cursor runs in its turn, and a late one gets an error", async () => {
   assert.deepEqual([...late.errors, toCallback].map(String), Array(2).fill("Error: The transaction has ended"));
 });
 
-test("a connection that was returned within a transaction is closed, and serves nobody", async () => {
+test("a connection that was returned within a transaction is closed, and serves nobody", async (t) => {
+  t.mock.method(process, "emitWarning", () => {});
   for (const left of [["BEGIN"], ["BEGIN", "fail 57014"]]) {
     for (const use of ["guarded", "plain"]) {
       const { own, pool, connect, guarded } = await setUp({ max: 1 });
@@ -378,6 +379,45 @@ test("a connection that was returned within a transaction is closed, and serves 
       assert.deepEqual([own.sent, own.isClosed], [left, true]);
     }
   }
+});
+
+test("a transaction that returns to the pool ends without a further checkout, with one warning", async (t) => {
+  const warn = t.mock.method(process, "emitWarning", () => {});
+  const { connect } = await setUp({ max: 3 });
+  const [first, second, committing] = [await connect(), await connect(), await connect()];
+  for (const connection of [first, second, committing]) await connection.query("BEGIN");
+  void committing.query("COMMIT");
+  committing.release();
+  await settle();
+  assert.deepEqual([committing.isClosed, warn.mock.callCount()], [false, 0]);
+  first.release();
+  second.release();
+  await settle();
+  assert.deepEqual([first.isClosed, second.isClosed, warn.mock.callCount()], [true, true, 1]);
+  assert.match(String(warn.mock.calls[0]?.arguments[0]), /within a transaction/);
+});
+
+test("a query on an idle connection reaches pg at once, before its caller can change it", async () => {
+  const { own, guarded } = await setUp();
+  await guarded(async (tx) => {
+    for (const text of ["INSERT 1", "INSERT 2"]) {
+      const answer = tx.query(text);
+      assert.equal(own.readyForQuery, false);
+      await answer;
+    }
+  });
+});
+
+test("a callback in a query's configuration is followed too", async () => {
+  const { own, connect, guard } = await setUp();
+  await guard(async () => {
+    const connection = await connect();
+    for (const text of ["BEGIN", "COMMIT"]) {
+      await new Promise((callback) => void connection.query({ text, callback } as never));
+    }
+    connection.release();
+  });
+  assert.deepEqual([own.sent, own.isClosed], [["BEGIN", "COMMIT"], false]);
 });
 
 test("nobody joins the transaction of a BEGIN that was unanswered when its connection was returned", async () => {
@@ -418,7 +458,8 @@ test("a checkout fails if the pool's listener begins a transaction on every conn
   assert.equal(lent(), 0);
 });
 
-test("a connection that was returned before the answer to its COMMIT is kept, unless it stays silent", async () => {
+test("a connection that was returned before the answer to its COMMIT is kept, unless it stays silent", async (t) => {
+  t.mock.method(process, "emitWarning", () => {});
   for (const isSilent of [false, true]) {
     const { own, pool, connect } = await setUp({ max: 1 });
     await (await connect()).query("BEGIN");
