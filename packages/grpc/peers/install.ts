@@ -24,7 +24,7 @@ export async function install(): Promise<Programs> {
   const [python, grpcJs, connect, tools, goPeer, javaPeer, grpcurl] = await Promise.all([
     installedPython("grpc", pythonPackages),
     installedGrpcJs(),
-    installedTool("@connectrpc/connect-node", "2.3.2"),
+    installedTool("@connectrpc/connect-node", "2.4.1"),
     installOnce("h2spec-2.2.1", (to) => run(go, ["install", h2spec], { env: { GOPATH: to, GOFLAGS: "-modcacherw" } })),
     buildGoPeer(go),
     buildJavaPeer(),
