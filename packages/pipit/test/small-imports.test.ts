@@ -1,0 +1,57 @@
+// A package is published as few files, so `sideEffects: false` cannot drop its modules one by one. A statement that a
+// bundler cannot prove to be pure then stays in every bundle, with all that it refers to.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { fileURLToPath } from "node:url";
+import { build, type Plugin } from "esbuild";
+import { rolldown } from "rolldown";
+
+const joinedFiles = new Map<string, Promise<string>>();
+
+/** Joins an entry point's modules into one file, as scripts/build.ts does. */
+async function join(input: string): Promise<string> {
+  await using bundle = await rolldown({
+    input,
+    external: /^(@|#|node:)/,
+    platform: "node",
+    transform: { target: "node20" },
+  });
+  return (await bundle.generate()).output[0].code;
+}
+
+const asPublished: Plugin = {
+  name: "as-published",
+  setup(bundler) {
+    bundler.onLoad({ filter: /server.src.(admin.)?index\.ts$/ }, async ({ path }) => {
+      if (!joinedFiles.has(path)) joinedFiles.set(path, join(path));
+      return { contents: (await joinedFiles.get(path)) as string, loader: "js" };
+    });
+  },
+};
+
+/** The minified bytes that `@pipit/server` contributes to a bundle of one export. */
+async function serverBytesOf(name: string, from = "pipit"): Promise<number> {
+  const { metafile } = await build({
+    stdin: { contents: `export { ${name} } from "${from}";`, resolveDir: fileURLToPath(new URL(".", import.meta.url)) },
+    bundle: true,
+    minify: true,
+    platform: "node",
+    format: "esm",
+    conditions: ["pipit-source"],
+    plugins: [asPublished],
+    write: false,
+    metafile: true,
+  });
+  const inputs = Object.values(metafile.outputs).flatMap((output) => Object.entries(output.inputs));
+  const ofServer = inputs.filter(([path]) => path.includes("server/src/"));
+  return ofServer.reduce((sum, [, { bytesInOutput }]) => sum + bytesInOutput, 0);
+}
+
+test("a contract or helper of the server's package is bundled without the server", async () => {
+  const maxBytes = 10_000;
+  assert.ok((await serverBytesOf("createServer")) > maxBytes);
+  for (const [name, from] of [["Health"], ["Reflection"], ["stepKey"], ["Admin", "pipit/server/admin"]] as const) {
+    const bytes = await serverBytesOf(name, from);
+    assert.ok(bytes > 0 && bytes < maxBytes, `${name} bundles ${bytes} bytes of the server`);
+  }
+});
