@@ -26,3 +26,18 @@ test("errors that no peer would accept cannot be declared", () => {
   assert.throws(() => declare(1, 256), /^RangeError: .* at most 255 characters/);
   assert.equal(Object.keys(declare(256, 255)).length, 256);
 });
+
+test("fields without struct() are rejected with the advice to wrap them", () => {
+  const fields = { id: string } as never;
+  const advice = "got object. Wrap fields in struct({ … }), or in z.object({ … }) if they are Zod schemas";
+  for (const [what, declare] of [
+    ["Request of a unary method", () => unary(fields, string)],
+    ["Request of a oneway method", () => oneway(fields)],
+    ["Reply of a unary method", () => unary(string, fields)],
+    ['Declared error "gone"', () => unary(string, string, { errors: { gone: fields } })],
+  ] as const) {
+    const message = `${what}: expected a codec or a Standard Schema, ${advice}`;
+    assert.throws(declare, { name: "TypeError", message });
+  }
+  assert.throws(() => unary(string, undefined as never), /Standard Schema, got undefined$/);
+});
