@@ -14,20 +14,27 @@ export interface OptionalDef extends Def {
 
 // In this file, `what` names the function or member that received the codec, such as `array`, for error messages.
 
-/** The declaration of any codec or optional field. @throws TypeError if it is neither */
-export function declarationOf(codec: unknown, what: string): OptionalDef {
+/**
+ * The declaration of any codec or optional field.
+ *
+ * @param advice what to do instead of passing a Standard Schema
+ * @throws TypeError if it is neither
+ */
+export function declarationOf(
+  codec: unknown,
+  what: string,
+  advice = "check the whole value, with checked(codec, schema)",
+): OptionalDef {
   const def = (codec as { readonly "~def"?: OptionalDef } | null | undefined)?.["~def"];
   if (def !== undefined) return def;
   const isStandard = (codec as { readonly "~standard"?: unknown } | null | undefined)?.["~standard"] !== undefined;
-  const got = isStandard
-    ? "a Standard Schema: check the whole value, with checked(codec, schema)"
-    : describeValue(codec);
+  const got = isStandard ? `a Standard Schema: ${advice}` : describeValue(codec);
   throw new TypeError(`${what} takes a codec, got ${got}`);
 }
 
 /** Returns the declaration of a struct field's codec, which may be optional. Throws for a `checked()` codec. */
 export function fieldDef(codec: unknown, what: string): OptionalDef {
-  const def = declarationOf(codec, what);
+  const def = declarationOf(codec, what, "write the whole message in its library, such as z.object({ … })");
   if (def.checked) throw new TypeError(`${what} takes a codec, got a checked() codec: check the outer value instead`);
   return def;
 }

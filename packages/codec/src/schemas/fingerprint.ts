@@ -9,9 +9,18 @@ interface Encoder {
  * The first 64 bits, as 16 hex digits, of the SHA-256 of a codec's canonical schema: its names, order and types as
  * compact JSON (docs/codec-format.md, section 8). Not cached. It is a function instead of a method so that bundlers can
  * drop it (docs/decisions/0004-codec-size.md).
+ *
+ * @throws TypeError if `codec` has no schema
  */
 export function fingerprintOf(codec: { readonly schema: Schema }): string {
-  return shortHash(JSON.stringify(canonical(codec.schema)));
+  const schema: Schema | undefined = codec?.schema;
+  if (schema === undefined) {
+    throw new TypeError(
+      "fingerprintOf takes a codec, got a value without a schema. " +
+        "If it is a result of versioned() or migrated(), pass the codec inside",
+    );
+  }
+  return shortHash(JSON.stringify(canonical(schema)));
 }
 
 /** First 64 bits, as 16 hex digits, of SHA-256 over `text` in UTF-8. */
