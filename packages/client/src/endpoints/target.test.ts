@@ -59,3 +59,10 @@ test("an address is built with brackets around IPv6 hosts, and complete addresse
   assert.equal(addressOf("host", 80), "host:80");
   assert.equal(addressOf("unix:/a", 0), "unix:/a");
 });
+
+test("a URL for a transport that does not run on HTTP is rejected with both remedies", () => {
+  assert.throws(() => endpointsOf({ target: "http://localhost:50051" }, false), {
+    name: "TypeError",
+    message: /"host:port", not a URL, .* not run on HTTP\. Remove the scheme .* transport: http\(\) from "pipit\/http"/,
+  });
+});

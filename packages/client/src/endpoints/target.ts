@@ -29,6 +29,10 @@ const addressPattern = /^(?:unix:.+|\[[0-9a-fA-F:.%]+\]:\d{1,5}|[^\s:[\]/]+:\d{1
 
 const needsHttp = "only transports that run on HTTP support this";
 
+const urlWithoutHttp =
+  'expected "host:port", not a URL, because the transport does not run on HTTP. Remove the scheme and the path, ' +
+  'or pass the server\'s transport, such as transport: http() from "pipit/http" or grpc() from "pipit/grpc"';
+
 /** The client options that say which servers to call. */
 interface TargetOptions {
   readonly target: Target;
@@ -85,7 +89,7 @@ function parseEndpoint(id: string, isHttp: boolean, toHttpUrl?: (target: string)
     if (typeof address === "string" && addressPattern.test(address) && port <= 65_535) return { id, address };
     throw malformed(id, 'expected "host:port", "[v6]:port" or "unix:/path", such as "127.0.0.1:50051"');
   }
-  if (!isHttp && toHttpUrl === undefined) throw malformed(id, `expected "host:port", not a URL: ${needsHttp}`);
+  if (!isHttp && toHttpUrl === undefined) throw malformed(id, urlWithoutHttp);
   if (/[@?#]/.test(url) || !URL.canParse(url)) throw malformed(id, 'expected a URL such as "https://host:port/prefix"');
   const { protocol, hostname, port, pathname, href } = new URL(url);
   // Over HTTP the path is a prefix. A WebSocket opens the path itself, and proxies tell `/rpc/` from `/rpc`.

@@ -61,7 +61,7 @@ test("an https target uses TLS and verifies the certificate, also without the op
   const target = `https://127.0.0.1:${await listen(t, "server")}/shop`;
   assert.equal(await seen({ target, transport: grpc({ proto, tls: trusting }) }), `${target}/Echo/Say -`);
   assert.match(await seen({ target, defaults: { waitForReady: false } }), /UNABLE_TO_VERIFY_LEAF_SIGNATURE/);
-  assert.throws(() => createClient({ target }), /not a URL: only transports that run on HTTP/);
+  assert.throws(() => createClient({ target }), /not a URL, because the transport does not run on HTTP/);
 });
 
 test("the authority of an instance that was found in DNS is its name", async (t) => {
