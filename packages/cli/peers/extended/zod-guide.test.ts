@@ -125,12 +125,18 @@ test("the guide's CI job stops a field that a merge has renumbered, and passes w
   assert.equal(failureOfJob(), "");
 });
 
-test("a deliberate break of Protobuf clients passes the guide's CI job only with the moved tag and the label", (t) => {
-  const { write, read, git, moveTag, failureOfJob } = createProject(t);
+test("the label lets a deliberate break of Protobuf clients pass the guide's CI job, but no break of Pipit clients", (t) => {
+  const { write, read, git, edit, moveTag, failureOfJob } = createProject(t);
   write("api.proto", replaced(read("api.proto"), "name = 1", "name = 2"));
   git("checkout -qb renumber", "commit -qam renumber");
-  assert.match(failureOfJob("breaks-grpc"), /api\.proto --against oldest-deployed\n.*Query\.name/);
-  moveTag();
-  assert.match(failureOfJob(), /api\.proto --against origin\/main\n.*Query\.name/);
+  assert.match(failureOfJob(), /api\.proto --against oldest-deployed\n.*Query\.name/);
   assert.equal(failureOfJob("breaks-grpc"), "");
+
+  edit("max(50)", "max(20)");
+  assert.match(failureOfJob("breaks-grpc"), /api\.json --against origin\/main\n/);
+
+  git("reset -q --hard", "push -q origin HEAD:main");
+  assert.match(failureOfJob(), /api\.proto --against oldest-deployed\n/);
+  moveTag();
+  assert.equal(failureOfJob(), "");
 });

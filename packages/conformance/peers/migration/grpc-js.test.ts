@@ -12,6 +12,7 @@ import { startTelemetry } from "@pipit/opentelemetry";
 import { detached, RpcError } from "@pipit/protocol";
 import { createServer } from "@pipit/server";
 import { freePort } from "../../../../tooling/free-port.ts";
+import { replaced } from "../../../../tooling/manual.ts";
 import { Shell } from "../../../../tooling/shell.ts";
 import { load, projectOf, readGuide, testDifferences, type Untyped } from "./guide.ts";
 
@@ -54,6 +55,22 @@ test("the guide's interceptor converts the user's error class, for unary calls a
   const client = jsClient(t, port);
   await assert.rejects(client.send({}), notFound);
   await assert.rejects(client.list({}).toArray(), notFound);
+});
+
+test("the guide's interceptor converts an error class without metadata", async (t) => {
+  const withoutMetadata = replaced(guide, "    this.metadata = metadata;\n", "");
+  const { grpcErrors, GrpcError } = await import(`${projectOf(t, withoutMetadata)}/grpc-errors.ts`);
+  const { server, port } = await pipitServer(t, () => Promise.reject(new GrpcError(notFound.code, notFound.details)));
+  server.use(grpcErrors);
+  await assert.rejects(jsClient(t, port).send({}), notFound);
+});
+
+test("the guide's interceptor passes on an error unchanged if its code is OK or unknown", async (t) => {
+  const { grpcErrors, GrpcError } = await import(`${projectOf(t, guide)}/grpc-errors.ts`);
+  for (const code of [0, -1, 17, 404, undefined]) {
+    const error = new GrpcError(code, "s3cret");
+    assert.equal(await grpcErrors({}, () => Promise.reject(error)).catch(caught), error);
+  }
 });
 
 test("the guide's interceptor hides all other errors, also those with a numeric code", async (t) => {

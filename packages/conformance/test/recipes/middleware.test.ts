@@ -97,6 +97,24 @@ test("the current user: nested calls carry their own user's token, also in retri
   );
 });
 
+test("the current user: a call that starts after the handler's call has ended has a token only in its own metadata", async (t) => {
+  const { server, backend, shop } = await startGateway(t, (token) => token);
+  const { load } = backend.service(Rates);
+  const ended = deferred();
+  let late: Promise<string[]> | undefined;
+  server.handle(Shop, {
+    price(_: string, { metadata }: Untyped) {
+      const authorization = metadata.text("authorization");
+      late = ended.promise.then(() => Promise.all([load("EUR"), load("EUR", { metadata: { authorization } })]));
+      return load("EUR");
+    },
+    *prices() {},
+  });
+  assert.equal(await shop.price("", bearer("ada")), "Bearer ada");
+  ended.resolve();
+  assert.deepEqual(await late, ["no token", "Bearer ada"]);
+});
+
 test("the current user: shared detached work gets no user's token, and survives the first user's cancellation", async (t) => {
   const release = deferred();
   let loads = 0;

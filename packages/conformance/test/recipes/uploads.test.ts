@@ -7,11 +7,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { bidi, bytes, channel, createServer, RpcError, service, uint } from "pipit";
+import { grpc } from "pipit/grpc";
 import { createFetchClient } from "pipit/http/client";
+import { parseProto } from "pipit/protobuf";
 import { importCode } from "../../../../tooling/import-code.ts";
 import { codeBlock, replaced } from "../../../../tooling/manual.ts";
 import { collect } from "../support/outcome.ts";
-import { connectWebSocket, listenForPages, type Untyped, until } from "./support.ts";
+import { connect, connectWebSocket, listenForPages, type Untyped, until } from "./support.ts";
 
 async function startAlbum(t: TestContext) {
   const code = replaced(codeBlock("docs/browser.md", "const Album"), /^const \{ port \}[^]*/m, "");
@@ -49,24 +51,46 @@ async function startVideos(t: TestContext) {
   t.after(() => rmSync(folder, { recursive: true, force: true }));
   const client = connectWebSocket(t, origin);
   const names = () => readdirSync(folder);
-  return { server, client, videos: client.service(Videos) as Untyped, folder, names };
+  return { server, client, Videos, videos: client.service(Videos) as Untyped, folder, names };
 }
 
 test("large files: two pages upload at once, and each loop ends when its file is complete", async (t) => {
-  const { videos, folder, names } = await startVideos(t);
+  const { server, videos, folder, names } = await startVideos(t);
   const contents = [randomBytes(600_000), randomBytes(700_000)];
   async function upload(content: Uint8Array<ArrayBuffer>) {
     const given = { videos, file: new Blob([content]), progress: { value: 0 } };
     await importCode(codeBlock("docs/browser.md", "function* chunksOf"), { given });
     return given.progress.value;
   }
+  const declared: unknown[] = [];
+  server.use((request, next) => {
+    declared.push(request.metadata.text("file-size"));
+    return next(request);
+  });
   assert.deepEqual(await Promise.all(contents.map(upload)), [1, 1]);
+  assert.deepEqual(new Set(declared), new Set(["600000", "700000"]));
   assert.doesNotMatch(names().join(), /\.part/);
   const stored = names().map((name) => readFileSync(join(folder, name)));
   assert.deepEqual(
     stored.toSorted((a, b) => a.length - b.length),
     contents,
   );
+});
+
+// To the handler, this is what a cancellation by grpc-js looks like.
+test("large files: a gRPC stream that ends normally leaves a file only if it has the declared size", async (t) => {
+  const { server, Videos, names } = await startVideos(t);
+  const proto = parseProto(`syntax = "proto3"; package example; import "google/protobuf/wrappers.proto";
+    service Videos { rpc Upload(stream google.protobuf.BytesValue) returns (stream google.protobuf.UInt32Value); }`);
+  const { port } = await server.listen({ host: "127.0.0.1", transport: grpc({ proto }) });
+  const videos: Untyped = connect(t, `127.0.0.1:${port}`, { transport: grpc({ proto }) }).service(Videos);
+  const upload = (metadata: object) => collect(videos.upload([new Uint8Array(1000)], { metadata }));
+  for (const metadata of [{ "file-size": "2000" }, { "file-size": "999" }, { "file-size": "large" }, {}]) {
+    assert.match(String((await upload(metadata)).error), /Wrong or missing file-size/);
+    assert.deepEqual(names(), []);
+  }
+  assert.equal((await upload({ "file-size": "1000" })).error, undefined);
+  assert.match(names().join(), /^[\w-]+$/);
 });
 
 type Upload = Awaited<ReturnType<typeof startVideos>> & {

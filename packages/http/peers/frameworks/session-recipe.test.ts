@@ -17,13 +17,14 @@ const Account = service("app.Account", {
 });
 
 /** Starts the recipe, and beside it the application's own routes for login and logout. */
-async function start(t: TestContext) {
-  const recipe = replaced(codeBlock("docs/frameworks.md", "import expressSession"), "(3000)", '(0, "127.0.0.1")');
+async function start(t: TestContext, middleware: Untyped[] = []) {
+  const printed = replaced(codeBlock("docs/frameworks.md", "import expressSession"), "(3000)", '(0, "127.0.0.1")');
+  const recipe = replaced(printed, "sessions, rpc.node", "sessions, ...middleware, rpc.node");
   const { server, session, sessions, httpServer } = await importCode<Untyped>(
     recipe + codeBlock("docs/frameworks.md", "rpc.upgrade(request"),
     {
       libraries: process.env["FRAMEWORKS"],
-      given: { process: { env: { SESSION_SECRET: "a secret for tests" } } },
+      given: { middleware, process: { env: { SESSION_SECRET: "a secret for tests" } } },
       exports: ["server", "session", "sessions", "httpServer"],
     },
   );
@@ -117,4 +118,30 @@ test("an open WebSocket is refused while the store is down, and signed out if th
   assert.equal(await ada.socket.whoAmI(""), "ada");
   await promisify(store.clear.bind(store))();
   await assert.rejects(ada.socket.whoAmI(""), unauthenticated);
+});
+
+test("a store that reports a missing session as ENOENT makes the caller anonymous", async (t) => {
+  const { ada, bob, anonymous, store } = await start(t);
+  const get = store.get.bind(store);
+  const missing = Object.assign(new Error("No such file"), { code: "ENOENT" });
+  t.mock.method(store, "get", (id: string, done: Untyped) =>
+    get(id, (_error: unknown, found: unknown) => (found ? done(null, found) : done(missing))),
+  );
+  assert.equal(await ada.socket.whoAmI(""), "ada");
+  await ada.logOut();
+  for (const { whoAmI } of [anonymous.http, ada.socket, ada.http]) await assert.rejects(whoAmI(""), unauthenticated);
+  assert.equal(await bob.http.whoAmI(""), "bob");
+});
+
+test("a user whom a middleware signs in is known in the same request only if it saves the session", async (t) => {
+  let saves = false;
+  function signIn(request: Untyped, _response: unknown, next: () => void) {
+    request.session.userId = "eve";
+    if (saves) request.session.save(next);
+    else next();
+  }
+  const { anonymous } = await start(t, [signIn]);
+  await assert.rejects(anonymous.http.whoAmI(""), unauthenticated);
+  saves = true;
+  assert.equal(await anonymous.http.whoAmI(""), "eve");
 });

@@ -107,13 +107,19 @@ test("the Hono route decodes its id, and cancels the call when its caller leaves
 });
 
 /** Connects MCP's client to the `handleMcp` of a file. Each request is delivered `deliveries` times. */
-async function connectMcp(t: TestContext, file: string, headers: object, deliveries = 1): Promise<Untyped> {
+async function connectMcp(
+  t: TestContext,
+  file: string,
+  headers: object,
+  { deliveries = 1, sessionId }: { deliveries?: number; sessionId?: string } = {},
+): Promise<Untyped> {
   const { handleMcp } = await recipe(file);
   const { Client } = library("@modelcontextprotocol/sdk/client/index.js");
   const { StreamableHTTPClientTransport } = library("@modelcontextprotocol/sdk/client/streamableHttp.js");
   const client = new Client({ name: "test", version: "1" });
   t.after(() => client.close());
   const options = {
+    sessionId,
     requestInit: { headers },
     async fetch(url: URL, init: RequestInit) {
       for (let lost = 1; lost < deliveries; lost++) await handleMcp(new Request(url, init));
@@ -165,20 +171,26 @@ export const rpc = httpHandler(createServer().handle(Keys, { create: () => "key"
   assert.deepEqual(replies, ['"key"', '"tag"']);
 });
 
-test("an MCP request that is delivered twice orders once, and equal request ids of other sessions order again", async (t) => {
+test("an MCP client that reconnects with a stored session id, and so repeats its request ids, loses no order", async (t) => {
   const orders = await shopWithOrders("mcp-orders");
-  const connect = (authorization: string) => connectMcp(t, "mcp-orders/mcp.ts", { authorization }, 2);
-  const clients = await Promise.all([token, token, "Bearer b0b"].map(connect));
-  const buy = async (client: Untyped) =>
-    (await client.callTool({ name: "example_Shop_order", arguments: order })).content[0].text;
-  const replies = await Promise.all(clients.map(buy));
-  assert.deepEqual(
-    replies.map((text) => JSON.parse(text).split(" ")[0]),
-    ["ada", "ada", "bob"],
-  );
-  assert.deepEqual(orders.toSorted(), ["ada", "ada", "bob"]);
-  await buy(clients[0]);
-  assert.equal(orders.length, 4);
+  async function buy(authorization: string, sku: string): Promise<string> {
+    const client = await connectMcp(t, "mcp-orders/mcp.ts", { authorization }, { sessionId: "stored" });
+    const { content } = await client.callTool({ name: "example_Shop_order", arguments: { ...order, sku } });
+    return content[0].text;
+  }
+  const [forAda, forBob] = await Promise.all([buy(token, "tea"), buy("Bearer b0b", "tea")]);
+  assert.match(forAda, /ada gets tea/);
+  assert.match(forBob, /bob gets tea/);
+  await buy(token, "tea");
+  assert.match(await buy(token, "cup"), /ada gets cup/);
+  assert.deepEqual(orders.toSorted(), ["ada", "ada", "ada", "bob"]);
+});
+
+test("an MCP request that is delivered twice orders twice, as the manual warns", async (t) => {
+  const orders = await shopWithOrders("mcp-duplicates");
+  const client = await connectMcp(t, "mcp-duplicates/mcp.ts", { authorization: token }, { deliveries: 2 });
+  await client.callTool({ name: "example_Shop_order", arguments: order });
+  assert.deepEqual(orders, ["ada", "ada"]);
 });
 
 test("a repeated tool call of the AI SDK orders once for each user and chat, and other methods get no key", async (t) => {

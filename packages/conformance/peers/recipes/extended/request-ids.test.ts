@@ -75,6 +75,16 @@ test("concurrent calls each keep one id in the logs of both services", async (t)
   assert.notEqual(idsOf("jug")[0], created);
 });
 
+test("an id that is long or not plain is replaced, in both services", async (t) => {
+  const { shop, idsOf } = await start(t);
+  for (const [item, id] of Object.entries({ tea: "é", cup: "x".repeat(7000), pot: " a", jug: "" })) {
+    await shop.buy(item, withId(id));
+    const [created] = idsOf(item);
+    assert.match(created, /^[\da-f-]{36}$/);
+    assert.deepEqual(idsOf(item), [created, created]);
+  }
+});
+
 test("a stream keeps its id until it is cancelled", async (t) => {
   const { shop, idsOf } = await start(t);
   const stream = shop.watch("tea", withId("ada-1"))[Symbol.asyncIterator]();
