@@ -197,9 +197,17 @@ function testUpgrade(release: EarlierRelease, copy: string, successor: Release):
       before = await read(old.call);
     }
     await using today = await startDemo(upgraded, "charts", dataDir);
-    assert.deepEqual(await read(today.call), before);
+    // Capability is computed on each call, and releases sum the readings in different ways.
+    assert.deepEqual(toTenDigits(await read(today.call)), toTenDigits(before));
     assert.deepEqual(await record(today.call, 120), [20, 100]);
   });
+}
+
+/** A copy of a reply whose fractional numbers are rounded to ten significant digits. */
+function toTenDigits(reply: unknown): unknown {
+  return JSON.parse(JSON.stringify(reply), (_, value: unknown) =>
+    typeof value === "number" && !Number.isInteger(value) ? Number(value.toPrecision(10)) : value,
+  );
 }
 
 /** Calls unary methods by names such as `Store.get`. */
