@@ -9,8 +9,8 @@ type Row = readonly string[];
 export type RowKind = "header" | "data" | "ambiguous";
 
 /**
- * Whether a row that reads as a header is a row of data. Labels and counters can look like headings, as in
- * `Machine 1,X,10.007` or `1,2,10.007,Ann`.
+ * Classifies a row that reads as a header: it is the `header`, a row of `data`, or `ambiguous`. Labels and counters can look like
+ * headings, as in `Machine 1,X,10.007` or `1,2,10.007,Ann`.
  *
  * @param rows the first rows of the file
  * @param index the position of the row that `header` was read from
