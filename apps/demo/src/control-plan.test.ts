@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { readControlPlan } from "./control-plan.ts";
+import { parseMeasurements } from "./measurements/measurements-file.ts";
 import { type MeasurementRow, ReadingColumns } from "./measurements/reading-columns.ts";
 import { Readings } from "./measurements/readings.ts";
 import { planForFile } from "./report/plan-for-file.ts";
@@ -103,4 +104,24 @@ test("a plan is fitted to a file: fewer points for the baseline, and single valu
   assert.throws(() => fit(rowsOf("width", 1, "mm")), {
     message: 'm.csv line 7: "width" is in mm here, and in µm in the control plan',
   });
+});
+
+test("the note on a missing plan shows a plan that adds limits to the same chart", () => {
+  for (const text of ["value\n10.1\n10.2", "date,Width (mm)\n2026-03-02,10.1", "x1,x2\n10.1,10.2\n10.2,10.3"]) {
+    const measurements = parseMeasurements(text, "m.csv");
+    const [before] = planForFile(new Map(), measurements, "m.csv");
+    const [, example = ""] = /--plan plan\.json.*?(\{.*\})$/.exec(before?.notes[0] ?? "") ?? [];
+    const [after] = planForFile(readControlPlan(file(example)), measurements, "m.csv");
+    assert.equal(after?.specification.upper, 10.1);
+    assert.equal(after.arrangement, before?.arrangement);
+  }
+});
+
+test("a note says whether the plan's subgroup size is the default", () => {
+  const measurements = parseMeasurements("x1,x2\n10.1,10.2\n10.2,10.3", "m.csv");
+  const sizes = [{}, { chart: "xbar-s" }, { subgroupSize: 5 }].map((row) => {
+    const given = readControlPlan(plan({ width: { unit: "mm", upper: 11, ...row } }));
+    return planForFile(given, measurements, "m.csv")[0]?.notes[0]?.split("subgroupSize is ")[1];
+  });
+  assert.deepEqual(sizes, ["5 by default", "5 by default", "5"]);
 });

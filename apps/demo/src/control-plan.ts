@@ -20,6 +20,8 @@ const fields: readonly string[] = [
 export interface PlanRow extends Specification {
   /** Set if the row states neither `chart` nor `subgroupSize`. */
   readonly hasDefaultSize?: true;
+  /** Set if the row states a chart of subgroups, and leaves their size to the default. */
+  readonly statesOnlyChart?: true;
 }
 
 /** The specification of each characteristic, by name. */
@@ -69,6 +71,12 @@ function readRow(path: string, characteristic: string, row: unknown): PlanRow {
     throw wrong(`expected a subgroupSize from 2 to ${maxPerGroup}`);
   }
   if (!(baselinePoints >= 2)) throw wrong("expected baselinePoints of at least 2");
-  const statesSize = ["chart", "subgroupSize"].some((field) => Object.hasOwn(row as object, field));
-  return statesSize ? { ...specification, subgroupSize } : { ...specification, hasDefaultSize: true };
+  if (chart === "i-mr" || Object.hasOwn(row as object, "subgroupSize")) return { ...specification, subgroupSize };
+  if (Object.hasOwn(row as object, "chart")) return { ...specification, statesOnlyChart: true };
+  return { ...specification, hasDefaultSize: true };
+}
+
+/** A row's subgroup size for a message: "4", or "5 by default" if the row does not state it. */
+export function describeSize({ subgroupSize, hasDefaultSize, statesOnlyChart }: PlanRow): string {
+  return hasDefaultSize || statesOnlyChart ? `${subgroupSize} by default` : String(subgroupSize);
 }
