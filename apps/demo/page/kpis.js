@@ -11,7 +11,7 @@ const numbers = [
     value: ({ totals }) => count(totals.failed),
     note: ({ totals }) => (totals.failed === 0 ? "retries hide the faults" : "errors reached users"),
   },
-  { id: "calls", label: "Calls", value: ({ totals }) => count(totals.calls), note: () => "safe, idempotent, once" },
+  { id: "calls", label: "Calls", value: ({ totals }) => count(totals.calls), note: () => "since the start" },
   { id: "rate", label: "Calls per second", value: ({ totals }) => count(totals.callsPerSecond) },
   {
     id: "latency",
@@ -32,7 +32,7 @@ const numbers = [
     id: "instances",
     label: "Instances up",
     value: ({ instances }) => `${instances.filter(({ seen }) => seen === "up").length} / ${instances.length}`,
-    note: () => "according to gossip",
+    note: () => "as their peers see it",
   },
 ];
 
