@@ -63,6 +63,6 @@ test("an address is built with brackets around IPv6 hosts, and complete addresse
 test("a URL for a transport that does not run on HTTP is rejected with both remedies", () => {
   assert.throws(() => endpointsOf({ target: "http://localhost:50051" }, false), {
     name: "TypeError",
-    message: /"host:port", not a URL, .* not run on HTTP\. Remove the scheme .* transport: http\(\) from "pipit\/http"/,
+    message: /"host:port", not a URL, .* not run on HTTP\. Remove the scheme .* transport: http\(\) from pipit\/http/,
   });
 });

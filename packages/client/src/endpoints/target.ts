@@ -31,7 +31,7 @@ const needsHttp = "only transports that run on HTTP support this";
 
 const urlWithoutHttp =
   'expected "host:port", not a URL, because the transport does not run on HTTP. Remove the scheme and the path, ' +
-  'or pass the server\'s transport, such as transport: http() from "pipit/http" or grpc() from "pipit/grpc"';
+  "or pass the server's transport, such as transport: http() from pipit/http or grpc() from pipit/grpc";
 
 /** The client options that say which servers to call. */
 interface TargetOptions {
