@@ -113,8 +113,12 @@ class FetchExchange extends Exchange implements OwnedExchange {
   watchSignal(): void {
     if (!this.#isOpen || this.#isReadingWhole) return;
     const { signal } = this.#request;
+    // Deferred: a handler may abort its local caller as it starts, before the server listens for a cancellation.
+    const onAbort = (): void => {
+      void Promise.resolve().then(() => this.#onDisconnect());
+    };
     if (signal.aborted) this.#onDisconnect();
-    else signal.addEventListener("abort", () => this.#onDisconnect(), { once: true });
+    else signal.addEventListener("abort", onAbort, { once: true });
   }
 
   read(handler: BodyHandler): void {
