@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { Code } from "@pipit/protocol";
+import { descriptionOf, packageIndex } from "../site/llms-txt.ts";
 import { sidebar } from "../site/sidebar.ts";
 import { formatCodeBlocks, manualPages, wideLines } from "./support/code-blocks.ts";
 import { deadLinks } from "./support/links.ts";
@@ -26,6 +27,18 @@ test("the site's sidebar lists every page of docs/ once", () => {
   const isGuide = (path: string): boolean => /^docs\/[^/]+\.md$/.test(path);
   const listed = sidebar.flatMap(({ pages }) => pages.map(([, file]) => file));
   assert.deepEqual(listed.filter(isGuide).toSorted(), documents.filter(isGuide));
+});
+
+test("llms.txt has a title, a summary, and sections of described links, with Optional last", () => {
+  const [head = "", ...sections] = packageIndex().split("\n## ");
+  assert.match(head, /^# Pipit\n\n> Pipit is .+\.\n\n[^#]+$/);
+  for (const section of sections) assert.match(section, /^.+\n\n(?:- \[[^\]]+\]\([^)]+\.md\): .+\n)+$/);
+  assert.match(sections.at(-1) ?? "", /^Optional\n[^]*\(CONTRIBUTING\.md\)/);
+});
+
+test("llms.txt describes a page by its headings, and not by comments in its code", () => {
+  const page = "# Title\n## 1. Step\n```sh\n# comment\n```\n### With [a link](a.md)\n#### Detail\n## Step\n";
+  assert.equal(descriptionOf(page), "Title; Step; With a link");
 });
 
 test("the README of a package links to no other file, because the package can be installed alone", () => {

@@ -47,6 +47,13 @@ describe("the installed documentation", { concurrency: availableParallelism() },
     );
   });
 
+  test("has an llms.txt that links to every guide, and to no missing file", () => {
+    assert.deepEqual(deadLinks(installed, ["llms.txt"]), []);
+    const index = readFileSync(join(installed, "llms.txt"), "utf8");
+    const unlisted = documents.filter((path) => dirname(path) === "docs" && !index.includes(`](${path}): `));
+    assert.deepEqual(unlisted, []);
+  });
+
   test("imports only modules that resolve, in any code block", async (t) => {
     const specifiers = new Set(imports.map(({ from }) => from));
     assert.ok(specifiers.has("pipit/dubbo/zookeeper"));

@@ -6,6 +6,7 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { after, test, type TestContext } from "node:test";
 import { openPage, type Page } from "nodes/browser";
+import { sidebar } from "../site/sidebar.ts";
 import { filesUnder } from "../tooling/repository.ts";
 import { maxColumns } from "./support/code-blocks.ts";
 import { questions } from "./support/search-questions.ts";
@@ -32,6 +33,17 @@ test("every link and image leads to a file, and every anchor to an element", () 
       .map((url) => `${path}: ${url.pathname}${url.hash}`),
   );
   assert.deepEqual([...new Set(dead)], []);
+});
+
+test("llms.txt links to each page of the sidebar, which is served as Markdown", async () => {
+  const index = await fetch(`${origin}/llms.txt`);
+  const links = (await index.text()).match(/(?<=\]\()[^)]+/g) ?? [];
+  assert.equal(new Set(links).size, sidebar.flatMap((section) => section.pages).length);
+  for (const link of links) {
+    const response = await fetch(new URL(link, index.url));
+    assert.equal(response.headers.get("content-type"), "text/markdown; charset=utf-8", link);
+    assert.match(await response.text(), /^# /m, link);
+  }
 });
 
 test("the API reference has the public names, without deprecated or internal ones", () => {
