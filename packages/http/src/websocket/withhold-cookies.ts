@@ -1,7 +1,7 @@
 import { type IncomingCall, Metadata, type Method } from "@pipit/core";
-import { methodPath, printWarning } from "@pipit/core/internal";
+import { methodPath, warningPerMethod } from "@pipit/core/internal";
 
-const warned = new WeakSet<Method>();
+const warning = /* @__PURE__ */ warningPerMethod("PipitWarning");
 
 /**
  * Removes `set-cookie` from the response headers and trailers of a call on a WebSocket. A browser would not store the
@@ -21,9 +21,8 @@ export function withholdCookies(call: IncomingCall): void {
 /** Returns `metadata` without `set-cookie`. Warns once per method, with the reason `why`. */
 export function withoutCookies<M extends Metadata | undefined>(method: Method, metadata: M, why: string): M | Metadata {
   if (metadata?.has("set-cookie") !== true) return metadata;
-  if (!warned.has(method)) {
-    warned.add(method);
-    printWarning(`The set-cookie of ${methodPath(method)} was not sent, because ${why}`, "PipitWarning");
+  if (!warning.wasEmitted(method)) {
+    warning.emit(method, `The set-cookie of ${methodPath(method)} was not sent, because ${why}`);
   }
   const copy = new Metadata(metadata);
   copy.delete("set-cookie");
