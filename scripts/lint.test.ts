@@ -23,6 +23,8 @@ const properties = "eslint(no-restricted-properties)";
 const deprecated = "typescript(no-deprecated)";
 const builtins = "import(no-nodejs-modules)";
 
+const voidInExpression = "export const x = (y: number[]): void => void y.push(1);";
+
 const fixtures: readonly Fixture[] = [
   bad("codec knows no Node", "packages/codec/src", use("node:buffer"), builtins),
   bad(
@@ -117,6 +119,9 @@ const fixtures: readonly Fixture[] = [
     'import { test } from "node:test";\ntest("a", () => {});',
     "a.test.ts",
   ),
+  bad("no void inside an expression", "packages/client/src", voidInExpression, "eslint(no-void)"),
+  good("void inside an expression of a test", "packages/client/src", voidInExpression, "a.test.ts"),
+  good("void as a statement", "packages/client/src", "export async function f(): Promise<void> {}\nvoid f();"),
   bad("no slice on a Uint8Array", "packages/client/src", slicing("Uint8Array"), deprecated),
   bad("no slice on a Buffer", "packages/client/src", slicing("Buffer"), deprecated),
   bad("no slice on bytes that may be absent", "packages/client/src", slicing("Uint8Array | undefined"), deprecated),

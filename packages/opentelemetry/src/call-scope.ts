@@ -46,7 +46,9 @@ const spanKey: symbol = findSpanKey();
 function findSpanKey(): symbol {
   let found: symbol | undefined;
   const scope: Scope = {
-    getValue: (key) => void (found = key),
+    getValue: (key) => {
+      found = key;
+    },
     setValue: () => scope,
     deleteValue: () => scope,
   };

@@ -37,7 +37,9 @@ export function inject(scope: Scope, span: Span): OutgoingTrace {
   const written: Record<string, string> = {};
   try {
     propagation.inject(trace.setSpan(scope, span), written, {
-      set: (carrier, name, value) => void (carrier[name.toLowerCase()] = value),
+      set: (carrier, name, value) => {
+        carrier[name.toLowerCase()] = value;
+      },
     });
   } catch (error) {
     warn(error);

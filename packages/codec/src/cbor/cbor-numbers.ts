@@ -12,7 +12,11 @@ export function mayBeNumber(head: number): boolean {
 /** Whether the next CBOR item is a 64-bit float, or an integer so large that V8 also stores it as a double. */
 export function isDoubleNext(): boolean {
   const head = bytes[pos];
-  if (head === 0x1b || head === 0x3b) return pos + 2 < end && bytes[pos + 1] === 0 && bytes[pos + 2]! < 0x20;
+  if (head === 0x1b || head === 0x3b) {
+    // A 64-bit integer is below 2^53 if its top 11 bits are 0.
+    const isSafeInteger = pos + 2 < end && bytes[pos + 1] === 0 && bytes[pos + 2]! < 0x20;
+    return isSafeInteger;
+  }
   return head === 0xfb;
 }
 

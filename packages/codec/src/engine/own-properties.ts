@@ -12,9 +12,22 @@ export function setOwn(object: Record<string, unknown>, name: string, value: unk
   else object[name] = value;
 }
 
+/** The character code of "9". */
+const nine = 0x39;
+
+/** A quick test that every array index passes: the name starts with a digit, or with a character below the digits. */
+export function mayBeIndex(name: string): boolean {
+  return name.charCodeAt(0) <= nine;
+}
+
+/** Up to this index, the array that V8 allocates is too short to matter. */
+const maxHarmlessIndex = 4;
+/** From this index on, V8 is trusted to store the key in a hash table, and not in an array. */
+const minSparseIndex = 8192;
+
 /** Whether a property name is a number for which V8 may allocate an array of that length: 12 kB for `{ 1000: 0 }`. */
 export function isSmallIndex(name: string): boolean {
-  return name.charCodeAt(0) < 58 && Number(name) > 4 && Number(name) < 8192;
+  return mayBeIndex(name) && Number(name) > maxHarmlessIndex && Number(name) < minSparseIndex;
 }
 
 /** V8 switches an object's numeric keys to a hash table for good once it has had a key this large. */

@@ -9,13 +9,21 @@ export function toUuid(value: unknown): string {
   return value.toLowerCase();
 }
 
+// Character codes.
+const hyphen = 0x2d;
+const zero = 0x30;
+const nine = 0x39;
+const letterA = 0x61;
+/** The bit by which an ASCII letter's lower case differs from its upper case. */
+const lowerCaseBit = 0x20;
+
 const hexDigits = "0123456789abcdef";
 /** The characters of the UUID that is being decoded. The hyphens are never overwritten. */
-const charCodes: number[] = /* @__PURE__ */ Array.from({ length: 36 }, () => 0x2d);
+const charCodes: number[] = /* @__PURE__ */ Array.from({ length: 36 }, () => hyphen);
 
 /** The value of a hexadecimal digit, upper or lower case, by its character code. */
 function digit(code: number): number {
-  return code < 58 ? code - 48 : (code & 15) + 9;
+  return code <= nine ? code - zero : (code | lowerCaseBit) - letterA + 10;
 }
 
 /** Writes the 16 bytes of a UUID. Returns the end position. */
@@ -23,7 +31,7 @@ export function writeUuid(bytes: Uint8Array, start: number, value: unknown): num
   if (typeof value !== "string" || !uuidPattern.test(value)) expected("uuid", value, "range");
   let at = 0;
   for (let i = 0; i < 16; i++, at += 2) {
-    if (value.charCodeAt(at) === 45) at++;
+    if (value.charCodeAt(at) === hyphen) at++;
     bytes[start + i] = (digit(value.charCodeAt(at)) << 4) | digit(value.charCodeAt(at + 1));
   }
   return start + 16;

@@ -50,5 +50,7 @@ export function showClient(client: StatsSource): () => void {
   }
   const shown = new WeakRef(client);
   clients.add(shown);
-  return () => void clients.delete(shown);
+  return () => {
+    clients.delete(shown);
+  };
 }

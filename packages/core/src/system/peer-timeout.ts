@@ -21,7 +21,11 @@ export function afterReads(
   fn: () => void,
   options: TimerOptions = inBackground,
 ): () => void {
-  let cancel = clock.after(delayMs, () => void (cancel = clock.after(0, fn, options)), options);
+  const waitForReads = (): void => {
+    // A zero timer runs after the next poll of the sockets.
+    cancel = clock.after(0, fn, options);
+  };
+  let cancel = clock.after(delayMs, waitForReads, options);
   return () => cancel();
 }
 

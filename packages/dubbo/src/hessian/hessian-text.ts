@@ -54,7 +54,8 @@ function readUnit(bytes: Uint8Array, start: number, end: number): number {
     code = (code << 6) | (byte & 0x3f);
   }
   if (first < 0xc0 || first > 0xf7 || code > 0x10ffff) fail("text", "expected UTF-8 in a Hessian string");
-  if (code > 0xffff) units.push(0xd7c0 + (code >> 10), 0xdc00 | (code & 0x3ff));
+  // Above U+FFFF, UTF-16 needs a surrogate pair (RFC 2781, section 2.1).
+  if (code > 0xffff) units.push(0xd800 + ((code - 0x10000) >> 10), 0xdc00 | (code & 0x3ff));
   else units.push(code);
   return start + size;
 }

@@ -8,7 +8,9 @@ export type ReadBytes = (size: number) => Promise<Uint8Array>;
  */
 export function bodyReader(response: Response, signal: AbortSignal, startTimeout?: () => () => void): ReadBytes {
   const reader = response.body?.getReader() as ReadableStreamDefaultReader<Uint8Array> | undefined;
-  signal.addEventListener("abort", () => void reader?.cancel().catch(() => undefined));
+  signal.addEventListener("abort", () => {
+    reader?.cancel().catch(() => undefined);
+  });
   let unread: Uint8Array | undefined;
   return async (size) => {
     // React Native's responses have no stream.

@@ -130,7 +130,10 @@ export class Http1Socket extends BaseClientConnection {
     sending.on("response", (response) => this.#onResponse(exchange, sending, response));
     sending.on("error", (error) => this.#onError(error));
     sending.on("finish", () => exchange.handler?.onSent());
-    if (body !== undefined) return void sending.end(body);
+    if (body !== undefined) {
+      sending.end(body);
+      return;
+    }
     sending.on("drain", () => exchange.handler?.onWritable()).flushHeaders();
     this.options.clock.soon(() => exchange.handler?.onOpen());
   }

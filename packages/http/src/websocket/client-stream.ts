@@ -138,7 +138,10 @@ export class WebSocketClientStream implements ByteStream {
 
   /** Delivers an event. An exception closes this connection: from a listener of `ws`, it would end the process. */
   #emit(event: () => void): void {
-    if (this.#early !== undefined) return void this.#early.push(event);
+    if (this.#early !== undefined) {
+      this.#early.push(event);
+      return;
+    }
     try {
       event();
     } catch (error) {

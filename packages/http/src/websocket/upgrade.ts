@@ -57,7 +57,9 @@ export function rejectUpgrade(socket: Duplex, { status, message, headers }: Reje
     "content-length": String(Buffer.byteLength(body)),
   };
   // node:http has removed its listeners and timeouts from the socket.
-  const destroy = (): void => void socket.destroy();
+  const destroy = (): void => {
+    socket.destroy();
+  };
   socket.on("error", destroy).on("close", startPeerTimeout(systemClock, lingerMs, destroy));
   socket.resume().end(responseHeaders(status, fields) + body);
 }

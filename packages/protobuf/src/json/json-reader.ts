@@ -3,6 +3,12 @@ import { fail } from "@pipit/codec/internal";
 /** The limit on nested objects and arrays. It allows Protobuf's usual 100 levels of messages, each in a list. */
 const maxDepth = 200;
 
+// Character codes.
+const space = 0x20;
+const quote = 0x22;
+const backslash = 0x5c;
+const firstSurrogate = 0xd800;
+
 const numberToken = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
 
 /**
@@ -70,10 +76,10 @@ export class JsonReader {
     const start = this.pos;
     let end = start;
     let isPlain = true;
-    for (let code = text.charCodeAt(end); code !== 34; code = text.charCodeAt(++end)) {
-      if (code >= 32 && code !== 92 && code < 0xd800) continue;
+    for (let code = text.charCodeAt(end); code !== quote; code = text.charCodeAt(++end)) {
+      if (code >= space && code !== backslash && code < firstSurrogate) continue;
       if (end >= text.length) fail("truncated", "unterminated string");
-      if (code === 92) end++;
+      if (code === backslash) end++;
       isPlain = false;
     }
     this.pos = end + 1;

@@ -49,9 +49,14 @@ export function consulSessions(options: ConsulSessionOptions): () => Promise<Ent
       const renew = async (id: string): Promise<boolean> => (await pass(id).catch(() => false)) || !alive.has(id);
       const hasFailed = (await Promise.all(Array.from(alive, renew))).includes(false);
       if (hasFailed || (await client.token()) !== token) end();
-      else clock.after(ttlMs / 3, () => void beat());
+      else scheduleBeat();
     };
-    clock.after(ttlMs / 3, () => void beat());
+    const scheduleBeat = (): void => {
+      clock.after(ttlMs / 3, () => {
+        void beat();
+      });
+    };
+    scheduleBeat();
     return {
       ended,
       async put(entry) {

@@ -47,7 +47,9 @@ export class SeedResolver {
     if (found.length > 0) onSeeds(found);
     if (!this.#hasOnlyAddresses()) {
       const periodMs = isJoined() ? joinedPeriodMs : notJoinedPeriodMs;
-      this.#cancelTimer = clock.after(periodMs, () => void this.start());
+      this.#cancelTimer = clock.after(periodMs, () => {
+        void this.start();
+      });
     }
   }
 

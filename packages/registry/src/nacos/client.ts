@@ -71,8 +71,15 @@ export class NacosClient {
     shared.users++;
     let end: () => void = () => {};
     let fail: (error: unknown) => void = () => {};
-    const done = new Promise<void>((resolve, reject) => ([end, fail] = [() => resolve(), reject]));
-    const onPush = (push: Payload): void => void (async () => subscription.onPush(push, session))().catch(fail);
+    const done = new Promise<void>((resolve, reject) => {
+      end = () => resolve();
+      fail = reject;
+    });
+    // Async, so that an exception fails the subscription as a rejection does.
+    const deliver = async (push: Payload): Promise<void> => subscription.onPush(push, session);
+    const onPush = (push: Payload): void => {
+      deliver(push).catch(fail);
+    };
     const subscriber = { onPush, fail };
     this.#subscribers.add(subscriber);
     signal.addEventListener("abort", end);

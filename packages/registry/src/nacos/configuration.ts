@@ -61,7 +61,10 @@ export class NacosConfiguration {
     return this.#client.subscribe(
       {
         key: `config ${key.group} ${key.dataId}`,
-        set: async (session, isOn) => void (await (isOn ? refresh(session) : listen(session, false))),
+        async set(session, isOn) {
+          if (isOn) await refresh(session);
+          else await listen(session, false);
+        },
         async onPush({ type, body }, session) {
           const { dataId, group } = body as ConfigKey;
           if (type === "ConfigChangeNotifyRequest" && dataId === key.dataId && group === key.group)

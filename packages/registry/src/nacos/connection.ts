@@ -130,7 +130,9 @@ export class NacosConnection {
   /** Sends a health check, and schedules the next one if it succeeds. */
   async #checkHealth(): Promise<void> {
     await this.request("HealthCheckRequest", {});
-    this.#options.clock.after(heartbeatMs, () => void this.#checkHealth().catch((error: Error) => this.close(error)));
+    this.#options.clock.after(heartbeatMs, () => {
+      this.#checkHealth().catch((error: Error) => this.close(error));
+    });
   }
 
   /** Starts a gRPC call. A stream error or a malformed message closes the connection. */

@@ -17,7 +17,10 @@ export const sharedLookup: LookupFunction = (host, options, callback) => {
     else callback(null, addresses[0]?.address ?? "", addresses[0]?.family);
   };
   const others = waiting.get(host);
-  if (others !== undefined) return void others.push(answer);
+  if (others !== undefined) {
+    others.push(answer);
+    return;
+  }
   const all = [answer];
   waiting.set(host, all);
   builtin("node:dns").lookup(host, { all: true, verbatim: true }, (error, addresses) => {

@@ -248,7 +248,9 @@ export class ZooKeeperClient {
   #reconnectLater(): void {
     if (this.#isClosed || this.#onSessionEnded.length === 0) return;
     this.#cancelReconnect?.();
-    this.#cancelReconnect = this.#options.clock.after(reconnectMs, () => void this.#connect().catch(() => {}));
+    this.#cancelReconnect = this.#options.clock.after(reconnectMs, () => {
+      this.#connect().catch(() => {});
+    });
   }
 
   #newSession(): ZooKeeperSession {

@@ -54,8 +54,13 @@ export class DigestAuth {
     const check = async (): Promise<void> => {
       if (connection.isClosed) return;
       // An identity cannot be removed from a connection, and watchers must read again what was denied.
-      if ((await password()) !== this.#password) connection.end(new Error("Reconnecting with a new password"));
-      else clock.after(connection.session.timeoutMs / 3, () => void check());
+      if ((await password()) !== this.#password) {
+        connection.end(new Error("Reconnecting with a new password"));
+        return;
+      }
+      clock.after(connection.session.timeoutMs / 3, () => {
+        void check();
+      });
     };
     await check();
   }

@@ -68,20 +68,32 @@ export abstract class Input extends MessageInput {
   skip(type: WireType, out?: Output): void {
     switch (type) {
       case WireType.bool:
-        return out ? out.bool(this.bool()) : void this.take(1);
+        if (out) out.bool(this.bool());
+        else this.take(1);
+        return;
       case WireType.i8:
-        return out ? out.i8(this.i8()) : void this.take(1);
+        if (out) out.i8(this.i8());
+        else this.take(1);
+        return;
       case WireType.i16:
-        return out ? out.i16(this.integer(type)) : void this.integer(type);
+        if (out) out.i16(this.integer(type));
+        else this.integer(type);
+        return;
       case WireType.i32:
-        return out ? out.i32(this.integer(type)) : void this.integer(type);
+        if (out) out.i32(this.integer(type));
+        else this.integer(type);
+        return;
       case WireType.i64:
         this.i64();
         return out?.i64(this.low, this.high);
       case WireType.double:
-        return out ? out.double(this.double()) : void this.take(8);
+        if (out) out.double(this.double());
+        else this.take(8);
+        return;
       case WireType.uuid:
-        return out ? out.bytes(this.bytes.subarray(this.take(16), this.pos)) : void this.take(16);
+        if (out) out.bytes(this.bytes.subarray(this.take(16), this.pos));
+        else this.take(16);
+        return;
       case WireType.string: {
         const start = this.take(this.length());
         return out?.binary(this.bytes.subarray(start, this.pos));

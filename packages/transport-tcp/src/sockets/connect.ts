@@ -81,7 +81,12 @@ function openSocket(
     });
     socket.on("error", reject);
   });
-  return { result, cancel: () => void socket.destroy() };
+  return {
+    result,
+    cancel: () => {
+      socket.destroy();
+    },
+  };
 }
 
 /** The `error` listener for abandoned sockets, and for sockets that no `TcpStream` has taken over yet. */

@@ -150,12 +150,16 @@ class Evaluator {
     if (op >= Op.invokevirtual) return this.#invoke(op, member, frame);
     const [owner, field] = this.#resolveField(member);
     const key = `${owner}.${member.name}`;
-    if (op === Op.getstatic) return void frame.stack.push(this.#staticValue(owner, member.name, field, frame));
+    if (op === Op.getstatic) {
+      frame.stack.push(this.#staticValue(owner, member.name, field, frame));
+      return;
+    }
     const value = pop(frame);
     if (op === Op.getfield) {
       // The code may go on to fill the collection.
       if (kindOf(this.#fields.get(key)) === "empty") this.#fields.set(key, unknown);
-      return void frame.stack.push(value === argument ? argument : unknown);
+      frame.stack.push(value === argument ? argument : unknown);
+      return;
     }
     const target = op === Op.putfield ? pop(frame) : self;
     if (value === argument) return;

@@ -162,7 +162,9 @@ class FetchExchange extends Exchange implements OwnedExchange {
   #createStream(): ReadableStream<Uint8Array> {
     return new ReadableStream<Uint8Array>(
       {
-        start: (controller) => void (this.#controller = controller),
+        start: (controller) => {
+          this.#controller = controller;
+        },
         // Deferred, because `enqueue` pulls while the handler is still sending.
         pull: () => Promise.resolve().then(() => (this.isWritable ? this.handler?.onWritable() : undefined)),
         cancel: () => {

@@ -140,7 +140,10 @@ export class Http1Connection implements WireConnection, ConnectionOwner {
   onMalformed({ code }: NodeJS.ErrnoException): void {
     const socket = this.#socket;
     if (socket.writableEnded) return;
-    if (this.#requests.current !== undefined || !socket.writable) return void socket.destroy();
+    if (this.#requests.current !== undefined || !socket.writable) {
+      socket.destroy();
+      return;
+    }
     const tooLarge = { status: 431, message: headersTooLarge.message };
     rejectUpgrade(
       socket,

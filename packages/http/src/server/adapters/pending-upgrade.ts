@@ -36,7 +36,9 @@ export class PendingUpgrade implements Abortable {
   }
 
   /** The handshake stays pending, so that a client cannot start any number of hooks by disconnecting. */
-  readonly #onError = (): void => void this.#socket.destroy();
+  readonly #onError = (): void => {
+    this.#socket.destroy();
+  };
 
   #end(rejection: Rejection | undefined): void {
     if (!this.#isPending) return;

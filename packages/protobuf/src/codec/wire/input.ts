@@ -29,13 +29,17 @@ export class Input extends MessageInput {
       case Wire.varint:
         return this.varint();
       case Wire.fixed64:
-        return void this.take(8);
+        this.take(8);
+        return;
       case Wire.delimited:
-        return void this.take(this.length());
+        this.take(this.length());
+        return;
       case Wire.fixed32:
-        return void this.take(4);
+        this.take(4);
+        return;
       case Wire.groupStart:
-        return void this.#endOfGroup(tag);
+        this.#endOfGroup(tag);
+        return;
       default:
         fail("malformed", `unexpected wire type ${tag & 7}`);
     }

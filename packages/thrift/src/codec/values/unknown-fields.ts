@@ -50,7 +50,10 @@ export function unknownWriter(out: Output, fields: unknown, segment: string): ((
       while (from.pos < from.end) {
         const start = from.pos;
         if (!from.nextField()) fail("malformed", "unknown wire type 0");
-        if (from.fieldId >= limit) return void (from.pos = start);
+        if (from.fieldId >= limit) {
+          from.pos = start; // Leave this field for the next call.
+          return;
+        }
         from.skipField(out);
       }
     } catch (error) {
