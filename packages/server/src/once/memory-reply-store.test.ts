@@ -283,8 +283,8 @@ test("bytes that are a view are copied, so that the store keeps no larger buffer
     { ...failure, data: view },
   ] as const) {
     const stored = await storedAs(given.type, given);
-    assert.deepEqual(stored, given);
     assert.equal((stored.type === "reply" ? stored.bytes : stored.data)?.buffer.byteLength, 2);
+    assert.deepEqual(stored, given);
   }
   assert.deepEqual(await storedAs("no data", failure), failure);
 });
