@@ -113,12 +113,8 @@ class FetchExchange extends Exchange implements OwnedExchange {
   watchSignal(): void {
     if (!this.#isOpen || this.#isReadingWhole) return;
     const { signal } = this.#request;
-    // Deferred: a handler may abort its local caller as it starts, before the server listens for a cancellation.
-    const onAbort = (): void => {
-      void Promise.resolve().then(() => this.#onDisconnect());
-    };
     if (signal.aborted) this.#onDisconnect();
-    else signal.addEventListener("abort", onAbort, { once: true });
+    else signal.addEventListener("abort", () => this.#onDisconnect(), { once: true });
   }
 
   read(handler: BodyHandler): void {
