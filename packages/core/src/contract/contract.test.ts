@@ -27,6 +27,10 @@ test("errors that no peer would accept cannot be declared", () => {
   assert.equal(Object.keys(declare(256, 255)).length, 256);
 });
 
+test("options in the place of a reply get no advice about fields", () => {
+  assert.throws(() => unary(string, { idempotency: "safe" } as never), /got object$/);
+});
+
 test("fields without struct() are rejected with the advice to wrap them", () => {
   const fields = { id: string } as never;
   const advice = "got object. Wrap fields in struct({ … }), or in z.object({ … }) if they are Zod schemas";
