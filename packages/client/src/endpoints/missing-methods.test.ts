@@ -19,6 +19,19 @@ test("an endpoint counts as lacking a method for ten seconds, or until it may ha
   assert.deepEqual([lacking.any, lacking.has(one)], [false, false]);
 });
 
+test("each missing method expires by its own time, before its entry is removed", () => {
+  let nowMs = 5;
+  const lacking = new MissingMethods({ ...systemClock, now: () => nowMs });
+  const [earlier, later] = [methodOf(1), methodOf(2)];
+  lacking.add(earlier);
+  nowMs += 9_999;
+  lacking.add(later);
+  assert.equal(lacking.has(earlier), true);
+  nowMs += 1;
+  // Reading `any` would remove the expired entry, so `has` comes first.
+  assert.deepEqual([lacking.has(earlier), lacking.has(later), lacking.any], [false, true, true]);
+});
+
 test("at most 1,024 missing methods are remembered, and their time can still be renewed then", () => {
   let nowMs = 5;
   const lacking = new MissingMethods({ ...systemClock, now: () => nowMs });

@@ -29,6 +29,35 @@ test("a peer timeout expires even if the process stalls all the time", async () 
   assert.equal(await expiryMs(3000, stalls), 50_000);
 });
 
+test("a reply that is waiting when a peer timeout is due is read first, and cancels it", () => {
+  for (const timeoutMs of [5, 3000]) {
+    // An event loop whose turns run the timers that were set before, and then read the sockets.
+    const timers = new Set<() => void>();
+    let elapsedMs = 0;
+    const clock = {
+      after(delayMs: number, fn: () => void) {
+        const timer = () => {
+          elapsedMs += delayMs;
+          fn();
+        };
+        timers.add(timer);
+        return () => void timers.delete(timer);
+      },
+    };
+    const cancel = startPeerTimeout(clock, timeoutMs, () => assert.fail("expired before the reply was read"));
+    const runTimers = () => {
+      const due = [...timers];
+      timers.clear();
+      for (const timer of due) timer();
+    };
+    for (let turn = 0; turn < 100; turn++) {
+      runTimers();
+      if (elapsedMs >= timeoutMs) cancel();
+    }
+    assert.deepEqual([elapsedMs, timers.size], [timeoutMs, 0]);
+  }
+});
+
 test("a cancelled peer timeout leaves no timer", async () => {
   const clock = virtualClock();
   const cancel = startPeerTimeout(clock, 3000, () => assert.fail("expired"));
