@@ -1,3 +1,4 @@
+// Tested in packages/conformance/test/protocols/memory-budget.long.test.ts.
 import type { Clock } from "@pipit/core";
 import { afterReads } from "@pipit/core/internal";
 import type { MemoryAccount } from "./memory-budget.ts";
