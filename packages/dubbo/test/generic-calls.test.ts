@@ -1,11 +1,11 @@
 // The maps and strings by which Java represents values in generic calls.
 import assert from "node:assert/strict";
-import { once } from "node:events";
 import { test } from "node:test";
 import { any, bool, f64, i32, i64, int, nullable, optional, record, string, struct, tuple } from "@pipit/codec";
 import { MethodTypes } from "../src/calls/method-types.ts";
 import { hessian } from "../src/hessian/hessian.ts";
 import { HessianReader } from "../src/hessian/hessian-reader.ts";
+import { captureWarnings } from "../../../tooling/warnings.ts";
 
 const page = { class: "org.acme.Page" };
 
@@ -43,9 +43,9 @@ test("a field without a getter fails the call, or warns if it may be absent", as
   const missing = /org.acme.Page arrived without "size".*overloads/;
   assert.throws(() => reply(struct({ size: i32 }), { ...page, other: 1 }), missing);
   assert.throws(() => reply(struct({ size: optional(i32) }), page), missing, "a record");
-  const warning = once(process, "warning");
+  await using warnings = await captureWarnings();
   assert.deepEqual(reply(struct({ size: nullable(i32) }), { ...page, other: 1 }), { size: null });
-  assert.match(String(await warning), missing);
+  assert.match(String(await warnings.messages()), missing);
 });
 
 test("an object without a schema does not show its class, but returns to Java with it", () => {

@@ -22,6 +22,7 @@ import { createHttpTransport } from "../src/http.ts";
 import { http, httpHandler } from "../src/index.ts";
 import { toEnvelope } from "../src/rules/envelope.ts";
 import { heartbeatMediaType } from "../src/rules/heartbeats.ts";
+import { captureWarnings } from "../../../tooling/warnings.ts";
 
 const Feed = service("test.Feed", { watch: serverStream(string, string, { compress: true }) });
 type Watch = Handler<typeof Feed.methods.watch>;
@@ -202,6 +203,7 @@ const browsers: Record<string, (headers: Headers) => void> = {
 };
 for (const [who, rewrite] of Object.entries(browsers)) {
   test(`${who} gets every cookie that is set before the first item, and none in the body`, async (t) => {
+    await using _ = await captureWarnings(/has sent no response headers/);
     const clock = virtualClock();
     const { feed, seen } = overFetch(t, clock, quietMinute(clock), rewrite);
     await clock.runUntil(collect(feed.watch("")));
@@ -234,6 +236,7 @@ const cookieJars: Record<string, (t: TestContext) => object> = {
 };
 for (const [who, setUp] of Object.entries(cookieJars)) {
   test(`${who} gets every cookie in the headers, and heartbeats after them`, async (t) => {
+    await using _ = await captureWarnings(/has sent no response headers/);
     const clock = virtualClock();
     const { seen } = overFetch(t, clock, async function* (request, context) {
       yield* quietMinute(clock)(request, context) as AsyncIterable<string>;

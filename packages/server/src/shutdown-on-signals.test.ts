@@ -17,7 +17,7 @@ test("the first signal closes the server, and removes the listeners", async () =
   const closed: (CloseOptions | undefined)[] = [];
   const before = process.listenerCount("SIGTERM");
   await new Promise<void>((resolve) => {
-    shutdownOnSignals(fakeServer(closed), { graceMs: 7, onClosed: resolve });
+    shutdownOnSignals(fakeServer(closed), { graceMs: 7, onClosed: resolve, clock: virtualClock() });
     assert.equal(process.listenerCount("SIGTERM"), before + 1);
     process.emit("SIGTERM");
   });

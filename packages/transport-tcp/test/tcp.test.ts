@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { once } from "node:events";
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { Socket } from "node:net";
 import { tmpdir } from "node:os";
@@ -10,6 +9,7 @@ import { tcpStreams } from "@pipit/transport-tcp";
 import { TcpStream } from "@pipit/transport-tcp/internal";
 import { noSocketFiles } from "../../../tooling/platform.ts";
 import { patient, Station } from "./fixtures.ts";
+import { captureWarnings } from "../../../tooling/warnings.ts";
 
 const transport = tcpStreams();
 const ignore = (): void => undefined;
@@ -68,10 +68,10 @@ describe("TCP", () => {
       pair[side].onData = pair[side].onBorrowed = () => {
         throw bug;
       };
-      const warned = once(process, "warning");
+      await using warnings = await captureWarnings();
       pair[side === "near" ? "far" : "near"].write(Uint8Array.of(1));
       assert.equal((await closed)?.cause, bug);
-      assert.deepEqual(await warned, [bug]);
+      assert.deepEqual(await warnings.messages(), [bug.message]);
     }
   });
 

@@ -4,6 +4,7 @@ import { test } from "node:test";
 import { string, struct, u32 } from "@pipit/codec";
 import { type Method, oneway, serverStream, service, unary } from "@pipit/core";
 import { keyring, Request, request, scene } from "./support/scene.ts";
+import { captureWarnings } from "../../../tooling/warnings.ts";
 
 test("streams, and requests or replies beyond one datagram, are refused with the advice to use TCP", async () => {
   for (const keys of [undefined, keyring(1)]) {
@@ -59,6 +60,7 @@ test("the message limits and maxStreams apply", async () => {
 });
 
 test("a method that is declared differently is refused, and observers learn of such one-way calls", async () => {
+  await using _ = await captureWarnings(/is incompatible with this client/);
   const { serve, connect, run, failure, runs, clock } = scene();
   const reported: string[] = [];
   await serve({ observer: { unknownMethod: ({ message }) => void reported.push(message) } });

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { mock, test } from "node:test";
 import type { PlanRow } from "../control-plan.ts";
 import { parseMeasurements } from "../measurements/measurements-file.ts";
+import { Progress } from "../progress.ts";
 import { computeCharts } from "./compute-charts.ts";
 import { htmlReport } from "./html-report.ts";
 import { planForFile } from "./plan-for-file.ts";
@@ -13,7 +14,10 @@ async function reportOf(values: readonly (number | string)[], row: Partial<PlanR
   const planned = { characteristic: "size", unit: "mm", chart: "i-mr", subgroupSize: 1, baselinePoints: 25 } as const;
   const file = parseMeasurements(`size\n${values.join("\n")}`, "m.csv");
   const charts = planForFile(new Map([["size", { ...planned, ...row }]]), file, "m.csv");
-  const { reported } = await computeCharts(charts, new AbortController().signal);
+  const progressBar = mock.method(Progress.prototype, "advance", () => {});
+  const { reported } = await computeCharts(charts, new AbortController().signal).finally(() =>
+    progressBar.mock.restore(),
+  );
   const violations = [...violationsOf(reported)];
   const rest = { file: "m.csv", notes: [], bad: [], badCount: 0 };
   return htmlReport({ ...rest, characteristics: reported, violations, violationCount: violations.length });

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { z } from "zod";
 import { assertNotSent, assertSent } from "../../test/support/sent-reply.ts";
-import { warningsOf } from "../../test/support/warnings.ts";
+import { warningsOf } from "../../../../tooling/warnings.ts";
 import { load, type Untyped } from "../values/libraries.ts";
 
 const { Schema, model } = (await load("mongoose")).default;

@@ -27,7 +27,7 @@ import { parseThrift } from "pipit/thrift";
 import { thriftHttp } from "pipit/thrift/http";
 import { tcpStreams } from "pipit/transport-tcp";
 import { collect, deferred } from "../support/outcome.ts";
-import { warningsOf } from "../support/warnings.ts";
+import { warningsOf } from "../../../../tooling/warnings.ts";
 import { webSocketOver } from "../support/web-socket-client.ts";
 
 const Text = struct({ text: string });

@@ -19,7 +19,7 @@ import {
 import { http, httpHandler, type HttpHandlerOptions } from "pipit/http";
 import { webSocket } from "pipit/http/client";
 import { tcpStreams } from "pipit/transport-tcp";
-import { warningsOf } from "../support/warnings.ts";
+import { warningsOf } from "../../../../tooling/warnings.ts";
 import { webSocketOver } from "../support/web-socket-client.ts";
 import { Lab } from "./contract.ts";
 import { labServer } from "./lab-server.ts";

@@ -49,6 +49,7 @@ holdsEverywhere((it) => {
         async authorize(_, __, metadata: Metadata) {
           await gate.promise;
           if (metadata.text("authorization") !== "Bearer good") throw new RpcError("unauthenticated", "Wrong token");
+          return true;
         },
       })
       .handle(Probe, {
@@ -76,8 +77,9 @@ holdsEverywhere((it) => {
 
   it("what authorize finds out of a token is there for the handler, under the metadata of the call", async (world) => {
     const callers = new WeakMap<object, string>();
-    const authorize = async (_: Method, __: unknown, metadata: Metadata): Promise<void> => {
+    const authorize = async (_: Method, __: unknown, metadata: Metadata): Promise<boolean> => {
       callers.set(metadata, `user of ${metadata.text("authorization")}`);
+      return true;
     };
     const server = world
       .server({ authorize })
@@ -122,7 +124,13 @@ holdsEverywhere((it) => {
 
   it("a once call that is retried at the same server gets new credentials", async (world) => {
     const tokens: unknown[] = [];
-    const server = world.server({ authorize: (_, __, metadata) => void tokens.push(metadata.text("token")) });
+    const server = world.server({
+      identify: () => "ada",
+      authorize(_, __, metadata) {
+        tokens.push(metadata.text("token"));
+        return true;
+      },
+    });
     const done = deferred();
     server.handle(Probe, {
       // When it ends, the client knows the id of the server.

@@ -18,7 +18,7 @@ import {
 } from "pipit";
 import { Admin, type AdminOptions, serveAdmin } from "pipit/server/admin";
 import { deferred, failure } from "../support/outcome.ts";
-import { warningsOf } from "../support/warnings.ts";
+import { warningsOf } from "../../../../tooling/warnings.ts";
 import { webSocketOver } from "../support/web-socket-client.ts";
 
 const Shop = service("shop.Shop", { get: unary(string, string) });

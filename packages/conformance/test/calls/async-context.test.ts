@@ -172,7 +172,7 @@ function serverOf(world: World, registry: Registry, seen: Seen, { firstAttempt }
     observer: { serverCall: () => (seen.note("ServerOptions.observer"), undefined) },
     authenticate: () => seen.note("ServerOptions.authenticate"),
     identify: () => (seen.note("ServerOptions.identify"), "user"),
-    authorize: () => seen.note("ServerOptions.authorize"),
+    authorize: () => (seen.note("ServerOptions.authorize"), true),
     callerKey: () => (seen.note("ServerOptions.callerKey"), ""),
     onError: () => seen.note("ServerOptions.onError"),
     // On a busy machine, calls would wait in the backlog, and some would be cancelled before their handler runs.

@@ -14,6 +14,7 @@ import {
 import { Probe } from "../support/contracts.ts";
 import { holdsEverywhere } from "../support/suite.ts";
 import { collect, deferred, failure } from "../support/outcome.ts";
+import { captureWarnings } from "../../../../tooling/warnings.ts";
 
 const trace = (span: string): string => `00-${"a".repeat(32)}-${span.repeat(16)}-01`;
 const span = new AsyncLocalStorage<string>();
@@ -290,9 +291,7 @@ holdsEverywhere((it) => {
 
   it("an observer that throws disturbs no call, and each of its mistakes is one warning", async (world) => {
     const run = ++runCount;
-    const warnings: string[] = [];
-    const listen = (warning: Error): void => void warnings.push(warning.message);
-    process.on("warning", listen);
+    await using warnings = await captureWarnings();
     const fail = (what: string) => (): never => {
       throw new Error(`${what} ${run}`);
     };
@@ -311,8 +310,7 @@ holdsEverywhere((it) => {
       await world.run(client.call(Probe.methods.plain, { text: "" }, options));
       await world.run(client.call(Probe.methods.plain, { text: "" }, options));
     }
-    await new Promise(setImmediate);
-    process.off("warning", listen);
+    const messages = await warnings.messages();
     const texts = [
       "at server",
       "client",
@@ -325,14 +323,15 @@ holdsEverywhere((it) => {
     ];
     const expected = [...texts, "server"].map((text) => `${text} ${run}`);
     // Of the options of a call, which are not observers, each is told.
-    assert.equal(warnings.filter((text) => text === `of the call ${run}`).length, 8);
+    assert.equal(messages.filter((text) => text === `of the call ${run}`).length, 8);
     assert.deepEqual(
-      [...new Set(warnings)].filter((text) => !text.includes("An observer returned a promise")).sort(),
+      [...new Set(messages)].filter((text) => !text.includes("An observer returned a promise")).sort(),
       expected,
     );
   });
 
   it("a watch whose run fails, or forgets to return something, changes no result", async (world) => {
+    await using _ = await captureWarnings(/^(Before|After) the function$/);
     const runs: NonNullable<ServerCallWatch["run"]>[] = [
       () => {
         throw new Error("Before the function");

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { createClient, createServer, type ServerOptions, service, string, unary } from "pipit";
 import { fakeClock, memory } from "pipit/testing";
 import { outcome } from "../support/outcome.ts";
-import { warningsOf } from "../support/warnings.ts";
+import { warningsOf } from "../../../../tooling/warnings.ts";
 
 const Orders = service("overload.Orders", { find: unary(string, string) });
 /** Database connections that the handlers share, and how long each query takes, in milliseconds. */

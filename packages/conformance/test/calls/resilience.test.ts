@@ -1,6 +1,5 @@
 // Runs in its own process: it listens for process warnings.
 import assert from "node:assert/strict";
-import { once } from "node:events";
 import { broadcast, type EndpointResult, failback, failfast, failover, failsafe, forking } from "@pipit/client";
 import type { LoadReport, Outcome } from "@pipit/balancer";
 import { type CallRecord, type Context, memoryRegistry, type Registry, type RouteEndpoint, RpcError } from "pipit";
@@ -9,6 +8,7 @@ import { Probe } from "../support/contracts.ts";
 import { holdsEverywhere } from "../support/suite.ts";
 import { deferred, failure } from "../support/outcome.ts";
 import type { World } from "../support/world.ts";
+import { captureWarnings } from "../../../../tooling/warnings.ts";
 
 /** Starts a server that answers with its name after `delayMs`. */
 async function replica(world: World, name: string, delayMs: number, cancelled: string[] = []): Promise<string> {
@@ -409,7 +409,7 @@ holdsEverywhere((it) => {
     const client = world.client(await world.listen(world.server().handle(Probe, { safe } as never)), {
       retries: false,
     });
-    const warned = once(process, "warning");
+    await using warnings = await captureWarnings();
     const later = failback(client, Probe.methods.safe, {
       intervalMs: world.span(50),
       maxTries: 3,
@@ -428,17 +428,17 @@ holdsEverywhere((it) => {
     up = true;
     await world.until(() => later.pending === 0);
     assert.deepEqual(seen, ["late"]);
-    assert.match(String(await warned), /no room for what was given up/);
+    assert.match(String(await warnings.messages()), /no room for what was given up/);
   });
 
   it("failsafe gives undefined, whatever onError throws", async (world) => {
     const client = world.client(await world.listen(world.server().handle(Probe, { plain: down } as never)));
-    const warned = once(process, "warning");
+    await using warnings = await captureWarnings();
     const onError = (): never => {
       throw new Error("the log is full");
     };
     assert.equal(await world.run(failsafe(client, Probe.methods.plain, { text: "" }, { onError })), undefined);
-    assert.match(String(await warned), /the log is full/);
+    assert.match(String(await warnings.messages()), /the log is full/);
   });
 
   it("broadcast and forking wait no longer than a call for a registry that does not answer", async (world) => {

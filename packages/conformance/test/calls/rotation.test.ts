@@ -25,7 +25,7 @@ import { roundRobin } from "pipit/balancer";
 import { virtualClock } from "pipit/simulation";
 import { envelope, grpcRequest } from "../support/grpc-requests.ts";
 import { deferred, failure } from "../support/outcome.ts";
-import { warningsOf } from "../support/warnings.ts";
+import { warningsOf } from "../../../../tooling/warnings.ts";
 
 const Text = struct({ text: string });
 const Shop = service("shop.Shop", { get: unary(Text, Text) });

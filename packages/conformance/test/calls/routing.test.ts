@@ -16,7 +16,7 @@ import { createPool, ringHash, roundRobin } from "pipit/balancer";
 import { type InstanceView, memoryRegistry } from "pipit/registry";
 import { Probe } from "../support/contracts.ts";
 import { failure } from "../support/outcome.ts";
-import { warningsOf } from "../support/warnings.ts";
+import { warningsOf } from "../../../../tooling/warnings.ts";
 import { type World, worlds } from "../support/world.ts";
 
 const request = { text: "" };

@@ -19,6 +19,7 @@ import {
 } from "pipit";
 import { holdsEverywhere } from "../support/suite.ts";
 import { failure } from "../support/outcome.ts";
+import { captureWarnings } from "../../../../tooling/warnings.ts";
 
 /** One change of a message, and what each version sends. */
 interface Change {
@@ -150,6 +151,7 @@ holdsEverywhere((it) => {
     ];
     for (const { way, client: atClient, server: atServer, passage, isReply } of ways) {
       it(`${title}: ${way}`, async (world) => {
+        await using _ = await captureWarnings(/is incompatible with this client/);
         let seen: unknown = "nothing";
         const method = (message: MessageSource) => (isReply ? unary(struct({}), message) : unary(message, struct({})));
         const OfServer = service("skew.S", { call: method(atServer), fine: Fine });

@@ -17,6 +17,9 @@ import { deferred, failure, outcome } from "../support/outcome.ts";
 import type { Guarantee } from "../support/suite.ts";
 import type { World } from "../support/world.ts";
 
+/** What the interceptors check. A name like a credential's would make the server warn that it has no `identify`. */
+const guardHeader = "x-stamp";
+
 const needs = { needs: ["once"] } as const;
 
 /** A duplicate of a `once` call passes through the interceptors, which can reject it but not change its reply. */
@@ -60,7 +63,7 @@ export const onceReplayGuarantee: Guarantee = (it) => {
   it("a stored error is not mapped again, but access to it can be denied", needs, async (world) => {
     const wrap: Interceptor = (request, next) =>
       next(request).catch(({ code, message }: RpcError) => {
-        if (!request.metadata.has("x-key")) throw new RpcError("permission_denied", "Not yours");
+        if (!request.metadata.has(guardHeader)) throw new RpcError("permission_denied", "Not yours");
         throw new RpcError(code === "not_found" ? "aborted" : "internal", `Wrapped ${message}`);
       });
     const { send, runs } = await serve(world, wrap, () => Promise.reject(new RpcError("not_found", "none")));
@@ -70,7 +73,7 @@ export const onceReplayGuarantee: Guarantee = (it) => {
 
   it("an interceptor that answers a replay without next does not reveal the stored reply", needs, async (world) => {
     const stub: Interceptor = async (request, next) =>
-      request.metadata.has("x-key")
+      request.metadata.has(guardHeader)
         ? next(request)
         : { streaming: false, message: { text: "log in" }, metadata: request.metadata, trailers: request.metadata };
     const { send } = await serve(world, stub);
@@ -211,7 +214,7 @@ export const onceReplayGuarantee: Guarantee = (it) => {
 };
 
 const requireKey: Interceptor = (request, next) => {
-  if (request.metadata.text("x-key") !== "right") throw new RpcError("unauthenticated", "No key");
+  if (request.metadata.text(guardHeader) !== "right") throw new RpcError("unauthenticated", "No key");
   return next(request);
 };
 
@@ -252,7 +255,7 @@ async function serve(world: World, interceptor: Interceptor, handler?: () => Pro
     .handle(Probe, { once } as never);
   const client = world.client(await world.listen(server));
   const start: Served["start"] = async (key, timeoutMs) => {
-    const options = { idempotencyKey: "k", timeoutMs, metadata: key === undefined ? {} : { "x-key": key } };
+    const options = { idempotencyKey: "k", timeoutMs, metadata: key === undefined ? {} : { [guardHeader]: key } };
     const end = await outcome(client.call(Probe.methods.once, { text: "a" }, options));
     return "value" in end ? end.value.text : `${end.error.code}: ${end.error.serverMessage}`;
   };

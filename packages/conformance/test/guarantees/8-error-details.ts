@@ -5,6 +5,7 @@ import type { InstanceView } from "@pipit/registry";
 import { Probe } from "../support/contracts.ts";
 import type { Guarantee } from "../support/suite.ts";
 import { failure } from "../support/outcome.ts";
+import { captureWarnings } from "../../../../tooling/warnings.ts";
 
 /** An error has the target, method, attempt and time of its call, and its record. */
 export const errorDetailsGuarantee: Guarantee = (it) => {
@@ -145,9 +146,7 @@ export const errorDetailsGuarantee: Guarantee = (it) => {
   it("an onEnd that throws affects no call", async (world) => {
     const server = world.server().handle(Probe, { plain: ({ text }: { text: string }) => ({ text }) } as never);
     const client = world.client(await world.listen(server));
-    const heard: unknown[] = [];
-    const listen = (error: unknown): void => void heard.push(error);
-    process.on("warning", listen);
+    await using warnings = await captureWarnings();
     const broken = client.call(
       Probe.methods.plain,
       { text: "a" },
@@ -160,8 +159,7 @@ export const errorDetailsGuarantee: Guarantee = (it) => {
     const other = client.call(Probe.methods.plain, { text: "b" });
     assert.deepEqual(await world.run(Promise.all([broken, other])), [{ text: "a" }, { text: "b" }]);
     await world.pass(5);
-    process.removeListener("warning", listen);
-    assert.match(String(heard[0]), /bad observer/);
+    assert.match(String(await warnings.messages()), /bad observer/);
   });
 
   it("the error for an unreachable target names the target and the cause", async (world) => {

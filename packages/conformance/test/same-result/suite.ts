@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { warningsOf } from "../support/warnings.ts";
+import { warningsOf } from "../../../../tooling/warnings.ts";
 import { type AllowedDifference, allowedDifferences, allows } from "./allowed-differences.ts";
 import { type Case, canCarry, nameOf, oversizedCases, valueCases } from "./cases.ts";
 import { effectsOf, show } from "./compare.ts";

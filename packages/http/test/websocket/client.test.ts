@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { once } from "node:events";
 import { test } from "node:test";
 import { createClient } from "@pipit/client";
 import { service, unary } from "@pipit/core";
 import { virtualClock } from "@pipit/simulation";
 import { WebSocketClientStream } from "../../src/websocket/client-stream.ts";
 import { webSocket } from "../../src/websocket/web-socket.ts";
+import { captureWarnings } from "../../../../tooling/warnings.ts";
 
 /** An open stream over a scripted WebSocket. It records its events. */
 async function openStream(url = "wss://app.example/rpc", onData = (): void => {}) {
@@ -79,9 +79,10 @@ for (const [type, event, cause] of [
 test("an exception in the protocol closes the connection, with a warning", async () => {
   const { emit, events, clock, start } = await openStream(undefined, () => assert.fail("a bug"));
   await start();
-  const warned = once(process, "warning");
+  await using warnings = await captureWarnings();
   emit("message", { data: new ArrayBuffer(1) });
-  await Promise.all([warned, clock.advance(1)]);
+  await clock.advance(1);
+  assert.deepEqual(await warnings.messages(), ["a bug"]);
   assert.deepEqual(events, ["data 1", "socket close", "Unexpected error on the WebSocket to wss://app.example/rpc"]);
 });
 

@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { AsyncLocalStorage } from "node:async_hooks";
 import { test } from "node:test";
 import { guardListener } from "./user-function.ts";
+import { captureWarnings } from "../../../../tooling/warnings.ts";
 
 test("a listener runs where it was given, and is warned of if it throws or rejects", async () => {
   const place = new AsyncLocalStorage<string>();
   const seen: unknown[] = [];
-  const warned = (warning: Error): void => void seen.push(warning.message);
-  process.on("warning", warned);
+  await using warnings = await captureWarnings();
   const listeners = place.run("home", () => [
     guardListener((event: string) => seen.push(`${event} at ${place.getStore()}`)),
     guardListener((event: string) => {
@@ -18,8 +18,6 @@ test("a listener runs where it was given, and is warned of if it throws or rejec
   place.run("a call", () => {
     for (const listener of listeners) listener?.("failed");
   });
-  await new Promise(setImmediate);
-  process.off("warning", warned);
-  assert.deepEqual(seen, ["failed at home", "failed throws", "failed rejects"]);
+  assert.deepEqual([seen, await warnings.messages()], [["failed at home"], ["failed throws", "failed rejects"]]);
   assert.equal(guardListener(undefined), undefined);
 });
