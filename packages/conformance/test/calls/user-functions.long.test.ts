@@ -1,4 +1,4 @@
-/* The table of user-functions.test.ts with late rejections, broken thenables and thrown values that cannot be read. */
+/* The table of user-functions-basic.long.test.ts with late rejections, broken thenables and unreadable thrown values. */
 import { unusualModes } from "../support/failing-hook.ts";
 import { testUserFunctions } from "../support/user-functions-suite.ts";
 

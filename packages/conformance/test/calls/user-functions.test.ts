@@ -1,12 +1,10 @@
-/* Makes every user-supplied function throw, reject and never settle. The rows are in support/user-functions-*.ts. */
+/* Keeps the table of user-functions-basic.long.test.ts complete. The rows are in support/user-functions-*.ts. */
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { test } from "node:test";
-import { basicModes } from "../support/failing-hook.ts";
 import { functionOptions } from "../support/function-options.ts";
 import { callRows } from "../support/user-functions-in-calls.ts";
 import { otherRows } from "../support/user-functions-outside-calls.ts";
-import { testUserFunctions } from "../support/user-functions-suite.ts";
 
 test("every option that takes a function has a row", () => {
   const packages = readdirSync(new URL("../../../", import.meta.url)).filter(
@@ -16,5 +14,3 @@ test("every option that takes a function has a row", () => {
   const missing = functionOptions(packages).filter((option) => !tested.has(option));
   assert.deepEqual(missing, []);
 });
-
-testUserFunctions(basicModes);
