@@ -14,7 +14,7 @@ const { TraceService } = await generated<"TraceService">(join(modulesFolder(), "
 
 test("a span arrives with its nanoseconds, 64-bit attributes, and the fields of a newer version", async (t) => {
   const { OTLPTraceExporter } = load("@opentelemetry/exporter-trace-otlp-grpc");
-  const { BasicTracerProvider, SimpleSpanProcessor } = load("@opentelemetry/sdk-trace-base");
+  const { SimpleSpanProcessor, TracerProvider } = load("@opentelemetry/sdk-trace");
   const spans: { name: string; kind: string; startTimeUnixNano: bigint; attributes: []; $unknown?: Uint8Array }[] = [];
   const server = createServer().handle(TraceService, {
     export(request: { resourceSpans: { scopeSpans: { spans: typeof spans }[] }[] }) {
@@ -25,7 +25,7 @@ test("a span arrives with its nanoseconds, 64-bit attributes, and the fields of 
   t.after(() => server.close());
   const { port } = await server.listen({ host: "127.0.0.1", transport: grpc() });
   const exporter = new OTLPTraceExporter({ url: `http://127.0.0.1:${port}`, timeoutMillis: 60_000 });
-  const provider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
+  const provider = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] });
   const options = { kind: 1, startTime: [1_700_000_000, 123_456_789], attributes: { big: 2 ** 60 } };
   provider.getTracer("test").startSpan("checkout", options).end();
   await provider.forceFlush();
