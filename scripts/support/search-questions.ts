@@ -100,7 +100,7 @@ export const questions: readonly Question[] = [
   ["How do I deploy on Kubernetes?", "deploy kubernetes", ["operations#kubernetes"]],
   ["How do I get Prometheus metrics?", "prometheus metrics", ["telemetry#prometheus-metrics"]],
   ["How do I trace calls?", "opentelemetry tracing", ["telemetry#distributed-tracing-with-opentelemetry"]],
-  ["How do I log requests?", "logging", ["middleware#logging-an-access-log"]],
+  ["How do I log requests?", "logging", ["logging#access-log"]],
   ["How do I limit request rates?", "rate limit", ["middleware#rate-limiting"]],
   ["How do I discover services with Consul?", "consul service discovery", ["consul#service-discovery-with-consul"]],
   ["How do I choose how calls are balanced?", "load balancing", ["balancing#load-balancing", "balancing#policies"]],

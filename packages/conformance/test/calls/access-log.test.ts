@@ -1,4 +1,4 @@
-// The access log of docs/middleware.md: an observer sees the calls that are rejected before the interceptors.
+// The access log of docs/logging.md: an observer sees the calls that are rejected before the interceptors.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createClient, createServer, type Observer, service, tcp, unary } from "pipit";

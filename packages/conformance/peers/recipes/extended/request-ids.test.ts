@@ -1,4 +1,4 @@
-// The request ids of docs/middleware.md, as printed, with pino. Two copies of the recipe call each other.
+// The request ids of docs/logging.md, as printed, with pino. Two copies of the recipe call each other.
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
@@ -18,7 +18,7 @@ async function start(t: TestContext) {
   const lines: Untyped[] = [];
   const destination = { write: (line: string) => lines.push(JSON.parse(line)) };
   async function load(target: string) {
-    const printed = codeBlock("docs/middleware.md", 'import pino from "pino"');
+    const printed = codeBlock("docs/logging.md", 'import pino from "pino"');
     const code = replaced(replaced(printed, /(pino\(.*)\);/, "$1, destination);"), "127.0.0.1:50051", target);
     const options = { libraries: process.env["RECIPES"], given: { destination }, exports: ["log"] };
     const recipe = await importCode<Untyped>(code, options);
