@@ -6,7 +6,8 @@ import type { FieldSchema, Schema } from "@pipit/codec";
 import { childrenOf, unknownKey } from "@pipit/codec/internal";
 import type { Method, MethodKind, Service } from "@pipit/core";
 import { schemaOf } from "./messages/schemas.ts";
-import { bracket, format, type SourceText, surround } from "./text/source-text.ts";
+import { validatorType } from "./messages/validator-json.ts";
+import { bracket, commented, format, type SourceText, surround } from "./text/source-text.ts";
 
 /** Returns the source of a TypeScript module that exports the contracts. */
 export function contractSource(contracts: readonly Service[]): string {
@@ -26,6 +27,15 @@ const functionNames: Readonly<Record<MethodKind, string>> = {
 /** TypeScript source of an accept-anything schema, printed for a message that the server does not describe. */
 const unchecked = `/** The server gives no schema for this message. You can use your own Standard Schema instead. */
 const unchecked = { "~standard": { version: 1, vendor: "none", validate: (value: unknown) => ({ value }) } } as const;`;
+
+/** What a method's validators accept. It is only a comment, because a validator may accept more than its JSON Schema. */
+function validatorTypes({ request, response }: Method): string {
+  const lines = Object.entries({ Request: request, Reply: response }).flatMap(([name, source]) => {
+    const type = validatorType(source);
+    return type === undefined ? [] : [format(surround(`${name}: `, type, ""))];
+  });
+  return lines.join("\n");
+}
 
 type Composite = Exclude<Schema, string>;
 
@@ -66,7 +76,7 @@ class SchemaSourceWriter {
 
   service({ name, methods }: Service): string {
     const members = Object.values(methods).map((method) =>
-      surround(`${keyOf(method.name)}: `, this.#method(method), ""),
+      commented(validatorTypes(method), surround(`${keyOf(method.name)}: `, this.#method(method), "")),
     );
     const constant = this.#constant(name.split(".").at(-1) as string);
     const open = `export const ${constant} = ${this.#import("service")}(${JSON.stringify(name)}, {`;

@@ -19,14 +19,20 @@ import { findByName } from "@pipit/idl/internal";
 import { type CommandOptions, UsageError } from "./command-line.ts";
 import type { ContractModule } from "./idl/export.ts";
 import { importModule } from "./import-module.ts";
-import { unchecked } from "./support/unchecked.ts";
+import { describedBy } from "./messages/validator-json.ts";
+import type { unchecked } from "./support/unchecked.ts";
 
 /** Loads a server's contracts through reflection. @throws UsageError if reflection is disabled */
 export async function contractsOfServer(
   client: PipitClient,
   { metadata }: CommandOptions,
 ): Promise<readonly Service[]> {
-  const reply = client.call(Reflection.methods.list, {}, { metadata });
+  const list = (jsonSchemas: boolean) => client.call(Reflection.methods.list, { jsonSchemas }, { metadata });
+  // The JSON Schemas may exceed a limit that the list itself meets.
+  const reply = list(true).catch((error: unknown) => {
+    if (isRpcError(error) && (error.code === "resource_exhausted" || error.code === "internal")) return list(false);
+    throw error;
+  });
   const { services } = await requireReflection(reply, ", or pass --contract FILE");
   return services.map(contractOf);
 }
@@ -37,7 +43,8 @@ export async function requireReflection<T>(reply: Promise<T>, otherAdvice = ""):
     return await reply;
   } catch (error) {
     if (!isRpcError(error) || error.code !== "unimplemented") throw error;
-    const text = `Server reflection is disabled. Use createServer({ reflection: true })${otherAdvice}`;
+    const overHttp = /^https?:/i.test(error.record?.target ?? "") ? " and http({ services: [Reflection, …] })" : "";
+    const text = `Server reflection is disabled. Use createServer({ reflection: true })${overHttp}${otherAdvice}`;
     throw new UsageError(text, { cause: error });
   }
 }
@@ -111,12 +118,17 @@ const methodFactories = {
 
 /** Builds a contract from a service description in the format of server reflection. */
 export function contractOf({ name, methods }: ServiceDescription): Service {
-  const messageTypeOf = (schema: unknown): unknown =>
-    schema === undefined ? unchecked : codecFromSchema(schema as Schema);
-  const members = methods.map(({ name: method, kind, idempotency, request, response, errors }) => {
-    const declared = Object.entries(errors).map(([error, { data }]) => [error, messageTypeOf(data)]);
+  const messageTypeOf = (schema: unknown, jsonSchema: unknown): unknown =>
+    schema === undefined ? describedBy(jsonSchema) : codecFromSchema(schema as Schema);
+  const members = methods.map(({ name: method, kind, idempotency, errors, ...types }) => {
+    const declared = Object.entries(errors).map(([error, type]) => [
+      error,
+      messageTypeOf(type.data, type.dataJsonSchema),
+    ]);
+    const request = messageTypeOf(types.request, types.requestJsonSchema);
+    const response = messageTypeOf(types.response, types.responseJsonSchema);
     const options = { idempotency, errors: Object.fromEntries(declared) as object };
-    return [method, methodFactories[kind as MethodKind](messageTypeOf(request), messageTypeOf(response), options)];
+    return [method, methodFactories[kind as MethodKind](request, response, options)];
   });
   return service(name, Object.fromEntries(members) as Record<string, Method>);
 }

@@ -4,7 +4,7 @@ import { messageOf } from "@pipit/core/internal";
 /** The library's advice, which names options in code, and its equivalent on the command line. */
 const flagHints: readonly (readonly [advice: string, flags: string])[] = [
   ["give the client transport: tcp({ tls: … })", "pass --tls or --ca FILE"],
-  ["give the client transport: grpc({ proto: … })", "put grpc:// before the address"],
+  ["give the client transport: grpc({ proto: … })", "put grpc:// before the address, or http:// for http()"],
   ["connect without the tls option", "connect without --tls and --ca"],
   ["(option tls.ca)", "(pass --ca FILE)"],
   ["(options tls.cert and tls.key)", "(pass --cert FILE and --key FILE)"],

@@ -27,6 +27,9 @@ export interface Remote {
 /** Matches an address that names its protocol. Dubbo's take `version` and `group` in the query, as in Java. */
 const url = /^(pipit|grpc|thrift|dubbo|tri):\/\/([^?]*?)\/?(?:\?(.*))?$/;
 
+/** Matches the URL of an `http()` server, unless the contracts imply another protocol on HTTP. */
+export const httpUrl: RegExp = /^https?:\/\//i;
+
 /** The registry that an address names, without a protocol in front; undefined for the address of a server. */
 export function registryOf(address: string): string | undefined {
   const rest = url.exec(address)?.[2] ?? address;
@@ -114,7 +117,12 @@ export async function withClient<T>(
   // Java writes the interface into the URL.
   const host = isDubbo(protocol) ? rest.replace(`/${service}`, "") : rest;
   const target = server ?? (isRegistry(rest) ? await findServers(rest, service, options, terminal) : host);
-  const transport = await transportOf(protocol, api ?? {}, new URLSearchParams(query), options);
+  const transport = await transportOf(
+    protocol ?? (httpUrl.test(rest) ? "http" : undefined),
+    api ?? {},
+    new URLSearchParams(query),
+    options,
+  );
   const client = withUsageErrors(() => createClient({ ...clientOptions, target, transport }));
   try {
     return await use(client);
@@ -133,6 +141,7 @@ async function transportOf(
   options: CommandOptions,
 ): Promise<Transport | undefined> {
   const tls = options.tls && (await readTls(options.tls));
+  if (protocol === "http") return (await import("@pipit/http")).http({ tls });
   if (protocol === "grpc") return (await import("./grpc-json.ts")).grpcTransport(protos, tls, options.protojson);
   if (isDubbo(protocol)) {
     const { version, group } = Object.fromEntries(query);
@@ -152,7 +161,8 @@ async function transportOf(
   });
 }
 
-async function readTls({ ca, cert, key, serverName }: TlsFiles) {
+/** Replaces the paths of PEM files by their contents. */
+export async function readTls({ ca, cert, key, serverName }: TlsFiles): Promise<TlsFiles> {
   const read = async (path: string | undefined) => {
     if (path === undefined) return undefined;
     const bytes = await promises.readFile(path);

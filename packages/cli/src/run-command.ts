@@ -22,6 +22,7 @@ import { protoOfRemote, type Remote, withApi, withClient } from "./remote.ts";
 import { templateOf } from "./request-template.ts";
 import { setRotation } from "./rotation.ts";
 import { schemaOf } from "./messages/schemas.ts";
+import { validatorTemplate } from "./messages/validator-json.ts";
 import { printHealth, printStats, watchHealth } from "./server-state.ts";
 import { checkSnapshot, exportSnapshot } from "./snapshot-commands.ts";
 import { printStatus } from "./status.ts";
@@ -59,7 +60,8 @@ async function run(command: Command, options: CommandOptions, terminal: Terminal
       return true;
     case "template": {
       const { request } = findMethod(await contractsAt(at(command.address, command.method)), command.method);
-      await terminal.print(JSON.stringify(templateOf(schemaOf(request)), undefined, 2));
+      const template = validatorTemplate(request) ?? templateOf(schemaOf(request));
+      await terminal.print(JSON.stringify(template, undefined, 2));
       return true;
     }
     case "describe": {

@@ -8,7 +8,8 @@ import { type CommandOptions, UsageError } from "./command-line.ts";
 import { matchesName, requireReflection } from "./contracts.ts";
 import { messageWithFlags } from "./hints.ts";
 import { toJson } from "./messages/json-values.ts";
-import { registryOf, type Remote, withClient } from "./remote.ts";
+import { readiness } from "./node-readiness.ts";
+import { httpUrl, registryOf, type Remote, withClient } from "./remote.ts";
 import type { Terminal } from "./terminal.ts";
 
 /** The polling interval of `health --watch`, in milliseconds. */
@@ -74,10 +75,22 @@ export async function printStats(remote: Remote): Promise<boolean> {
 }
 
 /** Checks a server's health. The name of the service may omit its package. */
-async function check(client: PipitClient, service: string | undefined, options: CommandOptions): Promise<HealthReply> {
+async function check(
+  client: PipitClient,
+  service: string | undefined,
+  options: CommandOptions,
+): Promise<Pick<HealthReply, "status">> {
   const { metadata, timeoutMs } = options;
   const ask = (request: { service?: string }) => client.call(Health.methods.check, request, { metadata, timeoutMs });
-  if (service === undefined) return ask({});
+  if (service === undefined) {
+    return ask({}).catch(async (error: unknown) => {
+      // HTTP hides the health service by default, but answers probes.
+      const isHidden = isRpcError(error) && error.code === "unimplemented" && httpUrl.test(error.record?.target ?? "");
+      const status = isHidden ? await readiness(error.record?.target as string, options) : undefined;
+      if (status === undefined) throw error;
+      return { status };
+    });
+  }
   return ask({ service }).catch(async (error: unknown) => {
     if (!isRpcError(error) || error.code !== "not_found") throw error;
     const { services } = await ask({});

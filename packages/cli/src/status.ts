@@ -37,7 +37,8 @@ export async function printStatus(remote: Remote): Promise<void> {
 async function findRows(remote: Remote, credentials: Credentials | undefined): Promise<StatusRow[] | string> {
   const { address, name, options, terminal } = remote;
   const registry = registryOf(address);
-  if (registry === undefined && /^(?:pipit:\/\/|unix:)/.test(address)) return serverRows(remote, credentials);
+  if (registry === undefined && /^(?:(?:pipit|https?):\/\/|unix:)/.test(address))
+    return serverRows(remote, credentials);
   let listing: Listing;
   try {
     listing = await listInstances(registry ?? address, name, options, terminal, "contract");

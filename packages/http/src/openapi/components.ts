@@ -2,14 +2,16 @@ import type { FieldSchema, JsonSchema, Schema } from "@pipit/codec";
 import {
   childrenOf,
   compositeJsonSchema,
+  definitionName,
+  inputJsonSchema,
   jsonConverter,
   leafJsonSchemas,
+  libraryOptions,
   type TypeGraph,
   typeGraphOf,
   unknownKey,
 } from "@pipit/codec/internal";
 import { forGenerators, withUniqueClassName } from "./for-generators.ts";
-import { definitionName, inputJsonSchema, libraryOptions } from "./library-options.ts";
 
 type Composite = Exclude<Schema, string | { readonly type: "ref" }>;
 
