@@ -9,6 +9,8 @@ const extraLookupMs = 5_000;
 
 type Options = Pick<ConnectOptions, "clock" | "connectTimeoutMs"> & {
   readonly awaitsLookup?: (() => boolean) | undefined;
+  /** Set by a transport that cannot observe its DNS lookup. The lookup then counts as running until the attempt ends. */
+  readonly hidesLookup?: boolean | undefined;
 };
 
 /** The timeout of a connection attempt. It starts when created, and keeps the process alive. */
@@ -20,7 +22,7 @@ export class ConnectTimeout {
   #lookupMs = 0;
   #cancel: () => void;
 
-  /** @param onTimeout gets a suffix for the error message, which is empty unless a DNS lookup is running */
+  /** @param onTimeout gets a suffix for the error message, which is empty unless a DNS lookup is known to be running */
   constructor(options: Options, onTimeout: (afterMs: number, reason: string) => void) {
     this.#options = options;
     this.#onTimeout = onTimeout;
@@ -44,9 +46,9 @@ export class ConnectTimeout {
 
   /** Gives back the time of a finished lookup, or waits for a running lookup, if the client allows it. */
   #extend(): void {
-    const { connectTimeoutMs, awaitsLookup } = this.#options;
+    const { connectTimeoutMs, awaitsLookup, hidesLookup } = this.#options;
     if (awaitsLookup?.() !== true) this.#expire(connectTimeoutMs);
-    else if (this.#host !== undefined) {
+    else if (this.#host !== undefined || hidesLookup === true) {
       this.#cancel = this.#after(extraLookupMs, () => this.#expire(connectTimeoutMs + extraLookupMs));
     } else if (this.#lookupMs > 0) {
       this.#cancel = this.#after(Math.min(this.#lookupMs, extraLookupMs), () => this.#expire(connectTimeoutMs));

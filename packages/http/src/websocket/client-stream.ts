@@ -27,6 +27,7 @@ export class WebSocketClientStream implements ByteStream {
   readonly opened: Promise<this>;
   readonly #socket: WebSocketLike;
   readonly #clock: Clock;
+  readonly #hasOpenedBefore: boolean;
   #handler: ByteStreamHandler | undefined;
   /** Events that wait until the stream has been started. Undefined after that. */
   #early: (() => void)[] | undefined = [];
@@ -36,12 +37,14 @@ export class WebSocketClientStream implements ByteStream {
   #isWritable = true;
   #isClosed = false;
 
-  constructor(socket: WebSocketLike, url: string, clock: Clock) {
+  /** @param hasOpenedBefore whether an earlier WebSocket to this URL has opened, which proves the server's settings */
+  constructor(socket: WebSocketLike, url: string, clock: Clock, hasOpenedBefore = false) {
     const { protocol, hostname } = new URL(url);
     const local = /^(?:(?:.+\.)?localhost|127(?:\.\d+){3}|\[::1\])$/.test(hostname);
     this.peer = { address: url, secure: protocol === "wss:", local };
     this.#socket = socket;
     this.#clock = clock;
+    this.#hasOpenedBefore = hasOpenedBefore;
     this.opened = new Promise((resolve, reject) => {
       this.#rejectOpen = reject;
       socket.addEventListener("open", () => {
@@ -117,8 +120,13 @@ export class WebSocketClientStream implements ByteStream {
 
   /** Closes after a failure. Browsers hide its cause from scripts, so the error names the likely causes. */
   #onFailure(cause: string | undefined): void {
-    const hint = "check that the server is reachable, sets webSocket: true, and lists this page in origins";
-    this.#close(this.#error(cause || (this.#rejectOpen === undefined ? "the connection was lost" : hint)));
+    this.#close(this.#error(cause || this.#likelyCause()));
+  }
+
+  #likelyCause(): string {
+    if (this.#rejectOpen === undefined) return "the connection was lost";
+    if (this.#hasOpenedBefore) return "could not reconnect; the server or the network may be down";
+    return "check that the server is reachable, sets webSocket: true, and lists this page in origins";
   }
 
   #error(problem: string): RpcError {

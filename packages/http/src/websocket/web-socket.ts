@@ -10,6 +10,9 @@ export interface WebSocketOptions {
   readonly WebSocket?: (new (url: string, protocol: string) => WebSocketLike) | undefined;
 }
 
+/** How many URLs a transport remembers as having accepted a WebSocket. A registry can supply new URLs without end. */
+const maxOpenedUrls = 100;
+
 interface Host extends WebSocketOptions {
   readonly location?: { readonly href: string };
 }
@@ -29,19 +32,28 @@ export function webSocket(options: WebSocketOptions = {}): Transport {
       'webSocket({ WebSocket }): expected a WebSocket class. On Node 20, pass that of the "ws" package',
     );
   }
+  const openedUrls = new Set<string>();
   const connect = async (url: string, { signal, clock, proxy }: ByteConnectOptions): Promise<ByteStream> => {
     if (proxy) throw new TypeError("webSocket() does not support the option proxy; configure the WebSocket class");
-    const stream = new WebSocketClientStream(new WebSocket(url, subprotocol), url, clock);
+    const stream = new WebSocketClientStream(new WebSocket(url, subprotocol), url, clock, openedUrls.has(url));
     const abort = (): void => stream.destroy(signal.reason as Error);
     signal.addEventListener("abort", abort);
-    return stream.opened.finally(() => signal.removeEventListener("abort", abort));
+    await stream.opened.finally(() => signal.removeEventListener("abort", abort));
+    if (openedUrls.size < maxOpenedUrls) openedUrls.add(url);
+    return stream;
   };
   const client = createClientTransport({ connect });
   return {
     ...client,
     name: "websocket",
     toHttpUrl,
-    connect: (address, options) => client.connect(options.url?.replace(/^http/, "ws") ?? `ws://${address}`, options),
+    connect(address, options) {
+      const url = options.url?.replace(/^http/, "ws") ?? `ws://${address}`;
+      // A WebSocket does not report its DNS lookup. The lookup's extra time also covers Chromium, which delays a new
+      // WebSocket by up to 5 s after failures.
+      const attempt = { ...options, hidesLookup: true };
+      return client.connect(url, attempt);
+    },
     listen: () => Promise.reject(new TypeError("webSocket() is for clients. Listen with http({ webSocket: true })")),
   };
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createClient } from "@pipit/client";
+import { type ClientOptions, createClient } from "@pipit/client";
 import { service, unary } from "@pipit/core";
 import { virtualClock } from "@pipit/simulation";
 import { WebSocketClientStream } from "../../src/websocket/client-stream.ts";
@@ -118,4 +118,87 @@ test("a WebSocket class that throws, or the option proxy, fails the call with th
     await assert.rejects(client.call(ping, null), { code: "unavailable", handled: "no", message });
     await client.close();
   }
+});
+
+/** Clients whose WebSockets have no server. The test emits their events. */
+function scriptedClients() {
+  const { ping } = service("test.Ping", { ping: unary() }).methods;
+  const clock = virtualClock();
+  const sockets: ScriptedSocket[] = [];
+  const script = { onCreated(_socket: ScriptedSocket): void {} };
+  class ScriptedSocket extends EventTarget {
+    binaryType = "";
+    bufferedAmount = 0;
+    isClosed = false;
+    constructor() {
+      super();
+      sockets.push(this);
+      script.onCreated(this);
+    }
+    send(): void {}
+    close(): void {
+      this.isClosed = true;
+    }
+    emitAfter(ms: number, type: string): void {
+      clock.after(ms, () => this.dispatchEvent(new Event(type)));
+    }
+  }
+  const transport = webSocket({ WebSocket: ScriptedSocket });
+  /** Makes one call with a new client, and resolves with the message of its error. */
+  const call = (options: Partial<ClientOptions> = {}): Promise<string> =>
+    createClient({ target: "wss://app.example/rpc", transport, clock, ...options })
+      .call(ping, null)
+      .then(String, (error: Error) => error.message);
+  return { clock, sockets, script, call };
+}
+
+test("the only server's WebSocket may open after the connect timeout, as Chromium's does after failures", async () => {
+  const { clock, sockets, script, call } = scriptedClients();
+  script.onCreated = (socket) => socket.emitAfter(7500, "open");
+  void call();
+  await clock.advance(9000);
+  assert.deepEqual(
+    sockets.map(({ isClosed }) => isClosed),
+    [false],
+  );
+});
+
+test("a WebSocket that never opens fails after 8 s, and the error does not blame DNS", async () => {
+  const { clock, call } = scriptedClients();
+  const message = await clock.runUntil(call());
+  assert.match(message, /within 8000 ms/);
+  assert.doesNotMatch(message, /DNS/);
+});
+
+const twoServers = ["wss://a.example/rpc", "wss://b.example/rpc"];
+for (const [name, options] of Object.entries<Partial<ClientOptions>>({
+  "an explicit connectTimeoutMs": { connection: { connectTimeoutMs: 3000 } },
+  "another server": { target: twoServers },
+  "another server and eager connections": { target: twoServers, connection: { connect: "eager" } },
+})) {
+  test(`a WebSocket gets no extra time with ${name}`, async () => {
+    const { clock, sockets, call } = scriptedClients();
+    void call(options);
+    await clock.advance(2900);
+    assert.equal(sockets[0]?.isClosed, false);
+    await clock.advance(600);
+    assert.equal(sockets[0]?.isClosed, true);
+  });
+}
+
+test("a failed handshake names the server's settings only if no WebSocket to that URL has opened", async () => {
+  const { clock, script, call } = scriptedClients();
+  const fail = (socket: { emitAfter(ms: number, type: string): void }): void => socket.emitAfter(10, "error");
+  script.onCreated = fail;
+  assert.match(await clock.runUntil(call()), /sets webSocket: true/);
+
+  script.onCreated = (socket) => {
+    socket.emitAfter(1, "open");
+    fail(socket);
+  };
+  await clock.runUntil(call());
+
+  script.onCreated = fail;
+  assert.match(await clock.runUntil(call()), /could not reconnect; the server or the network may be down/);
+  assert.match(await clock.runUntil(call({ target: "wss://other.example/rpc" })), /sets webSocket: true/);
 });
