@@ -80,7 +80,7 @@ export const questions: readonly Question[] = [
   [
     "Does a WebSocket reconnect?",
     "websocket reconnect",
-    ["browser#websocket", "streaming#reconnect-and-resume-a-stream"],
+    ["browser#websocket", "subscriptions#reconnect-and-resume-a-stream"],
   ],
   [
     "How do I use session cookies?",

@@ -103,7 +103,7 @@ test("cookie login: a cookie is void after a restart, and after a logout also on
 const Login = service("test.Login", { logIn: unary<string, void>() });
 const Inbox = service("test.Inbox", { logOut: unary<string, void>(), watchInbox: serverStream(string, string) });
 
-/** The login and the logout of docs/browser.md, on one server. */
+/** The login of docs/browser.md and the logout of docs/subscriptions.md, on one server. */
 async function startInbox(t: TestContext) {
   const sessions = new Map<string, string>();
   const inboxes = new Map<string, Channel<string>>();
@@ -132,7 +132,7 @@ async function startInbox(t: TestContext) {
   }
   await importCode(codeBlock("docs/browser.md", "createSession"), { given: { server, Account: Login, createSession } });
   const given = { server, Account: Inbox, sessions, inboxOf, RpcError };
-  await importCode(codeBlock("docs/browser.md", "watchInbox"), { given });
+  await importCode(codeBlock("docs/subscriptions.md", "watchInbox"), { given });
   return { inboxes, url: await listenForPages(t, server) };
 }
 
