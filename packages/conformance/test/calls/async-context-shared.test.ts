@@ -8,12 +8,16 @@ import {
   createClient,
   createServer,
   dnsRegistry,
+  forward,
   gossipRegistry,
   Health,
   type PipitClient,
   type Registry,
+  service,
   shutdownOnSignals,
+  string,
   tcp,
+  unary,
 } from "pipit";
 import { Admin, serveAdmin } from "pipit/server/admin";
 import { consulRegistry } from "@pipit/registry/consul";
@@ -162,6 +166,19 @@ test("the admin service's log runs where its handler does", async () => {
   await using client = createClient({ target: `127.0.0.1:${(await server.listen()).port}` });
   await place.run("alice", () => client.service(Admin).offline({}));
   check(seen, "admin", "AdminOptions");
+});
+
+test("the option metadata of forward runs where its handler does", async () => {
+  const seen = new Seen();
+  const Echo = service("test.Echo", { say: unary(string, string) });
+  await using backend = createServer().handle(Echo, { say: (text) => text });
+  await using toBackend = createClient({ target: `127.0.0.1:${(await backend.listen()).port}` });
+  const metadata = () => (seen.note("ForwardOptions.metadata"), {});
+  await using gateway = createServer().use((request, next) => place.run("forwarding", () => next(request)));
+  gateway.handle(Echo, forward(toBackend, Echo, { metadata }));
+  await using client = createClient({ target: `127.0.0.1:${(await gateway.listen()).port}` });
+  await place.run("alice", () => client.service(Echo).say(""));
+  check(seen, "forwarding", "ForwardOptions");
 });
 
 test("onClosed of shutdownOnSignals runs where that was called", async () => {

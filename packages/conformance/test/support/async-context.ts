@@ -2,9 +2,18 @@ import { AsyncLocalStorage } from "node:async_hooks";
 
 /**
  * Whose async context a function runs in: that of the call, of the handler, or where the client, server, registry or transport was made to which it
- * was given. `process` is where `shutdownOnSignals` was called, and `admin` is a handler of the admin service.
+ * was given. `process` is where `shutdownOnSignals` was called, `admin` is a handler of the admin service, and `forwarding` a gateway's handler.
  */
-export type Whose = "call" | "handler" | "client" | "server" | "registry" | "transport" | "process" | "admin";
+export type Whose =
+  | "call"
+  | "handler"
+  | "client"
+  | "server"
+  | "registry"
+  | "transport"
+  | "process"
+  | "admin"
+  | "forwarding";
 
 /** Every function that a user can pass in. The first test says if an option is missing here. */
 export const functions: Readonly<Record<string, Whose>> = {
@@ -30,6 +39,7 @@ export const functions: Readonly<Record<string, Whose>> = {
   "EtcdRegistryOptions.password": "registry",
   "FailbackOptions.onGiveUp": "call",
   "FailsafeOptions.onError": "call",
+  "ForwardOptions.metadata": "forwarding",
   "GossipRegistryOptions.lookup": "registry",
   "GossipRegistryOptions.onEvent": "registry",
   "GossipRegistryOptions.seeds": "registry",

@@ -1,0 +1,20 @@
+import type { CallOptions } from "./call-options.ts";
+import type { Method } from "./contract.ts";
+
+/** What the server's `forward` needs of a client. It is declared here, because neither package imports the other. */
+export interface ForwardingClient {
+  /**
+   * Prepares calls of `method` whose replies a gateway passes on. Interceptors and observers see `method`.
+   *
+   * @param unvalidated the method without its validators, for the transport: a reply's transforms belong to the caller
+   */
+  forwardingCaller(method: Method, unvalidated: Method): ForwardingCaller;
+}
+
+/** Calls one method of a backend. */
+export interface ForwardingCaller {
+  /** Returns a promise of the reply, or the stream of replies. */
+  readonly send: (input: unknown, options: CallOptions) => unknown;
+  /** The client's option `retry.sharedReplyStore`. */
+  readonly sharesReplyStore: boolean;
+}

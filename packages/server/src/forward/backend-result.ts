@@ -1,0 +1,76 @@
+/* What a gateway's caller gets of the backend's result. Tested in packages/conformance/test/calls/forward.test.ts. */
+import { completeForm, hasForms } from "@pipit/codec/internal";
+import { type CallEnd, type Code, isRpcError, type Metadata, type Method, RpcError } from "@pipit/core";
+import { isSealed } from "@pipit/core/internal";
+import type { ServerCall } from "../call/server-call.ts";
+
+/** Proxies and Java servers put addresses and stack traces into the text of errors with these codes. */
+const faultCodes: readonly Code[] = [
+  "unknown",
+  "internal",
+  "unimplemented",
+  "unavailable",
+  "deadline_exceeded",
+  "data_loss",
+];
+
+/** Dubbo's framework rejects calls with these codes, and sends a stack trace or its address. */
+const rejectionCodes: readonly Code[] = ["invalid_argument", "resource_exhausted"];
+
+/** If the gateway's own credentials or client fail with these codes, they would log the caller out or end its retries. */
+const callerCodes: readonly Code[] = ["unauthenticated", "permission_denied", "cancelled"];
+
+/** The error detail in which gRPC servers send a stack trace. */
+const debugInfoType = "/google.rpc.DebugInfo";
+
+/** Restores the bigints and `undefined` properties that decoding leaves for a validator to choose. */
+export function asSent(message: unknown): unknown {
+  return hasForms(message) ? completeForm(message, "bigint") : message;
+}
+
+/** Sends the headers of the backend's stream, unless the gateway has sent its own, as with `flushHeaders`. */
+export function passOnHeaders(call: ServerCall, headers: Metadata): void {
+  if (!isSealed(call.replyMetadata)) call.sendMetadata(headers);
+}
+
+/** Gives the backend's reply metadata and trailers to the caller. The trailers of an answer travel in its error. */
+export function passOnEndMetadata(call: ServerCall, { metadata, trailers, error }: CallEnd): void {
+  if (!call.open || (error !== undefined && !isAnswer(error))) return;
+  if (metadata !== undefined && !isSealed(call.replyMetadata)) call.replyMetadata.setAll(metadata);
+  if (trailers !== undefined && error === undefined) call.trailers.setAll(trailers);
+}
+
+/** Passes on what the backend answered. Hides, and reports, its faults and those of the connection to it. */
+export function errorForCaller(call: ServerCall, thrown: unknown): unknown {
+  const isFromClient = isRpcError(thrown) && thrown.record !== undefined;
+  if (!isFromClient) return thrown;
+  // The gateway has ended the call: it is shutting down, or a check has rejected a streamed request.
+  if (thrown.code === "cancelled" && thrown.cause !== undefined) return thrown.cause;
+  const { code, retryAfterMs } = thrown;
+  // Never "no", which would let the caller repeat what the gateway's own handler has done.
+  const handled = thrown.handled === "yes" ? "yes" : "maybe";
+  if (isAnswer(thrown)) {
+    const { serverMessage = "", metadata } = thrown;
+    const details = thrown.details?.filter(({ typeUrl }) => !typeUrl.endsWith(debugInfoType));
+    const declared = { error: sendableName(call.method, thrown), data: asSent(thrown.data) };
+    return new RpcError(code, serverMessage, { ...declared, details, metadata, handled, retryAfterMs });
+  }
+  const { message } = call.core.toCallerError(call, thrown);
+  return new RpcError(callerCodes.includes(code) ? "unavailable" : code, message, { handled, retryAfterMs });
+}
+
+/** Whether the backend meant an error for the caller. The text of any other error may be confidential. */
+function isAnswer({ code, handled, serverMessage, error, details, retryAfterMs }: RpcError): boolean {
+  if (error !== undefined) return true;
+  if (serverMessage === undefined || faultCodes.includes(code)) return false;
+  if (handled !== "no" || !rejectionCodes.includes(code)) return true;
+  // Pipit's rejections have validation issues or a delay, and those of Dubbo's framework have neither.
+  return retryAfterMs !== undefined || (details?.length ?? 0) > 0;
+}
+
+/** The name of a declared error, unless the backend has dropped its data as too large, and a codec needs that data. */
+function sendableName(method: Method, { error, data }: RpcError): string | undefined {
+  if (error === undefined || data !== undefined) return error;
+  const type: unknown = (method.errors as Readonly<Record<string, unknown>>)[error];
+  return "~def" in Object(type) ? undefined : error;
+}

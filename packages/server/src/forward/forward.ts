@@ -1,0 +1,117 @@
+// Tested in packages/conformance/test/calls/forward.test.ts.
+import type { Infer, InferInput } from "@pipit/codec";
+import {
+  type Context,
+  type Metadata,
+  type Method,
+  type MethodDef,
+  type Methods,
+  type Service,
+  streamsOutput,
+} from "@pipit/core";
+import {
+  assertContract,
+  checkOptions,
+  describeValue,
+  type ForwardingClient,
+  type OptionNames,
+} from "@pipit/core/internal";
+import { forwardingHandler } from "./forwarding-handler.ts";
+
+/** Options of {@link forward}. */
+export interface ForwardOptions<Name extends string = string, C = Context> {
+  /**
+   * Returns the metadata for the backend, such as the user's id. Values that are `undefined` are left out. It must not
+   * return a promise. Default: no metadata, not even that of the caller.
+   */
+  readonly metadata?:
+    | ((context: C) => Metadata | Readonly<Record<string, string | Uint8Array | undefined>>)
+    | undefined;
+  /**
+   * The streaming methods that never end by themselves. Their calls fail with `unavailable` as soon as this server starts
+   * to shut down, so that callers move on. Default: none; all calls get the grace period.
+   */
+  readonly subscriptions?: readonly Name[] | undefined;
+}
+
+type InputOf<M> =
+  M extends MethodDef<infer K, infer Q, infer _S, infer _E>
+    ? K extends "client_stream" | "bidi"
+      ? AsyncIterable<Infer<Q>>
+      : Infer<Q>
+    : never;
+
+type OutputOf<M> =
+  M extends MethodDef<infer K, infer _Q, infer S, infer _E>
+    ? K extends "server_stream" | "bidi"
+      ? AsyncIterable<InferInput<S>>
+      : Promise<InferInput<S>>
+    : never;
+
+/** `Name` is a parameter of its own, since only then is `C` inferred from `server.handle`. */
+type Forwarders<M extends Methods, Name extends string, C> = {
+  readonly [N in Name]: (input: InputOf<M[N]>, context: C) => OutputOf<M[N]>;
+};
+
+/** The result of `createClient`. */
+interface Backend {
+  service(contract: Service): object;
+}
+
+const optionNames: OptionNames<ForwardOptions> = { metadata: 1, subscriptions: 1 };
+
+/**
+ * Returns a gateway's handlers, which pass each call on to a backend, with its deadline, cancellation and backpressure.
+ * They are ordinary handlers: replace one, or call it from your own with the call's context.
+ *
+ * The backend's handler gets the request that these handlers are given, or else the call fails with `internal`. The
+ * caller gets the backend's replies, reply metadata and answers such as `not_found`. The text of a fault goes only to
+ * `onError`.
+ *
+ * @example
+ * ```ts
+ * gateway.handle(Orders, forward(backend, Orders, { metadata: ({ user }) => ({ "x-user": user.id }) }));
+ * ```
+ * @param client a client from `createClient`, whose transport, retries and interceptors apply
+ * @throws TypeError for an invalid option, and for a `once` method unless the client has `retry.sharedReplyStore`
+ */
+export function forward<M extends Methods, Name extends string, C = Context>(
+  client: Backend,
+  contract: Service<M> & Service<Readonly<Record<Name, Method>>>,
+  options: ForwardOptions<NoInfer<Name>, C>,
+): Forwarders<M, Name, C>;
+export function forward<M extends Methods>(
+  client: Backend,
+  contract: Service<M>,
+): Forwarders<M, keyof M & string, Context>;
+export function forward(client: Backend, contract: Service, options: ForwardOptions<string, never> = {}): object {
+  assertForwardingClient(client);
+  assertContract(contract);
+  checkOptions("forward", options, optionNames);
+  const { metadata, subscriptions = [] } = options as ForwardOptions;
+  if (metadata !== undefined && typeof metadata !== "function")
+    throw new TypeError(`Option metadata: expected a function of the call's context, got ${describeValue(metadata)}`);
+  assertSubscriptions(contract, subscriptions);
+  const handlers = Object.entries(contract.methods).map(([name, method]) => {
+    const isSubscription = subscriptions.includes(name);
+    return [name, forwardingHandler(client, method, { metadata, isSubscription })] as const;
+  });
+  return Object.fromEntries(handlers);
+}
+
+function assertForwardingClient(client: unknown): asserts client is ForwardingClient {
+  if (typeof (client as Partial<ForwardingClient> | undefined)?.forwardingCaller === "function") return;
+  throw new TypeError(
+    `forward needs the result of createClient, from Pipit 1.6 or later, got ${describeValue(client)}`,
+  );
+}
+
+function assertSubscriptions(contract: Service, names: readonly string[]): void {
+  if (!Array.isArray(names))
+    throw new TypeError(`Option subscriptions: expected an array of method names, got ${describeValue(names)}`);
+  for (const name of names as readonly string[]) {
+    const method = contract.methods[name];
+    if (method === undefined || !streamsOutput(method))
+      throw new TypeError(`Option subscriptions: ${contract.name} has no method "${name}" that streams replies`);
+  }
+}

@@ -1,0 +1,114 @@
+// Tested in packages/conformance/test/calls/forward.test.ts.
+import { type CallOptions, type Context, Metadata, type Method, streamsInput, streamsOutput } from "@pipit/core";
+import { describeValue, type ForwardingClient, ignoreRejection, isThenable, methodPath } from "@pipit/core/internal";
+import { drainSignal } from "../call/drain-signal.ts";
+import type { AnyHandler } from "../call/handler-table.ts";
+import type { ServerCall } from "../call/server-call.ts";
+import { stepKey } from "../once/step-key.ts";
+import { validatorsOf } from "../validation/method-validators.ts";
+import { isObject } from "../validation/same-value.ts";
+import { asSent, errorForCaller, passOnEndMetadata, passOnHeaders } from "./backend-result.ts";
+import { type RequestCheck, requestCheck } from "./request-check.ts";
+
+/** The options of `forward` for one method. */
+export interface MethodForwarding {
+  readonly metadata: ((context: Context) => unknown) | undefined;
+  readonly isSubscription: boolean;
+}
+
+/** Returns the handler that passes the calls of `method` on. @throws TypeError for `once` without a shared store */
+export function forwardingHandler(client: ForwardingClient, method: Method, forwarding: MethodForwarding): AnyHandler {
+  const { send, sharesReplyStore } = client.forwardingCaller(method, validatorsOf(method)?.unvalidated ?? method);
+  if (method.idempotency === "once" && !sharesReplyStore) throw needsSharedStore(method);
+  const check = requestCheck(method);
+  const checkInput: RequestCheck = streamsInput(method) ? (requests) => checkEach(requests, check) : check;
+
+  async function forwardCall(input: unknown, call: ServerCall): Promise<unknown> {
+    try {
+      const checked = checkInput(input);
+      const request = checked instanceof Promise ? await checked : checked;
+      return asSent(await send(request, backendOptions(call, method, forwarding)));
+    } catch (error) {
+      throw errorForCaller(call, error);
+    }
+  }
+
+  async function* forwardStream(input: unknown, call: ServerCall): AsyncGenerator {
+    try {
+      const request = await checkInput(input);
+      const onMetadata = (headers: Metadata): void => passOnHeaders(call, headers);
+      const options = { ...backendOptions(call, method, forwarding), onMetadata };
+      for await (const reply of send(request, options) as AsyncIterable<unknown>) yield asSent(reply);
+    } catch (error) {
+      throw errorForCaller(call, error);
+    }
+  }
+
+  const run = streamsOutput(method) ? forwardStream : forwardCall;
+  return (input, context) => run(input, serverCallOf(context));
+}
+
+function needsSharedStore(method: Method): TypeError {
+  return new TypeError(
+    `Cannot forward the once method ${methodPath(method)}: its retry may reach another backend process, and run again. ` +
+      "Keep the backends' replies in one database, and create this client with retry: { sharedReplyStore: true }. " +
+      "Or give forward a contract without this method",
+  );
+}
+
+function serverCallOf(context: Context): ServerCall {
+  if ((context as Partial<ServerCall> | undefined)?.core !== undefined) return context as ServerCall;
+  throw new TypeError("A forwarding handler needs a call's context as its second argument, and not a copy or a mock");
+}
+
+async function* checkEach(requests: unknown, check: RequestCheck): AsyncGenerator {
+  for await (const request of requests as AsyncIterable<unknown>) yield check(request);
+}
+
+function backendOptions(call: ServerCall, method: Method, { metadata, isSubscription }: MethodForwarding): CallOptions {
+  return {
+    context: call,
+    timeoutMs: endsWithCaller(call, method) ? Infinity : undefined,
+    signal: isSubscription ? drainSignal(call) : undefined,
+    metadata: metadata === undefined ? undefined : toMetadata(metadata(call)),
+    idempotencyKey: method.idempotency === "once" ? delegateKey(call) : undefined,
+    onEnd: (end) => passOnEndMetadata(call, end),
+  };
+}
+
+/**
+ * Whether the caller decides when the backend's call ends, so that the client's default timeout must not cut it short.
+ * Without a deadline, `once` and one-way calls need that timeout, since they outlive their caller. So do streams, for
+ * which it limits only the waits for the backend.
+ */
+function endsWithCaller(call: ServerCall, method: Method): boolean {
+  return call.deadlineMs < Infinity || (method.kind === "unary" && method.idempotency !== "once");
+}
+
+/** Converts the result of the option `metadata`. @throws TypeError unless it is metadata */
+function toMetadata(result: unknown): Metadata {
+  if (!isObject(result) || isThenable(result)) {
+    ignoreRejection(result);
+    const got = isObject(result) ? "a promise" : describeValue(result);
+    throw new TypeError(`Option metadata of forward returned ${got}, expected an object or Metadata`);
+  }
+  if (Symbol.iterator in result) return result as Metadata;
+  const metadata = new Metadata();
+  for (const [name, value] of Object.entries(result as Record<string, string | Uint8Array | undefined>)) {
+    if (value !== undefined) metadata.set(name, value);
+  }
+  return metadata;
+}
+
+/**
+ * Leaves it to the backend to run a `once` call at most once, and returns the idempotency key for it. Backends store
+ * this key, so it must not change between releases.
+ */
+function delegateKey(call: ServerCall): string | undefined {
+  const { claim, idempotencyKey } = call;
+  claim?.delegate();
+  if (idempotencyKey === undefined) return undefined;
+  // A gateway that cannot name its caller leaves it to the backend to scope the key, or to reject it as too short.
+  const [caller] = claim?.name ?? [];
+  return caller === "" ? idempotencyKey : stepKey(call, "forward");
+}

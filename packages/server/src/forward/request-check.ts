@@ -1,0 +1,64 @@
+// Tested in packages/conformance/test/calls/forward.test.ts.
+import type { Validation } from "@pipit/codec/internal";
+import type { Method } from "@pipit/core";
+import { asReceived, describeIssues, messageOf, methodPath } from "@pipit/core/internal";
+import { isPlainData } from "../validation/members.ts";
+import { validatorsOf } from "../validation/method-validators.ts";
+import { isSameValue } from "../validation/same-value.ts";
+
+/** Returns its request, or a promise of it if the schema is asynchronous. Throws or rejects with a TypeError. */
+export type RequestCheck = (request: unknown) => unknown;
+
+/**
+ * Returns the check that a request reaches the backend's handler unchanged.
+ *
+ * The backend validates the gateway's validated request again. If that changed it, an access check would have seen
+ * another request, a transform would apply twice, or a field that the gateway has set would be dropped. So the check
+ * does what the backend will do, and compares the result.
+ */
+export function requestCheck(method: Method): RequestCheck {
+  if (method.request === undefined) return (request) => request;
+  const validators = validatorsOf(method);
+  const receive = (request: unknown): unknown => asReceived(validators?.unvalidated ?? method, "request", request);
+
+  function compare(request: unknown, result: Awaited<Validation>): unknown {
+    if (result.issues !== undefined) throw new Error(`its schema rejects ${describeIssues(result.issues)}`);
+    if (isSameValue(result.value, request)) return request;
+    const dropped = droppedField(request, result.value);
+    if (dropped !== undefined) throw new Error(`its schema drops the field "${dropped}"`);
+    // Values that are encoded alike, such as a Buffer and a Uint8Array, are the same request.
+    if (!isSameValue(receive(result.value), receive(request))) throw new Error("its schema would change it again");
+    return request;
+  }
+
+  function refuse(cause: unknown): never {
+    throw new TypeError(
+      `Cannot forward the request of ${methodPath(method)}: ${messageOf(cause)}. A forwarded request must have no ` +
+        "files, and pass its schema unchanged. See docs/gateway.md",
+      { cause },
+    );
+  }
+
+  return (request) => {
+    try {
+      const received = receive(request);
+      const result = validators?.request?.validate(received, true) ?? { value: received };
+      if (result instanceof Promise) return result.then((settled) => compare(request, settled)).catch(refuse);
+      return compare(request, result);
+    } catch (cause) {
+      return refuse(cause);
+    }
+  };
+}
+
+/** Returns the name of a field that `sent` has at any depth, and `received` lacks. */
+function droppedField(sent: unknown, received: unknown): string | undefined {
+  if (!isPlainData(sent) || !isPlainData(received)) return undefined;
+  for (const [key, value] of Object.entries(sent)) {
+    // `$unknown` holds the Protobuf fields that the contract does not declare, which the native format cannot carry.
+    if (value === undefined || key === "$unknown") continue;
+    const dropped = key in received ? droppedField(value, received[key]) : key;
+    if (dropped !== undefined) return dropped;
+  }
+  return undefined;
+}
