@@ -1,0 +1,113 @@
+// Tested in packages/conformance/test/guarantees/5-once.test.ts.
+import { encodeMessage, isRpcError, RpcError } from "@pipit/core";
+import { ignoreRejection, isThenable } from "@pipit/core/internal";
+import { awaitHook } from "../call/await-hook.ts";
+import { endWith, endWithReply, endWithThrown, reportUnsent } from "../call/end-call.ts";
+import { unsendable } from "../call/handler-error.ts";
+import type { Claim, ServerCall } from "../call/server-call.ts";
+import { errorToSend, messageToStore, replyToSend } from "../call/validate-reply.ts";
+import type { ReplyClaim, StoredReply } from "./reply-store.ts";
+
+type NewClaim = Extract<ReplyClaim, { type: "claimed" }>;
+
+/** Returns the claim of a new `once` call, which stores and then sends its result. If storing fails, so does the call. */
+export function holdClaim(call: ServerCall, name: Claim["name"], claim: NewClaim): Claim {
+  /** Whether the store has been asked to commit or release the claim for the call's result. */
+  let isSettled = false;
+  let isDelegated = false;
+  /** The release of the key, if {@link delegate} has started it. The call's result is then not stored. */
+  let earlyRelease: Promise<void> | undefined;
+
+  function delegate(): void {
+    if (isDelegated || isSettled) return;
+    isDelegated = true;
+    // The handler's writes need the transaction, and so its reply is stored with them.
+    if (claim.release === undefined || claim.transaction !== undefined) return;
+    // Duplicates now reach the backend, which may be alone in knowing their user.
+    earlyRelease = new Promise((resolve) => resolve(claim.release?.()));
+    ignoreRejection(earlyRelease);
+    allowProxyRetry(call, true);
+  }
+
+  function reply(value: unknown): void {
+    const send = (): void => endWithReply(call, value);
+    if (earlyRelease !== undefined) return release(send);
+    let bytes: Uint8Array;
+    try {
+      bytes = encodeMessage(call.method, "response", messageToStore(call, "response", replyToSend(call, value)));
+    } catch (error) {
+      return fail(new RpcError("internal", reportUnsent(call, error).message));
+    }
+    commit({ type: "reply", bytes }, send);
+  }
+
+  function fail(error: RpcError, thrown: unknown = error): void {
+    const send = (): void => endWith(call, error);
+    if (mayRunAgain()) return release(send);
+    let stored: StoredReply;
+    try {
+      stored = storedError(call, errorToSend(call, error));
+    } catch (failure) {
+      return fail(call.core.toCallerError(call, unsendable(error, failure)));
+    }
+    commit(stored, send, thrown);
+  }
+
+  /** Whether a retry may run the handler after this attempt has failed. Otherwise the error is stored. */
+  function mayRunAgain(): boolean {
+    if (claim.release === undefined) return false;
+    // The cause of a rejection before the handler may pass, or concern only this caller.
+    if (!call.handlerStarted) return true;
+    // The backend has stored its own errors. Any other error is an outage, which must not be replayed after its end.
+    if (isDelegated) return true;
+    // The work of a cancelled handler is undone if it has a transaction.
+    return call.cancelled !== undefined && claim.transaction !== undefined;
+  }
+
+  function commit(stored: StoredReply, send: () => void, thrown?: unknown): void {
+    allowProxyRetry(call, !call.handlerStarted);
+    settle(() => claim.commit(stored, thrown), send);
+  }
+
+  function release(send: () => void): void {
+    call.barHandler();
+    allowProxyRetry(call, true);
+    settle(() => earlyRelease ?? claim.release?.(), send);
+  }
+
+  function settle(write: () => unknown, send: () => void): void {
+    isSettled = true;
+    let written: unknown;
+    try {
+      written = write();
+    } catch (error) {
+      return endWithStoreError(call, error);
+    }
+    if (isThenable(written)) awaitHook(call, written, send, (error: unknown) => endWithStoreError(call, error));
+    else send();
+  }
+
+  return { name, transaction: claim.transaction, delegate, reply, fail };
+}
+
+/** A proxy must not repeat a call whose effects may last, since the next server may not know its key. */
+export function allowProxyRetry({ incoming }: ServerCall, isAllowed: boolean): void {
+  if (incoming.idempotencyKey !== undefined) incoming.allowProxyRetry?.(isAllowed);
+}
+
+/** Fails a call after a store error. The cause may name a database address, so it is only logged. */
+export function endWithStoreError(call: ServerCall, error: unknown): void {
+  if (isRpcError(error) && error.cause !== undefined) call.core.reportError(call, error.cause, call.core.createId());
+  // With this code, a store reports that it has rolled back the transaction. Without one, the handler's work lasts.
+  const hasTransaction = call.claim?.transaction !== undefined;
+  if (isRpcError(error) && error.code === "unavailable" && hasTransaction) allowProxyRetry(call, true);
+  endWithThrown(call, error);
+}
+
+/** Converts an error to its form in the reply store. @throws RpcError if its declared data cannot be encoded */
+function storedError(call: ServerCall, { code, message, error, data }: RpcError): StoredReply {
+  // An error that is not declared is sent without its name and data, so they need not be stored.
+  if (error === undefined || !Object.hasOwn(call.method.errors, error)) return { type: "error", code, message };
+  const stored = data === undefined ? data : messageToStore(call, { error }, data);
+  return { type: "error", code, message, error, data: encodeMessage(call.method, { error }, stored) };
+}
