@@ -29,6 +29,11 @@ const sources: readonly OptionSource[] = [
   },
   { heading: "server.listen(options)", file: "packages/server/src/options.ts", name: "ServerListenOptions" },
   { heading: "server.close(options)", file: "packages/server/src/create-server.ts", name: "CloseOptions" },
+  {
+    heading: "forward(client, contract, options)",
+    file: "packages/server/src/forward/forward.ts",
+    name: "ForwardOptions",
+  },
   { heading: "createClient(options)", file: "packages/client/src/options/options.ts", name: "ClientOptions" },
   {
     heading: "createClient({ connection })",
