@@ -4,7 +4,7 @@ import { createHook } from "node:async_hooks";
 import { test } from "node:test";
 import { serverStream, service, unary } from "@pipit/protocol";
 import { virtualClock } from "@pipit/simulation";
-import { createServer } from "../src/index.ts";
+import { afterCall, createServer } from "../src/index.ts";
 import { ListeningTransport, type ScriptedCall } from "./support/listening-transport.ts";
 
 const Echo = service("server.Echo", {
@@ -49,6 +49,28 @@ test("a handler that returns a value is answered before onCall returns, without 
     }
   });
   assert.deepEqual(counts, {});
+  await server.close();
+});
+
+test("a call without afterCall takes no promise, timer or controller while the function of another call runs", async () => {
+  const transport = new ListeningTransport();
+  let endAudit = (): void => undefined;
+  const audit = new Promise<void>((resolve) => (endAudit = resolve));
+  const server = createServer({ clock: virtualClock() }).handle(Echo, {
+    now(text, context) {
+      if (text === "audited") afterCall(context, () => audit);
+      return text;
+    },
+    later: async (text) => text,
+    *items() {},
+  });
+  await server.listen({ transport });
+  transport.call(Echo.methods.now, "audited");
+  const counts = made(() => {
+    for (let index = 0; index < 100; index++) transport.call(Echo.methods.now, "a", { deadlineMs: 1e12 });
+  });
+  assert.deepEqual(counts, {});
+  endAudit();
   await server.close();
 });
 

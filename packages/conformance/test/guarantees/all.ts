@@ -1,4 +1,5 @@
 import type { Guarantee } from "../support/suite.ts";
+import { afterCallGuarantee } from "./after-call.ts";
 import { authentication } from "./authentication.ts";
 import { bufferOwnership } from "./buffer-ownership.ts";
 import { extraFields } from "./extra-fields.ts";
@@ -34,6 +35,7 @@ export const guarantees: readonly Guarantee[] = [
   drainGuarantee,
   errorDetailsGuarantee,
   unexpectedErrorGuarantee,
+  afterCallGuarantee,
   authentication,
   bufferOwnership,
   extraFields,

@@ -81,10 +81,13 @@ export interface ServerCallWatch {
    * and return its result.
    */
   run?<T>(fn: () => T): T;
-  /** Called when the handler fails unexpectedly with `error`. The caller gets only the correlation `id`. */
+  /**
+   * Called when the handler fails unexpectedly with `error`. The caller gets only the correlation `id`. Also called
+   * after `onEnd`, when a function given to `afterCall` fails or times out.
+   */
   onError?(error: unknown, id: string): void;
   /**
-   * Called last, when the call was answered, rejected or cancelled. A cancelled handler may still be running. `code` is
+   * Called when the call was answered, rejected or cancelled. A cancelled handler may still be running. `code` is
    * absent on success. Runs in any async context, except that a mounted server keeps that of the call's request.
    *
    * @param error the error with which the server answered, including its `cause`, which the caller does not get. Absent

@@ -8,9 +8,12 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { after, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import { createGunzip } from "node:zlib";
 import {
+  afterCall,
+  type Context,
   createClient,
   createServer,
   type Observer,
@@ -156,6 +159,66 @@ for (const [name, transport] of Object.entries({ native: tcp(), gRPC: grpc({ pro
     assert.deepEqual(events.map(summaryOf).sort(), expected);
     const ids = messages.flatMap((message) => /error id (\w+)/.exec(message)?.[1] ?? []);
     assert.equal(ids.length, 4);
+    assert.deepEqual(events.flatMap(({ tags }) => tags["errorId"] ?? []).sort(), ids.sort());
+  });
+}
+
+/** For both users, lets one call succeed and leaves one stream. The audit after each call fails. */
+async function failAudits(transport: Transport): Promise<string[]> {
+  const ids: string[] = [];
+  function audit(context: Context): void {
+    const user = String(context.user);
+    Sentry.addBreadcrumb({ category: "shop", message: user });
+    afterCall(context, async () => {
+      await sleep(10);
+      Sentry.addBreadcrumb({ category: "shop", message: "audit" });
+      throw new Error(`audit of ${user}`);
+    });
+  }
+  const server = createServer({
+    observer: sentry,
+    onError: (_error, { id }) => void ids.push(id),
+    identify({ metadata }) {
+      const id = metadata.text("user");
+      Sentry.setUser({ id });
+      return id;
+    },
+  }).handle(Shop, {
+    crash: (request) => request,
+    pay: (request) => request,
+    find(request, context) {
+      audit(context);
+      return request;
+    },
+    async *watch(request, context) {
+      audit(context);
+      yield request;
+      // Its abort error must stay out of Sentry.
+      await sleep(60_000, undefined, { signal: context.signal });
+    },
+  });
+  await using client = createClient({ target: `127.0.0.1:${(await server.listen({ transport })).port}`, transport });
+  events.length = 0;
+  await Promise.all(
+    users.map(async (user) => {
+      const args = [{ text: "" }, { metadata: { user }, timeoutMs: 60_000 }] as const;
+      await client.service(Shop).find(...args);
+      for await (const _ of client.service(Shop).watch(...args)) break;
+    }),
+  );
+  await server.close();
+  assert.ok(await Sentry.flush());
+  return ids;
+}
+
+for (const [name, transport] of Object.entries({ native: tcp(), gRPC: grpc({ proto }), HTTP: http() })) {
+  test(`each error of afterCall is reported once, with its call's user, also after a cancellation [${name}]`, async () => {
+    const ids = await failAudits(transport);
+    const expected = users.flatMap((user) => [
+      `${user} [${user},audit] Shop/find: audit of ${user}`,
+      `${user} [${user},audit] Shop/watch: audit of ${user}`,
+    ]);
+    assert.deepEqual(events.map(summaryOf).sort(), expected);
     assert.deepEqual(events.flatMap(({ tags }) => tags["errorId"] ?? []).sort(), ids.sort());
   });
 }

@@ -1,0 +1,4 @@
+import { holdsEverywhere } from "../support/suite.ts";
+import { afterCallGuarantee } from "./after-call.ts";
+
+holdsEverywhere(afterCallGuarantee);
