@@ -2,6 +2,7 @@ import {
   type Context as Scope,
   INVALID_SPAN_CONTEXT,
   type Span,
+  SpanKind,
   SpanStatusCode,
   trace,
   type Tracer,
@@ -60,6 +61,14 @@ function addAttemptEvents(span: Span, { record }: ObservedCall, spanMs: number):
       Math.max(earliestMs, startedAtMs + sinceStartMs),
     );
   }
+}
+
+/** Records the error of an `afterCall` function in a child span, since the server's span has ended by then. */
+export function recordAfterCallError(tracer: Tracer, { name }: CallNames, parent: Scope, error: unknown): void {
+  const span = tracer.startSpan(`afterCall ${name}`, { kind: SpanKind.INTERNAL }, parent);
+  span.recordException(error as Error);
+  span.setStatus({ code: SpanStatusCode.ERROR });
+  span.end();
 }
 
 /** Ends a server span, which covers one attempt. */

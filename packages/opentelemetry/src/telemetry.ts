@@ -16,7 +16,7 @@ import { type CallDurations, Durations } from "./call-durations.ts";
 import { CallScope } from "./call-scope.ts";
 import { type CallNames, isError, namesOf, withEndpointTag } from "./conventions.ts";
 import { LazyInstruments } from "./instruments.ts";
-import { endClientSpan, endServerSpan, startSpan } from "./spans.ts";
+import { endClientSpan, endServerSpan, recordAfterCallError, startSpan } from "./spans.ts";
 import { nowMs } from "./system-time.ts";
 import { extract, inject, isUnsampled, forwardUnsampled, type OutgoingTrace } from "./trace-context.ts";
 
@@ -116,7 +116,7 @@ function observerOf(tracer: Tracer, instruments: LazyInstruments, parentDecides:
       const names = namesOf("server", call);
       const caller = extract(call);
       const span = parentDecides && isUnsampled(caller) ? undefined : startSpan(tracer, names, caller);
-      return new ServerRecorder(instruments, names, span, caller);
+      return new ServerRecorder(tracer, instruments, names, span, caller);
     },
     unknownMethod({ protocol, address, message, traceparent }) {
       const names = namesOf("server", { method: otherMethod, wireName: "_OTHER", protocol });
@@ -166,6 +166,7 @@ class ClientRecorder implements ClientCallWatch {
 }
 
 class ServerRecorder implements ServerCallWatch {
+  readonly #tracer: Tracer;
   readonly #instruments: LazyInstruments;
   readonly #names: CallNames;
   readonly #span: Span | undefined;
@@ -173,9 +174,11 @@ class ServerRecorder implements ServerCallWatch {
   readonly #scope: Scope;
   readonly #startedMs: number = nowMs();
   #hasException = false;
+  #hasEnded = false;
 
   /** Creates the telemetry state of one server call. @param span undefined if tracing is skipped for the call */
-  constructor(instruments: LazyInstruments, names: CallNames, span: Span | undefined, caller: Scope) {
+  constructor(tracer: Tracer, instruments: LazyInstruments, names: CallNames, span: Span | undefined, caller: Scope) {
+    this.#tracer = tracer;
     this.#instruments = instruments;
     this.#names = names;
     this.#span = span;
@@ -188,12 +191,15 @@ class ServerRecorder implements ServerCallWatch {
 
   onError(error: unknown): void {
     this.#hasException = true;
-    this.#span?.recordException(error as Error);
+    if (this.#span === undefined) return;
+    if (this.#hasEnded) recordAfterCallError(this.#tracer, this.#names, this.#scope, error);
+    else this.#span.recordException(error as Error);
   }
 
   onEnd(call: Context, code: Code | undefined, error?: RpcError): void {
     // `onError` is not called for an `RpcError` that the handler created.
     if (error?.cause !== undefined && isError("server", code) && !this.#hasException) this.onError(error.cause);
+    this.#hasEnded = true;
     const seconds = (nowMs() - this.#startedMs) / 1000;
     this.#instruments.recordCall("server", this.#names, code, seconds, this.#scope);
     if (this.#span !== undefined) endServerSpan(this.#span, call, code);
