@@ -133,3 +133,35 @@ test("duplicates of a once call wait for the reply of another request, whose cli
   assert.deepEqual([...(await Promise.all(duplicates)), await edge.pay("order", key)], [1, 1, 1]);
   await until("order finished");
 });
+
+test("afterCall runs once after the response, with its own user, however the call ends", async () => {
+  const audit = (name: string) => ({ metadata: { audit: name } });
+  const leaveStream = async (): Promise<void> => {
+    for await (const _ of as("cy").metered("left", audit("left"))) break;
+  };
+  await Promise.all([
+    as("ada").audited({ name: "replied", ending: "reply" }, audit("replied")),
+    failure(as("bob").audited({ name: "failed", ending: "error" }, audit("failed"))),
+    leaveStream(),
+  ]);
+  const headers = { user: "di", audit: "late", "connect-timeout-ms": "2000" };
+  await (await post("audited", { name: "late", ending: "wait" }, headers)).text();
+  const expected = [
+    "replied audited: undefined, ada, ada ada shop",
+    "replied intercepted: undefined",
+    "failed audited: not_found, bob, bob bob shop",
+    "failed intercepted: not_found",
+    "left audited: cancelled, cy, cy cy shop",
+    "left intercepted: cancelled",
+    "late audited: deadline_exceeded, di, di di shop",
+    "late intercepted: deadline_exceeded",
+  ];
+  for (const event of expected) await until(event);
+  const { seen } = await edge.events({});
+  assert.deepEqual(seen.filter((event) => / (audited|intercepted): /.test(event)).sort(), expected.sort());
+});
+
+test("an error of afterCall reaches onError after the response", async () => {
+  assert.equal(await edge.audited({ name: "no audit table", ending: "broken audit" }), "no audit table");
+  await until("Error: no audit table");
+});

@@ -18,6 +18,9 @@ export const Edge = service("workerd.Edge", {
   leave: unary<{ method: "hang" | "pay"; name: string }, string>(),
   hang: unary(string, string),
   tick: serverStream(string, u32),
+  /** These use `afterCall`, and record `name` in the events. `metered` never ends by itself. */
+  audited: unary<{ name: string; ending: "reply" | "error" | "wait" | "broken audit" }, string>(),
+  metered: serverStream(string, u32),
   crash: unary(string, string),
   render: unary(u32, string),
   events: unary<{}, { seen: string[]; inFlight: number }>(),

@@ -1,7 +1,7 @@
 // A Cloudflare Worker, written as the manual shows it: the server is created at the top level.
 import { AsyncLocalStorage } from "node:async_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
-import { createServer, type RpcError } from "pipit";
+import { afterCall, type Context, createServer, type EndedCall, RpcError } from "pipit";
 import { createLocalClient, createLocals, httpHandler } from "pipit/http";
 import { createFetchClient } from "pipit/http/client";
 import { Edge } from "./edge.ts";
@@ -20,7 +20,11 @@ let payments = 0;
 const server = createServer({
   identify: async ({ metadata }) => (await sleep(1), metadata.text("user")),
   onError: (error) => void seen.push(String(error)),
-}).use((call, next) => next(call));
+}).use((call, next) => {
+  const name = call.metadata.text("audit");
+  if (name !== undefined) afterCall(call, ({ code }) => record(`${name} intercepted: ${code}`));
+  return next(call);
+});
 server.handle(Edge, {
   async who(delayMs, context) {
     await sleep(delayMs);
@@ -69,12 +73,34 @@ server.handle(Edge, {
       seen.push(`${name} stopped`);
     }
   },
+  audited({ name, ending }, context) {
+    if (ending === "broken audit") afterCall(context, () => sleep(20).then(() => Promise.reject(new Error(name))));
+    else afterCall(context, (ended) => audit(name, context, ended));
+    if (ending === "error") throw new RpcError("not_found", name);
+    return ending === "wait" ? sleep(60_000, name, { signal: context.signal }) : name;
+  },
+  async *metered(name, context) {
+    afterCall(context, (ended) => audit(name, context, ended));
+    for (let i = 0; ; i++) yield await sleep(5, i);
+  },
   crash: (text) => Promise.reject(new Error(text)),
   render: (delayMs, { user }): Promise<string> =>
     createLocalClient(Edge, rpc, { headers: { user } }, { SITE: "local" }).who(delayMs),
   events: () => ({ seen, inFlight: server.stats().inFlight }),
 });
 const rpc = httpHandler(server, { locals: bindings });
+
+/** Makes a subrequest after the response, which the runtime allows only while the request is extended. */
+async function audit(name: string, context: Context, { code }: EndedCall): Promise<void> {
+  const self = bindings.get(context)?.SELF;
+  const options = { url: "https://self", headers: { user: String(context.user) }, fetch: self?.fetch.bind(self) };
+  const who = await createFetchClient(Edge, options).who(20);
+  await record(`${name} audited: ${code}, ${request.getStore()}, ${who}`);
+}
+
+async function record(event: string): Promise<void> {
+  seen.push(await sleep(20, event));
+}
 
 async function until(event: string): Promise<void> {
   for (let tries = 0; tries < 4000 && !seen.includes(event); tries++) await sleep(5);
