@@ -30,15 +30,19 @@ function git(...args: readonly string[]): Promise<void> {
   return succeeds(run("git", [...settings, ...args], { cwd: project }));
 }
 
-/** Exports a contract of `programs` with a release, and tests that today's commands accept the files. */
-function testExportedFiles(release: Release, contract: string) {
+/**
+ * Exports a contract of `programs` with a release, and tests that today's commands accept the files.
+ *
+ * @param protoFlags the flags of each export to a `.proto` file
+ */
+function testExportedFiles(release: Release, contract: string, protoFlags: readonly string[] = []) {
   const pipit = commandFor(`${contract}.js`);
   const [snapshot, proto] = [`${contract}-${release}.json`, `${contract}-${release}.proto`];
   const original = join(releases.folder(release), proto);
 
   before(async () => {
     for (const file of [snapshot, proto]) {
-      await succeeds(pipit(release, ["export", file]));
+      await succeeds(pipit(release, ["export", file, ...(file === proto ? protoFlags : [])]));
       cpSync(join(releases.folder(release), file), join(project, file));
     }
     await git("init");
@@ -52,12 +56,12 @@ function testExportedFiles(release: Release, contract: string) {
 
   test("today's export writes the same .proto, over the earlier file and anew", async () => {
     for (const file of [proto, `new-${proto}`]) {
-      await succeeds(pipit("today", ["export", file]));
+      await succeeds(pipit("today", ["export", file, ...protoFlags]));
       assert.equal(readFileSync(join(project, file), "utf8"), readFileSync(original, "utf8"));
     }
   });
 
-  return { pipit, snapshot, original };
+  return { pipit, snapshot, proto, original };
 }
 
 for (const release of earlier) {
@@ -115,6 +119,33 @@ for (const release of releasesSince("0f752de4")) {
       const [oldAddress, todayAddress] = [String(old.last), String(today.last)];
       const expected = { requests: patches, replies: patches, titles: [null, [], ["", "Tee 🐦"]], reset: "undefined" };
       assert.deepEqual([await old.ask(todayAddress), await today.ask(oldAddress)], [expected, expected]);
+    });
+  });
+}
+
+for (const release of releasesSince("d9203413")) {
+  describe(`the files that ${release} exported with --service-prefix`, () => {
+    const { pipit, proto, original } = testExportedFiles(release, "prefixed-api", ["--service-prefix"]);
+
+    test("the .proto names requests and responses after their service", () => {
+      assert.deepEqual(readFileSync(original, "utf8").match(/rpc .*\)/gu), [
+        "rpc List(OrdersListRequest) returns (OrdersListResponse)",
+        "rpc Order(.earlier.Order) returns (OrdersOrderResponse)",
+        "rpc List(WebhooksListRequest) returns (WebhooksListResponse)",
+      ]);
+    });
+
+    test("today's export renames nothing if the flag is forgotten", async () => {
+      await succeeds(pipit("today", ["export", proto]));
+      assert.equal(readFileSync(join(project, proto), "utf8"), readFileSync(original, "utf8"));
+    });
+
+    test("processes of both releases call each service over gRPC with the .proto", async () => {
+      const old = await releases.start(release, "prefixed", original);
+      const today = await releases.start("today", "prefixed", original);
+      const [oldAddress, todayAddress] = [String(old.last), String(today.last)];
+      const replies = [{ orders: [{ item: "Tee 🐦", count: 2 }] }, { total: 6 }, { urls: ["/hooks/paid"] }];
+      assert.deepEqual([await old.ask(todayAddress), await today.ask(oldAddress)], [replies, replies]);
     });
   });
 }

@@ -74,6 +74,7 @@ for (const [first, file] of [
   ["c1c3c0d1", "mocks-1.2.ts"],
   ["158ae519", "mocks-1.3.ts"],
   ["0f752de4", "mocks-1.4.ts"],
+  ["d9203413", "mocks-1.5.ts"],
 ] as const) {
   for (const release of [first, "today"]) {
     test(`the typed mocks of ${first} compile with ${release}`, async () => {
@@ -118,5 +119,13 @@ test("a server of today works with the reply store, its options and the step key
     columns: [["body", "call", "digest", "error", "expires", "id"]],
     mocked: "run 2 in a mock",
     keyLengths: [64, 64],
+  });
+});
+
+test("the guard and the shutdown of today work with the pool and options of d9203413", async () => {
+  assert.deepEqual((await releases.start("today", "mocks-1.5")).last, {
+    failedConnect: "No database",
+    unusedPool: "TypeError",
+    closed: ["pool"],
   });
 });

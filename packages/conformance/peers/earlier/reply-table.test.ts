@@ -5,7 +5,14 @@ import { startDatabase } from "../postgres/database.ts";
 import type { Protocol } from "./programs/shop.ts";
 import type { ServerCommand } from "./programs/shop-server.ts";
 import { keys, startShops } from "./shops.ts";
-import { isTestedInFull, pairsWithToday, type Release, releasesSince } from "./sources.ts";
+import {
+  type EarlierRelease,
+  isTestedInFull,
+  pairsWithToday,
+  peersSince,
+  type Release,
+  releasesSince,
+} from "./sources.ts";
 
 /* Servers of earlier releases and of today share the reply table in PostgreSQL, as in an upgrade or a rollback. */
 
@@ -30,20 +37,36 @@ type Caller = (typeof callers)[number];
 const createTable = `CREATE TABLE pipit_reply (id text PRIMARY KEY, call text NOT NULL, digest text NOT NULL,
   expires timestamptz NOT NULL, error text, body bytea)`;
 
-const upgrades = earlier.map((release) => [release, "today"] as const);
-const rollbacks = earlier.filter(isTestedInFull).map((release) => ["today", release] as const);
-
-for (const [writer, reader] of [...upgrades, ...rollbacks]) {
+for (const [writer, reader] of upgradesAndRollbacks("71e2556f")) {
   for (const protocol of protocols) {
     for (const caller of callers) testReplay(writer, reader, { protocol, caller, store: "postgresReplyStore" });
   }
 }
 
-// Both stores get the same name and digests of a call, so here each protocol and each kind of caller occurs once.
-for (const [writer, reader] of pairsWithToday(releasesSince("0f752de4"))) {
-  for (const [i, protocol] of protocols.entries()) {
-    testReplay(writer, reader, { protocol, caller: callers[i] as Caller, store: "databaseReplyStore" });
+// All stores get the same name and digests of a call, so here each protocol and each kind of caller occurs once.
+for (const [store, first] of [
+  ["databaseReplyStore", "0f752de4"],
+  ["guarded databaseReplyStore", "d9203413"],
+] as const) {
+  for (const [writer, reader] of upgradesAndRollbacks(first)) {
+    for (const [i, protocol] of protocols.entries()) {
+      testReplay(writer, reader, { protocol, caller: callers[i] as Caller, store });
+    }
   }
+}
+
+for (const [failing, retrying] of pairsWithToday(peersSince("d9203413"))) {
+  test(`the guard of ${failing} fails a call whose transaction was aborted, and ${retrying} runs its retry`, async () => {
+    await sql.query(`DROP TABLE IF EXISTS pipit_reply; TRUNCATE placed; ${createTable}`);
+    const place = async (release: Release, item: string): Promise<unknown> => {
+      const address = await shops.serve(release, { protocol: "native", database, store: "guarded databaseReplyStore" });
+      return shops.call(release, { protocol: "native", scenario: "place", key: "cart-7", item, target: [address] });
+    };
+    const failed = await place(failing, "ignored query error");
+    assert.equal((failed as { readonly code?: string }).code, "internal", JSON.stringify(failed));
+    assert.deepEqual(await place(retrying, "tea"), { text: `run 1 at ${retrying}` });
+    assert.deepEqual((await sql.query("SELECT key FROM placed")).rows, [{ key: "cart-7" }]);
+  });
 }
 
 // Other services store these keys. If a retry reached an upgraded server and got another key, its step would run twice.
@@ -68,6 +91,13 @@ for (const release of releasesSince("0f752de4")) {
   }
 }
 
+/** The writers and readers of a store that came with the release `first`. */
+function upgradesAndRollbacks(first: EarlierRelease): readonly (readonly [Release, Release])[] {
+  const upgrades = releasesSince(first).map((release) => [release, "today"] as const);
+  const targets = releasesSince(first).filter(isTestedInFull);
+  return [...upgrades, ...targets.map((release) => ["today", release] as const)];
+}
+
 function metadataOf(caller: ServerCommand["caller"]): Record<string, string> {
   return caller === "authorized by a token" ? { authorization: "Bearer t" } : {};
 }
@@ -81,7 +111,7 @@ function testReplay(
     // The writer creates the table anew, so each release also reads a table that the other has created.
     await sql.query("DROP TABLE IF EXISTS pipit_reply; TRUNCATE placed");
     // `databaseReplyStore` leaves that to its user.
-    if (store === "databaseReplyStore") await sql.query(createTable);
+    if (store !== "postgresReplyStore") await sql.query(createTable);
     const first = await shops.serve(writer, { protocol, caller, database, store });
     const second = await shops.serve(reader, { protocol, caller, database, store });
     const call = { protocol, scenario: "place", metadata: metadataOf(caller) } as const;

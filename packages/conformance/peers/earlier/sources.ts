@@ -14,6 +14,7 @@ export const commits = {
   c1c3c0d1: "c1c3c0d18157a3d3c657211f6132bffc5dd4ea1e",
   "158ae519": "158ae5194df29d69eee42bfb99c6cbfb649434f4",
   "0f752de4": "0f752de4d5d61c67f51b708723944ed5bcc925bc",
+  d9203413: "d92034133f5c460b5ff84eee8c90c34c33bdbf9e",
 } as const;
 
 export type EarlierRelease = keyof typeof commits;
@@ -35,8 +36,8 @@ export function releasesBefore(first: EarlierRelease): readonly EarlierRelease[]
 const isFullMatrix = process.env["RELEASE_MATRIX"] === "full";
 
 /**
- * The releases whose processes meet today's: `first`, which has the oldest form of a protocol, and the latest release.
- * The full matrix also has those between them.
+ * The releases whose processes, apps and generated modules meet today's code: `first`, which has the oldest form of a
+ * protocol or module, and the latest release. The full matrix also has those between them.
  */
 export function peersSince(first: EarlierRelease): readonly EarlierRelease[] {
   return releasesSince(first).filter((release) => release === first || isTestedInFull(release));

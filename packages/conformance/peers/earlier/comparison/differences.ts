@@ -5,6 +5,7 @@ export const versions = {
   "1.2": "c1c3c0d1",
   "1.3": "158ae519",
   "1.4": "0f752de4",
+  "1.5": "d9203413",
   today: "today",
 } as const;
 

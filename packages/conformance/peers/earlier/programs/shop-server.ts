@@ -5,7 +5,8 @@ import { Pool, type PoolClient, type PoolConfig } from "pg";
 // Not by name, since releases before 0f752de4 lack `databaseReplyStore` and `stepKey`.
 import * as pipit from "pipit";
 import { createServer, type ReplyStore, RpcError, type ServerOptions } from "pipit";
-import { postgresReplyStore } from "pipit/server/postgres";
+// Not by name, since releases before d9203413 lack `transactionGuard`.
+import * as postgres from "pipit/server/postgres";
 import { replyQueries } from "./reply-queries.ts";
 import {
   Added,
@@ -36,8 +37,16 @@ export interface ServerCommand {
 }
 
 const stores = {
-  postgresReplyStore,
+  postgresReplyStore: postgres.postgresReplyStore,
   databaseReplyStore: (connections) => pipit.databaseReplyStore(replyQueries(connections)),
+  "guarded databaseReplyStore"(connections) {
+    const guard = postgres.transactionGuard(connections, { refuseLateQueries: true });
+    const queries = replyQueries(connections);
+    return pipit.databaseReplyStore<PoolClient>({
+      ...queries,
+      transaction: (run, timeoutMs) => guard(() => queries.transaction(run, timeoutMs)),
+    });
+  },
 } satisfies Record<string, (connections: Pool) => ReplyStore>;
 
 const callers = {
@@ -112,7 +121,9 @@ async function start({
         if (item === "step key") return { text: pipit.stepKey(context, "charge 🐦") };
         const text = `run ${++runs} at ${name}`;
         if (item === "sold out") throw error("soldOut", { left: runs }, { message: text });
-        await (transaction as PoolClient | undefined)?.query("INSERT INTO placed VALUES ($1)", [idempotencyKey]);
+        const connection = transaction as PoolClient | undefined;
+        await connection?.query("INSERT INTO placed VALUES ($1)", [idempotencyKey]);
+        if (item === "ignored query error") await connection?.query("SELECT 1 / 0").catch(() => undefined);
         return { text };
       },
     });
