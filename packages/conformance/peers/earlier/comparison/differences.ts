@@ -203,6 +203,20 @@ const corrections: readonly Difference[] = [
     observations: ["handled with a timeout of 5 s"],
     since: { "1.0": "no", "1.3": "maybe" },
   },
+  {
+    reason:
+      "A stream was cut without a last message, so that its caller kept waiting behind a proxy that hides the cut",
+    programs: ["calls that outlast the grace period"],
+    observations: ["the stream's response at the proxy"],
+    since: { "1.0": "cut", today: "complete" },
+  },
+  {
+    reason: "A client with http() reported that the handler may have run, although it had received an item",
+    programs: ["calls that outlast the grace period"],
+    over: ["HTTP"],
+    observations: ["the stream's error"],
+    since: { "1.0": { code: "unavailable", handled: "maybe" }, "1.2": { code: "unavailable", handled: "yes" } },
+  },
 ];
 
 /** Every difference between the releases. One that is missing here, or is not observed as listed, fails the test. */

@@ -5,6 +5,7 @@ import { overloadPrograms } from "./overload.ts";
 import type { Program } from "./program.ts";
 import { proxyPrograms } from "./proxies.ts";
 import { resiliencePrograms } from "./resilience.ts";
+import { shutdownPrograms } from "./shutdown.ts";
 import { valuePrograms } from "./values.ts";
 
 /** The programs whose observations are compared between releases, by name. */
@@ -16,4 +17,5 @@ export const programs: Readonly<Record<string, Program>> = {
   ...proxyPrograms,
   ...overloadPrograms,
   ...dnsPrograms,
+  ...shutdownPrograms,
 };

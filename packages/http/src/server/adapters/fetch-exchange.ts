@@ -123,7 +123,7 @@ class FetchExchange extends Exchange implements OwnedExchange {
     const reading = this.#isReadingWhole ? this.#readWhole(handler) : this.#readChunks(handler);
     reading.catch((error: unknown) => {
       warn(error);
-      this.destroy();
+      this.#cut();
     });
   }
 
@@ -152,6 +152,10 @@ class FetchExchange extends Exchange implements OwnedExchange {
   }
 
   destroy(): void {
+    if (this.handler?.endForShutdown?.() !== true) this.#cut();
+  }
+
+  #cut(): void {
     this.#abort("unavailable", "The server is closing");
   }
 

@@ -112,8 +112,9 @@ export class Http1Connection implements WireConnection, ConnectionOwner {
 
   destroy(): void {
     if (this.#upgraded !== undefined) return this.#upgraded.destroy();
-    this.#requests.current?.destroy();
-    this.#socket.destroy();
+    // An exchange closes the socket itself, since it may first send a last message.
+    if (this.#requests.current === undefined) this.#socket.destroy();
+    else this.#requests.current.destroy();
   }
 
   onRequest(request: Http.IncomingMessage, response: Http.ServerResponse): void {
@@ -131,7 +132,7 @@ export class Http1Connection implements WireConnection, ConnectionOwner {
 
   onUpgrade(event: UpgradeEvent): void {
     // The handshake must not overtake a response.
-    if (this.#requests.current !== undefined) return this.destroy();
+    if (this.#requests.current !== undefined) return this.#requests.current.cut();
     this.#stopTimer?.();
     const client = checkUpgrade(this.#router, event, this.#stream.peer, this.#drainError);
     if (client !== undefined) this.#upgraded = acceptUpgrade(this.#router, event, client, this.#options);

@@ -48,6 +48,11 @@ export interface ExchangeHandler {
    * request or lost its connection, as in HTTP/1.1.
    */
   onAbort(cause: "cancelled" | "unavailable" | "closed", message: string): void;
+  /**
+   * The server's grace period has ended. Returns true if the handler ends the response itself, which it may do later.
+   * Otherwise the exchange is aborted.
+   */
+  endForShutdown?(): boolean;
 }
 
 /** A part of a response body. Text is sent as UTF-8. */

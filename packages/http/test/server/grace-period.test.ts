@@ -1,0 +1,197 @@
+// What the calls that are still open get when the grace period of a shutdown ends.
+import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import { once } from "node:events";
+import { connect } from "node:net";
+import { text as textOf } from "node:stream/consumers";
+import { test, type TestContext } from "node:test";
+import { createClient } from "@pipit/client";
+import { type Context, RpcError } from "@pipit/core";
+import { virtualClock } from "@pipit/simulation";
+import { http } from "../../src/http.ts";
+import {
+  collect,
+  createShop,
+  describeAdapters,
+  enveloped,
+  envelopesOf,
+  finalValue,
+  json,
+  messagesOf,
+  type Setup,
+  Shop,
+  signal,
+  streamOf,
+} from "./adapters.ts";
+
+const closing = {
+  error: { code: "unavailable", message: "The server is closing" },
+  metadata: { "pipit-handled": ["maybe"] },
+};
+
+/** Sends the request back, and then stays open until it is cancelled. */
+async function* watch<T>(item: T, context: Pick<Context, "signal">): AsyncGenerator<T> {
+  yield item;
+  await once(context.signal, "abort");
+}
+
+describeAdapters((start, adapter) => {
+  // HTTP/2 ends all streams of the connection with GOAWAY and a close.
+  if (adapter === "HTTP/2 on a port") return;
+
+  test("a stream that has begun ends with unavailable, and its handler is cancelled", async (t) => {
+    const [cancelled, onCancel] = signal<unknown>();
+    const { server, send } = await start(t, {
+      handlers: {
+        watch(item, context) {
+          context.signal.addEventListener("abort", () => onCancel(context.signal.reason));
+          return watch(item, context);
+        },
+      },
+    });
+    const response = await send("watch", streamOf(enveloped("a")));
+    await server.close({ graceMs: 1 });
+    assert.deepEqual(await messagesOf(response), [{ text: "a" }, closing]);
+    assert.equal(RpcError.from(await cancelled).code, "unavailable");
+  });
+
+  test("a gRPC-Web stream ends with the status UNAVAILABLE", async (t) => {
+    const { server, send } = await start(t, { handlers: { watch } });
+    const response = await send("watch", streamOf(enveloped("a"), { "content-type": "application/grpc-web+json" }));
+    await server.close({ graceMs: 0 });
+    assert.match(await response.text(), /{"text":"a"}.*grpc-status: 14\r\n/s);
+  });
+
+  test("a stream whose request is still open gets its last message", async (t) => {
+    const { server, send } = await start(t);
+    const [ended, end] = signal();
+    t.after(() => end());
+    async function* requests(): AsyncGenerator<Uint8Array> {
+      yield enveloped("a");
+      await ended;
+    }
+    const response = await send("chat", streamOf(requests()));
+    await server.close({ graceMs: 0 });
+    assert.deepEqual(await messagesOf(response), [{ text: "a" }, closing]);
+  });
+
+  test("the last message follows an item that is still being compressed", async (t) => {
+    const { server, send } = await start(t, {
+      // The connection's last second does not run out on a slow machine.
+      server: { clock: virtualClock() },
+      handlers: {
+        async *watch(_, context) {
+          const text = randomBytes(200_000).toString("hex");
+          setImmediate(() => void server.close({ graceMs: 0 }));
+          yield* watch({ text }, context);
+        },
+      },
+    });
+    const response = await send("watch", streamOf(enveloped("a"), { "connect-accept-encoding": "gzip" }));
+    const [item, last, ...others] = await collect(envelopesOf(response));
+    assert.deepEqual([item?.[0], JSON.parse(String(last?.[1])), others], [1, closing, []]);
+  });
+
+  test("calls without response headers get no answer from Pipit, so that a proxy can try the next server", async (t) => {
+    const never = new Promise<never>(() => undefined);
+    const { server, send } = await start(t, {
+      handlers: {
+        read: () => never,
+        async *watch() {
+          yield await never;
+        },
+      },
+    });
+    const sent = [send("read"), send("watch", streamOf(enveloped("a")))];
+    const outcomes = Promise.all(sent.map((response) => response.then(({ status }) => status).catch(() => "cut")));
+    while (server.stats().inFlight < 2) await new Promise(setImmediate);
+    await server.close({ graceMs: 0 });
+    // A fetch handler cannot close the connection.
+    assert.deepEqual(await outcomes, adapter === "a fetch handler" ? [503, 503] : ["cut", "cut"]);
+  });
+});
+
+/** Starts the stream `watch` on a raw connection to a port. The server's time is virtual. */
+async function openStream(t: TestContext, handlers: NonNullable<Setup["handlers"]>) {
+  const clock = virtualClock();
+  const server = createShop(t, { server: { clock }, handlers });
+  const socket = connect((await server.listen({ transport: http() })).port, "127.0.0.1");
+  t.after(() => socket.destroy());
+  const post = (method: string, type: string, body: Uint8Array): void => {
+    const fields = `host: a\r\ncontent-type: ${type}\r\ncontent-length: ${body.length}\r\n`;
+    socket.write(Buffer.concat([Buffer.from(`POST /shop.Shop/${method} HTTP/1.1\r\n${fields}\r\n`), body]));
+  };
+  socket.cork();
+  post("watch", "application/connect+json", enveloped("a"));
+  // Pipelined behind the stream.
+  post("echo", "application/json", Buffer.from(json("b")));
+  socket.uncork();
+  await once(socket, "readable");
+  return { clock, server, socket };
+}
+
+/** A stream that sends until backpressure stops it. */
+function flood() {
+  let count = 0;
+  function* items(): Generator<{ text: string }> {
+    for (; ; count++) yield { text: "x".repeat(100_000) };
+  }
+  return { items, untilBackedUp: () => finalValue(() => count) };
+}
+
+const lastChunks = /"The server is closing".*\r\n0\r\n\r\n$/;
+
+test("the connection closes after the last message, and a request that waited behind the stream does not run", async (t) => {
+  const { server, socket } = await openStream(t, { watch });
+  await server.close({ graceMs: 0 });
+  assert.match(await textOf(socket), lastChunks);
+  assert.equal(server.stats().calls.started, 1);
+});
+
+test("a client that is behind in reading still gets the last message", async (t) => {
+  const { items, untilBackedUp } = flood();
+  const { server, socket } = await openStream(t, { watch: items });
+  await untilBackedUp();
+  await server.close({ graceMs: 0 });
+  assert.match((await textOf(socket)).slice(-200), lastChunks);
+});
+
+test("a client that does not read loses its connection a second after the close", async (t) => {
+  const { items, untilBackedUp } = flood();
+  const { clock, server, socket } = await openStream(t, { watch: items });
+  await untilBackedUp();
+  await server.close({ graceMs: 0 });
+  await clock.advance(1000);
+  assert.doesNotMatch((await textOf(socket).catch(() => "")).slice(-200), lastChunks);
+});
+
+test("createClient gets the error after an item, and a lost connection before it, whose retry is free", async (t) => {
+  const [haveBegun, onBegun] = signal();
+  let begunCount = 0;
+  const server = createShop(t, {
+    handlers: {
+      async *watch(item, context) {
+        context.sendMetadata();
+        if (item.text === "busy") yield item;
+        if (++begunCount === 2) onBegun();
+        await once(context.signal, "abort");
+      },
+    },
+  });
+  const { port } = await server.listen({ transport: http() });
+  await using client = createClient({ target: `http://127.0.0.1:${port}`, transport: http() });
+  const errors = Promise.all(
+    ["busy", "quiet"].map((text) =>
+      collect(client.service(Shop).watch({ text })).then(
+        () => undefined,
+        (error) => RpcError.from(error),
+      ),
+    ),
+  );
+  await haveBegun;
+  await server.close({ graceMs: 1 });
+  const [busy, quiet] = await errors;
+  assert.deepEqual([busy?.code, busy?.handled, quiet?.code], ["unavailable", "yes", "unavailable"]);
+  assert.match(String(busy?.message), /The server is closing/);
+  assert.doesNotMatch(String(quiet?.message), /The server is closing/);
+});
