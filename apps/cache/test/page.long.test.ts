@@ -17,6 +17,7 @@ test("a write shows on every node, even a partitioned one, and a killed node res
   const node = (id: string) => page.locator(`section[aria-label="Node ${id}"]`);
   const shows = (id: string, text: string) => node(id).getByText(text, { exact: true }).waitFor();
 
+  assert.match(await page.innerText("#intro"), /^A distributed cache .* Pipit/);
   await node("b").getByRole("button", { name: "Partition" }).click();
   await shows("b", "partitioned");
   await page.getByRole("textbox", { name: "Value" }).fill("<b>1 & 2</b>");

@@ -1,7 +1,7 @@
 import { createCapability } from "./capability.js";
 import { createControlChart, panelNames } from "./control-chart.js";
 import { byId, h, keyedChildren, setText } from "./dom.js";
-import { clock, decimalsFor, title } from "./format.js";
+import { clock, countOf, decimalsFor, title } from "./format.js";
 
 /** @typedef {import("../src/gateway/events.ts").PageState} PageState */
 /** @typedef {import("../src/gateway/events.ts").Chart} Chart */
@@ -154,8 +154,8 @@ function lastValue(chart) {
 
 /** Describes a chart in words, for screen readers. @param {Chart} chart */
 function describe(chart) {
-  const inside = chart.marks.length === 0 ? "no rule broken" : `${chart.marks.length} rules broken`;
-  return `${lastValue(chart)}, ${chart.limits === undefined ? "limits not yet known" : inside}`;
+  const violations = chart.marks.length === 0 ? "no violations" : countOf(chart.marks.length, "violation");
+  return `${lastValue(chart)}, ${chart.limits === undefined ? "limits not yet known" : violations}`;
 }
 
 /** @param {Chart} chart @param {number} value */

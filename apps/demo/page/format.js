@@ -8,6 +8,16 @@ export function count(value) {
 }
 
 /**
+ * Formats a number with its noun: "1 error", "2 errors".
+ *
+ * @param {number} value
+ * @param {string} noun
+ */
+export function countOf(value, noun) {
+  return `${count(value)} ${noun}${value === 1 ? "" : "s"}`;
+}
+
+/**
  * Formats a latency. Absent if there were no recent calls.
  *
  * @param {number | undefined} value

@@ -1,4 +1,4 @@
-import { count, milliseconds } from "./format.js";
+import { count, countOf, milliseconds } from "./format.js";
 import { byId, h, setText } from "./dom.js";
 
 /** @typedef {import("../src/gateway/events.ts").PageState} PageState */
@@ -23,10 +23,7 @@ const numbers = [
     id: "measurements",
     label: "Measurements",
     value: ({ totals }) => count(totals.measurements),
-    note: ({ totals }) =>
-      totals.resumed + totals.duplicates === 0
-        ? "each recorded once"
-        : `${count(totals.resumed)} resumed · ${count(totals.duplicates)} duplicates`,
+    note: ({ totals }) => measurementsNote(totals),
   },
   {
     id: "instances",
@@ -35,6 +32,12 @@ const numbers = [
     note: () => "as their peers see it",
   },
 ];
+
+/** After a lost connection, a station sends its unacknowledged measurements again. @param {PageState["totals"]} totals */
+export function measurementsNote({ resumed, duplicates }) {
+  if (duplicates > 0) return `${countOf(duplicates, "duplicate")} dropped`;
+  return resumed > 0 ? `${countOf(resumed, "stream")} resumed` : "each recorded once";
+}
 
 /** Shows the totals at the top of every view. @returns {(state: PageState) => void} */
 export function createKpis() {

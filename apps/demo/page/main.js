@@ -54,6 +54,8 @@ function currentView() {
 function showView() {
   const current = currentView();
   for (const name of Object.keys(views)) byId(`view-${name}`).hidden = name !== current;
+  // The introduction is above the totals, which all views share, so it is not inside its view.
+  byId("intro").hidden = current !== "overview";
   for (const link of document.querySelectorAll("nav a")) {
     if (link.getAttribute("href") === `#${current}`) link.setAttribute("aria-current", "page");
     else link.removeAttribute("aria-current");

@@ -1,6 +1,6 @@
 import { gateway } from "./client.js";
 import { byId, h, keyedChildren, setText } from "./dom.js";
-import { count, milliseconds, percent, title } from "./format.js";
+import { count, countOf, milliseconds, percent, title } from "./format.js";
 import { conditionText, instanceButtons, lookOf } from "./instance-buttons.js";
 import { showResult } from "./toast.js";
 
@@ -153,7 +153,7 @@ function actionBar(pick) {
     setText(name, instance.id);
     const { p50Ms, p99Ms, failed } = instance;
     const latency = p50Ms === undefined ? "no recent calls" : `p50 ${milliseconds(p50Ms)} · p99 ${milliseconds(p99Ms)}`;
-    setText(facts, `${latency} · ${count(failed)} errors`);
+    setText(facts, `${latency} · ${countOf(failed, "error")}`);
     buttons.update(instance);
   };
 }

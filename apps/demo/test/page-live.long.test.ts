@@ -148,7 +148,7 @@ test("the page on real processes", { skip: noBrowser }, async (t) => {
   });
 
   await t.test("the code on the page is the demo's source", () =>
-    assertRealCode(page, new URL("../", import.meta.url), 9),
+    assertRealCode(page, new URL("../", import.meta.url), 12),
   );
 
   await t.test("when the gateway is killed, the page comes back by itself, and knows what it knew", async () => {

@@ -21,6 +21,7 @@ test("the page shows a write at every node, corruption and its repair, and both 
     await page.getByRole("button", { name: `Write to ${id}` }).click();
   };
 
+  assert.match(await page.innerText("#intro"), /^A replicated key-value store.* Pipit/);
   await write("a", "<i>1</i>");
   for (const id of ["a", "b", "c"]) await shows(id, "<i>1</i>");
   await node("b").getByRole("button", { name: "Corrupt a row" }).click();

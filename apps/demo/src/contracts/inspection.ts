@@ -50,11 +50,13 @@ export const Inspection = service("demo.Inspection", {
     idempotency: "idempotent",
     errors: { unknownCharacteristic: struct({ characteristic: string }) },
   }),
+  // #region contract
   /** Compares one value with its limits. */
   judge: unary(struct({ characteristic: string, value: f64 }), struct({ verdict: Verdict }), {
     idempotency: "safe",
     errors: { unknownCharacteristic: struct({ characteristic: string }) },
   }),
+  // #endregion
   /** The control plan. */
   plan: unary(struct({}), struct({ specifications: array(Specification) }), { idempotency: "safe" }),
 });

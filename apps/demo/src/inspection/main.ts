@@ -50,6 +50,7 @@ await runProcess(({ settings, client }) => {
           return { recorded };
         },
 
+        // #region handler
         judge({ characteristic, value }, context) {
           const specification = plan.get(characteristic);
           if (specification === undefined) {
@@ -61,6 +62,7 @@ await runProcess(({ settings, client }) => {
           }
           return { verdict: judge(value, specification) };
         },
+        // #endregion
 
         plan: () => ({ specifications: [...plan.values()] }),
       }),

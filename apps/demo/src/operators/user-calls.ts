@@ -87,6 +87,8 @@ export async function makeUserCalls(client: PipitClient, signal: AbortSignal): P
     // #region canary
     // Without a running canary, tagged calls fall back to the untagged instances.
     const tag = operator < canaryPercent ? "canary" : "";
+    // #endregion
+    // #region call
     await inspection.judge({ characteristic, value }, { tag, signal });
     // #endregion
   }
