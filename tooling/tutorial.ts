@@ -29,6 +29,19 @@ export function namedFilesOf(text: string): Map<string, string> {
   return new Map(Array.from(blocks, ([, code = "", name = ""]) => [name, code]));
 }
 
+/** The output that a document shows: its `text` and `json` blocks, in order. */
+export function outputsOf(text: string): string[] {
+  return Array.from(text.matchAll(/^```(?:text|json)\n([^]*?)^```$/gm), ([, output = ""]) => output);
+}
+
+/** Replaces the parts of a program's output that differ between runs: durations, times and the port of a server. */
+export function withoutVariableParts(output: string): string {
+  return output
+    .replaceAll(/ +\d+\.\d ms/g, " DURATION")
+    .replaceAll(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, "TIME")
+    .replaceAll(/(?<=port )\d+/g, "PORT");
+}
+
 /** Removes the white space, trailing commas and comment margins in which code differs when it is wrapped to another width. */
 export function withoutLayout(code: string): string {
   return code.replaceAll(/^ *(?:\/\/|\* )|,(?=\s*[)\]}])|\s/gm, "");
