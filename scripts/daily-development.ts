@@ -36,13 +36,14 @@ for (;; await setTimeout(100)) {
   }
 }`;
 
-/** Sends SIGTERM to the server during a stream, and fails unless ten more messages arrive. */
+/** Sends SIGTERM to the server during a stream, and prints the error with which the server ends that stream. */
 const terminator = `${clientPrelude}
-for await (const { cents } of quotes.watch({ symbol: "ACME" })) {
-  if (cents === 1250) process.kill(Number(process.argv[3]), "SIGTERM");
-  if (cents < 1260) continue;
-  console.log("finished");
-  break;
+try {
+  for await (const { cents } of quotes.watch({ symbol: "ACME" })) {
+    if (cents === 1250) process.kill(Number(process.argv[3]), "SIGTERM");
+  }
+} catch (error) {
+  console.log(error.code, error.serverMessage);
 }
 await client.close();`;
 
@@ -54,7 +55,7 @@ describe(page, { concurrency: true }, () => {
 
 async function follow(t: TestContext, version: string): Promise<void> {
   const [shell, folder] = [new Shell(t), temporaryFolder()];
-  const prelude = `set -e; PATH="${await installedTool("node", version)}/bin:$PATH"; unset HOST PORT NODE_TEST_CONTEXT`;
+  const prelude = `set -e; PATH="${await installedTool("node", version)}/bin:$PATH"; unset HOST PORT LOG_CALLS NODE_TEST_CONTEXT`;
   const start = (line: string): Running => shell.start(`${prelude}\n${line}`, folder);
   const run = (line: string): Promise<string> => shell.run(`${prelude}\n${line}`, folder);
   const port = String(await freePort());
@@ -88,6 +89,7 @@ async function follow(t: TestContext, version: string): Promise<void> {
       await save(server, join(folder, "app.ts"), replaced(app, "cents: 1250", `cents: ${cents}`));
       await client.prints(`price ${cents}`);
     }
+    assert.match(server.output(), /<- example\.Quotes\/price +ok/);
     assert.doesNotMatch(server.output(), /Waiting up to/);
     await Promise.all([client.kill(), server.kill()]);
   });
@@ -101,18 +103,23 @@ async function follow(t: TestContext, version: string): Promise<void> {
     assert.match(server.output(), /"PORT"/);
   });
 
-  await t.test("in production, SIGTERM lets a running call finish, and then the process exits", async () => {
-    const { scripts } = JSON.parse(manifest) as { scripts: { start: string } };
-    assert.equal(serve, `HOST=0.0.0.0 ${scripts.start}`);
-    const ownPort = await freePort();
-    const server = start(`echo $$ >server.pid; PORT=${ownPort} ${replaced(serve, "0.0.0.0", "127.0.0.1 exec")}`);
-    await server.prints(`Listening on 127.0.0.1:${ownPort}`);
-    // tsx is no longer installed.
-    writeFiles(folder, { "dist/terminator.mjs": replaced(terminator, "contract.ts", "contract.js") });
-    const pid = readFileSync(join(folder, "server.pid"), "utf8").trim();
-    assert.equal(await run(`node dist/terminator.mjs 127.0.0.1:${ownPort} ${pid}`), "finished\n");
-    assert.equal(await server.ended(), 0, server.output());
-  });
+  await t.test(
+    "in production, SIGTERM ends a subscription with `unavailable`, and then the process exits",
+    async () => {
+      const { scripts } = JSON.parse(manifest) as { scripts: { start: string } };
+      assert.equal(serve, `HOST=0.0.0.0 ${scripts.start}`);
+      const ownPort = await freePort();
+      const server = start(`echo $$ >server.pid; PORT=${ownPort} ${replaced(serve, "0.0.0.0", "127.0.0.1 exec")}`);
+      await server.prints(`Listening on 127.0.0.1:${ownPort}`);
+      // tsx is no longer installed.
+      writeFiles(folder, { "dist/terminator.mjs": replaced(terminator, "contract.ts", "contract.js") });
+      const pid = readFileSync(join(folder, "server.pid"), "utf8").trim();
+      const end = await run(`node dist/terminator.mjs 127.0.0.1:${ownPort} ${pid}`);
+      assert.equal(end, "unavailable The server is shutting down\n");
+      assert.equal(await server.ended(), 0, server.output());
+      assert.doesNotMatch(server.output(), /<- example/);
+    },
+  );
 }
 
 /**

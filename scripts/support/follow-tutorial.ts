@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePort } from "../../tooling/free-port.ts";
-import { stepsOf } from "../../tooling/tutorial.ts";
+import { outputsOf, stepsOf, withoutVariableParts } from "../../tooling/tutorial.ts";
 import type { Shell } from "../../tooling/shell.ts";
 
 /** The gossip port in the docs. Tests use a free port, because this one may be in use. */
@@ -11,7 +11,8 @@ export const writtenPort = "7946";
 /** Follows the tutorial in the folder `parent`, with the packages in the `node_modules` folder `modules`. */
 export async function followTutorial(shell: Shell, parent: string, modules: string): Promise<void> {
   const port = String(await freePort());
-  const steps = stepsOf(readFileSync(join(modules, "pipit/docs/tutorial.md"), "utf8"));
+  const text = readFileSync(join(modules, "pipit/docs/tutorial.md"), "utf8");
+  const steps = stepsOf(text);
   const commands = steps.flatMap((step) => (step.kind === "command" ? [step.line.replaceAll(writtenPort, port)] : []));
   const [makeFolder = "", ...rest] = commands;
   assert.equal(makeFolder, "mkdir quotes && cd quotes");
@@ -33,6 +34,9 @@ export async function followTutorial(shell: Shell, parent: string, modules: stri
   assert.match(alone, /unknown symbol; there are ACME, PIPIT/);
   assert.match(alone, /watched: 1252/);
   assert.match(alone, /answered by one: \d+; failed: 0\n$/);
+  await one.prints(/price +ok .*\n/);
+  const [serverLog] = outputsOf(text).map(withoutVariableParts);
+  assert.equal(withoutVariableParts(one.output()).slice(0, serverLog?.length), serverLog);
 
   const two = shell.start(second, folder);
   await two.prints("two serves on port");

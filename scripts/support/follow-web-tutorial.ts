@@ -6,7 +6,7 @@ import { noBrowser, openPage } from "nodes/browser";
 import { freePort } from "../../tooling/free-port.ts";
 import { root } from "../../tooling/repository.ts";
 import { Shell } from "../../tooling/shell.ts";
-import { namedFilesOf, stepsOf } from "../../tooling/tutorial.ts";
+import { namedFilesOf, outputsOf, stepsOf, withoutVariableParts } from "../../tooling/tutorial.ts";
 import { temporaryFolder } from "./consumer.ts";
 
 /** Follows docs/web-tutorial.md with a tarball of Pipit: saves its files, runs its commands, and uses its page. */
@@ -27,15 +27,30 @@ export async function followWebTutorial(t: TestContext, tarball: string, screens
   await shell.run(commands.slice(0, at).join(" && "), folder);
   const server = shell.start(startServer, folder);
   await server.prints("Listening");
-  await shell.run(commands.slice(at + 1).join(" && "), folder);
+  const [template = "", call = "", curl = "", ...build] = commands.slice(at + 1);
+  const [shownTemplate, shownReply, serverLog, pageLog] = outputsOf(text).map(withoutVariableParts);
+  assert.equal(await shell.run(template, folder), shownTemplate);
+  assert.equal(withoutVariableParts(await shell.run(call, folder)), shownReply);
+  assert.match(await shell.run(curl, folder), /Write something first/);
+  await server.prints(/invalid_argument.*\n/);
+  assert.equal(withoutVariableParts(server.output()), serverLog);
+  await shell.run(build.join(" && "), folder);
 
   if (noBrowser !== false) return t.skip(noBrowser);
-  const open = (): ReturnType<typeof openPage> => openPage(t, `http://127.0.0.1:${port}`, { ready: "text=from curl" });
+  const open = (): ReturnType<typeof openPage> =>
+    openPage(t, `http://127.0.0.1:${port}`, { ready: "text=from the terminal" });
   const [{ page }, other] = [await open(), await open()];
+  let logged = "";
+  page.on("console", (message) => {
+    if (message.type() === "log") logged += `${message.text()}\n`;
+  });
   await page.getByRole("button").click();
   await page.getByText("Write something first").waitFor();
   await page.getByLabel("Message").fill("<b>Hi</b>");
+  const isSigned = page.waitForEvent("console", (message) => / ok /.test(message.text()));
   await page.getByRole("button").click();
+  await isSigned;
+  assert.equal(withoutVariableParts(logged), pageLog);
   await page.getByText("Write something first").waitFor({ state: "hidden" });
   for (const each of [page, other.page]) await each.getByText("<b>Hi</b>").waitFor();
   assert.deepEqual(other.complaints, []);
@@ -43,5 +58,5 @@ export async function followWebTutorial(t: TestContext, tarball: string, screens
 
   await server.kill();
   await shell.start(startServer, folder).prints("Listening");
-  for (const each of [page, other.page]) await each.getByText("from curl").waitFor({ state: "hidden" });
+  for (const each of [page, other.page]) await each.getByText("from the terminal").waitFor({ state: "hidden" });
 }
