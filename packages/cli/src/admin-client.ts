@@ -3,6 +3,7 @@ import type { Credentials } from "@pipit/client";
 import { isRpcError, type Client } from "@pipit/core";
 import { Admin } from "@pipit/server/admin";
 import type { CommandOptions } from "./command-line.ts";
+import { isHiddenByHttp } from "./hints.ts";
 import { type Remote, withClient } from "./remote.ts";
 import { readSecret } from "./secrets.ts";
 import type { Terminal } from "./terminal.ts";
@@ -31,6 +32,7 @@ export function withAdmin<T>(
 /** Why a call of the admin service failed, in a few words; undefined if only the error's own text can tell. */
 export function describeRefusal(error: unknown): string | undefined {
   if (!isRpcError(error)) return undefined;
+  if (isHiddenByHttp(error)) return "no admin service; over HTTP, it also needs http({ services: [Admin, …] })";
   if (error.code === "unimplemented") return "no admin service";
   if (error.code === "unauthenticated" && error.attempt === 0) return "the token needs --tls or --allow-plaintext";
   if (error.code === "unauthenticated" || error.code === "permission_denied")

@@ -6,7 +6,8 @@ import type { FieldSchema, Schema } from "@pipit/codec";
 import { childrenOf, unknownKey } from "@pipit/codec/internal";
 import type { Method, MethodKind, Service } from "@pipit/core";
 import { schemaOf } from "./messages/schemas.ts";
-import { validatorType } from "./messages/validator-json.ts";
+import { typeOfShape } from "./messages/shape-type.ts";
+import { shapeOfMessage } from "./messages/shapes.ts";
 import { bracket, commented, format, type SourceText, surround } from "./text/source-text.ts";
 
 /** Returns the source of a TypeScript module that exports the contracts. */
@@ -28,15 +29,6 @@ const functionNames: Readonly<Record<MethodKind, string>> = {
 const unchecked = `/** The server gives no schema for this message. You can use your own Standard Schema instead. */
 const unchecked = { "~standard": { version: 1, vendor: "none", validate: (value: unknown) => ({ value }) } } as const;`;
 
-/** What a method's validators accept. It is only a comment, because a validator may accept more than its JSON Schema. */
-function validatorTypes({ request, response }: Method): string {
-  const lines = Object.entries({ Request: request, Reply: response }).flatMap(([name, source]) => {
-    const type = validatorType(source);
-    return type === undefined ? [] : [format(surround(`${name}: `, type, ""))];
-  });
-  return lines.join("\n");
-}
-
 type Composite = Exclude<Schema, string>;
 
 /** A type that the generated module declares as a constant, because it has a name or other types refer to it. */
@@ -52,6 +44,19 @@ interface NamedType {
   reached: NamedType | undefined;
   /** The generated constant's type annotation, or "". TypeScript needs one for some recursive types. */
   annotation: string;
+}
+
+/** What a method's validators accept. It is only a comment, because a validator may accept more than its shape. */
+function validatorTypes({ request, response }: Method): string {
+  const lines: string[] = [];
+  for (const [label, source] of [
+    ["Request: ", request],
+    ["Reply: ", response],
+  ] as const) {
+    const shape = shapeOfMessage(source);
+    if (shape !== undefined) lines.push(format(surround(label, typeOfShape(shape), "")));
+  }
+  return lines.join("\n");
 }
 
 class SchemaSourceWriter {

@@ -18,9 +18,10 @@ import { Reflection, type ServiceDescription } from "@pipit/server";
 import { findByName } from "@pipit/idl/internal";
 import { type CommandOptions, UsageError } from "./command-line.ts";
 import type { ContractModule } from "./idl/export.ts";
+import { isHiddenByHttp } from "./hints.ts";
 import { importModule } from "./import-module.ts";
-import { describedBy } from "./messages/validator-json.ts";
-import type { unchecked } from "./support/unchecked.ts";
+import { isJsonObject, reflectedType } from "./messages/shapes.ts";
+import { unchecked } from "./support/unchecked.ts";
 
 /** Loads a server's contracts through reflection. @throws UsageError if reflection is disabled */
 export async function contractsOfServer(
@@ -28,7 +29,7 @@ export async function contractsOfServer(
   { metadata }: CommandOptions,
 ): Promise<readonly Service[]> {
   const list = (jsonSchemas: boolean) => client.call(Reflection.methods.list, { jsonSchemas }, { metadata });
-  // The JSON Schemas may exceed a limit that the list itself meets.
+  // The JSON Schemas may exceed a limit on size or depth that the rest of the list meets.
   const reply = list(true).catch((error: unknown) => {
     if (isRpcError(error) && (error.code === "resource_exhausted" || error.code === "internal")) return list(false);
     throw error;
@@ -43,7 +44,7 @@ export async function requireReflection<T>(reply: Promise<T>, otherAdvice = ""):
     return await reply;
   } catch (error) {
     if (!isRpcError(error) || error.code !== "unimplemented") throw error;
-    const overHttp = /^https?:/i.test(error.record?.target ?? "") ? " and http({ services: [Reflection, …] })" : "";
+    const overHttp = isHiddenByHttp(error) ? " and http({ services: [Reflection, …] })" : "";
     const text = `Server reflection is disabled. Use createServer({ reflection: true })${overHttp}${otherAdvice}`;
     throw new UsageError(text, { cause: error });
   }
@@ -118,17 +119,20 @@ const methodFactories = {
 
 /** Builds a contract from a service description in the format of server reflection. */
 export function contractOf({ name, methods }: ServiceDescription): Service {
-  const messageTypeOf = (schema: unknown, jsonSchema: unknown): unknown =>
-    schema === undefined ? describedBy(jsonSchema) : codecFromSchema(schema as Schema);
-  const members = methods.map(({ name: method, kind, idempotency, errors, ...types }) => {
-    const declared = Object.entries(errors).map(([error, type]) => [
+  const members = methods.map((method) => {
+    const request = messageTypeOf(method.request, method.requestJsonSchema);
+    const response = messageTypeOf(method.response, method.responseJsonSchema);
+    const declared = Object.entries(method.errors).map(([error, { data, dataJsonSchema }]) => [
       error,
-      messageTypeOf(type.data, type.dataJsonSchema),
+      messageTypeOf(data, dataJsonSchema),
     ]);
-    const request = messageTypeOf(types.request, types.requestJsonSchema);
-    const response = messageTypeOf(types.response, types.responseJsonSchema);
-    const options = { idempotency, errors: Object.fromEntries(declared) as object };
-    return [method, methodFactories[kind as MethodKind](request, response, options)];
+    const options = { idempotency: method.idempotency, errors: Object.fromEntries(declared) as object };
+    return [method.name, methodFactories[method.kind as MethodKind](request, response, options)];
   });
   return service(name, Object.fromEntries(members) as Record<string, Method>);
+}
+
+function messageTypeOf(schema: unknown, jsonSchema: unknown): unknown {
+  if (schema !== undefined) return codecFromSchema(schema as Schema);
+  return isJsonObject(jsonSchema) ? reflectedType(jsonSchema) : unchecked;
 }

@@ -1,5 +1,6 @@
 import { isRpcError } from "@pipit/core";
 import { messageOf } from "@pipit/core/internal";
+import { isHttpUrl } from "./support/http-url.ts";
 
 /** The library's advice, which names options in code, and its equivalent on the command line. */
 const flagHints: readonly (readonly [advice: string, flags: string])[] = [
@@ -24,4 +25,9 @@ export function messageWithFlags(error: unknown): string {
   const message = messageOf(error);
   if (isRpcError(error) && error.handled === "yes") return message;
   return flagHints.reduce((text, [advice, flags]) => text.replaceAll(advice, flags), message);
+}
+
+/** Whether a call to an HTTP server found no such method. HTTP hides the built-in services unless `services` lists them. */
+export function isHiddenByHttp(error: unknown): boolean {
+  return isRpcError(error) && error.code === "unimplemented" && isHttpUrl(error.record?.target ?? "");
 }

@@ -10,6 +10,7 @@ import { type CommandOptions, type TlsFiles, UsageError, withUsageErrors } from 
 import { type Api, apiOfProto, givenApi } from "./api.ts";
 import { contractsOfServer } from "./contracts.ts";
 import { isRegistry } from "./registries.ts";
+import { isHttpUrl } from "./support/http-url.ts";
 import type { Terminal } from "./terminal.ts";
 import { encodingOf } from "./text-input.ts";
 
@@ -26,9 +27,6 @@ export interface Remote {
 
 /** Matches an address that names its protocol. Dubbo's take `version` and `group` in the query, as in Java. */
 const url = /^(pipit|grpc|thrift|dubbo|tri):\/\/([^?]*?)\/?(?:\?(.*))?$/;
-
-/** Matches the URL of an `http()` server, unless the contracts imply another protocol on HTTP. */
-export const httpUrl: RegExp = /^https?:\/\//i;
 
 /** The registry that an address names, without a protocol in front; undefined for the address of a server. */
 export function registryOf(address: string): string | undefined {
@@ -58,7 +56,8 @@ export async function withApi<T>(remote: Remote, use: (api: Api, client: PipitCl
     });
   } catch (first) {
     const isDisabled = first instanceof UsageError && isRpcError(first.cause);
-    if (isReflected || protocol !== undefined || !(isDisabled || isUnavailable(first))) throw first;
+    const hasProtocol = protocol !== undefined || isHttpUrl(remote.address);
+    if (isReflected || hasProtocol || !(isDisabled || isUnavailable(first))) throw first;
     const proto = await protoOfRemote(remote).catch((second: unknown) => {
       // Report the error of the protocol in which the server answered.
       throw isDisabled || isUnavailable(second) ? first : second;
@@ -105,7 +104,10 @@ export async function protoOfRemote(remote: Remote, services?: readonly string[]
   );
 }
 
-/** Runs `use` with a client. Its protocol is that of the address, or else that of `api`, or else Pipit's own. */
+/**
+ * Runs `use` with a client. Its protocol is that of the address, or else that of `api`, or else Pipit's own. An `http://`
+ * or `https://` URL leaves the choice to `api`, since gRPC and Thrift also run on HTTP, and otherwise means `http()`.
+ */
 export async function withClient<T>(
   { address, name, server, options, terminal }: Remote,
   api: Omit<Api, "contracts"> | undefined,
@@ -117,12 +119,8 @@ export async function withClient<T>(
   // Java writes the interface into the URL.
   const host = isDubbo(protocol) ? rest.replace(`/${service}`, "") : rest;
   const target = server ?? (isRegistry(rest) ? await findServers(rest, service, options, terminal) : host);
-  const transport = await transportOf(
-    protocol ?? (httpUrl.test(rest) ? "http" : undefined),
-    api ?? {},
-    new URLSearchParams(query),
-    options,
-  );
+  const implied = isHttpUrl(rest) ? "http" : undefined;
+  const transport = await transportOf(protocol ?? implied, api ?? {}, new URLSearchParams(query), options);
   const client = withUsageErrors(() => createClient({ ...clientOptions, target, transport }));
   try {
     return await use(client);

@@ -1,9 +1,30 @@
 import type { Schema } from "@pipit/codec";
+import type { Method } from "@pipit/core";
 import { fieldsOf } from "@pipit/idl/internal";
-import { schemasById } from "./messages/schemas.ts";
+import { schemaOf, schemasById } from "./messages/schemas.ts";
+import { templateOfShape } from "./messages/shape-template.ts";
+import { shapeOfMessage } from "./messages/shapes.ts";
+import type { Terminal } from "./terminal.ts";
 
 /** The number of values in a request template after which optional parts are omitted, to keep the template small. */
 const enoughValues = 500;
+
+const noSchema =
+  "The request has no schema that describes its fields, so the template is empty. Templates need a codec, ArkType, " +
+  "Zod 4.2 or newer, or Valibot with toStandardJsonSchema. For a server before Pipit 1.6, pass --contract FILE";
+
+/** Prints a JSON request to fill in. @throws Error if no request of the method can be written in JSON */
+export async function printTemplate({ request }: Method, terminal: Terminal): Promise<void> {
+  const shape = shapeOfMessage(request);
+  const schema = schemaOf(request);
+  // An empty shape allows any value, as that of `z.custom()` does.
+  if (schema === undefined && Object.keys(shape ?? {}).length === 0) terminal.printError(noSchema);
+  const template = shape === undefined ? templateOf(schema) : templateOfShape(shape);
+  if (shape !== undefined && template === undefined) {
+    throw new Error('The request requires a value that "pipit call" cannot send, such as a file');
+  }
+  await terminal.print(JSON.stringify(template, undefined, 2));
+}
 
 /** A valid JSON message to fill in, with one item per list and all optional fields. `{}` if there is no schema. */
 export function templateOf(schema: Schema | undefined): unknown {

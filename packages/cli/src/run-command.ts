@@ -19,13 +19,12 @@ import { moduleOfProto } from "./idl/proto/generate-proto.ts";
 import { checkFile, exportFile, importFile } from "./idl-commands.ts";
 import { toJson } from "./messages/json-values.ts";
 import { protoOfRemote, type Remote, withApi, withClient } from "./remote.ts";
-import { templateOf } from "./request-template.ts";
+import { printTemplate } from "./request-template.ts";
 import { setRotation } from "./rotation.ts";
-import { schemaOf } from "./messages/schemas.ts";
-import { validatorTemplate } from "./messages/validator-json.ts";
 import { printHealth, printStats, watchHealth } from "./server-state.ts";
 import { checkSnapshot, exportSnapshot } from "./snapshot-commands.ts";
 import { printStatus } from "./status.ts";
+import { isHttpUrl } from "./support/http-url.ts";
 import type { Terminal } from "./terminal.ts";
 
 const exitCodes = { ok: 0, failed: 1, usage: 2 } as const;
@@ -59,9 +58,8 @@ async function run(command: Command, options: CommandOptions, terminal: Terminal
       );
       return true;
     case "template": {
-      const { request } = findMethod(await contractsAt(at(command.address, command.method)), command.method);
-      const template = validatorTemplate(request) ?? templateOf(schemaOf(request));
-      await terminal.print(JSON.stringify(template, undefined, 2));
+      const contracts = await contractsAt(at(command.address, command.method));
+      await printTemplate(findMethod(contracts, command.method), terminal);
       return true;
     }
     case "describe": {
@@ -72,14 +70,14 @@ async function run(command: Command, options: CommandOptions, terminal: Terminal
     case "openapi": {
       const { toOpenApi } = await import("@pipit/http");
       const contracts = await contractsAt(at(command.address, command.service));
-      await terminal.print(JSON.stringify(toOpenApi(findServices(contracts, command.service)), undefined, 2));
+      const document = toOpenApi(findServices(contracts, command.service), { servers: serversAt(command.address) });
+      await terminal.print(JSON.stringify(document, undefined, 2));
       return true;
     }
     case "health": {
       const api = await givenApi({ ...options, contract: undefined });
-      return withClient(at(command.address, command.service), api, (client) =>
-        (options.watch ? watchHealth : printHealth)(client, command.service, options, terminal),
-      );
+      const remote = at(command.address, command.service);
+      return withClient(remote, api, (client) => (options.watch ? watchHealth : printHealth)(client, remote));
     }
     case "stats":
       return printStats(at(command.address, command.service));
@@ -131,6 +129,13 @@ async function contractsAt({
     : withApi({ address, ...rest }, async (found) => found));
   if (api?.contracts === undefined) throw new UsageError("Dubbo has no reflection. Pass --idl FILE.jar");
   return api.contracts();
+}
+
+/** The `servers` of an OpenAPI document: the address, if it is a URL, without credentials and query. */
+function serversAt(address: string | undefined): string[] | undefined {
+  if (address === undefined || !isHttpUrl(address)) return undefined;
+  const { origin, pathname } = new URL(address);
+  return [origin + pathname.replace(/\/+$/, "")];
 }
 
 function describeError(error: unknown): string {

@@ -4,39 +4,30 @@ import { escapeLine } from "@pipit/core/internal";
 import { Health, type HealthReply, Reflection } from "@pipit/server";
 import { givenApi } from "./api.ts";
 import { addressesOf, requireInstances } from "./cluster.ts";
-import { type CommandOptions, UsageError } from "./command-line.ts";
+import { UsageError } from "./command-line.ts";
 import { matchesName, requireReflection } from "./contracts.ts";
-import { messageWithFlags } from "./hints.ts";
+import { isHiddenByHttp, messageWithFlags } from "./hints.ts";
 import { toJson } from "./messages/json-values.ts";
-import { readiness } from "./node-readiness.ts";
-import { httpUrl, registryOf, type Remote, withClient } from "./remote.ts";
-import type { Terminal } from "./terminal.ts";
+import { probeReadiness } from "./node-readiness.ts";
+import { registryOf, type Remote, withClient } from "./remote.ts";
+import { isHttpUrl } from "./support/http-url.ts";
 
 /** The polling interval of `health --watch`, in milliseconds. */
 const watchEveryMs = 1000;
 
 /** Prints the health status of a server. Returns true if it is serving. */
-export async function printHealth(
-  client: PipitClient,
-  service: string | undefined,
-  options: CommandOptions,
-  terminal: Terminal,
-): Promise<boolean> {
-  const reply = await check(client, service, options);
-  await terminal.print(toJson(reply));
+export async function printHealth(client: PipitClient, remote: Remote): Promise<boolean> {
+  const reply = await check(client, remote);
+  await remote.terminal.print(toJson(reply));
   return reply.status === "serving";
 }
 
 /** Polls the health status of a server until the process ends, and prints each change. */
-export async function watchHealth(
-  client: PipitClient,
-  service: string | undefined,
-  options: CommandOptions,
-  terminal: Terminal,
-): Promise<never> {
+export async function watchHealth(client: PipitClient, remote: Remote): Promise<never> {
+  const { terminal } = remote;
   let last = "";
   for (;;) {
-    const line = await check(client, service, options).then(toJson, (error: unknown) => {
+    const line = await check(client, remote).then(toJson, (error: unknown) => {
       if (!isRpcError(error) || (error.code !== "unavailable" && error.code !== "deadline_exceeded")) throw error;
       return toJson({ status: error.code });
     });
@@ -74,23 +65,29 @@ export async function printStats(remote: Remote): Promise<boolean> {
   return isComplete;
 }
 
-/** Checks a server's health. The name of the service may omit its package. */
-async function check(
-  client: PipitClient,
-  service: string | undefined,
-  options: CommandOptions,
-): Promise<Pick<HealthReply, "status">> {
+/** Checks a server's health. HTTP hides the health service by default, but answers `GET /readyz` for the whole server. */
+async function check(client: PipitClient, remote: Remote): Promise<Pick<HealthReply, "status">> {
+  const { address, name, options } = remote;
+  try {
+    return await callHealth(client, remote);
+  } catch (error) {
+    if (!isHiddenByHttp(error) || !isHttpUrl(address) || options.idl !== undefined) throw error;
+    if (name !== undefined) {
+      const text =
+        "Over HTTP, the health of a service needs http({ services: [Health, …] }). Omit the service to check the server";
+      throw new UsageError(text, { cause: error });
+    }
+    const status = await probeReadiness(address, options);
+    if (status === undefined) throw error;
+    return { status };
+  }
+}
+
+/** Calls the health service. The name of the service to check may omit its package. */
+async function callHealth(client: PipitClient, { name: service, options }: Remote): Promise<HealthReply> {
   const { metadata, timeoutMs } = options;
   const ask = (request: { service?: string }) => client.call(Health.methods.check, request, { metadata, timeoutMs });
-  if (service === undefined) {
-    return ask({}).catch(async (error: unknown) => {
-      // HTTP hides the health service by default, but answers probes.
-      const isHidden = isRpcError(error) && error.code === "unimplemented" && httpUrl.test(error.record?.target ?? "");
-      const status = isHidden ? await readiness(error.record?.target as string, options) : undefined;
-      if (status === undefined) throw error;
-      return { status };
-    });
-  }
+  if (service === undefined) return ask({});
   return ask({ service }).catch(async (error: unknown) => {
     if (!isRpcError(error) || error.code !== "not_found") throw error;
     const { services } = await ask({});

@@ -10,6 +10,7 @@ import { messageWithFlags } from "./hints.ts";
 import { registryOf, type Remote } from "./remote.ts";
 import { type InstanceReport, readReport, type StatusRow } from "./status-report.ts";
 import { statusTable } from "./status-table.ts";
+import { isHttpUrl } from "./support/http-url.ts";
 import { UsageError } from "./support/usage-error.ts";
 
 /** How long an instance may take to answer, unless `--timeout-ms` is given. */
@@ -37,8 +38,8 @@ export async function printStatus(remote: Remote): Promise<void> {
 async function findRows(remote: Remote, credentials: Credentials | undefined): Promise<StatusRow[] | string> {
   const { address, name, options, terminal } = remote;
   const registry = registryOf(address);
-  if (registry === undefined && /^(?:(?:pipit|https?):\/\/|unix:)/.test(address))
-    return serverRows(remote, credentials);
+  const isServer = /^(?:pipit:\/\/|unix:)/.test(address) || isHttpUrl(address);
+  if (registry === undefined && isServer) return serverRows(remote, credentials);
   let listing: Listing;
   try {
     listing = await listInstances(registry ?? address, name, options, terminal, "contract");

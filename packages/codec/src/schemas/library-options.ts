@@ -16,7 +16,7 @@ interface JsonSchemaSource {
 }
 
 /** What Zod passes to its `override` hook for each schema. */
-interface ZodContext {
+export interface ZodContext {
   readonly zodSchema: ZodSchema;
   readonly jsonSchema: JsonSchema;
 }
@@ -27,59 +27,36 @@ export interface ArkTypeContext {
   readonly base: JsonSchema;
   readonly domain?: string;
   readonly proto?: { readonly name: string };
+  /** The value of a literal. */
+  readonly unit?: unknown;
 }
 
 /** What `@valibot/to-json-schema` passes to its hook for each schema. */
 export interface ValibotContext {
-  readonly valibotSchema: { readonly type: string };
+  readonly valibotSchema: { readonly type: string; readonly literal?: unknown; readonly class?: unknown };
   readonly jsonSchema: JsonSchema;
 }
 
 /** The options with which validators describe those types in Standard JSON Schema. Each ignores those of the others. */
-export const libraryOptions: object = /* @__PURE__ */ optionsFor(false);
-
-/** With `marks`, the keyword `x-type` names each such type, and a `z.preprocess`, whose function gets the JSON itself. */
-function optionsFor(marks: boolean): object {
-  const formOf = (type: unknown) => ({
-    ...plainForms.get(type),
-    ...(marks && plainForms.has(type) && { "x-type": type }),
-  });
-  return {
-    // https://zod.dev/json-schema#override
-    unrepresentable: "any",
-    override({ zodSchema, jsonSchema }: ZodContext): void {
-      Object.assign(jsonSchema, formOf(zodSchema.def?.type));
-      if (!marks) return;
-      const { bag, def } = zodSchema._zod;
-      if (def.type === "custom" && bag?.Class === Uint8Array) Object.assign(jsonSchema, formOf("uint8array"));
-      if (def.type === "void" || def.type === "undefined") Object.assign(jsonSchema, { "x-type": "undefined" });
-      if (def.in?._zod.def.type === "transform") Object.assign(jsonSchema, { "x-type": "preprocess" });
-    },
-    // https://arktype.io/docs/configuration#tojsonschema
-    fallback: (context: ArkTypeContext): JsonSchema => ({
-      ...context.base,
-      ...formOf(arkTypeName(context)),
-    }),
-    // By default, Valibot throws at an action that JSON Schema lacks, such as `trim` or `check`.
-    errorMode: "ignore",
-    overrideSchema({ valibotSchema, jsonSchema }: ValibotContext): JsonSchema {
-      const { default: value } = jsonSchema;
-      const plainDefault = typeof value === "bigint" && { default: String(value) };
-      return { ...jsonSchema, ...formOf(valibotSchema.type), ...plainDefault };
-    },
-  };
-}
-
-/** Describes a validator's input for tools, with `x-type`. Undefined for a codec, or if the validator cannot. */
-export function markedJsonSchema(validator: unknown): JsonSchema | undefined {
-  if ("~def" in Object(validator)) return undefined;
-  try {
-    // The copy is plain data. `undefined` throws, like a failed conversion.
-    return JSON.parse(JSON.stringify(inputJsonSchema(validator, optionsFor(true)))) as JsonSchema;
-  } catch {
-    return undefined;
-  }
-}
+export const libraryOptions: object = {
+  // https://zod.dev/json-schema#override
+  unrepresentable: "any",
+  override({ zodSchema, jsonSchema }: ZodContext): void {
+    Object.assign(jsonSchema, plainForms.get(zodSchema.def?.type));
+  },
+  // https://arktype.io/docs/configuration#tojsonschema
+  fallback: (context: ArkTypeContext): JsonSchema => ({
+    ...context.base,
+    ...plainForms.get(arkTypeName(context)),
+  }),
+  // By default, Valibot throws at an action that JSON Schema lacks, such as `trim` or `check`.
+  errorMode: "ignore",
+  overrideSchema({ valibotSchema, jsonSchema }: ValibotContext): JsonSchema {
+    const { default: value } = jsonSchema;
+    const plainDefault = typeof value === "bigint" && { default: String(value) };
+    return { ...jsonSchema, ...plainForms.get(valibotSchema.type), ...plainDefault };
+  },
+};
 
 /** The name of an ArkType type, as in {@link plainForms}. */
 export function arkTypeName({ code, domain, proto }: ArkTypeContext): string {

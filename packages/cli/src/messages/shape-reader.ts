@@ -1,0 +1,146 @@
+import { fromBase64, parseDate, type Shape } from "@pipit/codec/internal";
+import { getOrInsert } from "@pipit/core/internal";
+import { definitionOf, intersectedOf, isJsonObject, itemOf, memberOf, optionsOf, valuesOf } from "./shapes.ts";
+
+/** The result of reading a JSON value by a shape. */
+interface Reading {
+  /** The JSON value itself, unless a part of it was converted. */
+  readonly value: unknown;
+  /** The number of parts that are missing, or have another type or literal value. It selects the member of a union. */
+  readonly mismatches: number;
+}
+
+/**
+ * Converts the JSON of a date, bigint, bytes, set or map, where a shape takes nothing else. It rejects nothing: an invalid
+ * value is left to the validator, which explains it.
+ */
+export function readByShape(shape: Shape, json: unknown): unknown {
+  return new Reader(shape).read(shape, json).value;
+}
+
+class Reader {
+  readonly #root: Shape;
+  /** The readings by `$ref` and value. Without them, a recursive union takes exponential time. */
+  readonly #readings = new Map<string, Map<unknown, Reading>>();
+
+  constructor(root: Shape) {
+    this.#root = root;
+  }
+
+  read(shape: Shape, json: unknown): Reading {
+    const mark = shape["x-type"];
+    if (mark !== undefined) return readMarked(mark, json);
+    if (shape.$ref !== undefined) return this.#readDefinition(shape.$ref, json);
+    const values = valuesOf(shape);
+    if (values !== undefined) return unchanged(json, values.includes(json));
+    const options = optionsOf(shape);
+    if (options !== undefined) return this.#readUnion(options, json);
+    const intersected = intersectedOf(shape);
+    if (intersected !== undefined) return this.#readIntersection(intersected, json);
+    if (shape.type === "array" && Array.isArray(json)) return this.#readArray(shape, json);
+    if (shape.type === "object" && isJsonObject(json)) return this.#readObject(shape, json);
+    return unchanged(json, isOfType(shape.type, json));
+  }
+
+  #readDefinition(pointer: string, json: unknown): Reading {
+    const readings = getOrInsert(this.#readings, pointer, () => new Map<unknown, Reading>());
+    if (!readings.has(json)) {
+      // A definition that refers only to itself finds this entry.
+      readings.set(json, unchanged(json, false));
+      readings.set(json, this.read(definitionOf(this.#root, pointer), json));
+    }
+    return readings.get(json) as Reading;
+  }
+
+  /** Chooses the member that fits best. A member that takes the JSON as it is wins over one that converts it. */
+  #readUnion(options: readonly Shape[], json: unknown): Reading {
+    // An invalid object of a nullable type would otherwise be closer to `null` than to its own type.
+    const candidates = options.filter(({ type }) => type !== "null" || json === null);
+    const readings = candidates.map((option) => this.read(option, json));
+    const fewest = Math.min(...readings.map(({ mismatches }) => mismatches));
+    const best = readings.filter(({ mismatches }) => mismatches === fewest);
+    return best.find(({ value }) => value === json) ?? best[0] ?? unchanged(json, false);
+  }
+
+  #readIntersection(members: readonly Shape[], json: unknown): Reading {
+    let value = json;
+    let mismatches = 0;
+    for (const member of members) {
+      const reading = this.read(member, value);
+      value = reading.value;
+      mismatches += reading.mismatches;
+    }
+    return { value, mismatches };
+  }
+
+  #readArray(shape: Shape, json: readonly unknown[]): Reading {
+    const items = json.map((item, index) => this.read(itemOf(shape, index), item));
+    const isConverted = items.some(({ value }, index) => value !== json[index]);
+    const missingCount = Math.max(0, (shape.minItems ?? 0) - json.length);
+    return { value: isConverted ? items.map(({ value }) => value) : json, mismatches: missingCount + total(items) };
+  }
+
+  #readObject(shape: Shape, json: Readonly<Record<string, unknown>>): Reading {
+    const members = Object.entries(json).map(([key, member]) => ({ key, ...this.read(memberOf(shape, key), member) }));
+    const isConverted = members.some(({ key, value }) => value !== json[key]);
+    const missing = shape.required?.filter((key) => !Object.hasOwn(json, key)) ?? [];
+    return {
+      value: isConverted ? Object.fromEntries(members.map(({ key, value }) => [key, value])) : json,
+      mismatches: missing.length + total(members),
+    };
+  }
+}
+
+/** Reads the JSON form of a type that JSON lacks (docs/json.md). */
+function readMarked(mark: string, json: unknown): Reading {
+  if (mark === "preprocess") return unchanged(json, true);
+  // The default message is `{}`, and JSON has no `undefined`.
+  if (mark === "undefined" && isJsonObject(json) && Object.keys(json).length === 0) {
+    return { value: undefined, mismatches: 0 };
+  }
+  const value = convert(mark, json);
+  return value === undefined ? unchanged(json, false) : { value, mismatches: 0 };
+}
+
+/** Returns undefined if the JSON does not have the form of the type. */
+function convert(mark: string, json: unknown): unknown {
+  switch (mark) {
+    case "date":
+      return parseDate(json);
+    case "bigint":
+      return isInteger(json) ? BigInt(json) : undefined;
+    case "uint8array":
+      return typeof json === "string" ? fromBase64(json) : undefined;
+    case "set":
+      return Array.isArray(json) ? new Set(json) : undefined;
+    case "map":
+      return Array.isArray(json) && json.every(isPair) ? new Map(json) : undefined;
+    default:
+      return undefined;
+  }
+}
+
+function isInteger(json: unknown): json is string | number | bigint {
+  if (typeof json === "string") return /^-?\d+$/.test(json);
+  return typeof json === "bigint" || Number.isSafeInteger(json);
+}
+
+function isPair(json: unknown): json is [unknown, unknown] {
+  return Array.isArray(json) && json.length === 2;
+}
+
+/** Whether a value that is no array or object of the shape has its type. A shape without a type allows any value. */
+function isOfType(type: Shape["type"], json: unknown): boolean {
+  if (type === undefined) return true;
+  if (type === "integer") return Number.isInteger(json);
+  if (type === "null") return json === null;
+  return type !== "object" && typeof json === type;
+}
+
+function unchanged(json: unknown, fits: boolean): Reading {
+  return { value: json, mismatches: fits ? 0 : 1 };
+}
+
+function total(readings: readonly Reading[]): number {
+  return readings.reduce((sum, { mismatches }) => sum + mismatches, 0);
+}

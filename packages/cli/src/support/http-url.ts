@@ -1,0 +1,4 @@
+/** Whether an address starts with `http://` or `https://`. */
+export function isHttpUrl(address: string): boolean {
+  return /^https?:\/\//i.test(address);
+}
