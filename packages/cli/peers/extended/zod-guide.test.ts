@@ -74,7 +74,7 @@ function createProject(t: TestContext) {
   return { cwd, write, read, run, git, exportFiles, edit, moveTag, failureOfJob };
 }
 
-test("the guide's page and Python caller reach its server", async (t) => {
+test("the guide's page, Python caller and command line reach its server", async (t) => {
   const python = await installedPython("grpc", ["grpcio-tools==1.86.0", "grpcio-status==1.86.0"]);
   const { cwd, write, run } = createProject(t);
   const port = String(await freePort());
@@ -87,6 +87,11 @@ test("the guide's page and Python caller reach its server", async (t) => {
   await once(server.stdout, "readable");
   assert.equal(run(process.execPath, ...nodeFlags, "page.ts"), "1152921504606846976n 2030\n");
   assert.equal(run(python, "caller.py"), "1152921504606846976 2030\nINVALID_ARGUMENT\n");
+  const session = replaced(block("$ npx pipit template"), "50051", port).replace(/\\\n +/g, "");
+  for (const step of session.split(/^\$ /m).slice(1)) {
+    const [line = "", ...output] = step.split("\n");
+    assert.equal(run(process.execPath, ...pipitArguments(line.replaceAll("'", ""))), output.join("\n"));
+  }
 });
 
 test("the guide's CI job stops a lower max", (t) => {
