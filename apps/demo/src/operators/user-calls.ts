@@ -82,9 +82,9 @@ export async function makeUserCalls(client: PipitClient, signal: AbortSignal): P
       upper = lower + 1,
     } = specifications[turn++ % specifications.length] ?? throwEmptyPlan();
     const value = lower + (upper - lower) * ((turn % 120) / 100);
+    // #region canary
     // 100 operators take turns. The step of 37 spreads the canary's users over time.
     const operator = (lookups++ * 37) % 100;
-    // #region canary
     // Without a running canary, tagged calls fall back to the untagged instances.
     const tag = operator < canaryPercent ? "canary" : "";
     // #endregion
