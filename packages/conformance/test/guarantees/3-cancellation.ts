@@ -218,7 +218,8 @@ export const cancellationGuarantee: Guarantee = (it) => {
     const client = world.client(await world.listen(server));
     await world.run(client.call(Probe.methods.plain, { text: "warm" }));
     // Fewer rounds in virtual time, since many bytes in small pieces take many turns there.
-    const rounds = world.isVirtual || isVerbose(world) ? 5 : 100;
+    const fewRounds = world.hasGateways ? 2 : 5;
+    const rounds = world.isVirtual || isVerbose(world) ? fewRounds : 100;
     for (let round = 0; round < rounds; round++) {
       const controller = new AbortController();
       const calls = Array.from({ length: 1000 }, () =>

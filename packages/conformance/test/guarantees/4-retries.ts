@@ -201,8 +201,8 @@ export const retryGuarantee: Guarantee = (it) => {
   }, async (world) => {
     const ran: string[] = [];
     let atMs = 0;
-    const pushing = await replica(world, "a", ran, (attempt) => {
-      if (attempt > 1) return { text: String(world.clock.now() - atMs >= 50) };
+    const pushing = await replica(world, "a", ran, () => {
+      if (ran.length > 1) return { text: String(world.clock.now() - atMs >= 50) };
       atMs = world.clock.now();
       throw new RpcError("resource_exhausted", "later", { retryAfterMs: 50 });
     });

@@ -48,3 +48,8 @@ export function deferred<T = void>(): {
   });
   return { promise, resolve: (value) => resolve(value), reject: (error) => reject(error) };
 }
+
+/** The id with which a server has replaced the text of an error. */
+export function errorIdIn(error: Error | undefined): string | undefined {
+  return /\berror id (\w+)/.exec(error?.message ?? "")?.[1];
+}

@@ -80,6 +80,32 @@ export interface ProtocolUnderTest {
 
 const isNode = !("Bun" in globalThis || "Deno" in globalThis);
 
+/** One test of a guarantee. */
+export interface GuaranteeTest extends GuaranteeTestOptions {
+  readonly name: string;
+  readonly body: Body;
+}
+
+/** Lists the tests of a guarantee. */
+export function testsOf(guarantee: Guarantee): GuaranteeTest[] {
+  const tests: GuaranteeTest[] = [];
+  guarantee((name: string, ...rest: readonly [Body] | readonly [GuaranteeTestOptions, Body]) => {
+    const [options, body] = rest.length === 1 ? [{}, rest[0]] : rest;
+    tests.push({ ...options, name, body });
+  });
+  return tests;
+}
+
+/** Runs a test in a new world, and ends the world. */
+export async function runIn(make: MakeWorld, body: Body): Promise<void> {
+  const world = make();
+  try {
+    await body(world);
+  } finally {
+    await world.end();
+  }
+}
+
 /** Runs the tests of a guarantee in every world, or in those of `over`. */
 export function holdsEverywhere(
   guarantee: Guarantee,
@@ -87,24 +113,15 @@ export function holdsEverywhere(
   cannot: readonly Promised[] = [],
 ): void {
   for (const [place, make] of Object.entries(over)) {
-    guarantee((name: string, ...rest: readonly [Body] | readonly [GuaranteeTestOptions, Body]) => {
-      const [{ tcpNeedsNode, only = place, needs = [] }, body] =
-        rest.length === 1 ? [{} as GuaranteeTestOptions, rest[0]] : rest;
-      if (only !== place) return;
+    for (const { name, body, tcpNeedsNode, only = place, needs = [] } of testsOf(guarantee)) {
+      if (only !== place) continue;
       const lacking = needs.find((need) => cannot.includes(need));
       const skip =
         lacking !== undefined
           ? `this wire has no ${lacking}`
           : place === "tcp" && !isNode && tcpNeedsNode !== undefined && tcpNeedsNode;
-      test(`${name} [${place}]`, { skip }, async () => {
-        const world = make();
-        try {
-          await body(world);
-        } finally {
-          await world.end();
-        }
-      });
-    });
+      test(`${name} [${place}]`, { skip }, () => runIn(make, body));
+    }
   }
 }
 

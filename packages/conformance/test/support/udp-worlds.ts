@@ -1,21 +1,25 @@
 /* oxlint-disable no-restricted-imports -- the package does not export its transport over simulated sockets */
 import { type Clock, RpcError, systemClock } from "@pipit/core";
 import { nodeAead } from "@pipit/core/internal";
-import { memoryTransport, virtualClock } from "@pipit/simulation";
+import { memoryTransport, type VirtualClock, virtualClock } from "@pipit/simulation";
 import { createUdpTransport } from "../../../transport-udp/src/create-udp-transport.ts";
 import { Keyring } from "../../../transport-udp/src/format/envelope.ts";
 import { nodeSockets } from "../../../transport-udp/src/sockets/node-sockets.ts";
 import type { DatagramHandler, DatagramSockets } from "../../../transport-udp/src/sockets/sockets.ts";
 import { SimulatedSockets } from "../../../transport-udp/test/support/simulated-sockets.ts";
 import type { Faults } from "./faulty-streams.ts";
+import type { Promised } from "./suite.ts";
 import { type MakeWorld, type World, worldFrom } from "./world.ts";
 
 const key = new Uint8Array(32).fill(7);
 
+/** The guarantees that UDP cannot give. The README of the transport lists the same. */
+export const notInUdp: readonly Promised[] = ["streams", "large messages", "connections", "once", "schemas", "room"];
+
 /** The worlds of the UDP transport: a simulated loopback interface with and without keys, and real sockets. */
 export const udpWorlds: Readonly<Record<string, MakeWorld>> = {
-  "simulated datagrams": () => simulated(undefined),
-  "simulated datagrams with keys": () => simulated(new Keyring(nodeAead("udp"), [key])),
+  "simulated datagrams": () => simulatedUdp(undefined),
+  "simulated datagrams with keys": () => simulatedUdp(new Keyring(nodeAead("udp"), [key])),
   udp: () =>
     udpWorld(nodeSockets, undefined, Date.now, {
       clock: systemClock,
@@ -25,8 +29,8 @@ export const udpWorlds: Readonly<Record<string, MakeWorld>> = {
     }),
 };
 
-function simulated(keyring: Keyring | undefined): World {
-  const clock = virtualClock();
+/** A world of simulated datagrams. */
+export function simulatedUdp(keyring: Keyring | undefined, clock: VirtualClock = virtualClock()): World {
   const sockets = new SimulatedSockets(clock, 7, { minLatencyMs: 1, maxLatencyMs: 1 }).host("127.0.0.1");
   return udpWorld(sockets, keyring, () => Math.floor(clock.now()), {
     clock,

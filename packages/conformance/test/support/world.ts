@@ -4,6 +4,7 @@ import { memoryTransport, seededRandom, simulatedNetwork, virtualClock } from "@
 import { tcpStreams } from "@pipit/transport-tcp";
 import { type Faults, FaultyStreams } from "./faulty-streams.ts";
 import { lendingStreams } from "./lending-streams.ts";
+import { errorIdIn } from "./outcome.ts";
 import { type RawPeer, rawPeer } from "../../../protocol/test/support/raw-peer.ts";
 
 /** An environment for servers and clients: a transport, a clock and faults. The tests of the guarantees run in several. */
@@ -19,6 +20,8 @@ export interface World {
   span(ms: number): number;
   /** Faults for the connections of the clients. */
   readonly faults: Faults;
+  /** Whether each server is a gateway with a backend. */
+  readonly hasGateways?: true;
   /** What {@link client} and {@link listen} use. */
   readonly transports: { readonly client: Transport; readonly server: Transport };
   /** Lets time pass until the promise settles. */
@@ -33,6 +36,8 @@ export interface World {
   client(target: ClientOptions["target"], options?: Omit<ClientOptions, "target">): PipitClient;
   /** Connects without Pipit, to send bytes that no client would. */
   stranger(address: string): Promise<RawPeer>;
+  /** The id under which the server of the failed handler has logged a caller's error. */
+  loggedId(error: Error | undefined): string | undefined;
   /** Closes all servers, clients and strangers of this world. */
   end(): Promise<void>;
 }
@@ -43,9 +48,9 @@ export type MakeWorld = () => World;
 /** Makes the transport under test over byte streams. */
 export type MakeTransport = (streams: ByteTransport) => Transport;
 
-/** Whether the protocol's text headers make each call so expensive that tests with many calls take a sample. */
-export function isVerbose({ transports }: World): boolean {
-  return transports.client.name === "connect";
+/** Whether the protocol's text headers, or a second hop, make each call so expensive that tests with many calls take a sample. */
+export function isVerbose({ transports, hasGateways }: World): boolean {
+  return transports.client.name === "connect" || hasGateways === true;
 }
 
 /** The tests of the guarantees run in each of these. */
@@ -166,6 +171,7 @@ export function worldFrom(parts: Parts): World {
       strangers.push(peer);
       return peer;
     },
+    loggedId: errorIdIn,
     async end() {
       for (const { stream } of strangers) stream.destroy();
       await run(Promise.all(clients.map((client) => client.close({ graceMs: 0 }))));
