@@ -4,7 +4,7 @@ import { between, seededRandom } from "@pipit/simulation";
 import { type Contracts, methodName, type Place, places } from "./contracts.ts";
 import { type SizeLimits, serviceOf } from "./deployment.ts";
 import { fieldTypes, type TypeName, typeNames } from "./field-types.ts";
-import type { Route } from "./routes.ts";
+import { hopsOf, type Route } from "./routes.ts";
 import { asPlainJson } from "./third-party-clients.ts";
 import { absent, type ValueName, valuesOf } from "./values.ts";
 
@@ -84,7 +84,7 @@ function oversized(somePlaces: readonly Place[], limits: SizeLimits, length = 70
 
 /** Whether a route can make the call of a case. */
 export function canCarry(route: Route, contracts: Contracts, { place, type, message, limits }: Case): boolean {
-  if (route.lacks?.includes(place) === true) return false;
+  if (hopsOf(route).some(({ lacks }) => lacks?.includes(place))) return false;
   if (!(methodName(place, type) in serviceOf(route, contracts).methods)) return false;
   // Only `createClient` has size limits.
   if (limits?.client !== undefined && typeof route.client === "string") return false;

@@ -1,9 +1,17 @@
-import { type ClientOptions, createClient, createServer, type Service } from "pipit";
+import {
+  type ClientOptions,
+  createClient,
+  createServer,
+  forward,
+  type PipitClient,
+  type Server,
+  type Service,
+} from "pipit";
 import { createLocalClient, httpHandler } from "pipit/http";
 import { createFetchClient } from "pipit/http/client";
 import type { Untyped } from "../support/random-schemas.ts";
 import type { Contracts } from "./contracts.ts";
-import type { Route } from "./routes.ts";
+import { hopsOf, type Route } from "./routes.ts";
 import { grpcWebClient, plainJsonClient, type Send } from "./third-party-clients.ts";
 import { type Traffic, tapTcp, tapUdp } from "./wiretap.ts";
 
@@ -29,20 +37,24 @@ export interface Deployment {
 }
 
 const host = "127.0.0.1";
+const retry = { baseMs: 1, maxMs: 5 };
 
 /** The service that a route can carry. */
 export function serviceOf(route: Route, contracts: Contracts): Service {
-  return (route.encoding === "thrift" ? contracts.thrift : contracts.proto).service;
+  const hasThrift = hopsOf(route).some(({ encoding }) => encoding === "thrift");
+  return (hasThrift ? contracts.thrift : contracts.proto).service;
 }
 
-/** Serves the contracts over a route. */
+/** Serves the contracts over a route. Behind a gateway, the server's limits are those of the backend. */
 export async function deploy(route: Route, contracts: Contracts, limits: SizeLimits = {}): Promise<Deployment> {
   const service = serviceOf(route, contracts);
   const handlers = new Map<string, Handler>();
   const forwarders: Untyped = {};
   for (const name of Object.keys(service.methods))
     forwarders[name] = (request: unknown, context: unknown) => handlers.get(name)?.(request, context);
-  const server = createServer({ limits: limits.server, onError() {} }).handle(service, forwarders);
+  const backend = createServer({ limits: limits.server, onError() {} }).handle(service, forwarders);
+  const clients: PipitClient[] = [];
+  const server = route.back === undefined ? backend : await startGateway(route.back);
 
   const traffic: Traffic = { toServer: [], toClient: [] };
   const { port } = await server.listen({ host, transport: route.server(contracts) });
@@ -50,7 +62,20 @@ export async function deploy(route: Route, contracts: Contracts, limits: SizeLim
   const url = `http://${host}:${tap.port}`;
   const { port: nativePort } = await server.listen({ host });
   const nativeClient = createClient({ target: `${host}:${nativePort}`, limits: limits.client });
-  const clients = [nativeClient];
+  clients.push(nativeClient);
+
+  async function startGateway(back: Route): Promise<Server> {
+    const { client = back.server, scheme = "" } = back;
+    if (typeof client === "string") throw new TypeError(`A gateway cannot forward over ${back.name}`);
+    const address = await backend.listen({ host, transport: back.server(contracts) });
+    const created = createClient({
+      target: `${scheme}${host}:${address.port}`,
+      transport: client(contracts),
+      retry: { ...retry, sharedReplyStore: true },
+    });
+    clients.push(created);
+    return createServer({ onError() {} }).handle(service, forward(created, service));
+  }
 
   function connect(): unknown {
     const { client = route.server, scheme = "" } = route;
@@ -59,7 +84,6 @@ export async function deploy(route: Route, contracts: Contracts, limits: SizeLim
     if (client === "plain JSON") return stubOf(service, plainJsonClient(url));
     if (client === "gRPC-Web") return stubOf(service, grpcWebClient(url, contracts.proto.idl));
     const target = `${scheme}${host}:${tap.port}`;
-    const retry = { baseMs: 1, maxMs: 5 };
     const created = createClient({ target, transport: client(contracts), limits: limits.client, retry });
     clients.push(created);
     return created.service(service);
@@ -73,6 +97,7 @@ export async function deploy(route: Route, contracts: Contracts, limits: SizeLim
     async close() {
       await Promise.all(clients.map((client) => client.close()));
       await server.close({ graceMs: 0 });
+      await backend.close({ graceMs: 0 });
       tap.close();
     },
   };

@@ -23,6 +23,8 @@ export interface Route {
   readonly scheme?: "http://" | "ws://";
   /** The places that the protocol or the client does not have. Those that Thrift lacks are not in its contract. */
   readonly lacks?: readonly Place[];
+  /** If the route's server is a gateway: the route over which it forwards each call. */
+  readonly back?: Route;
 }
 
 const streams: readonly Place[] = ["requestItem", "replyItem"];
@@ -77,6 +79,23 @@ export const routes: readonly Route[] = [
   { name: "Dubbo", encoding: "hessian", server: () => dubbo({ protocol: "dubbo" }), lacks: streams },
   { name: "Triple", encoding: "hessian", server: () => dubbo() },
 ];
+
+/** Joins two routes with a gateway. The second one needs `createClient`. */
+export function throughGateway(frontName: string, backName: string): Route {
+  const [front, back] = [routeNamed(frontName), routeNamed(backName)];
+  return { ...front, back };
+}
+
+/** The routes that a call takes in turn: one, or two through a gateway. */
+export function hopsOf(route: Route): readonly Route[] {
+  return route.back === undefined ? [route] : [route, route.back];
+}
+
+function routeNamed(name: string): Route {
+  const route = [native, ...routes].find((candidate) => candidate.name === name);
+  if (route === undefined) throw new TypeError(`No route is named "${name}"`);
+  return route;
+}
 
 /** Whether a route's client is not Pipit's, and so reports only an error's code. */
 export function isThirdParty({ client }: Route): boolean {

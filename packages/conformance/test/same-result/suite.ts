@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { warningsOf } from "../../../../tooling/warnings.ts";
-import { type AllowedDifference, allowedDifferences, allows } from "./allowed-differences.ts";
+import { type AllowedDifference, allowedDifferences, allows, gatewayRows } from "./allowed-differences.ts";
 import { type Case, canCarry, nameOf, oversizedCases, valueCases } from "./cases.ts";
 import { effectsOf, show } from "./compare.ts";
 import { type Contracts, exportedContracts } from "./contracts.ts";
 import { deploy } from "./deployment.ts";
 import { type SchemaKind, typeNames } from "./field-types.ts";
 import { type Outcome, play } from "./play.ts";
-import { native, type Route } from "./routes.ts";
+import { hopsOf, native, type Route } from "./routes.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
 
@@ -20,13 +20,18 @@ const seed = Number(process.env["SEED"] ?? 1);
  */
 export function compareRoutes(routes: readonly Route[], percent: number): ReadonlySet<AllowedDifference> {
   const usedRows = new Set<AllowedDifference>();
+  const rowsThroughGateway = [...allowedDifferences, ...gatewayRows];
 
   function register(subject: string, kind: SchemaKind, contracts: Contracts, cases: readonly Case[]): void {
     let nativeRun: Promise<Map<Case, Outcome>> | undefined;
     for (const route of [native, ...routes]) {
-      test(`${subject} of a ${kind} contract give the same result over ${route.name}`, async () => {
+      const way = hopsOf(route)
+        .map(({ name }) => name)
+        .join(", a gateway and ");
+      test(`${subject} of a ${kind} contract give the same result over ${way}`, async () => {
         nativeRun ??= playAll(native, contracts, cases);
         const expected = await nativeRun;
+        const rows = route.back === undefined ? allowedDifferences : rowsThroughGateway;
         const failures: string[] = [];
         for (const [one, outcome] of route === native ? expected : await playAll(route, contracts, cases)) {
           const nativeOutcome = expected.get(one) as Outcome;
@@ -36,7 +41,7 @@ export function compareRoutes(routes: readonly Route[], percent: number): Readon
           if (outcome.secretInReply && one.type !== "table" && one.type !== "anything") report("secret in reply");
           for (const effect of effectsOf(route, nativeOutcome, outcome)) {
             const difference = { route, kind, case: one, effect, outcome };
-            const row = allowedDifferences.find((candidate) => allows(candidate, difference));
+            const row = rows.find((candidate) => allows(candidate, difference));
             if (row === undefined) report(effect);
             else usedRows.add(row);
           }

@@ -1,0 +1,44 @@
+// The extended tests beside this file prove that each listed difference occurs. These hold the table against the manual and the suite.
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
+import { guarantees } from "../guarantees/all.ts";
+import { testsOf } from "../support/suite.ts";
+import { gatewayDifferences } from "./differences.ts";
+import { hops } from "./hops.ts";
+import { type GatewayRoute, gatewayRoutes, reasonToSkip } from "./routes.ts";
+
+const routes: readonly GatewayRoute[] = Object.values(gatewayRoutes).flat();
+
+test("the manual has a row for each difference of a gateway, and no other", () => {
+  const page = readFileSync(new URL("../../../../docs/gateway-differences.md", import.meta.url), "utf8");
+  const firstCells = Array.from(page.matchAll(/^\| (.+?) \|/gm), ([, cell]) => cell);
+  assert.deepEqual(
+    firstCells.filter((cell) => cell !== "what"),
+    gatewayDifferences.map(({ name }) => name),
+  );
+});
+
+test("a test shows each difference of a gateway", () => {
+  for (const { name, guarantees: failing = [], results = [], isOutsideSuites = false } of gatewayDifferences)
+    assert.equal(failing.length + results.length === 0, isOutsideSuites, name);
+});
+
+test("each listed test of a guarantee exists, and runs on a route for which it is listed", () => {
+  const tests = guarantees.flatMap(testsOf);
+  for (const failing of gatewayDifferences.flatMap((difference) => difference.guarantees ?? [])) {
+    const found = tests.find(({ name }) => name === failing.test);
+    assert.ok(found !== undefined, `No test is named "${failing.test}"`);
+    const running = routes.filter((route) => reasonToSkip(route, found) === undefined);
+    assert.ok(
+      running.some((route) => failing.on?.(route) ?? true),
+      `No route runs "${failing.test}"`,
+    );
+  }
+});
+
+test("each protocol is before a gateway, and behind one", () => {
+  const names = new Set(Object.keys(hops));
+  assert.deepEqual(new Set(routes.map(({ front }) => front)), names);
+  assert.deepEqual(new Set(routes.map(({ back }) => back)), names);
+});

@@ -1,0 +1,272 @@
+// Every way in which a call through `forward` differs from a direct call. Any other difference fails the guarantee suite
+// or the cross-protocol test, and so does a listed one that no longer occurs. Before you add a row, describe it in
+// docs/gateway-differences.md, under the same name.
+import type { AllowedDifference } from "../same-result/allowed-differences.ts";
+import type { GatewayRoute } from "./routes.ts";
+
+/** A test of the guarantees that fails through a gateway. */
+export interface FailingTest {
+  readonly test: string;
+  /** The message of its failure. The test must not fail for another reason. */
+  readonly failsWith: RegExp;
+  /** The routes on which it fails. Default: all that can run it. */
+  readonly on?: (route: GatewayRoute) => boolean;
+}
+
+/** One difference, and the tests that show it. */
+export interface GatewayDifference {
+  /** The first cell of the row in the manual that describes it. */
+  readonly name: string;
+  readonly reason: string;
+  readonly guarantees?: readonly FailingTest[];
+  /** The outcomes that it allows in the cross-protocol test. */
+  readonly results?: readonly Omit<AllowedDifference, "name">[];
+  /** Whether only the tests of `forward` show it, because neither suite makes such a call. */
+  readonly isOutsideSuites?: true;
+}
+
+const hiddenText = /A nested call failed/;
+const retrying = ({ gatewayRetries }: GatewayRoute): boolean => gatewayRetries === true;
+const notRetrying = (route: GatewayRoute): boolean => !retrying(route);
+
+/** The table. */
+export const gatewayDifferences: readonly GatewayDifference[] = [
+  // Requests
+  {
+    name: "request metadata",
+    reason:
+      "A backend trusts its gateway's headers, so a caller must not set them. The suite's gateway passes them all.",
+    isOutsideSuites: true,
+  },
+  {
+    name: "metadata that the backend's protocol cannot carry",
+    reason: "The gateway sends it as a call's own metadata, which is never left out in silence.",
+    guarantees: [
+      "metadata of an observer that the protocol cannot carry is left out, also in nested calls",
+      "metadata of an observer that the protocol can carry arrives",
+    ].map((test) => ({ test, failsWith: /with invalid_argument/, on: ({ front }) => front === "udp" })),
+  },
+  {
+    name: "`context.peer`",
+    reason: "The backend's connection is the gateway's.",
+    guarantees: [{ test: "equal keys of different callers are different", failsWith: /a for undefined/ }],
+  },
+  {
+    name: "request schema that converts",
+    reason: "The backend validates the gateway's validated request, and must get the one that the gateway has checked.",
+    isOutsideSuites: true,
+  },
+  {
+    name: "refinements",
+    reason: "The gateway validates a request, checks that it would pass again, and the backend validates it.",
+    guarantees: [
+      {
+        test: "a replay is validated once if interceptors read its message, and else not at all",
+        failsWith: /\+ +\d\n- +1/,
+      },
+      { test: "a replay runs no async refinement, and survives a schema that throws", failsWith: /\+ +\d\n- +1/ },
+      {
+        test: "a replay on another server runs no async refinement that its calls have skipped",
+        failsWith: /\+ +\d\n- +1/,
+      },
+    ],
+  },
+  { name: "files", reason: "Only the fetch client sends files.", isOutsideSuites: true },
+
+  // Errors and replies
+  {
+    name: "text and id of a fault",
+    reason: "Proxies and Java servers put addresses and stack traces into it, so the gateway only logs it.",
+    guarantees: [
+      {
+        test: "an error of an interceptor before the handler is not stored, but the same error of the handler is",
+        failsWith: /nested call failed: \S+ with unavailable/,
+      },
+      {
+        test: "a once call that started before a crash is answered with an error, and not run again",
+        failsWith: hiddenText,
+      },
+      { test: "an interceptor's invalid answer to a replay reaches the caller only as an id", failsWith: hiddenText },
+      {
+        test: "an error says if the server's registration is stale, unless the server answered",
+        failsWith: hiddenText,
+      },
+    ],
+  },
+  {
+    name: "headers and trailers of a fault",
+    reason: "They may be those of a proxy's error page.",
+    guarantees: [{ test: "all values of all metadata arrive with a bug", failsWith: /\+ \[\]/ }],
+  },
+  {
+    name: "the gateway's own credentials",
+    reason: "A caller takes `unauthenticated` and `permission_denied` for an answer about its own user.",
+    isOutsideSuites: true,
+  },
+  {
+    name: '`handled: "no"`',
+    reason: "The gateway's own handler has run, and a wrapper may have had effects, so the caller must not repeat it.",
+    guarantees: [
+      {
+        test: "a refused call goes to other endpoints, once to each, without using the retry budget",
+        failsWith: /concurrency limit/,
+      },
+      {
+        test: "an idempotency key arrives unchanged, or is refused before it is sent",
+        failsWith: /\+ +'maybe'/,
+        on: ({ front, back }) => back.includes("http") && !front.includes("http"),
+      },
+    ],
+    results: [{ over: ["gateway"], effects: ["handled"], places: ["request"], handled: "maybe" }],
+  },
+  {
+    name: "declared error whose `data` is too large",
+    reason: "The backend sends only its name, which the gateway's codec cannot send without data.",
+    guarantees: [
+      { test: "a declared error with 1 MB of data keeps its code and its name", failsWith: /- +'rejected'/ },
+    ],
+  },
+  {
+    name: "gRPC's `DebugInfo`",
+    reason: "It holds a stack trace.",
+    isOutsideSuites: true,
+  },
+  {
+    name: "`flushHeaders` in the gateway",
+    reason: "The gateway's headers have left before those of the backend arrive.",
+    isOutsideSuites: true,
+  },
+  {
+    name: "early headers of a single reply",
+    reason: "The gateway passes them on when it knows the outcome, since those of a fault must not pass.",
+    guarantees: [
+      { test: "sendMetadata sends the headers of a unary call before the first reply", failsWith: /deadline/i },
+    ],
+  },
+
+  // Retries and timeouts
+  {
+    name: "retries",
+    reason: "The gateway's client retries by its own options, and the caller then counts the failure as a nested one.",
+    guarantees: [
+      ...[
+        "an empty budget stops retries, but not first attempts",
+        "the client's idempotency, attempts, codes and budget decide how often a call runs",
+        "maxAttempts does not raise the retries that a nested call gets from its parent",
+        "a safe call reaches the third instance if two others rethrow the error of their dependency",
+        "a safe call reaches the third instance if two others forward the error of their dependency",
+        "a safe call reaches the third instance if two others reword the error of their dependency",
+      ].map((test) => ({ test, failsWith: /\d+ !== \d+/, on: retrying })),
+      {
+        test: "each parallel nested call may retry once, within the service's budget, if it may repeat at all",
+        failsWith: /\d+ !== \d+/,
+      },
+      {
+        test: "a more critical call replaces another one in a full queue, and runs first",
+        failsWith: /\+ +'done'/,
+        on: retrying,
+      },
+      {
+        test: "the record has each attempt, its endpoint, and why this was chosen",
+        failsWith: /'retry'/,
+        on: retrying,
+      },
+      {
+        test: "a handler's calls are retried after its budget is spent, and add nothing to that budget",
+        failsWith: hiddenText,
+        on: notRetrying,
+      },
+    ],
+  },
+  {
+    name: "`context.attempt`",
+    reason: "Each of the caller's attempts is a new call of the gateway's client.",
+    guarantees: [
+      {
+        test: "a safe call whose connection is lost is retried at another endpoint, within its deadline",
+        failsWith: /'.2' !== '.1'/,
+      },
+      {
+        test: "unavailable from a handler is retried only for safe methods, and at most three times in a call tree",
+        failsWith: /\+ +'a1'/,
+      },
+    ],
+  },
+  {
+    name: "timeout of the gateway's client",
+    reason: "A default of the gateway must not shorten a deadline that the caller has chosen.",
+    isOutsideSuites: true,
+  },
+  {
+    name: "stream without a timeout",
+    reason: "The gateway accepts the stream, which ends the caller's wait for a server.",
+    guarantees: [
+      {
+        test: "a stream that the server does not accept fails after the default timeout",
+        failsWith: /resource_exhausted/,
+      },
+      {
+        test: "a stream that is sent again after it had been accepted also fails after the default timeout if no server accepts it",
+        failsWith: hiddenText,
+      },
+    ],
+  },
+
+  // Cancellation and shutdown
+  {
+    name: "cancellation",
+    reason: "The gateway cancels its own call, whatever has ended the caller's.",
+    guarantees: [
+      { test: "keepalive detects a vanished client, and aborts the signal of its handler", failsWith: /did not match/ },
+      ...["unary calls", "server streams", "client and bidirectional streams"].map((calls) => ({
+        test: `afterCall runs once after ${calls} that a shutdown cancels, and close() waits`,
+        failsWith: /got the code cancelled/,
+      })),
+    ],
+  },
+  {
+    name: "`drainSignal`",
+    reason: "The backend does not shut down with its gateway.",
+    guarantees: [
+      { test: "a handler learns that the server drains, and still replies", failsWith: /deadline/i },
+      {
+        test: "an endless stream ends by its drain signal, when its caller leaves or the server drains",
+        failsWith: /- +'The server is shutting down'/,
+      },
+    ],
+  },
+
+  // Idempotency keys
+  {
+    name: "idempotency key",
+    reason: "Two users may choose the same key, and the backend sees only the gateway.",
+    isOutsideSuites: true,
+  },
+  {
+    name: "duplicate of a `once` call",
+    reason: "Only the backend stores replies, so the gateway cannot tell a duplicate from a first call.",
+    isOutsideSuites: true,
+  },
+  {
+    name: "reply store with transactions in the gateway",
+    reason: "The gateway must commit what its own handler has written, and the reply with it.",
+    isOutsideSuites: true,
+  },
+  {
+    name: "retry of a `once` call",
+    reason: "The gateway takes the retry for a new call, and validates it.",
+    guarantees: [
+      {
+        test: "a refinement never rejects a replay, and an invalid request is never replayed",
+        failsWith: /Invalid input/,
+      },
+    ],
+  },
+  {
+    name: "warning about `identify`",
+    reason: "Each server that has no `identify` warns by itself.",
+    guarantees: [
+      { test: "without identify, once calls with a token share their keys, with one warning", failsWith: /2 !== 1/ },
+    ],
+  },
+];

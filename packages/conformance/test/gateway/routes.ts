@@ -1,0 +1,48 @@
+import type { GuaranteeTest, Promised } from "../support/suite.ts";
+import { type HopName, hops } from "./hops.ts";
+
+/** The way of a call through a gateway. */
+export interface GatewayRoute {
+  /** The protocol between the callers and the gateway. */
+  readonly front: HopName;
+  /** The protocol between the gateway and its backend. */
+  readonly back: HopName;
+  /** Whether the gateway's client retries, as it does by default. Without that, tests can count the caller's attempts. */
+  readonly gatewayRetries?: true;
+}
+
+/**
+ * The routes of each test file. A test runs only if both protocols can give its guarantee, so most protocols are paired
+ * with one that can do as much.
+ */
+export const gatewayRoutes = {
+  native: [
+    { front: "native", back: "native", gatewayRetries: true },
+    { front: "websocket", back: "websocket" },
+  ],
+  http: [
+    { front: "http1", back: "grpc" },
+    { front: "triple", back: "http2" },
+  ],
+  grpc: [
+    { front: "grpc", back: "http1" },
+    { front: "http2", back: "triple" },
+  ],
+  unary: [
+    { front: "dubbo", back: "udp" },
+    { front: "udp", back: "thrift-http" },
+    { front: "thrift-http", back: "thrift" },
+    { front: "thrift", back: "dubbo" },
+  ],
+} as const satisfies Record<string, readonly GatewayRoute[]>;
+
+/** Returns why a route cannot run a test, or `undefined` if it can. */
+export function reasonToSkip({ front, back }: GatewayRoute, { needs = [], only }: GuaranteeTest): string | undefined {
+  if (only !== undefined) return `it needs a ${only}`;
+  for (const hop of [front, back]) {
+    const cannot: readonly Promised[] = hops[hop].cannot;
+    const lacking = needs.find((need) => cannot.includes(need));
+    if (lacking !== undefined) return `${hop} has no ${lacking}`;
+  }
+  return undefined;
+}

@@ -1,0 +1,28 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { guarantees } from "../guarantees/all.ts";
+import { runIn, testsOf } from "../support/suite.ts";
+import { gatewayDifferences } from "./differences.ts";
+import { forwardingGuarantee } from "./forwarding-guarantees.ts";
+import { gatewayWorld } from "./gateway-world.ts";
+import { type GatewayRoute, reasonToSkip } from "./routes.ts";
+
+/** Runs every guarantee through a gateway. A test that differences.ts lists must fail, in the way that it says. */
+export function holdsThroughGateway(routes: readonly GatewayRoute[]): void {
+  const listed = gatewayDifferences.flatMap((difference) => difference.guarantees ?? []);
+  for (const route of routes) {
+    for (const guaranteeTest of [...guarantees, forwardingGuarantee].flatMap(testsOf)) {
+      const { name, body } = guaranteeTest;
+      const failing = listed.find((entry) => entry.test === name && (entry.on?.(route) ?? true));
+      const title = `${failing === undefined ? "" : "differs: "}${name} [${route.front} to ${route.back}]`;
+      test(title, { skip: reasonToSkip(route, guaranteeTest) ?? false }, async () => {
+        const run = runIn(() => gatewayWorld(route), body);
+        if (failing === undefined) return run;
+        await run.then(
+          () => assert.fail("This test passes through a gateway. Remove it from differences.ts, and update the manual"),
+          (error: Error) => assert.match(error.message, failing.failsWith),
+        );
+      });
+    }
+  }
+}
