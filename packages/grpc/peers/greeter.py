@@ -5,15 +5,33 @@ import json
 import os
 import sys
 import time
+import traceback
 from concurrent import futures
 
 import grpc
 from google.protobuf import any_pb2
-from google.rpc import status_pb2
+from google.rpc import error_details_pb2, status_pb2
 from grpc_status import rpc_status
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 protos, services = grpc.protos_and_services("greeter.proto")
+
+# A stream of this length ends with an error.
+FAILING_COUNT = 13
+
+
+def query_database():
+    raise ConnectionError("Cannot reach orders-db.internal:5432")
+
+
+def abort_with_traceback(context):
+    """Sends the traceback as the status message and as a trailer, as a debugging interceptor does."""
+    try:
+        query_database()
+    except ConnectionError:
+        trace = traceback.format_exc()
+    context.set_trailing_metadata([("traceback-bin", trace.encode())])
+    context.abort(grpc.StatusCode.INTERNAL, trace)
 
 
 class Greeter(services.GreeterServicer):
@@ -24,6 +42,15 @@ class Greeter(services.GreeterServicer):
             detail.Pack(protos.NameMissing(field="name"))
             status = status_pb2.Status(code=9, message="Who is it? 100 % ü", details=[detail])
             context.abort_with_status(rpc_status.to_status(status))
+        if request.name == "raise":
+            query_database()
+        if request.name == "debug":
+            abort_with_traceback(context)
+        if request.name == "debug-info":
+            detail = any_pb2.Any()
+            detail.Pack(error_details_pb2.DebugInfo(stack_entries=traceback.format_stack()))
+            status = status_pb2.Status(code=5, message="No such person", details=[detail])
+            context.abort_with_status(rpc_status.to_status(status))
         context.send_initial_metadata([("served-by", "python")])
         context.set_trailing_metadata([("cost-bin", b"\x00\xff")])
         return protos.HelloReply(message="Hello, " + request.name + metadata.get("tenant", ""))
@@ -31,6 +58,8 @@ class Greeter(services.GreeterServicer):
     def CountTo(self, request, context):
         for value in range(request.value):
             yield protos.Count(value=value)
+        if request.value == FAILING_COUNT:
+            abort_with_traceback(context)
 
     def AddUp(self, requests, context):
         return protos.Count(value=sum(request.value for request in requests))

@@ -22,7 +22,7 @@ type Programs = Record<"PYTHON" | "GRPC_JS" | "CONNECT" | "GRPC_GO" | "GRPC_JAVA
 export async function install(): Promise<Programs> {
   const go = await goProgram();
   const [python, grpcJs, connect, tools, goPeer, javaPeer, grpcurl] = await Promise.all([
-    installedPython("grpc", pythonPackages),
+    installedGrpcPython(),
     installedGrpcJs(),
     installedTool("@connectrpc/connect-node", "2.4.1"),
     installOnce("h2spec-2.2.1", (to) => run(go, ["install", h2spec], { env: { GOPATH: to, GOFLAGS: "-modcacherw" } })),
@@ -39,6 +39,11 @@ export async function install(): Promise<Programs> {
     H2SPEC: join(tools, "bin/h2spec"),
     GRPCURL: join(grpcurl, "grpcurl"),
   };
+}
+
+/** A Python that has grpcio. */
+export function installedGrpcPython(): Promise<string> {
+  return installedPython("grpc", pythonPackages);
 }
 
 /** The folder of the package grpc-js. */

@@ -17,15 +17,9 @@ const here = (name: string): string => fileURLToPath(new URL(name, import.meta.u
  * them. `GO_PEER` is a program, and `JAVA_PEER` the class path of one, which `JAVA` runs. `*_MODULE` are written by `pipit generate`.
  */
 export async function install(): Promise<Readonly<Record<string, string>>> {
-  const compilers = installedFromConda(`thrift-compiler-${version}`, [`thrift-compiler=${version}`]);
-  const compiler = join(await compilers, "thrift");
-  const generate = async (to: string, generator: string, file = "uuids.thrift"): Promise<string> => {
-    mkdirSync(to, { recursive: true });
-    await runOrFail(compiler, ["-r", "-out", to, "--gen", generator, here(file)]);
-    return to;
-  };
-  const [python, npmThrift, goPeer, java, older, parquet, olderParquet] = await Promise.all([
-    installedPython("thrift", ["thrift==0.25.0", "pyarrow==26.0.1", "pure-sasl==0.6.2", "thrift-sasl==0.4.3"]),
+  const generate = await installedCompiler();
+  const [pythonPeer, npmThrift, goPeer, java, older, parquet, olderParquet] = await Promise.all([
+    installPythonPeer(),
     installedTool("thrift", "0.24.0"),
     builtGoPeer(generate),
     builtJavaPeer(generate),
@@ -34,9 +28,8 @@ export async function install(): Promise<Readonly<Record<string, string>>> {
     parquetThrift("parquetjs", "0.11.2").then((file) => pipitModule("older-parquet", file)),
   ]);
   return {
-    PYTHON: python,
+    ...pythonPeer,
     NPM_THRIFT: npmThrift,
-    THRIFT_PYTHON: await generate(join(folder, "python"), "py"),
     // In a folder from which `thrift` is found. Without `es6` it needs a library for promises that npm's thrift has dropped.
     THRIFT_NODE: await generate(join(npmThrift, "../../generated"), "js:node,es6", "everything.thrift"),
     JAEGER_CLIENT: await installedTool("jaeger-client", "3.19.0"),
@@ -45,6 +38,25 @@ export async function install(): Promise<Readonly<Record<string, string>>> {
     PARQUET_MODULE: parquet,
     OLDER_PARQUET_MODULE: olderParquet,
     ...java,
+  };
+}
+
+/** Installs only what `echo.py` needs. */
+export async function installPythonPeer(): Promise<Record<"PYTHON" | "THRIFT_PYTHON", string>> {
+  const packages = ["thrift==0.25.0", "pyarrow==26.0.1", "pure-sasl==0.6.2", "thrift-sasl==0.4.3"];
+  const [python, generate] = await Promise.all([installedPython("thrift", packages), installedCompiler()]);
+  return { PYTHON: python, THRIFT_PYTHON: await generate(join(folder, "python"), "py") };
+}
+
+/** Runs Thrift's compiler on a file of this folder, and returns `to`. */
+type Generate = (to: string, generator: string, file?: string) => Promise<string>;
+
+async function installedCompiler(): Promise<Generate> {
+  const programs = await installedFromConda(`thrift-compiler-${version}`, [`thrift-compiler=${version}`]);
+  return async (to, generator, file = "uuids.thrift") => {
+    mkdirSync(to, { recursive: true });
+    await runOrFail(join(programs, "thrift"), ["-r", "-out", to, "--gen", generator, here(file)]);
+    return to;
   };
 }
 
@@ -66,8 +78,6 @@ async function pipitModule(name: string, file: string): Promise<string> {
   writeFileSync(out, readFileSync(out, "utf8").replace('from "pipit"', `from "${pipit}"`));
   return pathToFileURL(out).href;
 }
-
-type Generate = (to: string, generator: string) => Promise<string>;
 
 async function builtGoPeer(generate: Generate): Promise<string> {
   const go = (await run("go", ["version"])).ok ? "go" : join(await installedFromConda("go", ["go"]), "go");
