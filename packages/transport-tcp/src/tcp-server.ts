@@ -2,11 +2,11 @@ import type { ByteTransport, Transport } from "@pipit/core";
 import { createServerTransport } from "@pipit/protocol/internal";
 import { systemCompression } from "@pipit/protocol";
 import { listen } from "./sockets/listen.ts";
-import { socketOptions } from "./sockets/socket-options.ts";
+import { acceptedSocketOptions } from "./sockets/socket-options.ts";
 
 /** The server half of `tcp()` with its default options. A bundle that uses only this half contains no client or TLS. */
 export function tcpServer(): Transport {
-  const sockets = socketOptions(true);
+  const sockets = acceptedSocketOptions(true);
   const streams: ByteTransport = {
     name: "tcp",
     connect: cannotConnect,

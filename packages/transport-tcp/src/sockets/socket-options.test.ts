@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { socketOptions } from "./socket-options.ts";
+import { acceptedSocketOptions, socketOptions } from "./socket-options.ts";
 
 test("the kernel's keepalive begins after whole seconds, and never after its own default of hours", () => {
   for (const [keepAliveMs, delayMs] of [
@@ -19,4 +19,9 @@ test("the kernel's keepalive begins after whole seconds, and never after its own
   for (const wrong of [-1, Number.NaN, "soon"]) {
     assert.throws(() => socketOptions(true, wrong as number), /^RangeError: Option keepAliveMs: expected a number/u);
   }
+});
+
+test("accepted sockets are probed after ten minutes, unless keepAliveMs is Infinity", () => {
+  assert.deepEqual(acceptedSocketOptions(true), { noDelay: true, keepAlive: true, keepAliveInitialDelay: 600_000 });
+  assert.equal(acceptedSocketOptions(true, Number.POSITIVE_INFINITY).keepAlive, false);
 });
