@@ -1,5 +1,6 @@
 // When imported, runs this test file again in a network namespace of its own, so that its packet filter affects nobody else.
 import { execFileSync, spawnSync } from "node:child_process";
+import { writeFileSync } from "node:fs";
 
 const mark = "PIPIT_OWN_NETWORK";
 
@@ -18,6 +19,11 @@ nft("add table ip test; add chain ip test input { type filter hook input priorit
 export function dropPackets(port: number, otherPort: number): void {
   nft(`add rule ip test input tcp sport ${port} tcp dport ${otherPort} drop`);
   nft(`add rule ip test input tcp sport ${otherPort} tcp dport ${port} drop`);
+}
+
+/** Makes this namespace give up on an unacknowledged packet after about 12 seconds, instead of 15 minutes. */
+export function shortenRetransmissions(): void {
+  writeFileSync("/proc/sys/net/ipv4/tcp_retries2", "5");
 }
 
 function nft(commands: string): void {

@@ -1,8 +1,8 @@
 // A client loses power while its connection is idle, so the server gets neither a FIN nor a RST.
 //
-// The kernel has no virtual clock. So this file shortens the idle time of each listener that asks for TCP keepalive.
-// With `KEEPALIVE=full` it does not, and takes eleven minutes.
-import { dropPackets } from "./own-network.ts";
+// The kernel has no virtual clock. So this file shortens the idle time of each listener that asks for TCP keepalive, and the
+// time for which a lost WebSocket ping is resent. With `KEEPALIVE=full` it does neither, and takes about 17 minutes.
+import { dropPackets, shortenRetransmissions } from "./own-network.ts";
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
@@ -18,14 +18,14 @@ import { http, httpHandler } from "pipit/http";
 import { webSocketOver } from "../../test/support/web-socket-client.ts";
 
 const isFull = process.env["KEEPALIVE"] === "full";
-const idleMs = isFull ? 600_000 : 2_000;
-/** Node sends ten probes, a second apart. The rest is for a slow machine. */
-const maxWaitSeconds = idleMs / 1000 + 60;
+/** A bound for the slowest case, a WebSocket, on a slow machine. */
+const maxWaitSeconds = isFull ? 1200 : 120;
 
 if (!isFull) {
+  shortenRetransmissions();
   const { createServer: createNetServer } = net;
   mock.method(net, "createServer", (options: net.ServerOpts, onSocket: (socket: net.Socket) => void) =>
-    createNetServer({ ...options, keepAliveInitialDelay: idleMs }, onSocket),
+    createNetServer({ ...options, keepAliveInitialDelay: 2_000 }, onSocket),
   );
 }
 
@@ -50,9 +50,9 @@ function on(transport?: Transport | Transport[]): Setup["listen"] {
   return async (server) => (await server.listen({ host, transport })).port;
 }
 
-/** An application's own HTTP server, with the options that docs/failover.md names. */
+/** An application's own HTTP server, which has no TCP keepalive: only the WebSocket's pings reveal the loss. */
 async function mounted(server: Server, t: TestContext): Promise<number> {
-  const application = createHttpServer({ keepAlive: true, keepAliveInitialDelay: idleMs });
+  const application = createHttpServer();
   t.after(() => application.close());
   await once(application.on("upgrade", httpHandler(server).upgrade).listen(0, host), "listening");
   return (application.address() as net.AddressInfo).port;
@@ -80,8 +80,8 @@ await describe("a server releases a vanished idle client, and keeps a healthy on
       server.handle(Meter, { address: (_, { peer }) => ({ address: peer.address }) });
       t.after(() => server.close({ graceMs: 0 }));
       const port = await listen(server, t);
-      /** Creates a client, and returns a function that asks the server for the client's address. */
-      function device(): () => Promise<string> {
+      /** Creates a client that can ask the server for its own address. */
+      function device() {
         const client = createClient({
           target: `${scheme}${host}:${port}`,
           transport: createTransport(),
@@ -89,22 +89,26 @@ await describe("a server releases a vanished idle client, and keeps a healthy on
           defaults: { timeoutMs: 60_000 },
           retries: false,
         });
-        t.after(() => client.close({ graceMs: 0 }));
-        return async () => (await client.service(Meter).address({})).address;
+        const close = () => client.close({ graceMs: 0 });
+        t.after(close);
+        return { close, address: async () => (await client.service(Meter).address({})).address };
       }
 
-      const [healthy, vanishing] = [device(), device()];
-      const healthyAddress = await healthy();
-      const vanishingPort = Number((await vanishing()).split(":")[1]);
-      await assert.rejects(device()(), { code: /unavailable|resource_exhausted/ });
+      const [healthy, vanishing, refused] = [device(), device(), device()];
+      const healthyAddress = await healthy.address();
+      const vanishingPort = Number((await vanishing.address()).split(":")[1]);
+      await assert.rejects(refused.address(), { code: /unavailable|resource_exhausted/ });
+      await refused.close();
       // Without keepalive, the kernel would still give up on a reply whose delayed ACK is lost.
       await sleep(500);
       dropPackets(port, vanishingPort);
+      // Or it would notice the loss itself, and connect again from another port.
+      await vanishing.close();
 
       for (let second = 0; second < maxWaitSeconds && server.stats().connections > 1; second++) await sleep(1000);
       assert.equal(server.stats().connections, 1);
-      assert.equal(await healthy(), healthyAddress);
-      assert.notEqual(await device()(), healthyAddress);
+      assert.equal(await healthy.address(), healthyAddress);
+      assert.notEqual(await device().address(), healthyAddress);
     });
   }
 });
