@@ -8,6 +8,7 @@ import { createFetchClient } from "@pipit/http/client";
 import { RpcError, serverStream, service, unary } from "@pipit/protocol";
 import { createServer } from "@pipit/server";
 import * as z from "zod";
+import { codeBlock } from "../../../../tooling/manual.ts";
 import { root } from "../../../../tooling/repository.ts";
 import { run } from "../../../../tooling/run.ts";
 import { load, projectOf, readGuide, testDifferences, type Untyped } from "./guide.ts";
@@ -17,7 +18,9 @@ const { fetchRequestHandler } = load("@trpc/server/adapters/fetch");
 const { createTRPCClient, httpBatchLink } = load("@trpc/client");
 const superjson = load("superjson").default;
 
-const guide = readGuide("migrating-from-trpc.md");
+const roles = codeBlock("docs/authentication.md", "// roles.ts");
+/** The guide, with the file that it tells its reader to copy. */
+const guide = `${readGuide("migrating-from-trpc.md")}\n## Copied\n\n\`\`\`ts\n${roles}\`\`\`\n`;
 const url = "http://localhost/rpc"; // never connected to: each client's `fetch` calls its handler
 const trpcError = new TRPCError({ code: "NOT_FOUND", message: "No such post" });
 const rpcError = new RpcError("not_found", "No such post");
@@ -61,7 +64,7 @@ for (const [thrown, edits] of [
         [anonymous, "get", { id: 99 }, ["NOT_FOUND", "not_found"], "No such post"],
         [ada, "add", { title: "" }, ["BAD_REQUEST", "invalid_argument"]],
         [ada, "remove", { id }, ["FORBIDDEN", "permission_denied"]],
-        [ada, "remove", { id: "guards run after validation" }, ["FORBIDDEN", "invalid_argument"]],
+        [ada, "remove", { id: "roles are checked before validation" }, ["FORBIDDEN", "permission_denied"]],
         [grace, "rename", { id, title: "Mine" }, ["FORBIDDEN", "permission_denied"], "Not your post"],
       ] as const) {
         const [before, after] = await Promise.all([caller.trpc(method, request), caller.pipit(method, request)]);
@@ -78,7 +81,7 @@ for (const [thrown, edits] of [
 
 test("without the guide's translation, each library answers the other's error as an internal one", async (t) => {
   const pipitOnly = await sideBySide(t, {
-    "rpc.ts": (text) => replaced(replaced(text, ".use(fromTrpcErrors)", ""), "identify:", "onError() {}, identify:"),
+    "rpc.ts": (text) => replaced(replaced(text, ".use(fromTrpcErrors)", ""), "identify,", "onError() {}, identify,"),
   });
   const trpcOnly = await sideBySide(t, { "helpers.ts": withRpcErrors });
   assert.equal((await trpcOnly.callerOf("").trpc("get", { id: 1 })).data.httpStatus, 500);
@@ -136,7 +139,14 @@ test("a guard rejects an anonymous caller of a method that was made public by mi
   assert.equal((await callerOf("").pipit("remove", { id: 1 })).code, "unauthenticated");
 });
 
-test("a handler that forgets its guard does not compile, within the limits that the guide names", async (t) => {
+test("a method without a role is denied to every user", async (t) => {
+  const { callerOf } = await sideBySide(t, { "access.ts": (text) => replaced(text, 'remove: "admin",', "") });
+  for (const token of ["ada-token", "grace-token"]) {
+    assert.equal((await callerOf(token).pipit("remove", { id: 1 })).code, "permission_denied");
+  }
+});
+
+test("a method without a role or a guard does not compile, within the limits that the guide names", async (t) => {
   const folder = projectOf(t, guide);
   const textOf = (name: string): string => readFileSync(join(folder, name), "utf8");
   const handlers = textOf("handlers.ts");
@@ -155,6 +165,7 @@ test("a handler that forgets its guard does not compile, within the limits that 
         ],
       ]),
     ),
+    "no-role.ts": [replaced(textOf("access.ts"), 'remove: "admin",', ""), /Property 'remove' is missing/],
     "no-user.ts": [replaced(handlers, "signedIn(call)", "anyone(call)"), /'ctx.user' is possibly 'undefined'/],
     "circular.ts": [
       `${replaced(inferred, "typeof db.find", "typeof handlers.find")}
@@ -166,12 +177,12 @@ test("a handler that forgets its guard does not compile, within the limits that 
   const accepted = {
     "translating-router.ts": withTranslation(textOf("router.ts")),
     "inferred.ts": inferred,
-    "weak-guard.ts": replaced(handlers, "admin(call)", "signedIn(call)"),
-    "imported-db.ts": `import { db } from "./db.ts";\n${replaced(handlers, "admin(call)", "{ db }")}`,
+    "weak-role.ts": replaced(textOf("access.ts"), 'remove: "admin"', 'remove: "member"'),
+    "imported-db.ts": `import { db } from "./db.ts";\n${withGuard(guards[3]?.index ?? 0, "const ctx = { db };")}`,
     "db-in-context.ts": `import type { Db } from "./db.ts";
       import { Posts as contract } from "./contract.ts";
       import { server } from "./rpc.ts";
-      ${replaced(replaced(handlers, "user: Account", "user: Account; db: Db"), "admin(call)", "call")}
+      ${replaced(withGuard(guards[3]?.index ?? 0, "const ctx = call;"), "user: Account", "user: Account; db: Db")}
       server.handle(contract, handlers);`,
   };
   for (const [name, [text]] of Object.entries(mistakes)) writeFileSync(join(folder, name), text);

@@ -1,7 +1,10 @@
-// The manual's bearer tokens, cookie login and logout, as printed.
+// The manual's bearer tokens, revoked certificates, cookie login and logout, as printed.
 import assert from "node:assert/strict";
+import { X509Certificate } from "node:crypto";
+import { readFileSync } from "node:fs";
 import { test, type TestContext } from "node:test";
-import { type Channel, channel, createServer, RpcError, serverStream, service, string, unary } from "pipit";
+import { setTimeout as sleep } from "node:timers/promises";
+import { type Channel, channel, createServer, RpcError, serverStream, service, string, tcp, unary } from "pipit";
 import { createFetchClient } from "pipit/http/client";
 import { importCode } from "../../../../tooling/import-code.ts";
 import { codeBlock, replaced } from "../../../../tooling/manual.ts";
@@ -10,18 +13,16 @@ import { bearer, connect, connectWebSocket, listen, listenForPages, type Untyped
 async function startVault(t: TestContext) {
   const code = replaced(codeBlock("docs/authentication.md", "const Vault"), /^const client = [^]*/m, "");
   const { server, users, Vault } = await importCode<Untyped>(code, { exports: ["server", "users", "Vault"] });
-  users.set("Bearer admin", { id: "bob", isAdmin: true });
+  users.set("Bearer other", { id: "bob" });
   const client = connect(t, await listen(t, server));
   return { server, users, client, vault: client.service(Vault) as Untyped };
 }
 
-test("bearer tokens: two users on one connection keep their own identities and rights", async (t) => {
+test("bearer tokens: two users on one connection keep their own identities", async (t) => {
   const { vault } = await startVault(t);
   const round = async (name: string) => {
-    const opened = await Promise.all([vault.open(name, bearer("s3cret")), vault.open(name, bearer("admin"))]);
+    const opened = await Promise.all([vault.open(name, bearer("s3cret")), vault.open(name, bearer("other"))]);
     assert.deepEqual(opened, [`ada opened ${name}`, `bob opened ${name}`]);
-    assert.equal(await vault.erase(name, bearer("admin")), name);
-    await assert.rejects(vault.erase(name, bearer("s3cret")), { code: "permission_denied" });
   };
   await Promise.all(["red", "green", "blue"].map(round));
 });
@@ -32,7 +33,6 @@ test("bearer tokens: a missing, unknown or revoked token is unauthenticated", as
   users.delete("Bearer s3cret");
   for (const options of [{}, bearer("unknown"), bearer("s3cret")]) {
     await assert.rejects(vault.open("blue", options), { code: "unauthenticated" });
-    await assert.rejects(vault.erase("blue", options), { code: "unauthenticated" });
   }
 });
 
@@ -42,7 +42,7 @@ test("bearer tokens: a duplicate gets its own user's reply, although another use
   let placed = 0;
   server.handle(Orders, { place: (_: string, { user }: Untyped) => `${user.id} ${++placed}` });
   const replies = [];
-  for (const token of ["s3cret", "admin", "s3cret", "admin"]) {
+  for (const token of ["s3cret", "other", "s3cret", "other"]) {
     replies.push(await client.service(Orders).place("tea", { ...bearer(token), idempotencyKey: "same" }));
   }
   assert.deepEqual(replies, ["ada 1", "bob 2", "ada 1", "bob 2"]);
@@ -58,6 +58,48 @@ async function post(origin: string, path: string, message: string, cookie = "") 
 }
 
 const Profile = service("test.Profile", { whoAmI: unary(string, string) });
+
+const pem = (name: string): string =>
+  readFileSync(new URL(`../../../transport-tcp/test/certificates/${name}`, import.meta.url), "utf8");
+const tlsOf = (name: string) => ({ ca: pem("authority.pem"), cert: pem(`${name}.pem`), key: pem(`${name}.key`) });
+
+test("revoked certificates: the next call on an open connection is rejected, and other clients go on", async (t) => {
+  const code = codeBlock("docs/authentication.md", "revoked.has(");
+  const { server, revoked } = await importCode<Untyped>(code, { exports: ["revoked"] });
+  server.handle(Profile, { whoAmI: (_: string, { user, peer }: Untyped) => `${user} at ${peer.address}` });
+  t.after(() => server.close({ graceMs: 0 }));
+  const { port } = await server.listen({ transport: tcp({ tls: { ...tlsOf("server"), requestClientCert: true } }) });
+  function clientOf(name: string) {
+    const transport = tcp({ tls: { ...tlsOf(name), serverName: "localhost" } });
+    return connect(t, `127.0.0.1:${port}`, { transport }).service(Profile);
+  }
+  const [stolen, other] = [clientOf("client"), clientOf("other")];
+  const [stolenBefore, otherBefore] = [await stolen.whoAmI(""), await other.whoAmI("")];
+
+  revoked.add(new X509Certificate(pem("client.pem")).fingerprint256.replaceAll(":", "").toLowerCase());
+  await assert.rejects(stolen.whoAmI(""), { code: "unauthenticated" });
+  await assert.rejects(clientOf("client").whoAmI(""), { code: "unauthenticated" });
+  assert.equal(await other.whoAmI(""), otherBefore);
+  revoked.clear();
+  assert.equal(await stolen.whoAmI(""), stolenBefore);
+});
+
+test("a client that authenticate rejects sees unavailable, and keeps dialing", async (t) => {
+  let dials = 0;
+  const server = createServer({
+    authenticate() {
+      dials++;
+      throw new Error("Unknown client");
+    },
+  });
+  const { whoAmI } = connect(t, await listen(t, server)).service(Profile);
+  for (let call = 0; call < 1000; call++) {
+    await assert.rejects(whoAmI(""), { code: "unavailable" });
+    if (dials >= 3) break;
+    await sleep(20);
+  }
+  assert.ok(dials >= 3, `${dials} dials`);
+});
 
 async function startLogin(t: TestContext) {
   const code = codeBlock("docs/authentication.md", "Wrong password");
