@@ -21,7 +21,9 @@ export interface Echo {
 export async function serveEcho(t: TestContext, request: unknown, response: unknown = string): Promise<Echo> {
   const contract = service("test.Echo", { take: unary(request as MessageSource, response as typeof string) });
   const received: unknown[] = [];
-  const server = createServer({ reflection: true }).handle(contract, { take: (value) => String(received.push(value)) });
+  const server = createServer({ reflection: true, onError: () => undefined }).handle(contract, {
+    take: (value) => String(received.push(value)),
+  });
   const handler = httpHandler(server, { basePath: "/api/rpc", services: [contract, Reflection] });
   const host = createHttpServer(handler.node).listen(0, "127.0.0.1");
   await once(host, "listening");

@@ -148,12 +148,12 @@ describe("the CLI and reflection describe Zod contracts", () => {
     }
   });
 
-  test("a schema that is too deep for a message does not keep call from working", async (t) => {
-    let deep: z.ZodType = z.string();
-    for (let depth = 0; depth < 150; depth++) deep = z.object({ deep }).optional();
-    const { addresses, received } = await serveEcho(t, z.object({ deep, name: z.string() }));
-    await outputOf("call", addresses[0], "Echo/take", '{"name":"Ada"}');
-    assert.deepEqual(received, [{ name: "Ada" }]);
+  test("a schema that is too large for a message does not keep call from working", async (t) => {
+    const large = z.literal("x".repeat(5 * 2 ** 20)).optional();
+    const echo = await serveEcho(t, z.object({ large, name: z.string() }));
+    await assert.rejects(reflectionOf(echo));
+    for (const address of echo.addresses) await outputOf("call", address, "Echo/take", '{"name":"Ada"}');
+    assert.deepEqual(echo.received, [{ name: "Ada" }, { name: "Ada" }]);
   });
 
   test("template refuses a request that requires a file", async (t) => {
