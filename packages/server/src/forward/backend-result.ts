@@ -3,6 +3,7 @@ import { completeForm, hasForms } from "@pipit/codec/internal";
 import { type CallEnd, type Code, isRpcError, type Metadata, type Method, RpcError } from "@pipit/core";
 import { isSealed } from "@pipit/core/internal";
 import type { ServerCall } from "../call/server-call.ts";
+import { withoutUnknownFields } from "./unknown-fields.ts";
 
 /** Proxies and Java servers put addresses and stack traces into the text of errors with these codes. */
 const faultCodes: readonly Code[] = [
@@ -14,8 +15,11 @@ const faultCodes: readonly Code[] = [
   "data_loss",
 ];
 
-/** Dubbo's framework rejects calls with these codes, and sends a stack trace or its address. */
-const rejectionCodes: readonly Code[] = ["invalid_argument", "resource_exhausted"];
+/**
+ * Frameworks reject calls with these codes, before a handler runs. Dubbo then sends a stack trace or its address, and
+ * Pipit describes the backend's side of an incompatible contract.
+ */
+const rejectionCodes: readonly Code[] = ["invalid_argument", "resource_exhausted", "failed_precondition"];
 
 /** If the gateway's own credentials or client fail with these codes, they would log the caller out or end its retries. */
 const callerCodes: readonly Code[] = ["unauthenticated", "permission_denied", "cancelled"];
@@ -23,9 +27,11 @@ const callerCodes: readonly Code[] = ["unauthenticated", "permission_denied", "c
 /** The error detail in which gRPC servers send a stack trace. */
 const debugInfoType = "/google.rpc.DebugInfo";
 
-/** Restores the bigints and `undefined` properties that decoding leaves for a validator to choose. */
-export function asSent(message: unknown): unknown {
-  return hasForms(message) ? completeForm(message, "bigint") : message;
+/** Returns a reply, an item or an error's data for the caller. */
+export function messageForCaller(decoded: unknown): unknown {
+  // Restores the bigints and `undefined` properties that decoding leaves for a validator to choose.
+  const message = hasForms(decoded) ? completeForm(decoded, "bigint") : decoded;
+  return withoutUnknownFields(message);
 }
 
 /** Sends the headers of the backend's stream, unless the gateway has sent its own, as with `flushHeaders`. */
@@ -52,7 +58,7 @@ export function errorForCaller(call: ServerCall, thrown: unknown): unknown {
   if (isAnswer(thrown)) {
     const { serverMessage = "", metadata } = thrown;
     const details = thrown.details?.filter(({ typeUrl }) => !typeUrl.endsWith(debugInfoType));
-    const declared = { error: sendableName(call.method, thrown), data: asSent(thrown.data) };
+    const declared = { error: sendableName(call.method, thrown), data: messageForCaller(thrown.data) };
     return new RpcError(code, serverMessage, { ...declared, details, metadata, handled, retryAfterMs });
   }
   const { message } = call.core.toCallerError(call, thrown);
@@ -64,7 +70,7 @@ function isAnswer({ code, handled, serverMessage, error, details, retryAfterMs }
   if (error !== undefined) return true;
   if (serverMessage === undefined || faultCodes.includes(code)) return false;
   if (handled !== "no" || !rejectionCodes.includes(code)) return true;
-  // Pipit's rejections have validation issues or a delay, and those of Dubbo's framework have neither.
+  // Validation issues and a delay are meant for the caller.
   return retryAfterMs !== undefined || (details?.length ?? 0) > 0;
 }
 

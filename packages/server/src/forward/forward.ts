@@ -22,7 +22,7 @@ import { forwardingHandler } from "./forwarding-handler.ts";
 export interface ForwardOptions<Name extends string = string, C = Context> {
   /**
    * Returns the metadata for the backend, such as the user's id. Values that are `undefined` are left out. It must not
-   * return a promise. Default: no metadata, not even that of the caller.
+   * return a promise, or text that starts or ends with a space. Default: no metadata, not even that of the caller.
    */
   readonly metadata?:
     | ((context: C) => Metadata | Readonly<Record<string, string | Uint8Array | undefined>>)
@@ -66,7 +66,7 @@ const optionNames: OptionNames<ForwardOptions> = { metadata: 1, subscriptions: 1
  *
  * The backend's handler gets the request that these handlers are given, or else the call fails with `internal`. The
  * caller gets the backend's replies, reply metadata and answers such as `not_found`. The text of a fault goes only to
- * `onError`.
+ * `onError`. Fields that the contract does not declare, which a `message` keeps in `$unknown`, pass in neither direction.
  *
  * @example
  * ```ts

@@ -1,13 +1,20 @@
 // Tested in packages/conformance/test/calls/forward.test.ts.
 import { type CallOptions, type Context, Metadata, type Method, streamsInput, streamsOutput } from "@pipit/core";
-import { describeValue, type ForwardingClient, ignoreRejection, isThenable, methodPath } from "@pipit/core/internal";
+import {
+  describeValue,
+  eachValue,
+  type ForwardingClient,
+  ignoreRejection,
+  isThenable,
+  methodPath,
+} from "@pipit/core/internal";
 import { drainSignal } from "../call/drain-signal.ts";
 import type { AnyHandler } from "../call/handler-table.ts";
 import type { ServerCall } from "../call/server-call.ts";
 import { stepKey } from "../once/step-key.ts";
 import { validatorsOf } from "../validation/method-validators.ts";
 import { isObject } from "../validation/same-value.ts";
-import { asSent, errorForCaller, passOnEndMetadata, passOnHeaders } from "./backend-result.ts";
+import { errorForCaller, messageForCaller, passOnEndMetadata, passOnHeaders } from "./backend-result.ts";
 import { type RequestCheck, requestCheck } from "./request-check.ts";
 
 /** The options of `forward` for one method. */
@@ -27,7 +34,7 @@ export function forwardingHandler(client: ForwardingClient, method: Method, forw
     try {
       const checked = checkInput(input);
       const request = checked instanceof Promise ? await checked : checked;
-      return asSent(await send(request, backendOptions(call, method, forwarding)));
+      return messageForCaller(await send(request, backendOptions(call, method, forwarding)));
     } catch (error) {
       throw errorForCaller(call, error);
     }
@@ -38,7 +45,7 @@ export function forwardingHandler(client: ForwardingClient, method: Method, forw
       const request = await checkInput(input);
       const onMetadata = (headers: Metadata): void => passOnHeaders(call, headers);
       const options = { ...backendOptions(call, method, forwarding), onMetadata };
-      for await (const reply of send(request, options) as AsyncIterable<unknown>) yield asSent(reply);
+      for await (const reply of send(request, options) as AsyncIterable<unknown>) yield messageForCaller(reply);
     } catch (error) {
       throw errorForCaller(call, error);
     }
@@ -71,7 +78,7 @@ function backendOptions(call: ServerCall, method: Method, { metadata, isSubscrip
     timeoutMs: endsWithCaller(call, method) ? Infinity : undefined,
     signal: isSubscription ? drainSignal(call) : undefined,
     metadata: metadata === undefined ? undefined : toMetadata(metadata(call)),
-    idempotencyKey: method.idempotency === "once" ? delegateKey(call) : undefined,
+    idempotencyKey: method.idempotency === "once" ? delegateKey(call, method) : undefined,
     onEnd: (end) => passOnEndMetadata(call, end),
   };
 }
@@ -92,9 +99,18 @@ function toMetadata(result: unknown): Metadata {
     const got = isObject(result) ? "a promise" : describeValue(result);
     throw new TypeError(`Option metadata of forward returned ${got}, expected an object or Metadata`);
   }
-  if (Symbol.iterator in result) return result as Metadata;
+  const metadata = Symbol.iterator in result ? (result as Metadata) : definedEntries(result);
+  for (const [name, value] of eachValue(metadata)) {
+    // HTTP trims header values, so that the user "admin " would become "admin".
+    if (typeof value === "string" && /^[ \t]|[ \t]$/.test(value))
+      throw new TypeError(`Option metadata of forward returned a value for "${name}" that starts or ends with a space`);
+  }
+  return metadata;
+}
+
+function definedEntries(entries: object): Metadata {
   const metadata = new Metadata();
-  for (const [name, value] of Object.entries(result as Record<string, string | Uint8Array | undefined>)) {
+  for (const [name, value] of Object.entries(entries as Record<string, string | Uint8Array | undefined>)) {
     if (value !== undefined) metadata.set(name, value);
   }
   return metadata;
@@ -103,8 +119,16 @@ function toMetadata(result: unknown): Metadata {
 /**
  * Leaves it to the backend to run a `once` call at most once, and returns the idempotency key for it. Backends store
  * this key, so it must not change between releases.
+ *
+ * @throws TypeError in the handler of another method, whose own work would then run again for each retry
  */
-function delegateKey(call: ServerCall): string | undefined {
+function delegateKey(call: ServerCall, method: Method): string | undefined {
+  if (call.method.service !== method.service || call.method.name !== method.name) {
+    throw new TypeError(
+      `Cannot forward a call of ${methodPath(call.method)} to the once method ${methodPath(method)}. ` +
+        "Call the backend with client.service() and stepKey() instead",
+    );
+  }
   const { claim, idempotencyKey } = call;
   claim?.delegate();
   if (idempotencyKey === undefined) return undefined;

@@ -4,9 +4,10 @@ import type { Method } from "@pipit/core";
 import { asReceived, describeIssues, messageOf, methodPath } from "@pipit/core/internal";
 import { isPlainData } from "../validation/members.ts";
 import { validatorsOf } from "../validation/method-validators.ts";
-import { isSameValue } from "../validation/same-value.ts";
+import { isObject, isSameValue } from "../validation/same-value.ts";
+import { withoutUnknownFields } from "./unknown-fields.ts";
 
-/** Returns its request, or a promise of it if the schema is asynchronous. Throws or rejects with a TypeError. */
+/** Returns the request to send, or a promise of it if the schema is asynchronous. Throws or rejects with a TypeError. */
 export type RequestCheck = (request: unknown) => unknown;
 
 /**
@@ -17,7 +18,7 @@ export type RequestCheck = (request: unknown) => unknown;
  * does what the backend will do, and compares the result.
  */
 export function requestCheck(method: Method): RequestCheck {
-  if (method.request === undefined) return (request) => request;
+  if (method.request === undefined) return withoutUnknownFields;
   const validators = validatorsOf(method);
   const receive = (request: unknown): unknown => asReceived(validators?.unvalidated ?? method, "request", request);
 
@@ -39,8 +40,9 @@ export function requestCheck(method: Method): RequestCheck {
     );
   }
 
-  return (request) => {
+  return (given) => {
     try {
+      const request = withoutUnknownFields(given);
       const received = receive(request);
       const result = validators?.request?.validate(received, true) ?? { value: received };
       if (result instanceof Promise) return result.then((settled) => compare(request, settled)).catch(refuse);
@@ -53,10 +55,9 @@ export function requestCheck(method: Method): RequestCheck {
 
 /** Returns the name of a field that `sent` has at any depth, and `received` lacks. */
 function droppedField(sent: unknown, received: unknown): string | undefined {
-  if (!isPlainData(sent) || !isPlainData(received)) return undefined;
+  if (!isObject(sent) || !isPlainData(received)) return undefined;
   for (const [key, value] of Object.entries(sent)) {
-    // `$unknown` holds the Protobuf fields that the contract does not declare, which the native format cannot carry.
-    if (value === undefined || key === "$unknown") continue;
+    if (value === undefined) continue;
     const dropped = key in received ? droppedField(value, received[key]) : key;
     if (dropped !== undefined) return dropped;
   }

@@ -195,7 +195,7 @@ class MemoryReplyStore implements ReplyStore {
     this.#charge(share, -1, -weightBytes);
     const error = new RpcError(
       "unavailable",
-      "An earlier attempt with this idempotency key was rejected before its handler ran",
+      "An earlier attempt with this idempotency key has ended without a stored reply; retry with the same key",
     );
     for (const { reject } of waiting.splice(0)) reject(error);
   }
