@@ -121,10 +121,16 @@ export const gatewayDifferences: readonly GatewayDifference[] = [
   },
   {
     name: "declared error whose `data` is too large",
-    reason: "The backend sends only its name, which the gateway's codec cannot send without data.",
+    reason: "The backend sends only its name, which the gateway's codec, protobuf or Thrift cannot send without data.",
     guarantees: [
-      { test: "a declared error with 1 MB of data keeps its code and its name", failsWith: /- +'rejected'/ },
+      {
+        test: "a declared error with 1 MB of data keeps its code and its name",
+        failsWith: /- +'rejected'/,
+        // The other protocols carry all of the data.
+        on: ({ back }) => ["native", "websocket", "grpc", "triple"].includes(back),
+      },
     ],
+    results: [{ over: ["gateway"], effects: ["code"], kind: "zod", values: ["oversized"], places: ["error"] }],
   },
   {
     name: "gRPC's `DebugInfo`",
@@ -215,12 +221,18 @@ export const gatewayDifferences: readonly GatewayDifference[] = [
   // Cancellation and shutdown
   {
     name: "cancellation",
-    reason: "The gateway cancels its own call, whatever has ended the caller's.",
+    reason: "The gateway cancels its own call, whatever has ended the caller's. Thrift's sockets cannot report that.",
     guarantees: [
       { test: "keepalive detects a vanished client, and aborts the signal of its handler", failsWith: /did not match/ },
+      {
+        test: "afterCall runs once after unary calls that lose their connection",
+        failsWith: /Still not so.*aborted/,
+        on: ({ back }) => back === "thrift",
+      },
       ...["unary calls", "server streams", "client and bidirectional streams"].map((calls) => ({
         test: `afterCall runs once after ${calls} that a shutdown cancels, and close() waits`,
         failsWith: /got the code cancelled/,
+        on: ({ back }: GatewayRoute) => back !== "thrift",
       })),
     ],
   },

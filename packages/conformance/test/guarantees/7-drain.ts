@@ -150,7 +150,9 @@ export const drainGuarantee: Guarantee = (it) => {
     needs: ["streams"],
   }, async (world) => {
     const registry = memoryRegistry();
-    const work = (): Promise<void> => new Promise((resolve) => void world.clock.after(2, resolve));
+    // Calls go on while a server waits for idle HTTP/1.1 connections, and each costs more through a gateway.
+    const workMs = world.hasGateways ? 50 : 2;
+    const work = (): Promise<void> => new Promise((resolve) => void world.clock.after(workMs, resolve));
     const start = async (): Promise<ReturnType<typeof world.server>> => {
       const server = world.server({ registry }).handle(Probe, {
         plain: async (request: object) => (await work(), request),
