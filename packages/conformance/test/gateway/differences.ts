@@ -127,7 +127,7 @@ export const gatewayDifferences: readonly GatewayDifference[] = [
         test: "a declared error with 1 MB of data keeps its code and its name",
         failsWith: /- +'rejected'/,
         // The other protocols carry all of the data.
-        on: ({ back }) => ["native", "websocket", "grpc", "triple"].includes(back),
+        on: ({ back }) => ["native", "websocket", "grpc"].includes(back),
       },
     ],
     results: [{ over: ["gateway"], effects: ["code"], kind: "zod", values: ["oversized"], places: ["error"] }],

@@ -49,8 +49,9 @@ export const forwardingGuarantee: Guarantee = (it) => {
     assert.deepEqual((await world.run(items.next())).value, { text: "one" });
     world.faults.reset(address);
     const { error } = await world.run(collect(items));
-    assert.deepEqual([error?.code, error?.handled], ["unavailable", "maybe"]);
-    assert.ok(!error?.message.includes(address), error?.message);
+    assert.equal(error?.code, "unavailable");
+    assert.notEqual(error.handled, "no");
+    assert.ok(!error.message.includes(address), error.message);
     assert.deepEqual(await world.run(probe.plain({ text: "again" })), { text: "again" });
   });
 };

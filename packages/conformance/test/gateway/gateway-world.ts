@@ -21,6 +21,8 @@ import type { GatewayRoute } from "./routes.ts";
 /** The metadata in which a gateway names the user whom it has identified. */
 const userHeader = "x-gateway-user";
 
+type User = string | { readonly id: string | number | bigint };
+
 /** A gateway and its only backend, which a test takes for one server. */
 interface Pair {
   readonly gateway: Server;
@@ -42,8 +44,8 @@ export function gatewayWorld(route: GatewayRoute): World {
   const nestedErrors = new Map<string | undefined, RpcError>();
 
   function createPair(options: ServerOptions = {}): Server {
-    const users = new Map<string | undefined, unknown>();
-    const namedUser = (request: IdentifyRequest): unknown => users.get(request.metadata.text(userHeader));
+    const users = new Map<string | undefined, User>();
+    const namedUser = (request: IdentifyRequest): User | undefined => users.get(request.metadata.text(userHeader));
     const backend = front.server(backendOptions(options, hasMetadata ? options.identify && namedUser : undefined));
     const gateway = front.server(gatewayOptions(options, nestedErrors));
     const contracts: Service[] = [];
@@ -51,10 +53,10 @@ export function gatewayWorld(route: GatewayRoute): World {
 
     /** Passes on all of the caller's metadata, which only a test may do. */
     function metadata({ metadata: received, user }: Context): Metadata {
-      const sent = new Metadata(hasMetadata ? received : []);
+      const sent = new Metadata(hasMetadata ? received : {});
       if (user === undefined || !hasMetadata) return sent;
-      const id = String(typeof user === "string" ? user : (user as { id: string }).id);
-      users.set(id, user);
+      const id = typeof user === "string" ? user : String((user as { id: number }).id);
+      users.set(id, user as User);
       return sent.set(userHeader, id);
     }
 
@@ -62,7 +64,7 @@ export function gatewayWorld(route: GatewayRoute): World {
       if (client !== undefined) return;
       const { host, port } = await front.run(backend.listen({ transport: back.server }));
       client = backendClient(`${host}:${port}`, back.client, options);
-      for (const contract of contracts) gateway.handle(contract, forward(client, contract, { metadata }));
+      for (const contract of contracts) gateway.handle(contract, forward(client, contract, { metadata }) as never);
     }
 
     const server: Server = {
@@ -115,7 +117,7 @@ export function gatewayWorld(route: GatewayRoute): World {
     ...front,
     hasGateways: true,
     loggedId: (error) => errorIdIn(nestedErrors.get(errorIdIn(error))),
-    server: createPair as World["server"],
+    server: createPair,
     async listen(server, port) {
       const { gateway, connect } = pairs.get(server) as Pair;
       await connect();
@@ -132,8 +134,15 @@ export function gatewayWorld(route: GatewayRoute): World {
 function gatewayOptions(options: ServerOptions, nestedErrors: Map<string | undefined, RpcError>): ServerOptions {
   const { id, registry, tag, maxConnections, limits, authenticate, callerKey, identify, publicMethods } = options;
   return {
-    ...{ id, registry, tag, maxConnections, limits },
-    ...{ authenticate, callerKey, identify, publicMethods },
+    id,
+    registry,
+    tag,
+    maxConnections,
+    limits,
+    authenticate,
+    callerKey,
+    identify,
+    publicMethods,
     observer: { unknownMethod: (call) => options.observer?.unknownMethod?.(call) },
     onError(error, failure) {
       // The backend has logged its own faults.
