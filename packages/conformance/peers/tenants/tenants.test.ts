@@ -272,7 +272,7 @@ test("quota: an interceptor's rejections eject a healthy server, unless they are
         .find("tea")
         .catch((thrown: RpcError) => (error = thrown));
     }
-    const endpoints = client.stats().services.flatMap((each) => each.endpoints);
+    const endpoints = (client.stats().services ?? []).flatMap((each) => each.endpoints);
     return { name: error?.error, data: error?.data, ejected: endpoints.filter((each) => each.ejection).length };
   }
   assert.deepEqual(await rejectWith(blocks.quotaError), { name: "quota", data: { limit: 100 }, ejected: 0 });

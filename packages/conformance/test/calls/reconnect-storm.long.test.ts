@@ -77,7 +77,7 @@ async function startFleet(code: string, clientCount: number) {
     const host = network.host(`device-${id}`);
     const streams: ByteTransport = {
       name: host.name,
-      listen: (...args) => host.listen(...args),
+      listen: (where, accept) => host.listen(where, accept),
       async connect(address, options) {
         dials++;
         await queues.get(address)?.handshake(options.signal);
