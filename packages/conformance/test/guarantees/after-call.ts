@@ -14,7 +14,8 @@ interface Kind {
   readonly needs: readonly Promised[];
 }
 
-const unaryCalls: Kind = { title: "unary calls", names: ["plain", "once"], needs: [] };
+const unaryCalls: Kind = { title: "unary calls", names: ["plain"], needs: [] };
+const onceCalls: Kind = { title: "once calls", names: ["once"], needs: ["keys"] };
 const oneWayCalls: Kind = { title: "one-way calls", names: ["note"], needs: ["one-way"] };
 const streams: readonly Kind[] = [
   { title: "server streams", names: ["items"], needs: ["streams"] },
@@ -25,7 +26,7 @@ const message = { text: "" };
 
 /** `afterCall` runs its function exactly once, after the handler, however the call ends. */
 export const afterCallGuarantee: Guarantee = (it) => {
-  for (const { title, names, needs } of [unaryCalls, oneWayCalls, ...streams]) {
+  for (const { title, names, needs } of [unaryCalls, onceCalls, oneWayCalls, ...streams]) {
     it(`afterCall runs once after ${title} that succeed`, { needs }, async (world) => {
       const calls = await startCalls(world, names);
       calls.gate.resolve();
@@ -50,8 +51,7 @@ export const afterCallGuarantee: Guarantee = (it) => {
   for (const { title, names, needs } of [unaryCalls, ...streams]) {
     it(`afterCall runs once after ${title} that are cancelled`, { needs: [...needs, "cancels"] }, async (world) => {
       const controller = new AbortController();
-      // Over HTTP/1.1, a cancellation is a lost connection, which does not stop a `once` handler.
-      const calls = await startCalls(world, withoutOnce(names), { signal: controller.signal });
+      const calls = await startCalls(world, names, { signal: controller.signal });
       controller.abort();
       await calls.endHandlersAfterAbort();
       await calls.assertRanOnce("cancelled");
@@ -67,12 +67,26 @@ export const afterCallGuarantee: Guarantee = (it) => {
     it(`afterCall runs once after ${title} that lose their connection`, {
       needs: [...needs, "connections"],
     }, async (world) => {
-      const calls = await startCalls(world, withoutOnce(names));
+      const calls = await startCalls(world, names);
       world.faults.reset();
       await calls.endHandlersAfterAbort();
       await calls.assertRanOnce("cancelled");
     });
   }
+
+  it("afterCall waits for a once handler that outlives its connection", {
+    needs: ["keys", "connections"],
+  }, async (world) => {
+    const controller = new AbortController();
+    const calls = await startCalls(world, ["once"], { signal: controller.signal });
+    world.faults.reset();
+    // Keeps the client from sending a duplicate, for which the interceptor would run again.
+    controller.abort();
+    await world.pass(20);
+    assert.deepEqual(calls.ran, []);
+    calls.gate.resolve();
+    await calls.assertRanOnce(undefined, "cancelled");
+  });
 
   it("afterCall runs once after a call that an interceptor rejects, and its error reaches onError", async (world) => {
     const errors: unknown[] = [];
@@ -89,10 +103,6 @@ export const afterCallGuarantee: Guarantee = (it) => {
     assert.deepEqual(errors.map(String), ["Error: Cannot audit permission_denied"]);
   });
 };
-
-function withoutOnce(names: readonly Name[]): readonly Name[] {
-  return names.filter((name) => name !== "once");
-}
 
 /** Starts a call of each method. An interceptor and the handler each use `afterCall`; the handler then awaits `gate`. */
 async function startCalls(world: World, names: readonly Name[], options: CallOptions = {}) {
