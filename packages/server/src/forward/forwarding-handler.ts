@@ -75,21 +75,13 @@ async function* checkEach(requests: unknown, check: RequestCheck): AsyncGenerato
 function backendOptions(call: ServerCall, method: Method, { metadata, isSubscription }: MethodForwarding): CallOptions {
   return {
     context: call,
-    timeoutMs: endsWithCaller(call, method) ? Infinity : undefined,
+    // The caller's deadline applies, even if it is later than the client's timeout. Without one, that timeout does.
+    timeoutMs: call.deadlineMs < Infinity ? Infinity : undefined,
     signal: isSubscription ? drainSignal(call) : undefined,
     metadata: metadata === undefined ? undefined : toMetadata(metadata(call)),
     idempotencyKey: method.idempotency === "once" ? delegateKey(call, method) : undefined,
     onEnd: (end) => passOnEndMetadata(call, end),
   };
-}
-
-/**
- * Whether the caller decides when the backend's call ends, so that the client's default timeout must not cut it short.
- * Without a deadline, `once` and one-way calls need that timeout, since they outlive their caller. So do streams, for
- * which it limits only the waits for the backend.
- */
-function endsWithCaller(call: ServerCall, method: Method): boolean {
-  return call.deadlineMs < Infinity || (method.kind === "unary" && method.idempotency !== "once");
 }
 
 /** Converts the result of the option `metadata`. @throws TypeError unless it is metadata */
