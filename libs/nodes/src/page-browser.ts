@@ -59,6 +59,20 @@ export async function openPage(
   return { page, complaints };
 }
 
+/** Kills the browser with all its pages, as a crash would. The next {@link openPage} starts a new one. */
+export async function killBrowser(): Promise<void> {
+  const running = await browser;
+  assert.ok(running !== undefined, "No browser is running");
+  browser = undefined;
+  const session = await running.newBrowserCDPSession();
+  const { processInfo } = await session.send("SystemInfo.getProcessInfo");
+  const main = processInfo.find(({ type }) => type === "browser");
+  assert.ok(main !== undefined, "The browser does not report its process");
+  const disconnected = new Promise((resolve) => running.once("disconnected", resolve));
+  process.kill(main.id, "SIGKILL");
+  await disconnected;
+}
+
 /** Asserts that the page has this many code samples, and that each is in the file of the app that it names. */
 export async function assertRealCode(page: Page, app: URL, count: number): Promise<void> {
   const files = await page.locator(".code figure > small").allTextContents();
