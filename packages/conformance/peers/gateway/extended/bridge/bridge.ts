@@ -41,7 +41,7 @@ export async function startBridge(
   const logged: unknown[] = [];
   const backend = createClient(options);
   const gateway = createServer({ onError: (error) => void logged.push(error) });
-  for (const contract of contracts) gateway.handle(contract, forward(backend, contract));
+  for (const contract of contracts) gateway.handle(contract, forward(backend, contract) as Untyped);
   t.after(() => Promise.all([gateway.close({ graceMs: 0 }), backend.close({ graceMs: 0 })]));
   const { port } = await gateway.listen({ host: "127.0.0.1", transport: http() });
   const { url, responses } = await startRecorder(t, port);
