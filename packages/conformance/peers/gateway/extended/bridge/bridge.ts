@@ -39,7 +39,8 @@ export async function startBridge(
   options: ClientOptions & { readonly target: string },
 ): Promise<Bridge> {
   const logged: unknown[] = [];
-  const backend = createClient(options);
+  // By default, a call waits until its deadline for a lost server to restart.
+  const backend = createClient({ ...options, defaults: { waitForReady: false } });
   const gateway = createServer({ onError: (error) => void logged.push(error) });
   for (const contract of contracts) gateway.handle(contract, forward(backend, contract) as Untyped);
   t.after(() => Promise.all([gateway.close({ graceMs: 0 }), backend.close({ graceMs: 0 })]));
