@@ -1,14 +1,19 @@
-import { bool, service, string, struct, u32, unary } from "pipit";
+import { array, service, string, struct, u32, unary } from "pipit";
 
 const Sku = struct({ sku: string }, { name: "Sku" });
 const Product = struct({ sku: string, available: u32 }, { name: "Product" });
+const Wishlist = struct({ user: string, skus: array(string) }, { name: "Wishlist" });
+const errors = { unknownProduct: Sku };
 
-/** The public API, which the gateway serves over HTTP. */
+/** All methods of the inventory service. */
 export const Shop = service("shop.Shop", {
-  getProduct: unary(Sku, Product, { idempotency: "safe", errors: { unknownProduct: Sku } }),
+  getProduct: unary(Sku, Product, { idempotency: "safe", errors }),
+  addToWishlist: unary(Sku, Wishlist, { idempotency: "idempotent", errors }),
+  setStock: unary(Product, Product, { idempotency: "idempotent" }),
 });
 
-/** An internal service, which only the gateway calls. */
-export const Inventory = service("shop.Inventory", {
-  count: unary(Sku, struct({ known: bool, available: u32 }), { idempotency: "safe" }),
+/** The methods that the gateway exposes. Only internal services can call the others. */
+export const PublicShop = service(Shop.name, {
+  getProduct: Shop.methods.getProduct,
+  addToWishlist: Shop.methods.addToWishlist,
 });

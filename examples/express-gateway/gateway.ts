@@ -1,23 +1,41 @@
 import type { AddressInfo } from "node:net";
 import { fileURLToPath } from "node:url";
 import express from "express";
-import { createClient, createServer } from "pipit";
+import { createClient, createServer, forward } from "pipit";
 import { httpHandler, toOpenApi } from "pipit/http";
-import { Inventory, Shop } from "./contract.ts";
+import { PublicShop } from "./contract.ts";
 
-const client = createClient({ target: `127.0.0.1:${process.env.INVENTORY_PORT ?? 50051}` });
-const inventory = client.service(Inventory);
+interface User {
+  readonly id: string;
+}
 
-const server = createServer().handle(Shop, {
-  async getProduct({ sku }, context) {
-    // The HTTP request's deadline and cancellation apply to this call too.
-    const { known, available } = await inventory.count({ sku });
-    if (!known) throw context.error("unknownProduct", { sku });
-    return { sku, available };
-  },
+// Replace this table with your own sessions or JWTs.
+const sessions = new Map<string | undefined, User>([
+  ["Bearer ada-token", { id: "ada" }],
+  ["Bearer bob-token", { id: "bob" }],
+]);
+
+const inventory = createClient({
+  target: `127.0.0.1:${process.env.INVENTORY_PORT ?? 50051}`,
+  // While the service is down, fail at once instead of waiting for its restart.
+  defaults: { waitForReady: false },
 });
 
-const document = toOpenApi([Shop], { title: "Shop", servers: ["/rpc"] });
+const server = createServer({
+  identify: ({ metadata }) => sessions.get(metadata.text("authorization")),
+  publicMethods: [[PublicShop, "getProduct"]],
+}).handle(
+  PublicShop,
+  forward(inventory, PublicShop, {
+    // The inventory service gets only this metadata, and none of the caller's headers.
+    metadata: ({ user }: { user: User | undefined }) => ({ "x-user": user?.id }),
+  }),
+);
+
+const document = toOpenApi([PublicShop], { title: "Shop", servers: ["/rpc"] });
+document.components["securitySchemes"] = { token: { type: "http", scheme: "bearer" } };
+document["security"] = [{ token: [] }];
+
 const pathOf = (module: string) => fileURLToPath(new URL(".", import.meta.resolve(module)));
 
 const app = express();
@@ -33,8 +51,6 @@ const listener = app.listen(Number(process.env.PORT ?? 3000), "127.0.0.1", (erro
 });
 
 process.once("SIGTERM", () => {
-  void server.close().finally(() => {
-    listener.close();
-    void client.close();
-  });
+  listener.close();
+  void server.close().finally(() => inventory.close());
 });
