@@ -47,6 +47,21 @@ export const gatewayDifferences: readonly GatewayDifference[] = [
     ].map((test) => ({ test, failsWith: /with invalid_argument/, on: ({ front }) => front === "udp" })),
   },
   {
+    name: "metadata with outer spaces",
+    reason: "HTTP trims header values, so the backend would see another user's id.",
+    isOutsideSuites: true,
+  },
+  {
+    name: "routing tag and criticality",
+    reason: "They are no metadata, and every nested call inherits them.",
+    isOutsideSuites: true,
+  },
+  {
+    name: "undeclared fields in `$unknown`",
+    reason: "Their bytes could replace a checked field, or reveal a field that the gateway's contract leaves out.",
+    isOutsideSuites: true,
+  },
+  {
     name: "`context.peer`",
     reason: "The backend's connection is the gateway's.",
     guarantees: [{ test: "equal keys of different callers are different", failsWith: /a for undefined/ }],
@@ -200,7 +215,7 @@ export const gatewayDifferences: readonly GatewayDifference[] = [
   },
   {
     name: "timeout of the gateway's client",
-    reason: "A default of the gateway must not shorten a deadline that the caller has chosen.",
+    reason: "A default of the gateway must not shorten the caller's deadline, but must end a wait that has none.",
     isOutsideSuites: true,
   },
   {
@@ -257,6 +272,11 @@ export const gatewayDifferences: readonly GatewayDifference[] = [
   {
     name: "duplicate of a `once` call",
     reason: "Only the backend stores replies, so the gateway cannot tell a duplicate from a first call.",
+    isOutsideSuites: true,
+  },
+  {
+    name: "`once` call at the end of the grace period",
+    reason: "A server that closes cancels its calls, and with them their nested calls.",
     isOutsideSuites: true,
   },
   {
