@@ -5,11 +5,11 @@ import { test } from "node:test";
 import { root } from "../../../../tooling/repository.ts";
 import { run } from "../../../../tooling/run.ts";
 import { copyApps } from "./app-processes.ts";
-import { isTestedInFull, peersSince } from "./sources.ts";
+import { isTestedInFull, releasesSince } from "./sources.ts";
 
 /* The apps of earlier releases compile and run with today's packages. */
 
-for (const release of peersSince("71e2556f")) {
+for (const release of releasesSince("71e2556f")) {
   const folder = copyApps(release);
 
   test(`the apps of ${release} compile`, async () => {

@@ -8,12 +8,12 @@ import { root } from "../../../../tooling/repository.ts";
 import { run } from "../../../../tooling/run.ts";
 import type { GeneratedCommand } from "./programs/generated.ts";
 import { Releases } from "./releases.ts";
-import { peersSince, type Release, sources } from "./sources.ts";
+import { type Release, releasesSince, sources } from "./sources.ts";
 import { assertCompiles, assertPublishable, writeDeclarations } from "./surface.ts";
 
 /* Modules that an earlier release generated compile and run with today's packages, beside regenerated modules. */
 
-const earlier = peersSince("3e163e48");
+const earlier = releasesSince("3e163e48");
 const releases = new Releases(earlier);
 /** The modules are below `today`, so that they find today's declarations. */
 const folder = mkdtempSync(join(tmpdir(), "pipit-generated-"));

@@ -36,8 +36,8 @@ export function releasesBefore(first: EarlierRelease): readonly EarlierRelease[]
 const isFullMatrix = process.env["RELEASE_MATRIX"] === "full";
 
 /**
- * The releases whose processes, apps and generated modules meet today's code: `first`, which has the oldest form of a
- * protocol or module, and the latest release. The full matrix also has those between them.
+ * The releases whose processes meet today's: `first`, which has the oldest form of a protocol, and the latest release.
+ * The full matrix also has those between them.
  */
 export function peersSince(first: EarlierRelease): readonly EarlierRelease[] {
   return releasesSince(first).filter((release) => release === first || isTestedInFull(release));

@@ -15,14 +15,14 @@ import {
 } from "pipit";
 import { type AppVersion, copyApps, startAppProcess } from "./app-processes.ts";
 import { Releases } from "./releases.ts";
-import { type EarlierRelease, isTestedInFull, peersSince, type Release, sources } from "./sources.ts";
+import { type EarlierRelease, isTestedInFull, type Release, releasesSince, sources } from "./sources.ts";
 
 /*
  * Today's apps open the SQLite files that the apps of earlier releases left when they were killed, and lose nothing.
  * So do the earlier apps after an upgrade of their packages. All data is written and read with the earlier contracts.
  */
 
-const earlier = peersSince("71e2556f");
+const earlier = releasesSince("71e2556f");
 const releases = new Releases(earlier);
 const registries: GossipRegistry[] = [];
 after(async () => {
