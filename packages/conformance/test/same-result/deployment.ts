@@ -74,7 +74,7 @@ export async function deploy(route: Route, contracts: Contracts, limits: SizeLim
       retry: { ...retry, sharedReplyStore: true },
     });
     clients.push(created);
-    return createServer({ onError() {} }).handle(service, forward(created, service));
+    return createServer({ onError() {} }).handle(service, forward(created, service) as never);
   }
 
   function connect(): unknown {
