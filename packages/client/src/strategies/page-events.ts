@@ -8,9 +8,10 @@
  * @returns `undefined` outside a page
  */
 export function observePage(stream: AbortSignal, onOnline: () => void): PageEvents | undefined {
-  const host: unknown = globalThis;
+  const host: object = globalThis;
+  // React Native has no global `EventTarget`, so `onpagehide` is tested first.
   // Simulated browsers, such as global-jsdom, copy `onpagehide` to a global object that is no event target.
-  const isPage = host instanceof EventTarget && "onpagehide" in host;
+  const isPage = "onpagehide" in host && host instanceof EventTarget;
   return isPage ? new PageEvents(host, stream, onOnline) : undefined;
 }
 

@@ -174,3 +174,12 @@ test("streams work in a simulated browser whose global object is no event target
   assert.equal((await items.next()).value, 1);
   await items.return?.();
 });
+
+test("streams work without a global EventTarget, as in React Native", async (t) => {
+  const { EventTarget } = globalThis;
+  Reflect.deleteProperty(globalThis, "EventTarget");
+  t.after(() => Object.assign(globalThis, { EventTarget }));
+  const items = resumeStream(oneItem(cancelled), () => 0);
+  assert.equal((await items.next()).value, 1);
+  await items.return?.();
+});
