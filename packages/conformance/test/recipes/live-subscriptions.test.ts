@@ -9,6 +9,7 @@ import {
   createServer,
   drainSignal,
   f64,
+  forward,
   isRpcError,
   resumeStream,
   RpcError,
@@ -253,6 +254,37 @@ for (const [name, connectTo] of Object.entries(clients)) {
     assert.deepEqual([bob.end, bob.prices], ["unauthenticated", [1, 2]]);
   });
 }
+
+test("revoked users: behind a gateway, a stream ends only if the backend rejects the user too", async (t) => {
+  const SafePrices = service(Prices.name, { watch: serverStream(string, f64, { idempotency: "safe" }) });
+  const [revokedInGateway, revokedInBackend] = [new Set<string>(), new Set<string>()];
+  const backend = await startPrices(t, fakeClock(), revokedInBackend);
+  const gateway = createServer({
+    onError: () => undefined,
+    identify: ({ metadata }) => ["ada", "bob"].find((id) => id === metadata.text("x-id") && !revokedInGateway.has(id)),
+  });
+  gateway.handle(
+    SafePrices,
+    forward(connect(t, `127.0.0.1:${backend.port}`), SafePrices, {
+      metadata: ({ user }) => ({ authorization: `${user} ${minuteMs}` }),
+    }),
+  );
+  const target = `127.0.0.1:${await listenForAll(t, gateway, 0)}`;
+  const open = (id: string) =>
+    subscribe(t, connect(t, target, { credentials: { metadata: () => ({ "x-id": id }) } }).service(Prices));
+  const [ada, bob] = [open("ada"), open("bob")];
+  await until(() => backend.emitter.listenerCount("ACME") === 2);
+
+  revokedInGateway.add("ada").add("bob");
+  revokedInBackend.add("ada");
+  const [bobsFirstCall] = backend.revocations.listeners("user bob");
+  for (const id of revokedInGateway) backend.revocations.emit(`user ${id}`);
+  await until(() => ada.end !== "" && backend.revocations.listeners("user bob").some((end) => end !== bobsFirstCall));
+  backend.emitter.emit("ACME", 1);
+  await until(() => bob.prices.length === 1);
+  assert.deepEqual([ada.end, ada.prices, bob.end], ["unauthenticated", [], ""]);
+  bob.cancel();
+});
 
 test('the indicator: a proxy\'s error page is not "live"', async (t) => {
   const thirdCall = deferred();
