@@ -5,6 +5,8 @@ import { asShape, definitionOf, intersectedOf, isJsonObject, itemOf, memberOf, o
 const enoughValues = 500;
 /** The number of values after which the command fails, since a few definitions can require billions. */
 const maxValues = 100_000;
+/** The total JSON length of the visited shapes after which the command fails, since a large shape can be repeated. */
+const maxVisitedChars = 30_000_000;
 
 const formatSamples: ReadonlyMap<unknown, string> = new Map([
   ["date-time", "1970-01-01T00:00:00.000Z"],
@@ -22,7 +24,7 @@ const formatSamples: ReadonlyMap<unknown, string> = new Map([
  * A JSON message to fill in, with one item per list and all optional fields. It may violate a length, a pattern or a
  * refinement. Undefined if JSON has no such message, as for one that requires a file.
  *
- * @throws RangeError if the required parts are too many
+ * @throws RangeError if the required parts are too many or too large
  */
 export function templateOfShape(shape: Shape): unknown {
   return new Template(shape).value(shape);
@@ -33,6 +35,7 @@ class Template {
   /** The shapes that enclose the sample being built, to detect recursion. */
   readonly #open = new Set<Shape>();
   #count = 0;
+  #visitedChars = 0;
 
   constructor(root: Shape) {
     this.#root = root;
@@ -42,6 +45,8 @@ class Template {
   value(shape: Shape): unknown {
     if (++this.#count > maxValues) throw new RangeError(`The template would have over ${maxValues} values`);
     if (this.#open.has(shape)) return undefined;
+    this.#visitedChars += JSON.stringify(shape).length;
+    if (this.#visitedChars > maxVisitedChars) throw new RangeError("The request's schema is too large for a template");
     this.#open.add(shape);
     const value = this.#sample(shape);
     this.#open.delete(shape);

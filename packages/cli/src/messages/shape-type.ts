@@ -4,6 +4,8 @@ import { asShape, definitionOf, intersectedOf, optionsOf, valuesOf } from "./sha
 
 /** The number of parts after which the others are `unknown`, since a few definitions can expand to billions. */
 const maxParts = 5000;
+/** The total JSON length of the visited shapes after which the others are `unknown`, since a large shape can be repeated. */
+const maxVisitedChars = 10_000_000;
 
 /** TypeScript's types, by a shape's `x-type` or `type`. */
 const typeNames: ReadonlyMap<unknown, string> = new Map([
@@ -31,13 +33,15 @@ class TypeWriter {
   /** The shapes that enclose the type being written, to detect recursion. */
   readonly #open = new Set<Shape>();
   #count = 0;
+  #visitedChars = 0;
 
   constructor(root: Shape) {
     this.#root = root;
   }
 
   type(shape: Shape): SourceText {
-    if (this.#open.has(shape) || ++this.#count > maxParts) return "unknown";
+    if (this.#open.has(shape) || ++this.#count > maxParts || this.#visitedChars > maxVisitedChars) return "unknown";
+    this.#visitedChars += JSON.stringify(shape).length;
     this.#open.add(shape);
     const text = this.#write(shape);
     this.#open.delete(shape);
@@ -73,9 +77,10 @@ class TypeWriter {
 
   #object({ properties, required = [], additionalProperties }: Shape): SourceText {
     if (properties === undefined) return surround("Record<string, ", this.type(asShape(additionalProperties)), ">");
+    const requiredKeys = new Set(required);
     const members = Object.entries(properties).map(([key, member]) => {
       const name = /^[a-z_$][\w$]*$/i.test(key) ? key : JSON.stringify(key);
-      return surround(required.includes(key) ? `${name}: ` : `${name}?: `, this.type(member), "");
+      return surround(requiredKeys.has(key) ? `${name}: ` : `${name}?: `, this.type(member), "");
     });
     return { open: "{", members, close: "}" };
   }

@@ -5,6 +5,8 @@ import { unchecked } from "../support/unchecked.ts";
 /** The shapes that reflection gave, by the message types that stand for them. */
 const reflectedShapes = new WeakMap<object, Shape>();
 
+const jsonTypes: readonly string[] = ["null", "boolean", "integer", "number", "string", "array", "object"];
+
 /** Creates a message type for a shape from reflection. It accepts any value, since the server validates. */
 export function reflectedType(shape: Shape): object {
   const type = {
@@ -30,8 +32,10 @@ export function definitionOf(root: Shape, pointer: string): Shape {
 /** The members of a union, or of a list of types. Undefined for any other shape. */
 export function optionsOf(shape: Shape): readonly Shape[] | undefined {
   const { anyOf, oneOf, type } = shape;
-  if (typeof type === "object") return type.map((each) => ({ ...shape, type: each }));
-  return anyOf ?? oneOf;
+  if (typeof type !== "object") return anyOf ?? oneOf;
+  // Each member has all of the shape's parts, so a repeated type would multiply the work at each level.
+  const types = [...new Set(type)].filter((each) => jsonTypes.includes(each));
+  return types.map((each) => ({ ...shape, type: each }));
 }
 
 /** The members of an intersection. Undefined for a shape with a type, whose `allOf` only adds constraints. */

@@ -5,6 +5,7 @@ import type { Shape } from "@pipit/codec/internal";
 import { readByShape } from "../../src/messages/shape-reader.ts";
 import { templateOfShape } from "../../src/messages/shape-template.ts";
 import { typeOfShape } from "../../src/messages/shape-type.ts";
+import { optionsOf } from "../../src/messages/shapes.ts";
 import { format } from "../../src/text/source-text.ts";
 
 /** A shape of 40 objects, each of which has the next one twice. */
@@ -21,6 +22,18 @@ test("a shape that doubles at each level gives a bounded template and type, or a
   assert.ok(format(typeOfShape(doubling([]))).length < 1_000_000);
   assert.throws(() => templateOfShape(doubling(["a", "b"])), /over 100000 values/);
   assert.throws(() => templateOfShape({ type: "array", minItems: 1e12 }), /over 100000 values/);
+});
+
+test("a large shape that is repeated gives a bounded type, and no template", () => {
+  const prefixItems = Array.from({ length: 40 }, () => ({ $ref: "#/$defs/large" }));
+  const shape: Shape = { type: "array", prefixItems, $defs: { large: { const: "x".repeat(1_000_000) } } };
+  assert.ok(format(typeOfShape(shape)).length < 20_000_000);
+  assert.throws(() => templateOfShape(shape), /too large for a template/);
+});
+
+test("a type that is listed many times is read once", () => {
+  const shape = { type: ["object", "null", "object", ["object"]] } as Shape;
+  assert.deepEqual(optionsOf(shape), [{ type: "object" }, { type: "null" }]);
 });
 
 test("a shape that refers only to itself leaves the message as it is", () => {
