@@ -134,6 +134,12 @@ test("reflection shows no default, annotation or metadata of Valibot and ArkType
   }
 });
 
+test("reflection leaves no unhandled rejection if an async default of Valibot fails", async (t) => {
+  const user = v.optionalAsync(v.string(), () => Promise.reject(new Error("No current user")));
+  const request = toStandardJsonSchema(v.objectAsync({ user }) as Untyped);
+  await assertReceives(t, request, { user: "Ada" }, { user: "Ada" });
+});
+
 test("describe and openapi show the fields, and the module of describe compiles", async (t) => {
   const folder = modulesFolder();
   const requests = [

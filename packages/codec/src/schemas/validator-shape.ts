@@ -175,6 +175,9 @@ function markArkType(context: ArkTypeContext): JsonSchema {
 }
 
 function markValibot({ valibotSchema, jsonSchema }: ValibotContext): JsonSchema {
+  // The converter has called the default function. If that is async, its unhandled rejection would end the process.
+  const { default: defaultValue } = jsonSchema;
+  if (defaultValue instanceof Promise) defaultValue.catch(() => undefined);
   const { type } = valibotSchema;
   if (type === "literal") return { ...jsonSchema, ...markOfLiterals([valibotSchema.literal]) };
   return { ...jsonSchema, ...markOf(type === "instance" ? builtInName(valibotSchema.class) : type) };
