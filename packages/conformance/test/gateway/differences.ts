@@ -216,7 +216,14 @@ export const gatewayDifferences: readonly GatewayDifference[] = [
   {
     name: "timeout of the gateway's client",
     reason: "A default of the gateway must not shorten the caller's deadline, but must end a wait that has none.",
-    isOutsideSuites: true,
+    guarantees: [
+      {
+        test: "with timeoutMs: Infinity a unary call has no deadline at either end",
+        failsWith: /- +text: 'Infinity'/,
+        // Thrift's sockets carry no deadline.
+        on: ({ back }) => back !== "thrift",
+      },
+    ],
   },
   {
     name: "stream without a timeout",
