@@ -21,7 +21,8 @@ import { createClient } from "../../src/index.ts";
 type Untyped = any;
 
 const libraries = process.env["RECIPE_LIBRARIES"] as string;
-const printed = (name: string): string => codeBlock("docs/recipes.md", `// ${name}\n`);
+const printed = (name: string): string =>
+  codeBlock(name === "mocks.ts" ? "docs/testing.md" : "docs/recipes.md", `// ${name}\n`);
 const files = ["shop", "rest", "tools", "mcp", "ai-tools", "mocks", "thread-transport", "threads"].map(
   (name) => `${name}.ts`,
 );

@@ -1,4 +1,4 @@
-// The subscription of docs/operations.md on a PostgreSQL table, with and without the manual's lock.
+// The subscription of docs/subscriptions.md on a PostgreSQL table, with and without the manual's lock.
 import assert from "node:assert/strict";
 import { after, test, type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -10,7 +10,7 @@ import { connect, listen, type Untyped } from "../../../test/recipes/support.ts"
 import { startDatabase } from "../../postgres/database.ts";
 
 const Shop = service("test.Shop", { watch: serverStream(struct({ after: u32 }), struct({ id: u32 })) });
-const transaction = codeBlock("docs/operations.md", "pg_advisory_xact_lock");
+const transaction = codeBlock("docs/subscriptions.md", "pg_advisory_xact_lock");
 const database = await startDatabase();
 after(() => database.stop());
 
@@ -24,7 +24,7 @@ async function start(t: TestContext) {
     ordersAfter: async (id: number) => (await reader.query(page, [id])).rows,
     setTimeout: (_ms: number, value: undefined, options: object) => sleep(5, value, options),
   };
-  const code = codeBlock("docs/operations.md", "ordersAfter(");
+  const code = codeBlock("docs/subscriptions.md", "ordersAfter(");
   const { watch } = await importCode<Untyped>(code, { given, exports: ["watch"] });
   const shop = connect(t, await listen(t, createServer().handle(Shop, { watch }))).service(Shop);
   t.after(() => Promise.all([reader.end(), slow.end(), fast.end()]));

@@ -35,11 +35,11 @@ export async function buildPrograms(folder: string): Promise<Record<"backend" | 
 /** The manual's subscription, which here reads only the user's own orders, and the manual's lock. */
 function backendSource(): string {
   const watch = replaced(
-    codeBlock("docs/operations.md", "ordersAfter("),
+    codeBlock("docs/subscriptions.md", "ordersAfter("),
     "ordersAfter(after)",
     'ordersAfter(after, context.metadata.text("x-user"))',
   );
-  const lock = /^SELECT pg_advisory.*/m.exec(codeBlock("docs/operations.md", "pg_advisory_xact_lock"))?.[0];
+  const lock = /^SELECT pg_advisory.*/m.exec(codeBlock("docs/subscriptions.md", "pg_advisory_xact_lock"))?.[0];
   return `
     import { setTimeout } from "node:timers/promises";
     import { sql } from "drizzle-orm";
