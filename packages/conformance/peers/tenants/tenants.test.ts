@@ -173,6 +173,22 @@ for (const end of ["client", "server"] as const) {
   });
 }
 
+test("calls that pass one queue twice wait for each other", async (t) => {
+  const { server, started } = jobServer();
+  const { inQueue, limits } = await importQueue();
+  const client = connect(t, await listen(t, server));
+  for (const end of ["client", "server"] as const)
+    await importCode(blocks[end], { given: { inQueue, client, server } });
+  const stop = new AbortController();
+  const options = { metadata: { ...bearer("acme").metadata, "x-tenant": "acme" }, signal: stop.signal };
+  const calls = Promise.allSettled(times(maxRunning, () => client.service(Jobs).run("quick", options)));
+  await until(() => limits.get("acme")?.pendingCount === maxRunning);
+  assert.deepEqual(started, []);
+  stop.abort();
+  await calls;
+  await until(() => limits.size === 0);
+});
+
 test("a waiting call keeps its user's async context with p-limit, but not with p-queue 9", async () => {
   const user = new AsyncLocalStorage<number>();
   const users = times(3 * maxRunning, (index) => index);
