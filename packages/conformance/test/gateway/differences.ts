@@ -284,7 +284,14 @@ export const gatewayDifferences: readonly GatewayDifference[] = [
   {
     name: "`once` call at the end of the grace period",
     reason: "A server that closes cancels its calls, and with them their nested calls.",
-    isOutsideSuites: true,
+    guarantees: [
+      {
+        test: "afterCall runs once after once calls that a shutdown cancels, and close() waits",
+        failsWith: /got the code cancelled/,
+        // Over HTTP/1.1, a cancellation is a lost connection, which does not stop a `once` handler.
+        on: ({ back }) => back !== "http1" && back !== "thrift-http",
+      },
+    ],
   },
   {
     name: "reply store with transactions in the gateway",
