@@ -9,7 +9,7 @@ import { Project } from "../project.ts";
 
 const recipe = replaced(
   replaced(
-    codeBlock("docs/databases.md", "createServer({ replyStore: postgresReplyStore(pool) })"),
+    codeBlock("docs/older-mechanisms.md", "createServer({ replyStore: postgresReplyStore(pool) })"),
     /^createServer/m,
     "const server = $&",
   ),
