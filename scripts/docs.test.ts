@@ -62,8 +62,8 @@ test("the example that docs/wires.md links to has at most 120 lines", () => {
   assert.ok(textOf(path).trimEnd().split("\n").length <= 120);
 });
 
-test("docs/errors.md has every code", () => {
-  const page = textOf("docs/errors.md");
+test("docs/status-codes.md has every code", () => {
+  const page = textOf("docs/status-codes.md");
   const missing = Object.values(Code).filter((code) => !page.includes(`\`${code}\``));
   assert.deepEqual(missing, []);
 });
