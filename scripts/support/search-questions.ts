@@ -75,12 +75,12 @@ export const questions: readonly Question[] = [
     "cors error",
     ["http#cors-and-csrf", "troubleshooting#a-browser-reports-a-cors-error"],
   ],
-  ["How do I upload a file?", "file upload", ["browser#file-uploads"]],
+  ["How do I upload a file?", "file upload", ["uploads#file-uploads"]],
   ["How do I cancel a request?", "cancel request", ["calls#cancellation"]],
   [
     "Does a WebSocket reconnect?",
     "websocket reconnect",
-    ["browser#websocket", "subscriptions#reconnect-and-resume-a-stream"],
+    ["websocket#websocket", "subscriptions#reconnect-and-resume-a-stream"],
   ],
   [
     "How do I use session cookies?",

@@ -16,7 +16,7 @@ interface Gap {
   readonly tests?: readonly string[];
 }
 
-/** By the first column of the table in docs/browser.md. */
+/** By the first column of the table in docs/http-rules.md. */
 const gaps: Readonly<Record<string, Gap>> = {
   "Request streams": { features: ["client_stream", "bidi"] },
   "Retries and hedging": {
@@ -81,7 +81,7 @@ for (const [client, createWorld] of Object.entries({ fetch: fetchWorld, local: l
 }
 
 test("the manual lists the same gaps, and each test that they name exists", () => {
-  const page = readFileSync(new URL("../../../../docs/browser.md", import.meta.url), "utf8");
+  const page = readFileSync(new URL("../../../../docs/http-rules.md", import.meta.url), "utf8");
   const section = page.split(/^## /m).find((text) => text.startsWith("What the fetch client lacks")) ?? "";
   const [, ...rows] = Array.from(section.matchAll(/^\| (.+?) \|/gm), ([, first]) => first);
   assert.deepEqual(rows, Object.keys(gaps));

@@ -16,7 +16,7 @@ import { collect } from "../support/outcome.ts";
 import { connect, connectWebSocket, listenForPages, type Untyped, until } from "./support.ts";
 
 async function startAlbum(t: TestContext) {
-  const code = replaced(codeBlock("docs/browser.md", "const Album"), /^const \{ port \}[^]*/m, "");
+  const code = replaced(codeBlock("docs/uploads.md", "const Album"), /^const \{ port \}[^]*/m, "");
   const { server, photos, Album } = await importCode<Untyped>(code, { exports: ["server", "photos", "Album"] });
   const album: Untyped = createFetchClient(Album, { url: await listenForPages(t, server), timeoutMs: 60_000 });
   return { photos, add: (content: Uint8Array<ArrayBuffer>) => album.add({ photo: new File([content], "pipit.jpg") }) };
@@ -43,7 +43,7 @@ test("file uploads: a photo above the schema's or the message's limit is not sto
 async function startVideos(t: TestContext) {
   const folder = mkdtempSync(join(tmpdir(), "pipit-uploads-"));
   const server = createServer({ limits: { maxMessageBytes: 300_000 } });
-  const inFolder = replaced(codeBlock("docs/browser.md", "const Videos"), "`uploads/", "`${folder}/");
+  const inFolder = replaced(codeBlock("docs/uploads.md", "const Videos"), "`uploads/", "`${folder}/");
   const given = { folder, server, service, bidi, bytes, uint, RpcError, open, rename, rm };
   const code = replaced(inFolder, "2_000_000_000", "1_000_000");
   const { Videos } = await importCode<Untyped>(code, { given, exports: ["Videos"] });
@@ -59,7 +59,7 @@ test("large files: two pages upload at once, and each loop ends when its file is
   const contents = [randomBytes(600_000), randomBytes(700_000)];
   async function upload(content: Uint8Array<ArrayBuffer>) {
     const given = { videos, file: new Blob([content]), progress: { value: 0 } };
-    await importCode(codeBlock("docs/browser.md", "function* chunksOf"), { given });
+    await importCode(codeBlock("docs/uploads.md", "function* chunksOf"), { given });
     return given.progress.value;
   }
   const declared: unknown[] = [];

@@ -21,7 +21,7 @@ async function start(t: TestContext, middleware: Untyped[] = []) {
   const printed = replaced(codeBlock("docs/frameworks.md", "import expressSession"), "(3000)", '(0, "127.0.0.1")');
   const recipe = replaced(printed, "sessions, rpc.node", "sessions, ...middleware, rpc.node");
   const { server, session, sessions, httpServer } = await importCode<Untyped>(
-    recipe + codeBlock("docs/frameworks.md", "rpc.upgrade(request"),
+    recipe + codeBlock("docs/websocket.md", "rpc.upgrade(request"),
     {
       libraries: process.env["FRAMEWORKS"],
       given: { middleware, process: { env: { SESSION_SECRET: "a secret for tests" } } },
