@@ -97,7 +97,7 @@ export const questions: readonly Question[] = [
   ["How do I turn on TLS?", "tls certificate", ["security#tls-and-mtls"]],
   ["How do I add a health check?", "health check", ["operations#health-checks-readiness-and-liveness-probes"]],
   ["How do I stop without dropping calls?", "graceful shutdown", ["operations#graceful-shutdown"]],
-  ["How do I deploy on Kubernetes?", "deploy kubernetes", ["operations#kubernetes"]],
+  ["How do I deploy on Kubernetes?", "deploy kubernetes", ["kubernetes#kubernetes"]],
   ["How do I get Prometheus metrics?", "prometheus metrics", ["telemetry#prometheus-metrics"]],
   ["How do I trace calls?", "opentelemetry tracing", ["telemetry#distributed-tracing-with-opentelemetry"]],
   ["How do I log requests?", "logging", ["logging#access-log"]],

@@ -14,7 +14,7 @@ import { startKubelet } from "./kubelet.ts";
 import { kubernetesRegistry } from "../../src/kubernetes/index.ts";
 
 const timeout = 240_000;
-const program = new DocumentedProgram("Kubernetes");
+const program = new DocumentedProgram("docs/kubernetes.md");
 const { folder } = program;
 let cluster: Cluster;
 let kubelet: { stop(): void };

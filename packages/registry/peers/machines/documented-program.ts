@@ -20,8 +20,8 @@ export class DocumentedProgram {
   /** By the names in their first lines. */
   readonly files: ReadonlyMap<string, string>;
 
-  constructor(section: string) {
-    this.files = filesOf(section);
+  constructor(page: string, section?: string) {
+    this.files = filesOf(page, section);
     const others = { "quotes.js": contractFile, "package.json": '{ "type": "module" }' };
     for (const [name, text] of [...this.files, ...Object.entries(others)]) writeFileSync(join(this.folder, name), text);
     mkdirSync(join(this.folder, "node_modules"));
@@ -42,10 +42,10 @@ export class DocumentedProgram {
   }
 }
 
-function filesOf(section: string): ReadonlyMap<string, string> {
-  const page = readFileSync(join(root, "docs/operations.md"), "utf8");
-  const text = page.split(/^## /m).find((part) => part.startsWith(`${section}\n`));
-  if (text === undefined) throw new Error(`docs/operations.md has no section "${section}"`);
+function filesOf(page: string, section: string | undefined): ReadonlyMap<string, string> {
+  const whole = readFileSync(join(root, page), "utf8");
+  const text = section === undefined ? whole : whole.split(/^## /m).find((part) => part.startsWith(`${section}\n`));
+  if (text === undefined) throw new Error(`${page} has no section "${section}"`);
   const blocks = text.matchAll(/^```\w+\n(?:\/\/|#) (?<name>[\w.-]+\.\w+)\b[^\n]*\n(?<content>[\s\S]*?)^```$/gm);
   return new Map(Array.from(blocks, ({ groups = {} }) => [groups["name"] ?? "", groups["content"] ?? ""]));
 }
