@@ -52,7 +52,7 @@ export const questions: readonly Question[] = [
     "unit test mock",
     ["testing#unit-tests-with-jest-and-vitest", "testing#mocking"],
   ],
-  ["How do I send headers with a call?", "send headers", ["calls#headers-and-trailers-metadata"]],
+  ["How do I send headers with a call?", "send headers", ["call-rules#headers-and-trailers-metadata"]],
   [
     "How do I change an API without breaking old clients?",
     "versioning breaking changes",
