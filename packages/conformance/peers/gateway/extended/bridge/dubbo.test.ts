@@ -21,7 +21,7 @@ const { UserService } = await generateNewer(
 const Undeployed = service("org.acme.Undeployed", { touch: UserService.methods.touch });
 
 /** What the providers say about a call that does not match their interfaces. The text and the code differ between them. */
-const mismatch = /not found|Fail to decode|DecodeException|methodDescriptors|Server error/i;
+const mismatch = /[Nn]ot found|Fail to decode|DecodeException|methodDescriptors|Server error/;
 
 const providers = [
   { version: "3.3", scheme: "tri", protocol: "triple" },
