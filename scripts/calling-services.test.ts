@@ -149,7 +149,7 @@ for (const [name, start] of Object.entries(sharedWork)) {
 const [pagesAtOnce, callsPerPage] = [8, 4];
 
 async function startFanOut(t: TestContext) {
-  let code = codeBlock("docs/calling-services.md", "maxConcurrentCalls: 8");
+  let code = codeBlock("docs/recipes.md", "maxConcurrentCalls: 8");
   code = replaced(code, "(item) => setTimeout(200, item)", heldHandler);
   const exported =
     "export const ends = [client, server, catalog, catalogServer]; export const { show } = client.service(Page);";

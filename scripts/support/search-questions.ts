@@ -11,12 +11,12 @@ export const questions: readonly Question[] = [
   [
     "How do I set a timeout on a call?",
     "timeout",
-    ["resilience#timeouts-and-deadlines", "resilience#timeouts-and-retries"],
+    ["resilience#timeouts-and-deadlines", "timeouts-and-retries#timeouts-and-retries"],
   ],
   [
     "How do I retry failed calls?",
     "retry failed calls",
-    ["resilience#retries", "resilience#when-a-call-is-retried", "resilience#retry-policy-of-a-client"],
+    ["timeouts-and-retries#allow-retries", "resilience#when-a-call-is-retried", "resilience#retry-policy-of-a-client"],
   ],
   ["How do I throw and catch errors?", "error handling", ["errors#error-handling", "errors#custom-errors"]],
   [
