@@ -1,13 +1,15 @@
 import assert from "node:assert/strict";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { Code } from "@pipit/protocol";
 import { descriptionOf, packageIndex } from "../site/llms-txt.ts";
+import { readmeWithContents } from "../site/readme-contents.ts";
 import { sidebar } from "../site/sidebar.ts";
 import { formatCodeBlocks, manualPages, wideLines } from "./support/code-blocks.ts";
-import { deadLinks } from "./support/links.ts";
-import { filesUnder, publicPackages, root } from "../tooling/repository.ts";
+import { deadLinks, deadMentions } from "./support/links.ts";
+import { filesUnder, publicPackages, root, workspaces } from "../tooling/repository.ts";
 
 const documents = manualPages();
 
@@ -21,6 +23,32 @@ test("code blocks are formatted, and fit the site without wrapping", async () =>
 
 test("every link between our documents leads to a file, and every anchor to a heading", () => {
   assert.deepEqual(deadLinks(root, documents), []);
+});
+
+test("the pages and anchors that sources, READMEs and changelogs name exist", () => {
+  const isSource = (path: string): boolean => /\/src\/.+(?<!\.test)\.ts$/.test(path);
+  const sources = workspaces().flatMap((folder) => filesUnder(folder).filter(isSource));
+  const changes = ["packages/pipit/CHANGELOG.md", ...filesUnder(".changeset").filter((path) => path.endsWith(".md"))];
+  assert.deepEqual(deadMentions(root, [...sources, ...documents, ...changes]), []);
+  assert.deepEqual(deadLinks(root, ["packages/pipit/CHANGELOG.md"]), []);
+});
+
+test("a mention of a missing page or heading is dead", (t) => {
+  const folder = mkdtempSync(join(tmpdir(), "pipit-mentions-"));
+  t.after(() => rmSync(folder, { recursive: true }));
+  mkdirSync(join(folder, "docs"));
+  writeFileSync(join(folder, "docs/page.md"), "# Page\n\n## A heading\n");
+  const mentions = "`docs/page.md#a-heading`, docs/page.md#gone. docs/gone.md, https://grpc.io/docs/other.md";
+  writeFileSync(join(folder, "source.ts"), `/** See ${mentions} */`);
+  assert.deepEqual(deadMentions(folder, ["source.ts"]), ["source.ts: docs/page.md#gone", "source.ts: docs/gone.md"]);
+});
+
+test("the README's contents are those of the sidebar, with the guide first", () => {
+  assert.equal(textOf("README.md"), readmeWithContents(), 'Run "npm run contents"');
+  assert.deepEqual(
+    sidebar.map(({ title }) => title),
+    ["Guide", "Integrations", "Reference", "Specifications"],
+  );
 });
 
 test("the site's sidebar lists every page of docs/ once", () => {

@@ -64,7 +64,7 @@ for (const name of readdirSync(join(onLinux, "out"))) {
 
 async function createProject(cwd: string): Promise<void> {
   writeFiles(emptyProject(cwd), {
-    "hello.mts": examplesIn("README.md")[0]?.files.get("example.ts") ?? "",
+    "shop.mts": examplesIn("README.md")[0]?.files.get("example.ts") ?? "",
     "Orders.java": "package shop; public interface Orders { String find(long id); }",
     "tooling/package.json": { type: "module" },
   });

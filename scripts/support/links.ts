@@ -11,6 +11,16 @@ export function deadLinks(folder: string, documents: readonly string[]): string[
   });
 }
 
+/** The pages and headings of the manual that files name in any form, such as `docs/cli.md#registries`, but that are missing. */
+export function deadMentions(folder: string, files: readonly string[]): string[] {
+  const mention = /\bdocs(?<!https?:\S*)\/[\w/-]+\.md(?:#[\w-]+)?/g;
+  const from = join(folder, "README.md");
+  return files.flatMap((file) => {
+    const targets = readFileSync(join(folder, file), "utf8").match(mention) ?? [];
+    return targets.filter((target) => !exists(from, target)).map((target) => `${file}: ${target}`);
+  });
+}
+
 function exists(from: string, target: string): boolean {
   const [file = "", anchor] = target.split("#");
   const path = file === "" ? from : join(dirname(from), file);
