@@ -112,12 +112,19 @@ async function startShop(t: TestContext, count: number, port = 0) {
 }
 
 /** Starts the handler of "Expired tokens and revoked users". A token is a user's id and its expiry on `clock`. */
-async function startPrices(t: TestContext, clock: ReturnType<typeof fakeClock>, revoked: Set<string>, port = 0) {
+async function startPrices(
+  t: TestContext,
+  clock: ReturnType<typeof fakeClock>,
+  revoked: Set<string>,
+  port = 0,
+  codeIfExpired: "unauthenticated" | "unavailable" = "unauthenticated",
+) {
   const server = createServer({
     identify({ metadata }) {
       const [id = "", expiry] = (metadata.text("authorization") ?? "").split(" ");
       const expiresAtMs = Number(expiry);
-      return !revoked.has(id) && expiresAtMs > clock.now() && { id, expiresAtMs };
+      if (!(expiresAtMs > clock.now())) throw new RpcError(codeIfExpired, "The token has expired");
+      return !revoked.has(id) && { id, expiresAtMs };
     },
   });
   const emitter = new EventEmitter();
@@ -286,6 +293,38 @@ test("revoked users: behind a gateway, a stream ends only if the backend rejects
   bob.cancel();
 });
 
+test("expired tokens: behind a gateway, a quiet stream resumes only with a renewed token", async (t) => {
+  const SafePrices = service(Prices.name, { watch: serverStream(string, f64, { idempotency: "safe" }) });
+  const clock = fakeClock();
+  const backend = await startPrices(t, clock, new Set(), 0, "unavailable");
+  const gateway = createServer({
+    onError: () => undefined,
+    identify({ metadata }) {
+      const [id = "", expiry] = (metadata.text("authorization") ?? "").split(" ");
+      return Number(expiry) > clock.now() && { id, expiresAtMs: Number(expiry) };
+    },
+  });
+  gateway.handle(
+    SafePrices,
+    forward(connect(t, `127.0.0.1:${backend.port}`), SafePrices, {
+      metadata: ({ user }) => ({ authorization: `${user.id} ${user.expiresAtMs}` }),
+    }),
+  );
+  const target = `127.0.0.1:${await listenForAll(t, gateway, 0)}`;
+  const open = (token: () => string) =>
+    subscribe(t, connect(t, target, { credentials: credentialsOf(token) }).service(Prices));
+  const [ada, bob] = [open(() => `ada ${clock.now() + minuteMs}`), open(() => `bob ${minuteMs}`)];
+  await until(() => backend.emitter.listenerCount("ACME") === 2);
+
+  await clock.advance(minuteMs);
+  await until(() => bob.end !== "" && (ada.calls === 2 || ada.end !== ""));
+  assert.deepEqual([ada.end, bob.end], ["", "unauthenticated"]);
+  backend.emitter.emit("ACME", 1);
+  await until(() => ada.prices.length === 1);
+  assert.deepEqual(bob.prices, []);
+  ada.cancel();
+});
+
 test('the indicator: a proxy\'s error page is not "live"', async (t) => {
   const thirdCall = deferred();
   let calls = 0;
@@ -308,7 +347,7 @@ test("token refresh: a subscription outlasts a network failure, and ends after a
     if (!isLoggedIn) throw new Error("Logged out");
     return "ada";
   }
-  const given = { createFetchClient, Shop, RpcError, token };
+  const given = { createFetchClient, Shop, token };
   const { shop } = await importCode<Untyped>(code, { given, exports: ["shop"] });
   await assert.rejects(shop.watch({ after: 0 })[Symbol.asyncIterator]().next(), ({ code, cause }: RpcError) => {
     return code === "unauthenticated" && isRpcError(cause) && cause.code === "unavailable";
