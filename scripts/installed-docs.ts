@@ -105,8 +105,8 @@ describe("the installed documentation", { concurrency: availableParallelism() },
     assert.match(await shell.run("node --import tsx tls.mts", own), /You are checkout/);
   });
 
-  test("docs/discovery.md: the first terminal sees the second join, drain and leave", async (t) => {
-    const page = readFileSync(join(installed, "docs/discovery.md"), "utf8").replaceAll(
+  test("docs/registries.md: the first terminal sees the second join, drain and leave", async (t) => {
+    const page = readFileSync(join(installed, "docs/registries.md"), "utf8").replaceAll(
       writtenPort,
       String(await freePort()),
     );
