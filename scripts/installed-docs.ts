@@ -7,6 +7,7 @@ import { dirname, join, resolve } from "node:path";
 import { describe, test } from "node:test";
 import { freePort } from "../tooling/free-port.ts";
 import { Shell } from "../tooling/shell.ts";
+import { followDeploying } from "./support/follow-deploying.ts";
 import { followTutorial, writtenPort } from "./support/follow-tutorial.ts";
 import { deadLinks } from "./support/links.ts";
 import { temporaryFolder } from "./support/consumer.ts";
@@ -75,7 +76,7 @@ describe("the installed documentation", { concurrency: availableParallelism() },
     };
     writeFileSync(
       join(project, "tsconfig.json"),
-      JSON.stringify({ compilerOptions, exclude: ["node_modules", "tls"] }),
+      JSON.stringify({ compilerOptions, exclude: ["node_modules", "tls", "deploying"] }),
     );
     for (const compiler of [
       join(root, "node_modules/typescript"),
@@ -104,6 +105,9 @@ describe("the installed documentation", { concurrency: availableParallelism() },
     writeFileSync(join(own, "tls.mts"), setupBlock("TLS and mTLS", "ts", "docs/security.md"));
     assert.match(await shell.run("node --import tsx tls.mts", own), /You are checkout/);
   });
+
+  test("docs/deploying.md: a running call survives Ctrl-C, and then the server exits", (t) =>
+    followDeploying(new Shell(t), join(project, "deploying")));
 
   test("docs/registries.md: the first terminal sees the second join, drain and leave", async (t) => {
     const page = readFileSync(join(installed, "docs/registries.md"), "utf8").replaceAll(

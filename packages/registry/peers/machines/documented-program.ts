@@ -5,7 +5,7 @@ import { service, string, unary } from "pipit";
 import { root } from "../../../../tooling/repository.ts";
 import { run } from "../../../../tooling/run.ts";
 
-/** The contract that the operations page leaves to the reader. Its method may not run twice, so that no retry hides a lost call. */
+/** The contract that the manual leaves to the reader. Its method may not run twice, so that no retry hides a lost call. */
 export const Quotes = service("example.Quotes", { price: unary(string, string) });
 
 const contractFile = `
@@ -14,7 +14,7 @@ export const Quotes = service("example.Quotes", { price: unary(string, string) }
 export const handlers = { price: (symbol) => symbol + " " + process.env.HOSTNAME };
 `;
 
-/** The files that a section of the operations page shows, in a folder of their own. */
+/** The files that a page of the manual, or one of its sections, shows, in a folder of their own. */
 export class DocumentedProgram {
   readonly folder: string = mkdtempSync(join(tmpdir(), "pipit-documented-"));
   /** By the names in their first lines. */
