@@ -52,11 +52,7 @@ function backendSource(): string {
 
     async function ordersAfter(after, user) {
       const page = sql\`SELECT * FROM orders WHERE id > \${after} AND "user" = \${user} ORDER BY id LIMIT 100\`;
-      try {
-        return (await db.execute(page)).rows;
-      } catch (cause) {
-        throw new RpcError("unavailable", "Cannot read the orders", { cause });
-      }
+      return (await db.execute(page)).rows;
     }
 
     ${watch}
