@@ -32,10 +32,11 @@ test("a test file selects only itself, and a misspelled source file selects noth
   assert.deepEqual(selectTests(["packages/http/src/server/ruoter.ts"]), []);
 });
 
-test("tests with the source's name come first, then the others by the distance of their folder", () => {
+test("tests with the name of the source or its folder come first, then the others by the distance of their folder", () => {
   const expected = [
     "packages/a/src/server/router.test.ts",
     "packages/a/test/router.test.ts",
+    "packages/a/test/server.test.ts",
     "packages/a/test/server/access.test.ts",
     "packages/a/test/calls.test.ts",
     "packages/a/src/client/retry.test.ts",
