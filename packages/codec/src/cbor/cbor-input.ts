@@ -75,8 +75,13 @@ export function expected(what: string, at: number, code: CodecErrorCode = "malfo
 
 /** Returns the position after the next `count` bytes. Throws if the message is shorter. */
 export function positionAfter(count: number): number {
-  if (count > end - pos) fail("truncated", "unexpected end of input", pos);
+  if (count > end - pos) failTruncated();
   return pos + count;
+}
+
+/** Fails because the message ends before the item at the current position does. */
+export function failTruncated(): never {
+  return fail("truncated", "unexpected end of input", pos);
 }
 
 /** Reads the argument of a CBOR item header (RFC 8949 section 3): a value or length of up to 64 bits. */

@@ -19,6 +19,7 @@ import {
   indefiniteLength,
   leave,
   pos,
+  failTruncated,
   positionAfter,
   readArgument,
   readLength,
@@ -73,11 +74,11 @@ const stringWords = /* @__PURE__ */ boxedWords("string");
 /** The estimated heap size, in machine words, of a decoded CBOR tagged value, such as a date or a big integer. */
 const tagWords = /* @__PURE__ */ boxedWords("date");
 /** Bit masks of CBOR major types, with one bit per type. */
-const isNumber = 0b1000_0011;
-const isBytes = 0b100;
-const isText = 0b1000;
-const isArray = 0b1_0000;
-const isMap = 0b10_0000;
+const numberMask = 0b1000_0011;
+const bytesMask = 0b100;
+const textMask = 0b1000;
+const arrayMask = 0b1_0000;
+const mapMask = 0b10_0000;
 
 /**
  * The remaining preallocation budget: one element per message byte. Without it, each nested array could claim the whole
@@ -97,7 +98,7 @@ export function readMessage(errorPath?: string[]): unknown {
 /** Decodes the next CBOR item. `place` caches the map keys seen at this position in earlier messages. */
 function readItem(place: Place): unknown {
   const at = pos;
-  if (at >= end) positionAfter(1); // throws
+  if (at >= end) failTruncated();
   const head = bytes[at]!;
   seek(at + 1);
   // The most frequent types first: small integers, and short text.
@@ -168,7 +169,8 @@ function readArray(info: number, at: number, place: Place): unknown[] {
     leave();
     return tiny;
   }
-  const grows = length < longArray || (elementsLeft -= length) < 0 || path !== undefined;
+  if (length >= longArray) elementsLeft -= length;
+  const grows = length < longArray || elementsLeft < 0 || path !== undefined;
   const items: unknown[] = grows ? [] : isDoubleNext() ? doublesArray(length) : new Array(length);
   if (length === indefiniteLength || path) {
     while (length === indefiniteLength ? !takeBreak() : items.length < length) {
@@ -351,35 +353,35 @@ function readTag(info: number, at: number, place: Place): unknown {
   switch (number) {
     case tagDateText:
       return (
-        parseDate(readTagContent(isText, "text", place) as string) ?? expected("a date of RFC 3339", start, "range")
+        parseDate(readTagContent(textMask, "text", place) as string) ?? expected("a date of RFC 3339", start, "range")
       );
     case tagDateSeconds:
       return (
-        dateOf(readTagContent(isNumber, "a number", place)) ?? expected("a date that Date can hold", start, "range")
+        dateOf(readTagContent(numberMask, "a number", place)) ?? expected("a date that Date can hold", start, "range")
       );
     case tagBignum:
     case tagNegativeBignum: {
-      const digits = readTagContent(isBytes, "bytes", place) as Uint8Array;
+      const digits = readTagContent(bytesMask, "bytes", place) as Uint8Array;
       if (digits.length > cborMaxBignumBytes) {
         fail("limit", `expected an integer of at most ${cborMaxBignumBytes} bytes, got ${digits.length}`, start);
       }
       return toInteger(digits, number === tagNegativeBignum);
     }
     case tagSet: {
-      const values = readTagContent(isArray, "an array", place) as unknown[];
+      const values = readTagContent(arrayMask, "an array", place) as unknown[];
       chargeMemory(heavyWords + values.length * entryWords);
       chargeCollisions(values);
       const set = new Set(values);
       return set.size < values.length ? expected("unique set elements", start) : set;
     }
     case tagMap:
-      checkMajorType(isMap, "a map");
+      checkMajorType(mapMask, "a map");
       seek(start + 1);
       return readMap(bytes[start]! & 31, start, place, true);
   }
   const kind = Number(number) - tagTypedArray;
   if (isTypedArray(kind)) {
-    const elements = readTagContent(isBytes, "bytes", place) as Uint8Array;
+    const elements = readTagContent(bytesMask, "bytes", place) as Uint8Array;
     return (
       toTypedArray(elements, kind, views) ??
       expected("a typed array size that is a multiple of the element size", start)

@@ -71,10 +71,12 @@ function readScalar(reader: ProtoReader, type: JsonField["type"]): unknown {
   const { text } = reader.token;
   reader.position++;
   const integer = parseInteger(text);
-  if (type === "bool") return /^(?:[Tt]rue|t|1)$/.test(text) || (/^(?:[Ff]alse|f|0)$/.test(text) ? false : text);
+  if (type === "bool") {
+    if (/^(?:[Tt]rue|t|1)$/.test(text)) return true;
+    return /^(?:[Ff]alse|f|0)$/.test(text) ? false : reader.fail(`expected true or false, got ${text}`);
+  }
   if (type === "float" || type === "double") return sign * (/^inf/i.test(text) ? Infinity : Number(integer ?? text));
   if (integer !== undefined) return typeof type === "object" ? sign * Number(integer) : BigInt(sign) * integer;
-  return typeof type === "object" && type.kind === "enum"
-    ? type.values.find(({ name }) => name === text)?.number
-    : text;
+  if (typeof type !== "object" || type.kind !== "enum") return reader.fail(`expected an integer, got ${text}`);
+  return type.values.find(({ name }) => name === text)?.number ?? reader.fail(`unknown enum value ${text}`);
 }

@@ -24,7 +24,7 @@ export class Pings {
     if (end - from !== pingBytes) throw new ProtocolFault(`Ping payload of ${end - from} bytes, expected ${pingBytes}`);
     const output = this.#output;
     // Pongs must not pile up for a peer that pings but does not read: only the last ping is answered, later.
-    if (output.behind) {
+    if (output.waitIfBehind()) {
       this.#deferred = copyBytes(bytes, from, end - from);
       return;
     }

@@ -10,12 +10,9 @@ export type ServiceNames = Readonly<Record<string, string>> | ((service: string)
  */
 export function nameIn(names: ServiceNames | undefined, service: string): string {
   if (names === undefined) return service;
-  const name =
-    typeof names === "function"
-      ? syncResult("Option names", names(service))
-      : Object.hasOwn(names, service)
-        ? names[service]
-        : "";
+  let name: unknown;
+  if (typeof names === "function") name = syncResult("Option names", names(service));
+  else if (Object.hasOwn(names, service)) name = names[service];
   if (typeof name === "string" && name !== "") return name;
   throw new TypeError(`Cannot look up service "${service}": option names has no entry for it`);
 }

@@ -2,6 +2,7 @@
  * A reply is validated as its receiver would see it, without the getters of an entity, such as Mongoose's `id`. Reading
  * the entity itself would bypass a `toJSON` that masks secrets. So only the fields that the schema always requires,
  * and that the encoded copy lacks, are read from the entity. `EntityCopy` decides which of them a `toJSON` withholds.
+ * These rules are frozen (docs/decisions/0014-declare-do-not-infer.md).
  */
 import type { StandardIssue } from "@pipit/codec";
 import { describeIssues } from "@pipit/core/internal";

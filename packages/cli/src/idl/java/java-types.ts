@@ -58,7 +58,8 @@ const jdkEnums = new Map([
   ["java.util.concurrent.TimeUnit", "NANOSECONDS MICROSECONDS MILLISECONDS SECONDS MINUTES HOURS DAYS"],
 ]);
 /** Matches the names of the collections in `java.util` and `java.lang`. The groups mark sets and maps. */
-const jdkCollection = /(?:(?<!Bit)(Set)|(Map|Hashtable|Properties)|List|Collection|Iterable|Queue|Deque|Vector|Stack)$/;
+const jdkCollection =
+  /(?:(?<!Bit)(?<set>Set)|(?<map>Map|Hashtable|Properties)|List|Collection|Iterable|Queue|Deque|Vector|Stack)$/;
 const jdkException = /^javax?\..*(?:Exception|Error|Throwable)$/;
 
 /** The most classes, counted once per list of type arguments, that a module may declare. */
@@ -138,10 +139,10 @@ export class JavaTypes {
       return this.#declare("enumeration", type, ({ constants }) => constants.push(...new Set(names)));
     for (const { name, args } of this.#classes.supertypes(type).values()) {
       // A Hessian2 collection has only its elements, also if a subclass adds fields.
-      const [isCollection, isSet, isMap] = (/^java\.(?:util|lang)\./.test(name) && jdkCollection.exec(name)) || [];
+      const collection = collectionKindOf(name);
       if (jdkException.test(name)) return { codec: "any" };
-      if (isCollection === undefined || (name === "java.lang.Iterable" && file !== undefined)) continue;
-      if (isMap === undefined) return { codec: isSet === undefined ? "array" : "set", of: [inner(args[0])] };
+      if (collection === undefined || (name === "java.lang.Iterable" && file !== undefined)) continue;
+      if (collection !== "map") return { codec: collection, of: [inner(args[0])] };
       const isRecord = args[0]?.name === "java.lang.String";
       return isRecord
         ? { codec: "record", of: [inner(args[1])] }
@@ -246,4 +247,13 @@ function isPrimitive({ name }: JavaType): boolean {
 /** Returns the Hessian2 name of an array type, such as `[int` or `[[org.acme.User`. */
 function arrayName({ name, args: [element] }: JavaType): string {
   return name === "[]" ? `[${arrayName(element as JavaType)}` : (arrayElements.get(name) ?? name);
+}
+
+/** The kind of a JDK collection class, or undefined for any other class. */
+function collectionKindOf(className: string): "array" | "set" | "map" | undefined {
+  if (!/^java\.(?:util|lang)\./.test(className)) return undefined;
+  const groups = jdkCollection.exec(className)?.groups;
+  if (groups === undefined) return undefined;
+  if (groups["map"] !== undefined) return "map";
+  return groups["set"] === undefined ? "array" : "set";
 }

@@ -174,13 +174,13 @@ test("when the socket is the bottleneck, blocked streams and a long message take
   const bulk = new BulkSend(1, new Uint8Array(2 * 1024 * kibibyte), undefined, () => undefined);
   let items = 0;
   bench.onRoom = () => {
-    for (; !output.full; items++) bench.item(64 * kibibyte);
+    for (; !output.waitIfFull(); items++) bench.item(64 * kibibyte);
   };
   sink.takesNothing = true;
   output.setPaced(false);
   output.sendBulk(bulk);
   await turn();
-  assert.ok(output.full);
+  assert.ok(output.waitIfFull());
 
   const senders: string[] = [];
   for (let drains = 0; drains < 4; drains++) {

@@ -24,7 +24,7 @@ export interface OutputHost {
   onFlush(bytes: Uint8Array): boolean;
   /** Called after buffered frames are written to the socket. Only now is it safe to run callbacks that may close it. */
   onFlushed(): void;
-  /** Called when backpressure ends, after {@link Output.behind} or {@link Output.full} was true. */
+  /** Called when backpressure ends, after {@link Output.waitIfBehind} or {@link Output.waitIfFull} returned true. */
   onRoom(): void;
   /** Returns the current time in milliseconds, for pacing. Called only once for many chunks of a large message. */
   nowMs(): number;
@@ -78,17 +78,17 @@ export class Output {
     return this.#bulk.length > 0;
   }
 
-  /** Whether the socket has too many unsent bytes. If so, {@link OutputHost.onRoom} will be called. */
-  get behind(): boolean {
+  /** If the socket has too many unsent bytes, returns true, and arranges a call of {@link OutputHost.onRoom}. */
+  waitIfBehind(): boolean {
     const { stream } = this.#buffer;
     if (stream === undefined || stream.unsentBytes <= maxUnsentBytes) return false;
     this.#waitsForRoom = true;
     return true;
   }
 
-  /** Whether backpressure applies: too much is unsent or in flight. If so, {@link OutputHost.onRoom} follows. */
-  get full(): boolean {
-    if (this.behind) return true;
+  /** If too much is unsent or in flight, returns true, and arranges a call of {@link OutputHost.onRoom}. */
+  waitIfFull(): boolean {
+    if (this.waitIfBehind()) return true;
     if (this.#hasRoom()) return false;
     this.#waitsForRoom = true;
     return true;
@@ -274,7 +274,8 @@ export class Output {
 
   /** Handles the socket's drain event: recycles write buffers, resumes large messages and wakes blocked senders. */
   onDrain(): void {
-    while (this.#draining?.[0] !== undefined) this.#pool.give(this.#draining.pop() as Writer);
+    const draining = this.#draining ?? [];
+    while (draining.length > 0) this.#pool.give(draining.pop() as Writer);
     // Long messages would fill the socket again, so they take turns with blocked streams, as in `onMark`.
     if (this.#isBulkDue || !this.#waitsForRoom) this.#resumeBulk();
     else if (this.#bulk.length > 0) this.#buffer.schedule();
@@ -302,7 +303,7 @@ export class Output {
   }
 
   #offerRoom(): void {
-    if (!this.#waitsForRoom || this.full) return;
+    if (!this.#waitsForRoom || this.waitIfFull()) return;
     this.#waitsForRoom = false;
     this.#host.onRoom();
   }
