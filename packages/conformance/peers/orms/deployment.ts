@@ -34,6 +34,7 @@ export interface Server {
 /** The processes of a test file, which share a database and follow the test's scripts. */
 export class Deployment {
   readonly #database: Database;
+  readonly #node: string;
   readonly #scripts = new Map<string, Script>();
   readonly #runs = new Map<string, number>();
   readonly #clients: PipitClient[] = [];
@@ -47,8 +48,10 @@ export class Deployment {
   });
   readonly #listening = this.#director.listen({ host: "127.0.0.1" });
 
-  constructor(database: Database) {
+  /** @param node the binary that runs the servers */
+  constructor(database: Database, node: string = process.execPath) {
     this.#database = database;
+    this.#node = node;
   }
 
   /** Sets what the handler does for an item, after it has inserted the order. By default, it replies. */
@@ -73,7 +76,12 @@ export class Deployment {
   ): Promise<Server & { kill(): Promise<unknown> }> {
     const { port } = await this.#listening;
     const env = { ...process.env, DATABASE_URL: databaseUrl, DIRECTOR: `127.0.0.1:${port}` };
-    const child = fork(program, { env, execArgv: [], stdio: ["ignore", "ignore", "inherit", "ipc"] });
+    const child = fork(program, {
+      env,
+      execPath: this.#node,
+      execArgv: [],
+      stdio: ["ignore", "ignore", "inherit", "ipc"],
+    });
     const exited = once(child, "exit");
     const kill = (): Promise<unknown> => (child.kill("SIGKILL"), exited);
     this.#kills.push(kill);

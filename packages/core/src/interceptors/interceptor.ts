@@ -17,6 +17,10 @@ interface RequestBase {
    * On a server: true for a duplicate of a `once` call. `next` then yields the stored reply or error instead of running
    * the handler, and changes to that result are ignored. `message` is validated when it is first read. It is only
    * decoded if the schema may be asynchronous, or now rejects it.
+   *
+   * A Zod schema without refinements or transforms is synchronous. With them, a schema of Zod 3 may always be
+   * asynchronous. One of Zod 4 counts as synchronous once this server has accepted a request with it, unless it has
+   * ever returned a promise.
    */
   readonly replay?: boolean | undefined;
 }

@@ -23,7 +23,7 @@ export const tables: string = `${codeBlock("docs/databases.md", "-- PostgreSQL\n
   CREATE TABLE "Product" (item text PRIMARY KEY, cents integer NOT NULL, free integer NOT NULL);
   INSERT INTO "Product" VALUES ('tea', ${prices["tea"]}, ${teaInStock}), ('cake', ${prices["cake"]}, 0)`;
 
-/** Builds the program in an empty folder, and returns its file. It prints its port, and takes the user from the header `user`. */
+/** Builds the program in an empty folder, and returns its file. It prints its process id and port, and takes the user from the header `user`. */
 export async function buildOrderService(folder: string): Promise<string> {
   const installed = process.env["QUEUES"];
   if (installed === undefined) throw new Error("Run this test with npm run test:peers -- queues/extended");
@@ -34,14 +34,14 @@ export async function buildOrderService(folder: string): Promise<string> {
   await generateClient(folder);
 
   const block = codeBlock("docs/once-across-services.md", 'from "pg-boss"');
+  const listen = 'console.log("Listening on port", (await server.listen({ host: "127.0.0.1" })).port)';
   const contents = `
     import { Orders } from "./contract.ts";
     import { finishOrder } from "./finish-orders.ts";
-    import { db as prisma, store } from "./prisma-store.ts";
+    console.log("Process", process.pid);
     const identify = ({ metadata }) => metadata.text("user");
     const priceOf = (item) => (${JSON.stringify(prices)})[item];
-    ${replaced(block, /^createServer\(/m, "const server = createServer(")}
-    console.log("Listening on port", (await server.listen({ host: "127.0.0.1" })).port);`;
+    ${replaced(block, "await server.listen({ port: 50051 })", listen)}`;
   const outfile = join(folder, "orders.js");
   await build({
     stdin: { contents, loader: "ts", resolveDir: folder },

@@ -1,6 +1,8 @@
 // The manual's pg-boss block, as printed, on PostgreSQL. No caller retries. The payment service runs in this process.
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
+import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test, type TestContext } from "node:test";
@@ -119,6 +121,35 @@ test("orders end if the worker is killed before a charge, after a charge and aft
   await assertEnded(3);
 });
 
+test("on SIGTERM, a running job is finished, and the process exits", async (t) => {
+  const { place, port, running } = await startOrders(t);
+  const [charging, closed] = [deferred(), deferred()];
+  atStep = (step) => {
+    if (step !== "before charge ada") return;
+    charging.resolve();
+    return closed.promise;
+  };
+  await place("ada", "tea");
+  await charging.promise;
+  process.kill(Number(/Process (\d+)\n/.exec(running.output())?.[1]), "SIGTERM");
+  await until(() => isRefused(Number(port)));
+  closed.resolve();
+  assert.equal(await running.ended(), 0, running.output());
+  await assertEnded(1);
+});
+
+async function isRefused(port: number): Promise<boolean> {
+  const socket = connect(port, "127.0.0.1");
+  try {
+    await once(socket, "connect");
+    return false;
+  } catch {
+    return true;
+  } finally {
+    socket.destroy();
+  }
+}
+
 /** Starts the order service, without orders. A user's orders of one item have the same key within a test. */
 async function startOrders(t: TestContext) {
   atStep = () => {};
@@ -126,7 +157,7 @@ async function startOrders(t: TestContext) {
   refunds.length = 0;
   await database.query(`DELETE FROM "Order"; DELETE FROM pipit_reply`);
   await database.query(`UPDATE "Product" SET free = ${teaInStock} WHERE item = 'tea'`);
-  const { port, kill } = await startProcess(t);
+  const { port, kill, running } = await startProcess(t);
   await database.query("DELETE FROM pgboss.job");
   const client = createClient({ target: `127.0.0.1:${port}`, retry: { maxAttempts: 1 } });
   t.after(() => client.close());
@@ -134,7 +165,7 @@ async function startOrders(t: TestContext) {
     const options = { idempotencyKey: item, metadata: { user }, timeoutMs: patienceMs, signal };
     return client.service(Orders).place({ item }, options);
   }
-  return { place, kill };
+  return { place, kill, port, running };
 }
 
 async function startProcess(t: TestContext) {
@@ -143,7 +174,7 @@ async function startProcess(t: TestContext) {
   const running = new Shell(t).start(`${env} "${process.env["QUEUES_NODE"]}" "${program}"`, folder);
   const listening = /Listening on port (\d+)\n/;
   await running.prints(listening);
-  return { port: listening.exec(running.output())?.[1], kill: () => running.kill() };
+  return { port: listening.exec(running.output())?.[1], kill: () => running.kill(), running };
 }
 
 /** Waits for `count` completed jobs. Asserts that there are their orders, payments, refunds and items, and no others. */
