@@ -26,7 +26,11 @@ export const questions: readonly Question[] = [
   ],
   ["How do I run code around every call?", "middleware", ["middleware#middleware-interceptors"]],
   ["How do I stream results?", "server streaming", ["streaming#server-streaming"]],
-  ["How do I validate input with Zod?", "zod validation", ["requests-and-replies#validation-with-zod-valibot-or-arktype"]],
+  [
+    "How do I validate input with Zod?",
+    "zod validation",
+    ["requests-and-replies#validation-with-zod-valibot-or-arktype"],
+  ],
   [
     "How do I call an existing gRPC service?",
     "call grpc service",
