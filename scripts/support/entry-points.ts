@@ -4,6 +4,9 @@ import { join } from "node:path";
 import { type Manifest, type Target, entrySources, readManifest, stemOf } from "./manifest.ts";
 import { publicPackages, root } from "../../tooling/repository.ts";
 
+/** The export conditions that omit code from a bundle (docs/bundles.md). */
+const ownConditions = ["pipit-no-default-transport", "pipit-json-only", "pipit-json-server"];
+
 /** The expected content of each derived file, by its path from the root. */
 export function derivedFiles(): Map<string, string> {
   const files = new Map<string, string>();
@@ -52,7 +55,7 @@ function entryFields(stems: ReadonlyMap<string, string>, base: string, modules: 
       types: { require: declarations, default: `${base}/dist/${stem}.d.ts` },
       module: forBundlers,
       // esbuild omits `module` when it is given any other condition.
-      ...(hasNodeCopy ? { "pipit-no-default-transport": forBundlers, "pipit-json-only": forBundlers } : {}),
+      ...(hasNodeCopy ? Object.fromEntries(ownConditions.map((condition) => [condition, forBundlers])) : {}),
       require: `${commonJs}/${stem}.cjs`,
       ...(hasNodeCopy ? { "module-sync": `${commonJs}/${stem}.mjs`, node: `${commonJs}/${stem}.mjs` } : {}),
       default: forBundlers,

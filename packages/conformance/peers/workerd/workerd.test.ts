@@ -1,43 +1,15 @@
 // The fetch handler on Cloudflare's runtime, where timers and I/O belong to one request, and end with it.
 import assert from "node:assert/strict";
-import { createRequire } from "node:module";
 import { after, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { fileURLToPath } from "node:url";
-import { build } from "esbuild";
 import { createFetchClient } from "pipit/http/client";
 import { collect, failure } from "../../test/support/outcome.ts";
 import { Edge } from "./programs/edge.ts";
+import { startWorker } from "./start-worker.ts";
 
-const { Miniflare } = createRequire(import.meta.url)(process.env["MINIFLARE"] ?? "miniflare") as {
-  Miniflare: new (options: object) => { unsafeGetDirectURL(): Promise<URL>; dispose(): Promise<void> };
-};
-
-const { outputFiles } = await build({
-  entryPoints: [fileURLToPath(new URL("programs/worker.ts", import.meta.url))],
-  // Wrangler's conditions.
-  conditions: ["pipit-source", "workerd", "worker", "browser"],
-  external: ["node:*"],
-  format: "esm",
-  bundle: true,
-  write: false,
-});
-const miniflare = new Miniflare({
-  modules: [{ type: "ESModule", path: "worker.js", contents: outputFiles[0]?.text }],
-  // The oldest that the manual allows.
-  compatibilityDate: "2025-09-15",
-  compatibilityFlags: ["nodejs_compat", "enable_request_signal"],
-  name: "edge",
-  serviceBindings: { SELF: "edge" },
-  bindings: { SITE: "shop" },
-  // Otherwise miniflare downloads sample data.
-  cf: false,
-  host: "127.0.0.1",
-  // Without miniflare's proxy, which compresses responses itself.
-  unsafeDirectSockets: [{ host: "127.0.0.1" }],
-});
-after(() => miniflare.dispose());
-const url = await miniflare.unsafeGetDirectURL();
+const worker = await startWorker();
+after(() => worker[Symbol.asyncDispose]());
+const { url } = worker;
 /** On a busy machine, workerd may close an idle connection just as it is reused. */
 const noReuse = { connection: "close" };
 const as = (user: string) => createFetchClient(Edge, { url, headers: { ...noReuse, user }, timeoutMs: 60_000 });
@@ -164,4 +136,25 @@ test("afterCall runs once after the response, with its own user, however the cal
 test("an error of afterCall reaches onError after the response", async () => {
   assert.equal(await edge.audited({ name: "no audit table", ending: "broken audit" }), "no audit table");
   await until("Error: no audit table");
+});
+
+test("under pipit-json-server, a Worker serves calls, files and streams, and replays a once call", async () => {
+  await using small = await startWorker(["pipit-json-server"]);
+  assert.ok(small.bundleBytes < worker.bundleBytes - 300_000, `The bundle has ${small.bundleBytes} bytes`);
+  const clientOf = (user: string) =>
+    createFetchClient(Edge, { url: small.url, headers: { ...noReuse, user }, timeoutMs: 60_000 });
+  const [ada, bob] = [clientOf("ada"), clientOf("bob")];
+
+  const row = { id: 7n, at: new Date(5), name: "tea" };
+  assert.deepEqual(await ada.save(row), row);
+  assert.equal((await failure(ada.save({ ...row, name: "" }))).code, "invalid_argument");
+  assert.equal(await ada.readFile(new File(["abc"], "a.txt", { type: "text/plain" })), "a.txt text/plain 3");
+  assert.deepEqual(await collect(bob.count(2)), { items: ["bob bob 0", "bob bob 1"], error: undefined });
+
+  // `pay` returns how often it has run. Each user has their own keys.
+  await ada.finish("order");
+  const key = { idempotencyKey: "order" };
+  assert.equal(await ada.pay("order", key), 1);
+  assert.equal(await bob.pay("order", key), 2);
+  assert.equal(await ada.pay("order", key), 1);
 });

@@ -5,7 +5,7 @@ import type { Method } from "@pipit/core";
 import { getOrInsert } from "@pipit/core/internal";
 import type { MethodFormat, ProtoFormats } from "@pipit/grpc/internal";
 import type { Proto, ProtoMessage } from "@pipit/protobuf";
-import { jsonTranscoder } from "@pipit/protobuf/internal";
+import { jsonTranscoder } from "#protobuf";
 import { clientFormat, type HttpFormat, strictFormat } from "./contract-formats.ts";
 
 /** How messages are encoded: as JSON that follows the contract, or as the ProtoJSON or Protobuf of a `.proto` file. */

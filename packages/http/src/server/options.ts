@@ -1,7 +1,8 @@
-import type { CallAcceptor, Method, Service, Transport, Wire } from "@pipit/core";
+import type { CallAcceptor, Method, Service, Transport } from "@pipit/core";
 import { assertContract, describeValue, methodPath, type OptionNames } from "@pipit/core/internal";
-import { loadProtos, ProtoFormats, type ProtoSource, type TransportContext } from "@pipit/grpc/internal";
-import { createWire } from "@pipit/protocol/internal";
+import type { ProtoSource, TransportContext } from "@pipit/grpc/internal";
+import { loadProtos, ProtoFormats } from "#protobuf";
+import { createWebSocketServer, type WebSocketServer } from "#web-socket-server";
 import { HttpFormats } from "../formats/http-formats.ts";
 import { OriginPolicy } from "./access/origins.ts";
 import { ProxyPolicy } from "./access/proxies.ts";
@@ -88,8 +89,11 @@ export interface HttpSettings {
   readonly acceptTag: boolean;
   readonly flushHeaders: boolean;
   readonly zlib: Pick<TransportContext["options"], "compress" | "decompress">;
-  /** Serves WebSockets. Created with the settings, so that its code is not loaded during a request. */
-  readonly nativeWire: Wire;
+  /**
+   * Created with the settings, so that its code is not loaded during a request. Undefined under the export condition
+   * `pipit-json-server`.
+   */
+  readonly webSocketServer: WebSocketServer | undefined;
   readonly other: HttpProtocol | undefined;
   /** Whether only {@link other} is served. */
   readonly isOtherOnly: boolean;
@@ -131,7 +135,7 @@ export function resolveSettings(where: string, options: HttpHandlerOptions, only
     acceptTag: options.acceptTag === true,
     flushHeaders: options.flushHeaders === true,
     zlib: {},
-    nativeWire: createWire(),
+    webSocketServer: createWebSocketServer(),
     other,
     isOtherOnly: only !== undefined,
   };

@@ -18,6 +18,7 @@ import {
   type TransportContext,
   userAgent,
 } from "@pipit/grpc/internal";
+import { assertProtobufFor } from "#protobuf";
 import type { Dialect, HttpFormats } from "../formats/http-formats.ts";
 import { ConnectHeader, connectMediaType, isProtocolHeader } from "../rules/headers.ts";
 import { bodyFlow } from "../support/body-window.ts";
@@ -97,6 +98,7 @@ export function createConnectClient(
 ): ClientHalf {
   const { encoding, assumeGzip = false } = options;
   if (encoding !== undefined) assertOneOf("encoding", encoding, ["json", "proto", "protojson"]);
+  if (encoding === "proto" || encoding === "protojson") assertProtobufFor("encoding");
   const agent = userAgentField(options);
   const known = new WeakMap<Method, ConnectMethod>();
 

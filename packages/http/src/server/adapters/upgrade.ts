@@ -2,7 +2,8 @@ import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import type { RpcError, ServeOptions, StreamPeer, WireConnection } from "@pipit/core";
 import type { CallEnvironment } from "@pipit/core/internal";
-import { checkHandshake, rejectUpgrade, serveWebSocket } from "../../websocket/upgrade.ts";
+import type { WebSocketServer } from "#web-socket-server";
+import { checkHandshake, rejectUpgrade } from "../../websocket/upgrade.ts";
 import { requestMetadata } from "../calls/http-call.ts";
 import { headersTooLarge } from "../calls/responders.ts";
 import type { RequestHead } from "../exchange/exchange.ts";
@@ -17,8 +18,8 @@ export function isForPipit(router: Router, request: IncomingMessage): boolean {
   return hasPath(router, request) && checkHandshake(request) === undefined;
 }
 
-/** The client of a handshake. Behind a trusted proxy, it is what the proxy reports. */
-export type UpgradeClient = RequestHead & { readonly peer: StreamPeer };
+/** The client of a handshake. Behind a trusted proxy, it is what the proxy reports. `serve` accepts it. */
+export type UpgradeClient = RequestHead & { readonly peer: StreamPeer; readonly serve: WebSocketServer };
 
 /** Checks the origin, path and headers of a WebSocket handshake. Returns undefined if it has rejected the handshake. */
 export function checkUpgrade(
@@ -27,8 +28,12 @@ export function checkUpgrade(
   peer: StreamPeer,
   refusal: RpcError | undefined,
 ): UpgradeClient | undefined {
-  const { origins, proxies, basePath } = router.settings;
-  const client = { ...headOf(request), peer };
+  const { origins, proxies, basePath, webSocketServer } = router.settings;
+  if (webSocketServer === undefined) {
+    rejectUpgrade(socket, { status: 501, message: "The pipit-json-server condition omits WebSockets" });
+    return undefined;
+  }
+  const client = { ...headOf(request), peer, serve: webSocketServer };
   proxies.apply(client);
   const problem = origins.problemOf(client, true);
   const rejection =
@@ -45,13 +50,13 @@ export function checkUpgrade(
 export function acceptUpgrade(
   router: Router,
   [request, socket, head]: UpgradeEvent,
-  { peer, fields }: UpgradeClient,
+  { peer, fields, serve }: UpgradeClient,
   { caller, onGone }: Pick<ServeOptions, "caller" | "onGone">,
   newEnvironment?: () => CallEnvironment,
 ): WireConnection {
-  const { acceptTag, nativeWire } = router.settings;
+  const { acceptTag } = router.settings;
   const accepted = { request, socket, head, peer, metadata: requestMetadata(fields), acceptTag, newEnvironment };
-  return serveWebSocket(nativeWire, accepted, { ...router.options, caller, onGone });
+  return serve(accepted, { ...router.options, caller, onGone });
 }
 
 function hasPath({ settings: { basePath } }: Router, { url = "" }: IncomingMessage): boolean {

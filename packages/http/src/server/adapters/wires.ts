@@ -17,8 +17,15 @@ const noGrpc: Formats = {
   find: () => undefined,
 };
 
-/** Creates the server protocols of a shared port: HTTP/1.1 by node:http, and HTTP/2, which gRPC may share. */
+/**
+ * Creates the server protocols of a shared port: HTTP/1.1 by node:http, and HTTP/2, which gRPC may share.
+ *
+ * @throws TypeError for `hasWebSocket` in a bundle that omits WebSockets
+ */
 export function createWires(settings: HttpSettings, hasWebSocket: boolean): { http1: Wire; http2: Wire } {
+  if (hasWebSocket && settings.webSocketServer === undefined) {
+    throw new TypeError("Option webSocket needs the native protocol, which the pipit-json-server condition omits");
+  }
   const protocol = (settings.isOtherOnly && settings.other?.name) || "connect";
   const routers = new WeakMap<CallAcceptor, Router>();
   const parsers = new WeakMap<Router, Server>();

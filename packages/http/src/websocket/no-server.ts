@@ -1,0 +1,6 @@
+// `#web-socket-server` under the `pipit-json-server` export condition.
+
+/** WebSockets carry the native protocol, which this bundle omits. */
+export function createWebSocketServer(): undefined {
+  return undefined;
+}
