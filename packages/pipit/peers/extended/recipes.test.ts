@@ -1,7 +1,7 @@
 // Runs in its own process: msw replaces `fetch`.
 // Runs the files of docs/recipes.md with the libraries that they name.
 import assert from "node:assert/strict";
-import { once } from "node:events";
+import { EventEmitter, once } from "node:events";
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
@@ -194,6 +194,75 @@ test("an MCP request that is delivered twice orders twice, as the manual warns",
   assert.deepEqual(orders, ["ada", "ada"]);
 });
 
+/** Writes a variant whose orders wait in the server. Its `order` sends one, and returns once that has arrived. */
+async function shopWithHeldOrders(name: string) {
+  await shopWithOrders(name);
+  const { server } = await recipe(`${name}/shop.ts`);
+  const arrivals = new EventEmitter();
+  server.use(async (request: Untyped, next: Untyped) => {
+    await new Promise((release) => arrivals.emit("call", request.signal, release));
+    return next(request);
+  });
+  return async (client: Untyped) => {
+    const [arrival, caller] = [once(arrivals, "call"), new AbortController()];
+    const options = { signal: caller.signal, timeout: 600_000 };
+    const result: Promise<string> = client
+      .callTool({ name: "example_Shop_order", arguments: order }, undefined, options)
+      .then(
+        ({ content }: Untyped) => content[0].text,
+        () => "rejected",
+      );
+    const [signal, release] = (await arrival) as [AbortSignal, () => void];
+    return { caller, result, signal, release };
+  };
+}
+
+test("an MCP client's cancellation aborts its handler, and no other call with the same request id", async (t) => {
+  const start = await shopWithHeldOrders("mcp-cancel");
+  const connect = (authorization: string, options = {}) =>
+    connectMcp(t, "mcp-cancel/mcp.ts", { authorization }, options);
+  const [ada, adaElsewhere] = [await connect(token), await connect(token)];
+  // A client with a session id skips the handshake, so the ping gives its order the same request id.
+  const bob = await connect("Bearer b0b", { sessionId: ada.transport.sessionId });
+  await bob.ping();
+  const cancelled = await start(ada);
+  const others = [await start(ada), await start(adaElsewhere), await start(bob)];
+
+  const aborted = once(cancelled.signal, "abort");
+  cancelled.caller.abort();
+  await aborted;
+  assert.equal(await cancelled.result, "rejected");
+  for (const { signal, release, result } of others) {
+    assert.equal(signal.aborted, false);
+    release();
+    assert.match(await result, /gets tea/);
+  }
+});
+
+test("an MCP request whose connection closes aborts its handler", async () => {
+  const start = await shopWithHeldOrders("mcp-leave");
+  const { handleMcp } = await recipe("mcp-leave/mcp.ts");
+  const { caller, signal } = await start({
+    async callTool(params: object, _schema: undefined, options: { signal: AbortSignal }) {
+      const request = new Request("http://localhost/mcp", {
+        method: "POST",
+        headers: {
+          authorization: token,
+          accept: "application/json, text/event-stream",
+          "content-type": "application/json",
+        },
+        body: JSON.stringify({ jsonrpc: "2.0", id: 1, method: "tools/call", params }),
+        signal: options.signal,
+      });
+      return (await (await handleMcp(request)).json()).result;
+    },
+  });
+  const aborted = once(signal, "abort");
+  caller.abort();
+  await aborted;
+  assert.equal(signal.aborted, true);
+});
+
 test("a repeated tool call of the AI SDK orders once for each user and chat, and other methods get no key", async (t) => {
   const orders = await shopWithOrders("ai-orders");
   const [{ toolsFor }, { rpc }] = [await recipe("ai-orders/ai-tools.ts"), await recipe("ai-orders/shop.ts")];
@@ -285,6 +354,26 @@ test("a worker's crash is logged and fails its call, but does not end the main p
   assert.ok(ok, output);
   assert.match(output, /^unavailable$/m);
   assert.match(output, /Error: A bug/);
+});
+
+test("a worker completes a computation that outlasts the default handshake and keepalive timeouts", async () => {
+  // `Atomics.wait` blocks the thread as a computation does, but uses no CPU. A keepalive fails after 10 s + 5 s.
+  const compute = 'if (sku === "tea") Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20_000);';
+  let shop = replaced(printed("shop.ts"), "price({ sku }) {", `$& ${compute}`);
+  shop = replaced(shop, 'doc: "Returns a price in cents."', "timeoutMs: 600_000");
+  const connectFirst = 'await client.service(Shop).price({ sku: "gin" }).catch(() => {});';
+  const programs = [
+    await bundleThreads("long-first-call", { "shop.ts": shop }),
+    await bundleThreads("long-second-call", {
+      "shop.ts": shop,
+      "threads.ts": replaced(printed("threads.ts"), "console.log(", `${connectFirst} $&`),
+    }),
+  ];
+  const results = await Promise.all(programs.map((file) => run("node", [file])));
+  assert.deepEqual(
+    results.map(({ output }) => output.trim()),
+    ["450", "450"],
+  );
 });
 
 test("a slow reader applies backpressure to a worker's stream, and its cancellation ends the handler", async (t) => {
