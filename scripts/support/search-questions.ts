@@ -11,14 +11,22 @@ export const questions: readonly Question[] = [
   [
     "How do I set a timeout on a call?",
     "timeout",
-    ["resilience#timeouts-and-deadlines", "timeouts-and-retries#timeouts-and-retries"],
+    [
+      "resilience#timeouts-and-deadlines",
+      "timeouts-and-retries#timeouts-and-retries",
+      "timeouts-and-retries#set-a-timeout",
+    ],
   ],
   [
     "How do I retry failed calls?",
     "retry failed calls",
     ["timeouts-and-retries#allow-retries", "resilience#when-a-call-is-retried", "resilience#retry-policy-of-a-client"],
   ],
-  ["How do I throw and catch errors?", "error handling", ["errors#error-handling", "errors#custom-errors"]],
+  [
+    "How do I throw and catch errors?",
+    "error handling",
+    ["errors#error-handling", "errors#throw-and-catch-an-error", "errors#custom-errors"],
+  ],
   [
     "How do I authenticate callers?",
     "authentication",
