@@ -194,8 +194,8 @@ test("an MCP request that is delivered twice orders twice, as the manual warns",
   assert.deepEqual(orders, ["ada", "ada"]);
 });
 
-/** Writes a variant whose orders wait in the server. Its `order` sends one, and returns once that has arrived. */
-async function shopWithHeldOrders(name: string) {
+/** Writes a variant whose calls wait in the server. The returned function starts a tool call, and awaits its arrival. */
+async function shopWithHeldCalls(name: string) {
   await shopWithOrders(name);
   const { server } = await recipe(`${name}/shop.ts`);
   const arrivals = new EventEmitter();
@@ -203,11 +203,11 @@ async function shopWithHeldOrders(name: string) {
     await new Promise((release) => arrivals.emit("call", request.signal, release));
     return next(request);
   });
-  return async (client: Untyped) => {
+  return async (client: Untyped, method = "price") => {
     const [arrival, caller] = [once(arrivals, "call"), new AbortController()];
     const options = { signal: caller.signal, timeout: 600_000 };
     const result: Promise<string> = client
-      .callTool({ name: "example_Shop_order", arguments: order }, undefined, options)
+      .callTool({ name: `example_Shop_${method}`, arguments: order }, undefined, options)
       .then(
         ({ content }: Untyped) => content[0].text,
         () => "rejected",
@@ -218,11 +218,11 @@ async function shopWithHeldOrders(name: string) {
 }
 
 test("an MCP client's cancellation aborts its handler, and no other call with the same request id", async (t) => {
-  const start = await shopWithHeldOrders("mcp-cancel");
+  const start = await shopWithHeldCalls("mcp-cancel");
   const connect = (authorization: string, options = {}) =>
     connectMcp(t, "mcp-cancel/mcp.ts", { authorization }, options);
   const [ada, adaElsewhere] = [await connect(token), await connect(token)];
-  // A client with a session id skips the handshake, so the ping gives its order the same request id.
+  // A client with a session id skips the handshake, so the ping gives its call the same request id.
   const bob = await connect("Bearer b0b", { sessionId: ada.transport.sessionId });
   await bob.ping();
   const cancelled = await start(ada);
@@ -235,12 +235,24 @@ test("an MCP client's cancellation aborts its handler, and no other call with th
   for (const { signal, release, result } of others) {
     assert.equal(signal.aborted, false);
     release();
-    assert.match(await result, /gets tea/);
+    assert.equal(await result, "450");
   }
 });
 
+test("an MCP client's cancellation does not stop a once method, as the manual warns", async (t) => {
+  const start = await shopWithHeldCalls("mcp-cancel-once");
+  const client = await connectMcp(t, "mcp-cancel-once/mcp.ts", { authorization: token });
+  const [ordering, reading] = [await start(client, "order"), await start(client)];
+  const aborted = once(reading.signal, "abort");
+  ordering.caller.abort();
+  reading.caller.abort();
+  await aborted;
+  assert.equal(ordering.signal.aborted, false);
+  ordering.release();
+});
+
 test("an MCP request whose connection closes aborts its handler", async () => {
-  const start = await shopWithHeldOrders("mcp-leave");
+  const start = await shopWithHeldCalls("mcp-leave");
   const { handleMcp } = await recipe("mcp-leave/mcp.ts");
   const { caller, signal } = await start({
     async callTool(params: object, _schema: undefined, options: { signal: AbortSignal }) {
