@@ -1,0 +1,17 @@
+import { createTRPCClient, httpBatchLink, httpSubscriptionLink, retryLink, splitLink } from "@trpc/client";
+import superjson from "superjson";
+import type { TrpcRouter } from "./routers.ts";
+
+const options = { url: "/rpc", transformer: superjson };
+const posts = createTRPCClient<TrpcRouter>({
+  links: [
+    retryLink({ retry: ({ attempts }) => attempts < 3 }),
+    splitLink({
+      condition: ({ type }) => type === "subscription",
+      true: httpSubscriptionLink(options),
+      false: httpBatchLink(options),
+    }),
+  ],
+});
+console.log(await posts.get.query({ id: 1 }));
+posts.watch.subscribe({ id: 1 }, { onData: console.log });
