@@ -52,6 +52,17 @@ export function testGuard({ database, shops, first }: Setting): void {
     });
   }
 
+  test("a call is retried if its connection is lost before a savepoint undoes a violation", async () => {
+    const aborted = "SELECT pg_terminate_backend(pid, 30000) FROM pg_stat_activity WHERE state LIKE '%(aborted)'";
+    const steps = ["SAVEPOINT attempt", ignoringErrors + duplicateKey, "ROLLBACK TO attempt"];
+    shops.script("dates", async ({ run, step }) => {
+      if (run === 1 && step === 2) await eventually(async () => (await database.query(aborted)).length > 0);
+      return steps[step] ?? "reply";
+    });
+    assert.match(await shops.buyWithRetries([first], "dates"), reply);
+    assert.deepEqual([shops.runsOf("dates"), await shops.ordersOf("dates")], [2, 1]);
+  });
+
   test("a call whose COMMIT is answered with ROLLBACK gets no reply, and its retry places the order", async () => {
     const cancelled = "DO $$ BEGIN RAISE query_canceled; END $$";
     shops.script("figs", ({ run, step }) => (run === 1 && step === 0 ? beforeCommit + cancelled : "reply"));

@@ -8,21 +8,23 @@ const pg = ["pg@8.23.1", "@types/pg@8.23.1"];
 const others = ["drizzle-orm@0.45.4", "typeorm@1.1.4", "kysely@0.28.21", "mysql2@3.27.0", ...pg];
 
 /**
- * `ORMS`, `PRISMA_8`, `DRIZZLE_1` and `NODE_24_TYPES` are folders whose `node_modules` have the libraries. `NODE_24` is a
- * Node that has `node:sqlite`.
+ * `ORMS`, `PRISMA_8`, `DRIZZLE_1`, `PG_CURSOR` and `NODE_24_TYPES` are folders whose `node_modules` have the libraries.
+ * `NODE_24` is a Node that has `node:sqlite`.
  */
 export async function install(): Promise<Readonly<Record<string, string>>> {
-  const [ORMS, PRISMA_8, DRIZZLE_1] = await Promise.all([
+  const [ORMS, PRISMA_8, DRIZZLE_1, PG_CURSOR] = await Promise.all([
     installPrisma7("reply-store-orms", ["@prisma/adapter-pg", "@prisma/adapter-libsql"], others),
     installLibraries("prisma-8", ["@prisma/orm-postgres@8.0.1", ...pg]),
     installLibraries("drizzle-1", [`drizzle-orm@${drizzleCandidate}`, ...pg], {
       latest: { "drizzle-orm": drizzleCandidate },
     }),
+    installLibraries("pg-cursor", ["pg-cursor@2.22.1", ...pg]),
   ]);
   return {
     ORMS,
     PRISMA_8,
     DRIZZLE_1,
+    PG_CURSOR,
     NODE_24_TYPES: await installLibraries("node-24-types", ["@types/node@24.19.3"], {
       latest: { "@types/node": "24" },
     }),

@@ -46,6 +46,12 @@ class FakeClient extends EventEmitter {
     setImmediate(callback);
   }
 
+  /** Fails as a client does whose socket has closed. */
+  lose() {
+    this.isClosed = true;
+    this.emit("error", new Error("Connection terminated unexpectedly"));
+  }
+
   /** Delays all answers until the returned function is called. */
   stall(): () => void {
     let resume = () => {};
@@ -230,13 +236,69 @@ test("a connection that does not answer after an error is closed before the libr
   const { own, guarded } = await setUp();
   const failing = guarded(async (tx) => {
     own.unsent.add("");
-    await tx.query("fail 57014").catch(() => {});
-    await assert.rejects(tx.query("INSERT"), hasCause("57014"));
+    await tx.query("fail 23505").catch(() => {});
+    await assert.rejects(tx.query("ROLLBACK TO a"), { cause: new Error("Query read timeout") });
     assert.equal(own.isClosed, true);
     return soldOut();
   });
   await assert.rejects(failing, /has ended/);
-  assert.deepEqual(own.sent, ["BEGIN", "fail 57014"]);
+  assert.deepEqual(own.sent, ["BEGIN", "fail 23505"]);
+});
+
+test("a lost connection frees its slot while its library still waits, and no cursor starts on it", async () => {
+  const { own, guarded, lent } = await setUp();
+  const cursor = new Cursor("SELECT");
+  const failing = guarded(async (tx) => {
+    own.lose();
+    assert.equal(lent(), 0);
+    void tx.query(cursor);
+    await settle();
+  });
+  await assert.rejects(failing, /has ended/);
+  assert.deepEqual(cursor.errors.map(String), ["Error: The transaction has ended"]);
+});
+
+test("a violation is permanent only if its transaction has ended before the connection is lost", async () => {
+  for (const isRolledBack of [false, true]) {
+    const { own, connect, guard } = await setUp();
+    const failing = guard(async () => {
+      await (await connect()).query("BEGIN");
+      await own.query("fail 23505").catch(() => {});
+      if (isRolledBack) await own.query("ROLLBACK");
+      own.lose();
+    });
+    await assert.rejects(failing, isRolledBack ? FailedQuery : /has not committed/);
+  }
+});
+
+test("a transaction that has committed succeeds, although its connection is then lost", async () => {
+  const { own, connect, guard, lent } = await setUp();
+  await guard(async () => {
+    await connect();
+    for (const text of ["BEGIN", "COMMIT"]) await own.query(text);
+    own.lose();
+    own.release();
+  });
+  assert.equal(lent(), 0);
+});
+
+test("a guarded transaction leaves no listener on its connection", async () => {
+  const { own, guarded } = await setUp();
+  await guarded(() => {});
+  const listeners = own.listenerCount("error");
+  await guarded(() => {});
+  assert.equal(own.listenerCount("error"), listeners);
+});
+
+test("an unguarded transaction that loses its connection causes no warning", async (t) => {
+  const warn = t.mock.method(process, "emitWarning", () => {});
+  const { own, unguarded } = await setUp();
+  await assert.rejects(
+    unguarded(() => own.lose()),
+    /terminated/,
+  );
+  await settle();
+  assert.equal(warn.mock.callCount(), 0);
 });
 
 test("a connection that its library keeps is closed, and a late release or query does no harm", async () => {
