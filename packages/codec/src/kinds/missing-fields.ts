@@ -8,7 +8,11 @@ const maxSteps = 2000;
 
 /** Returns the paths, such as `$.lines[].note`, of the fields that `validator` has and `codec` lacks. */
 export function missingFields(codec: object, validator: StandardSchemaV1): string[] {
-  const schema = typeGraphOf(codec)?.schema ?? "any";
+  return fieldsNotIn(typeGraphOf(codec)?.schema ?? "any", validator);
+}
+
+/** Returns the paths of the fields that `validator` has and `schema` lacks. @throws if `validator` cannot be read */
+export function fieldsNotIn(schema: Schema, validator: StandardSchemaV1): string[] {
   const compared = new Map<Schema, Set<unknown>>();
   const missing = new Set<string>();
   const pending: [Schema, unknown, string][] = [[schema, describe(validator), "$"]];

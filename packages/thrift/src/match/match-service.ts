@@ -1,4 +1,5 @@
-import type { Schema } from "@pipit/codec";
+import type { Schema, StandardSchemaV1 } from "@pipit/codec";
+import { typeGraphOf } from "@pipit/codec/internal";
 import type { Method } from "@pipit/core";
 import {
   type Contract,
@@ -16,6 +17,7 @@ import {
 import { functionsOf } from "../idl/functions-of.ts";
 import type { Thrift, ThriftFunction, ThriftService } from "../idl/model.ts";
 import { findThrown, inferredRequest, inferredSchema } from "./inferred-schema.ts";
+import { warnOfLostFields } from "./lost-fields.ts";
 import { type Field, language, ThriftMatcher, unknownFieldsOf } from "./match-value.ts";
 import type { MemberPlan, StructPlan } from "./plan.ts";
 
@@ -85,7 +87,7 @@ export function mismatches(contract: Contract, thrift: Thrift): readonly string[
 }
 
 /** Creates the matcher for one type of a method. `infer` derives a schema from the `.thrift` if it has no codec. */
-type MatcherOf = (source: unknown, infer: () => Schema) => ThriftMatcher;
+type MatcherOf = (source: unknown, path: string, infer: () => Schema) => ThriftMatcher;
 
 function matchMethod(method: ContractMethod, found: ThriftFunction, path: string, mismatches: Mismatches): MethodPlan {
   const { kind, idempotency } = method;
@@ -94,7 +96,12 @@ function matchMethod(method: ContractMethod, found: ThriftFunction, path: string
     mismatches.addConflict(path, kind, found.oneway ? "oneway" : "a reply");
   if (idempotency === "once") mismatches.add(path, "Thrift cannot carry the idempotency key that a once method needs");
   const isGenerated = (method as Pick<Method, "idl">).idl !== undefined;
-  const matcherOf: MatcherOf = (source, infer) => new ThriftMatcher(source, mismatches, infer, isGenerated);
+  const matcherOf: MatcherOf = (source, where, infer) => {
+    const matcher = new ThriftMatcher(source, mismatches, infer, isGenerated);
+    const isValidator = source !== undefined && typeGraphOf(source) === undefined;
+    if (isValidator) warnOfLostFields(source as StandardSchemaV1, matcher.schema, where);
+    return matcher;
+  };
   const errors = Object.entries(method.errors).flatMap(([name, source]): MemberPlan[] => {
     const where = `${path} error ${name}`;
     const field = findThrown(found.throws, name);
@@ -112,14 +119,14 @@ function matchMethod(method: ContractMethod, found: ThriftFunction, path: string
 
 /** Matches a type against a field of the result struct: the return value or an exception. */
 function matchResult(source: unknown, field: Field, name: string, path: string, matcherOf: MatcherOf): MemberPlan {
-  const matcher = matcherOf(source, () => inferredSchema(field.type));
+  const matcher = matcherOf(source, path, () => inferredSchema(field.type));
   return matcher.field({ name, of: matcher.schema }, field, path);
 }
 
 /** Maps a method's request type to a Thrift function's arguments: one field per argument, or the only argument. */
 function matchRequest(source: unknown, found: ThriftFunction, path: string, matcherOf: MatcherOf): StructPlan {
   const { name, arguments: fields } = found;
-  const matcher = matcherOf(source, () => inferredRequest(fields));
+  const matcher = matcherOf(source, path, () => inferredRequest(fields));
   const { schema, mismatches } = matcher;
   const only = fields.length === 1 ? fields[0] : undefined;
   const shape = fieldsOf(schema);
@@ -147,7 +154,7 @@ function matchResponse(
     const success: Field = { id: 0, type: returns, requiredness: "default", default: undefined };
     return matchResult(response, success, "success", path, matcherOf);
   }
-  const { schema, mismatches } = matcherOf(response, () => ({ type: "struct", fields: [] }));
+  const { schema, mismatches } = matcherOf(response, path, () => ({ type: "struct", fields: [] }));
   const isEmpty = isKind(schema, "struct") && fieldsOf(schema)?.fields.length === 0;
   if (!isEmpty) mismatches.add(path, "the function returns void in the .thrift: use struct({}) in the contract");
   return undefined;

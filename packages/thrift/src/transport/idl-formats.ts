@@ -85,8 +85,9 @@ export class IdlFormats implements Formats {
     const found = plan?.methods.get(name) as MethodPlan;
     const formatOf = (source: unknown, struct: StructPlan): MessageFormat => {
       const codec = new StructCodec(protocol, struct);
-      if (source !== undefined) return withValidation(source as MaybeChecked, codec);
-      return struct.members.length > 0 ? codec : acceptingUndefined(codec);
+      const format = source === undefined ? codec : withValidation(source as MaybeChecked, codec);
+      const hasCodec = (source as MaybeChecked | undefined)?.["~def"] !== undefined;
+      return !hasCodec && isEmpty(struct) ? acceptingUndefined(format) : format;
     };
     const declared = errors as Readonly<Record<string, unknown>>;
     const prefix = this.#isMultiplexed ? `${lastPart(service)}:` : "";
@@ -112,8 +113,15 @@ function resultWith(field: MemberPlan | undefined): StructPlan {
   return { kind: "struct", name: "result", form: "value", members: [field] };
 }
 
-/** Lets a method without codecs leave out the `{}` of a function that has no arguments, or returns `void`. */
-function acceptingUndefined(codec: StructCodec): MessageFormat {
+/** Whether a message has no fields: no arguments, a `void` result, or an empty struct as the only argument or result. */
+function isEmpty({ form, members }: StructPlan): boolean {
+  const [first] = members;
+  if (first === undefined) return true;
+  return form === "value" && first.value.kind === "struct" && first.value.members.length === 0;
+}
+
+/** Writes `undefined`, the value of `z.void()` or of an untyped method, as an empty struct. */
+function acceptingUndefined(codec: MessageFormat): MessageFormat {
   return {
     encodeTo: (writer, value) => codec.encodeTo(writer, value ?? {}),
     decodeFrom: (reader) => codec.decodeFrom(reader),
