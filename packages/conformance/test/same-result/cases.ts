@@ -3,10 +3,10 @@ import type { Code } from "pipit";
 import { between, seededRandom } from "@pipit/simulation";
 import { type Contracts, methodName, type Place, places } from "./contracts.ts";
 import { type SizeLimits, serviceOf } from "./deployment.ts";
-import { fieldTypes, type TypeName, typeNames } from "./field-types.ts";
+import { fieldTypes, messageOf, type TypeName, typeNames } from "./field-types.ts";
 import { hopsOf, type Route } from "./routes.ts";
 import { asPlainJson } from "./third-party-clients.ts";
-import { absent, type ValueName, valuesOf } from "./values.ts";
+import { type ValueName, valuesOf } from "./values.ts";
 
 /** One message in one place of a call. */
 export interface Case {
@@ -26,6 +26,9 @@ export interface Case {
 const wholeMessages = { noMessage: undefined, nullMessage: null, listMessage: [] };
 type WholeMessage = keyof typeof wholeMessages | "extraField";
 
+/** The values with an undeclared secret that each run sends in every place. */
+const entities: ReadonlySet<ValueName> = new Set(["row", "entity", "masked", "getter", "renaming"]);
+
 /**
  * Returns the cases of a run. A full run sends every value as every type in a request and in a reply, and the likely
  * values in the other places. Each run has the likely requests and replies, and the entities in every place.
@@ -42,12 +45,11 @@ export function valueCases(seed: number, percent: number): Case[] {
     for (const type of typeNames) {
       for (const value of valueNames) {
         const isLikely = fieldTypes[type].likely.includes(value);
-        const isInEachRun = isLikely && (isDirect || type === "user");
+        const isInEachRun = isLikely && (isDirect || (type === "user" && entities.has(value)));
         const isSampled = (isLikely || isDirect) && between(random, 1, 100) <= percent;
         if (!isInEachRun && !isSampled) continue;
         const secret = nextSecret();
-        const v = valuesOf(seed, secret)[value];
-        cases.push({ place, type, value, message: v === absent ? {} : { v }, secret });
+        cases.push({ place, type, value, message: messageOf(type, valuesOf(seed, secret)[value]), secret });
       }
     }
     const secret = nextSecret();
@@ -61,6 +63,7 @@ export function valueCases(seed: number, percent: number): Case[] {
 
 const limitBytes = 2000;
 const [send, receive] = [{ maxSendMessageBytes: limitBytes }, { maxReceiveMessageBytes: limitBytes }];
+const defaultLimits: SizeLimits = {};
 const requests: readonly Place[] = ["request", "requestItem"];
 const replies: readonly Place[] = ["reply", "replyItem", "once"];
 
@@ -70,8 +73,14 @@ export const oversizedCases: readonly Case[] = [
   ...oversized(requests, { server: receive }),
   ...oversized(replies, { server: send }),
   ...oversized(replies, { client: receive }),
-  ...oversized(["error"], {}, 30_000),
-  ...oversized(["error"], {}, 300_000),
+  ...oversized(["error"], defaultLimits, 30_000),
+  ...oversized(["error"], defaultLimits, 300_000),
+];
+
+/** Errors above each end's message size limit, and above the 1 MiB that `http()` always accepts for an error. */
+export const errorsAboveMessageLimit: readonly Case[] = [
+  ...oversized(["error"], { server: send }, 1_100_000),
+  ...oversized(["error"], { client: receive }, 1_100_000),
 ];
 
 /** @param length the default is more than one read of a socket returns, so that the message arrives in parts */

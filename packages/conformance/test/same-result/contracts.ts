@@ -45,12 +45,11 @@ export function errorName(type: TypeName): string {
 /** Builds the contracts for some types in both kinds of schema, and exports them. */
 export function exportedContracts(typeNames: readonly TypeName[]): Readonly<Record<SchemaKind, Contracts>> {
   const thriftTypes = typeNames.filter((name) => fieldTypes[name].lacksThrift !== true);
-  const overThrift = (kind: SchemaKind): Declared => declare(kind, ["request", "reply", "error"], thriftTypes);
+  const overThrift = (kind: Source): Declared => declare(kind, ["request", "reply", "error"], thriftTypes);
   // A `.thrift` file can be exported only from structs. The Zod contract is served with the same file.
-  const thriftIdl = parseThrift(exported(thriftFormat, overThrift("struct"), "api.thrift"));
+  const thriftIdl = parseThrift(exported(thriftFormat, overThrift("thrift file"), "api.thrift"));
   const contractsOf = (kind: SchemaKind): Contracts => {
-    const types = typeNames.filter((name) => fieldTypes[name][kind] !== undefined);
-    const all = declare(kind, places, types);
+    const all = declare(kind, places, typeNames);
     return {
       proto: { service: all.service, idl: parseProto(exported(protoFormat, all, "api.proto")) },
       thrift: { service: overThrift(kind).service, idl: thriftIdl },
@@ -65,7 +64,10 @@ interface Declared {
   readonly names: ReadonlyMap<unknown, string>;
 }
 
-function declare(kind: SchemaKind, somePlaces: readonly Place[], types: readonly TypeName[]): Declared {
+/** The schemas of a contract, or the structs from which the `.thrift` file for both kinds is exported. */
+type Source = SchemaKind | "thrift file";
+
+function declare(kind: Source, somePlaces: readonly Place[], types: readonly TypeName[]): Declared {
   const names = new Map<unknown, string>();
   function message(name: string, fields: Untyped): Untyped {
     const schema: Untyped = kind === "zod" ? z.object(fields) : struct(fields);
@@ -77,9 +79,12 @@ function declare(kind: SchemaKind, somePlaces: readonly Place[], types: readonly
   const idempotency = "safe";
   const methods: Record<string, Method> = {};
   for (const type of types) {
-    const fields = { v: fieldTypes[type][kind] };
-    const Holder = message(`Has${capitalized(type)}`, fields);
-    const errors = { [errorName(type)]: message(capitalized(errorName(type)), fields) };
+    const { isWholeMessage, inThriftFile, struct: codec } = fieldTypes[type];
+    const v = kind === "thrift file" ? (codec ?? inThriftFile) : fieldTypes[type][kind];
+    if (v === undefined) continue;
+    const holder = (name: string): Untyped => (isWholeMessage ? v : message(name, { v }));
+    const Holder = holder(`Has${capitalized(type)}`);
+    const errors = { [errorName(type)]: holder(capitalized(errorName(type))) };
     const byPlace: Record<Place, Untyped> = {
       request: unary(Holder, Blank, { idempotency }),
       reply: unary(Blank, Holder, { idempotency }),

@@ -1,10 +1,11 @@
 // The comparison would also pass if no message arrived, or if the wiretap saw nothing. These tests rule that out.
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { allowedDifferences, allows } from "./allowed-differences.ts";
 import { canCarry } from "./cases.ts";
 import { exportedContracts, places } from "./contracts.ts";
 import { deploy } from "./deployment.ts";
-import { fieldTypes, typeNames } from "./field-types.ts";
+import { fieldTypes, messageOf, typeNames } from "./field-types.ts";
 import { play } from "./play.ts";
 import { native, routes } from "./routes.ts";
 import { valuesOf } from "./values.ts";
@@ -18,12 +19,13 @@ test("over the native protocol, a valid value of each type arrives in each place
     t.after(() => deployment.close());
     for (const type of typeNames) {
       const [value] = fieldTypes[type].likely;
-      const message = { v: values[value] };
+      const message = messageOf(type, values[value]);
       for (const place of places) {
         const one = { place, type, value, message };
         if (!canCarry(native, contracts, one)) continue;
         const expected = type === "user" ? { v: { name: "Ada" } } : message;
-        assert.deepEqual((await play(deployment, one)).value, expected, `${type} in ${place}`);
+        const outcome = await play(deployment, one);
+        assert.deepEqual([outcome.arrived, outcome.value], [true, expected], `${type} in ${place}`);
       }
     }
   }
@@ -42,6 +44,23 @@ test("the wiretap finds a secret that a schema declares, in each place of each r
       if (!canCarry(route, contracts, one) || (isRequest && route.name === "WebSocket")) continue;
       const { secretInRequest, secretInReply } = await play(deployment, one);
       assert.ok(isRequest ? secretInRequest : secretInReply, `${place} over ${route.name}`);
+    }
+  }
+});
+
+test("only Dubbo may turn an undefined property into null, which would clear a field", () => {
+  const arrivals = [
+    ["nullish", "undefined", null],
+    ["optional", "undefined", null],
+    ["table", "recordWithUndefined", { a: "1", b: null }],
+    ["user", "rowWithUndefined", { name: "Ada", note: null }],
+  ] as const;
+  for (const route of routes.filter(({ encoding }) => encoding !== "hessian")) {
+    for (const [type, value, v] of arrivals) {
+      const one = { place: "request", type, value, message: { v: values[value] } } as const;
+      const outcome = { arrived: true, value: { v }, runs: 1, secretInRequest: false, secretInReply: false };
+      const difference = { route, kind: "zod", case: one, effect: "changed", outcome } as const;
+      assert.ok(!allowedDifferences.some((row) => allows(row, difference)), `${type} over ${route.name}`);
     }
   }
 });

@@ -68,7 +68,7 @@ export async function play(deployment: Deployment, { place, type, message, secre
   nextKey++;
   traffic.toServer.length = 0;
   traffic.toClient.length = 0;
-  const result = await resultOf(call(api));
+  const result = await resultOf(call(api), type !== "nothing");
   const duplicates = place === "once" && ([await resultOf(call(api)), await resultOf(call(nativeApi))] as const);
   return {
     ...result,
@@ -79,13 +79,14 @@ export async function play(deployment: Deployment, { place, type, message, secre
   };
 }
 
-async function resultOf(call: Promise<unknown>): Promise<Result> {
+/** @param hasData whether a declared error was thrown with data, which must then arrive too */
+async function resultOf(call: Promise<unknown>, hasData = true): Promise<Result> {
   try {
     return { arrived: true, value: await call };
   } catch (thrown) {
     const { code, handled, error, data } = thrown as Untyped;
     if (typeof code !== "string") throw thrown;
-    return { arrived: error !== undefined && data !== undefined, value: data, code, handled };
+    return { arrived: error !== undefined && (data !== undefined || !hasData), value: data, code, handled };
   }
 }
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { warningsOf } from "../../../../tooling/warnings.ts";
 import { type AllowedDifference, allowedDifferences, allows, gatewayRows } from "./allowed-differences.ts";
-import { type Case, canCarry, nameOf, oversizedCases, valueCases } from "./cases.ts";
+import { type Case, canCarry, errorsAboveMessageLimit, nameOf, oversizedCases, valueCases } from "./cases.ts";
 import { effectsOf, show } from "./compare.ts";
 import { type Contracts, exportedContracts } from "./contracts.ts";
 import { deploy } from "./deployment.ts";
@@ -58,7 +58,10 @@ export function compareRoutes(routes: readonly Route[], percent: number): Readon
   // Each of these cases starts a server, which is faster with few methods.
   const small = exportedContracts(["text"]);
   register("oversized messages", "zod", small.zod, oversizedCases);
-  if (percent === 100) register("oversized messages", "struct", small.struct, oversizedCases);
+  if (percent === 100) {
+    register("oversized messages", "struct", small.struct, oversizedCases);
+    register("oversized errors", "zod", small.zod, errorsAboveMessageLimit);
+  }
   return usedRows;
 }
 

@@ -16,7 +16,9 @@ export function plainJsonClient(url: string): Send {
       headers: { ...headers, "content-type": "application/json" },
       body: JSON.stringify(request),
     });
-    const body: Untyped = await response.json();
+    // A reply of `z.void()` has no body.
+    const text = await response.text();
+    const body: Untyped = text === "" ? undefined : JSON.parse(text);
     if (!response.ok) throw new RpcError(body.code, body.message);
     return body;
   };
