@@ -92,6 +92,8 @@ export interface HttpSettings {
   /**
    * Created with the settings, so that its code is not loaded during a request. Undefined under the export condition
    * `pipit-json-server`.
+   *
+   * @internal The published declarations cannot resolve the `#` import of its type.
    */
   readonly webSocketServer: WebSocketServer | undefined;
   readonly other: HttpProtocol | undefined;
