@@ -184,6 +184,13 @@ test("a field stays if the row would match an earlier member of its union withou
   }
 });
 
+test("a reply is sent although a transform gives the output a Symbol.toStringTag", () => {
+  const schema = z.object({ id: z.number() }).transform((user) => ({ ...user, [Symbol.toStringTag]: "User" }));
+  for (const receive of Object.values(encodings)) {
+    assert.equal(send(schema, { id: 1, hash: "secret" }, receive, true).sent, "{ id: 1 }");
+  }
+});
+
 test("neither a field that preprocess withholds nor one that is not enumerable is sent", () => {
   const User = z.object({ id: z.number(), a: z.string().optional() });
   const cases = [
