@@ -239,6 +239,22 @@ test("an MCP client's cancellation aborts its handler, and no other call with th
   }
 });
 
+test("an MCP client that has reconnected can cancel a call whose request id an older call had", async (t) => {
+  const start = await shopWithHeldCalls("mcp-cancel-reused");
+  const connect = () => connectMcp(t, "mcp-cancel-reused/mcp.ts", { authorization: token }, { sessionId: "stored" });
+  const older = await start(await connect());
+  const client = await connect();
+  const [reused, later] = [await start(client), await start(client)];
+  older.release();
+  await older.result;
+
+  const aborted = once(later.signal, "abort");
+  reused.caller.abort();
+  later.caller.abort();
+  await aborted;
+  assert.equal(reused.signal.aborted, true);
+});
+
 test("an MCP client's cancellation does not stop a once method, as the manual warns", async (t) => {
   const start = await shopWithHeldCalls("mcp-cancel-once");
   const client = await connectMcp(t, "mcp-cancel-once/mcp.ts", { authorization: token });
