@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Writer } from "@pipit/codec";
 import type { ByteStream } from "@pipit/core";
-import { SlabPool } from "@pipit/connection/unstable";
+import { maxCopiedBytes, SlabPool } from "@pipit/connection/unstable";
 import { BulkSend } from "./bulk-send.ts";
 import { Output } from "./output.ts";
 import { FrameType } from "../frames/constants.ts";
@@ -207,4 +207,27 @@ test("endLate writes a frame together with the frames that follow from the same 
   output.endLate(output.begin(FrameType.pong, 0));
   await turn();
   assert.deepEqual(bench.sink.writes, [18, 9]);
+});
+
+test("later frames do not overwrite flushed frames that a client keeps for retries", () => {
+  const kept: Uint8Array[] = [];
+  const host = {
+    scheduleFlush: () => {},
+    onFlush: (bytes: Uint8Array) => {
+      kept.push(bytes);
+      return true;
+    },
+    onFlushed: () => {},
+    onRoom: () => {},
+    nowMs: () => 0,
+  };
+  const output = new Output(new SlabPool(), host, "client");
+  output.attach(new Sink());
+  for (const value of [1, 2, 3]) {
+    // Smaller output is copied when it is flushed, so it would never share memory with a write buffer.
+    output.append(new Uint8Array(maxCopiedBytes + 1).fill(value));
+    output.flush();
+  }
+  const distinctValues = kept.map((bytes) => [...new Set(bytes)]);
+  assert.deepEqual(distinctValues, [[1], [2], [3]]);
 });
