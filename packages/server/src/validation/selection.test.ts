@@ -201,3 +201,14 @@ test("neither a field that preprocess withholds nor one that is not enumerable i
     for (const receive of Object.values(encodings)) assert.equal(send(schema, row, receive, true).sent, "{ id: 1 }");
   }
 });
+
+test("a field that a transform adds to its earlier output is not sent", () => {
+  for (const receive of Object.values(encodings)) {
+    let first: object | undefined;
+    const schema = z.object({ id: z.number() }).transform((user) => {
+      if (first !== undefined) return Object.assign(first, { added: "secret" });
+      return (first = user);
+    });
+    assert.equal(send(schema, { id: 1, hash: "secret" }, receive, true).sent, "{ id: 1 }");
+  }
+});
