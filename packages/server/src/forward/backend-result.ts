@@ -65,6 +65,17 @@ export function errorForCaller(call: ServerCall, thrown: unknown): unknown {
   return new RpcError(callerCodes.includes(code) ? "unavailable" : code, message, { handled, retryAfterMs });
 }
 
+/**
+ * Like {@link errorForCaller}, but does not report a subscription that the backend has ended with `unavailable`. That is
+ * how each subscription ends when a backend shuts down.
+ */
+export function errorForSubscriber(call: ServerCall, thrown: unknown): unknown {
+  if (!isRpcError(thrown) || thrown.code !== "unavailable") return errorForCaller(call, thrown);
+  const isFromHandler = thrown.serverMessage !== undefined && thrown.handled === "yes";
+  if (!isFromHandler || isAnswer(thrown)) return errorForCaller(call, thrown);
+  return new RpcError("unavailable", "The backend has ended the subscription", { retryAfterMs: thrown.retryAfterMs });
+}
+
 /** Whether the backend meant an error for the caller. The text of any other error may be confidential. */
 function isAnswer({ code, handled, serverMessage, error, details, retryAfterMs }: RpcError): boolean {
   if (error !== undefined) return true;

@@ -29,7 +29,8 @@ export interface ForwardOptions<Name extends string = string, C = Context> {
     | undefined;
   /**
    * The streaming methods that never end by themselves. Their calls fail with `unavailable` as soon as this server starts
-   * to shut down, so that callers move on. Default: none; all calls get the grace period.
+   * to shut down, so that callers move on. A backend's handler that ends one with `unavailable` is not reported to
+   * `onError`. Default: none; all calls get the grace period.
    */
   readonly subscriptions?: readonly Name[] | undefined;
 }

@@ -14,7 +14,13 @@ import type { ServerCall } from "../call/server-call.ts";
 import { stepKey } from "../once/step-key.ts";
 import { validatorsOf } from "../validation/method-validators.ts";
 import { isObject } from "../validation/same-value.ts";
-import { errorForCaller, messageForCaller, passOnEndMetadata, passOnHeaders } from "./backend-result.ts";
+import {
+  errorForCaller,
+  errorForSubscriber,
+  messageForCaller,
+  passOnEndMetadata,
+  passOnHeaders,
+} from "./backend-result.ts";
 import { type RequestCheck, requestCheck } from "./request-check.ts";
 
 /** The options of `forward` for one method. */
@@ -47,7 +53,7 @@ export function forwardingHandler(client: ForwardingClient, method: Method, forw
       const options = { ...backendOptions(call, method, forwarding), onMetadata };
       for await (const reply of send(request, options) as AsyncIterable<unknown>) yield messageForCaller(reply);
     } catch (error) {
-      throw errorForCaller(call, error);
+      throw forwarding.isSubscription ? errorForSubscriber(call, error) : errorForCaller(call, error);
     }
   }
 
