@@ -87,3 +87,11 @@ test("a void schema stands for no arguments, for void, and for an empty struct",
     assert.deepEqual(requests, [undefined, undefined]);
   }
 });
+
+test("a reply of null or undefined does not arrive as an empty struct, unless its schema is void", async (t) => {
+  const Users = service("nullish.Users", { ping: unary(z.object({}), z.object({}).nullish()) });
+  for (const reply of [null, undefined]) {
+    const users = await connect(t, Users, { ping: () => reply });
+    await assert.rejects(users.ping({}), { code: "internal" });
+  }
+});

@@ -1,4 +1,4 @@
-import { type MaybeChecked, withValidation } from "@pipit/codec/internal";
+import { isVoidSchema, type MaybeChecked, withValidation } from "@pipit/codec/internal";
 import { type CallAcceptor, type Method, RpcError, type Service } from "@pipit/core";
 import { lastPart } from "@pipit/idl/internal";
 import type { MessageFormat } from "@pipit/connection/unstable";
@@ -85,9 +85,9 @@ export class IdlFormats implements Formats {
     const found = plan?.methods.get(name) as MethodPlan;
     const formatOf = (source: unknown, struct: StructPlan): MessageFormat => {
       const codec = new StructCodec(protocol, struct);
-      const format = source === undefined ? codec : withValidation(source as MaybeChecked, codec);
-      const hasCodec = (source as MaybeChecked | undefined)?.["~def"] !== undefined;
-      return !hasCodec && isEmpty(struct) ? acceptingUndefined(format) : format;
+      if (source === undefined) return struct.members.length > 0 ? codec : acceptingUndefined(codec);
+      const format = withValidation(source as MaybeChecked, codec);
+      return isVoidSchema(source as object) && isEmpty(struct) ? acceptingUndefined(format) : format;
     };
     const declared = errors as Readonly<Record<string, unknown>>;
     const prefix = this.#isMultiplexed ? `${lastPart(service)}:` : "";
