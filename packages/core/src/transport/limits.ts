@@ -58,8 +58,7 @@ export interface SessionLimits extends ConnectionLimits {
   readonly connectionWindowBytes: number;
   /**
    * Bytes of unread stream items in the whole process. Windows stop growing at half of it. Beyond it, a connection that
-   * holds more than `streamWindowBytes` receives items only for readers that wait. Default 256 MiB. With any other
-   * value, streams from a native peer of Pipit 1.0 fail at the limit.
+   * holds more than `streamWindowBytes` receives items only for readers that wait. Default 256 MiB.
    */
   readonly maxProcessUnreadBytes: number;
   /** Most bytes buffered for a slow peer before reading from that peer pauses. Default 16 MiB, at least 64 KiB. */
