@@ -1,17 +1,9 @@
 // When imported, runs this test file again in a network namespace of its own, so that its packet filter affects nobody else.
-import { execFileSync, spawnSync } from "node:child_process";
+import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
+import { enterOwnNetwork } from "../../../../tooling/own-network.ts";
 
-const mark = "PIPIT_OWN_NETWORK";
-
-if (process.env[mark] === undefined) {
-  const node = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];
-  const env = { ...process.env, [mark]: "1" };
-  const { status, error } = spawnSync("unshare", ["--net", ...node], { stdio: "inherit", env });
-  if (error !== undefined) console.error(`Cannot run unshare: ${error.message}`);
-  process.exit(status ?? 1);
-}
-execFileSync("ip", ["link", "set", "lo", "up"]);
+enterOwnNetwork();
 // On the hook `output`, the sender's kernel would learn that its packet was dropped.
 nft("add table ip test; add chain ip test input { type filter hook input priority 0; }");
 
