@@ -23,7 +23,7 @@ const linked = ["tsx", ".bin/tsx", "zod", "@opentelemetry/api", "@types/node", "
 
 /** Third-party packages that only blocks which are not run here import. */
 const notInstalled =
-  /^(?:ai|express(?:-session)?|fastify|(?:drizzle-orm|hono|msw)(?:\/.+)?|jose|kysely|mysql2|next\/.+|pg|pg-boss|pino|react|typeorm(?:\/.+)?|vite|@(?:bufbuild|grpc|hono|modelcontextprotocol|nestjs|prisma|sentry|sveltejs|tanstack|trpc)\/.+|@opentelemetry\/(?!api$).+)$/;
+  /^(?:ai|express(?:-session)?|fastify|(?:drizzle-orm|hono|msw)(?:\/.+)?|jose|kysely|mysql2|next\/.+|p-limit|pg|pg-boss|pino|react|typeorm(?:\/.+)?|vite|@(?:bufbuild|grpc|hono|modelcontextprotocol|nestjs|prisma|sentry|sveltejs|tanstack|trpc)\/.+|@opentelemetry\/(?!api$).+)$/;
 
 const folder = temporaryFolder();
 const project = join(folder, "project");
