@@ -28,6 +28,11 @@ class Reader {
   }
 
   read(shape: Shape, json: unknown): Reading {
+    const reading = this.#readStrictly(shape, json);
+    return shape["x-lenient"] === true ? { value: reading.value, mismatches: 0 } : reading;
+  }
+
+  #readStrictly(shape: Shape, json: unknown): Reading {
     const mark = shape["x-type"];
     if (mark !== undefined) return readMarked(mark, json);
     if (shape.$ref !== undefined) return this.#readDefinition(shape.$ref, json);
@@ -83,7 +88,8 @@ class Reader {
   #readObject(shape: Shape, json: Readonly<Record<string, unknown>>): Reading {
     const members = Object.entries(json).map(([key, member]) => ({ key, ...this.read(memberOf(shape, key), member) }));
     const isConverted = members.some(({ key, value }) => value !== json[key]);
-    const missing = shape.required?.filter((key) => !Object.hasOwn(json, key)) ?? [];
+    const isMissing = (key: string): boolean => !Object.hasOwn(json, key) && memberOf(shape, key)["x-lenient"] !== true;
+    const missing = shape.required?.filter(isMissing) ?? [];
     return {
       value: isConverted ? Object.fromEntries(members.map(({ key, value }) => [key, value])) : json,
       mismatches: missing.length + total(members),

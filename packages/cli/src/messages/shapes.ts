@@ -71,9 +71,9 @@ export function asShape(schema: Shape | boolean | undefined): Shape {
   return schema === false ? { not: {} } : {};
 }
 
-/** Copies a shape without the keyword `x-type`. A field of that name stays, because its value is no string. */
+/** Copies a shape without the keywords `x-type` and `x-lenient`. A field of such a name stays: its value is an object. */
 function withoutMarks(shape: Shape): unknown {
   const omitMark = (key: string, value: unknown): unknown =>
-    key === "x-type" && typeof value === "string" ? undefined : value;
+    (key === "x-type" && typeof value === "string") || (key === "x-lenient" && value === true) ? undefined : value;
   return JSON.parse(JSON.stringify(shape, omitMark));
 }

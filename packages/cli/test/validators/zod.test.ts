@@ -105,6 +105,14 @@ describe("the CLI and reflection describe Zod contracts", () => {
     await assertReceives(t, request, { ...kept, events: eventsAt(date) }, { ...kept, events: eventsAt(text) });
   });
 
+  test("a value is not converted if a member of its union coerces it, or has a fallback", async (t) => {
+    const request = z.object({
+      ids: z.union([z.set(z.string()), z.array(z.coerce.string())]),
+      page: z.union([z.undefined(), z.object({ size: z.number().catch(1) })]),
+    });
+    await assertReceives(t, request, { ids: ["1"], page: { size: 1 } }, { ids: [1], page: {} });
+  });
+
   test("the error of an invalid message names the mistake, and not the dates beside it", async (t) => {
     const { addresses } = await serveEcho(t, z.object({ title: z.string(), due: z.date() }).nullable());
     const { code, errors } = await pipit(["call", addresses[0], "Echo/take", JSON.stringify({ due: text })]);

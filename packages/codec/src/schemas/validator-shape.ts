@@ -21,6 +21,8 @@ export interface Shape {
    * `uint8array`, `file` or `undefined`. Or `preprocess`, if a function of the user gets the JSON itself.
    */
   readonly "x-type"?: string;
+  /** Set if the validator also takes values of other types, because it coerces them or has a fallback. */
+  readonly "x-lenient"?: true;
   readonly $ref?: string;
   readonly $defs?: Readonly<Record<string, Shape>>;
   readonly type?: string | readonly string[];
@@ -50,6 +52,7 @@ export interface Shape {
 /** The keywords whose value is a type or a constraint. */
 const constraintKeywords: readonly string[] = [
   "x-type",
+  "x-lenient",
   "$ref",
   "type",
   "const",
@@ -165,6 +168,7 @@ function markZod({ zodSchema, jsonSchema }: ZodContext): void {
   const typeName = def.type === "custom" ? builtInName(bag?.Class) : def.type;
   Object.assign(jsonSchema, markOf(typeName), markOfLiterals(def.values ?? []));
   if (def.in?._zod.def.type === "transform") Object.assign(jsonSchema, { "x-type": "preprocess" });
+  if (def.coerce === true || def.type === "catch") Object.assign(jsonSchema, { "x-lenient": true });
   // Zod throws at a default that is no JSON, such as that of `z.bigint().catch(0n)`.
   Object.assign(jsonSchema, { default: undefined });
 }
@@ -178,6 +182,7 @@ function markValibot({ valibotSchema, jsonSchema }: ValibotContext): JsonSchema 
   // The converter has called the default function. If that is async, its unhandled rejection would end the process.
   const { default: defaultValue } = jsonSchema;
   if (defaultValue instanceof Promise) defaultValue.catch(() => undefined);
+  if ("fallback" in valibotSchema) Object.assign(jsonSchema, { "x-lenient": true });
   const { type } = valibotSchema;
   if (type === "literal") return { ...jsonSchema, ...markOfLiterals([valibotSchema.literal]) };
   return { ...jsonSchema, ...markOf(type === "instance" ? builtInName(valibotSchema.class) : type) };
