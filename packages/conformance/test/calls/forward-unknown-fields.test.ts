@@ -9,10 +9,12 @@ import {
   createServer,
   forward,
   implicit,
+  issuesOf,
   map,
   message,
   optional,
   record,
+  RpcError,
   type Server,
   serverStream,
   service,
@@ -24,10 +26,12 @@ import {
   unary,
   union,
 } from "pipit";
+import { dubbo } from "pipit/dubbo";
 import { grpc } from "pipit/grpc";
 import { http } from "pipit/http";
 import { parseProto } from "pipit/protobuf";
 import { parseThrift, thrift } from "pipit/thrift";
+import * as z from "zod";
 import { collect, failure } from "../support/outcome.ts";
 
 async function connect(t: TestContext, server: Pick<Server, "listen" | "close">, transport: Transport) {
@@ -120,4 +124,68 @@ test("a class instance with a field that the schema drops is not forwarded", asy
   const { code } = await failure((await connect(t, gateway, tcp())).service(Orders).find({ id: "1" }));
   assert.equal(code, "internal");
   assert.match(String(errors[0]), /drops the field "tenant"/);
+});
+
+const otherDetail = { typeUrl: "type.googleapis.com/test.Other", value: Uint8Array.of(1) };
+const Why = message({ why: implicit(string) });
+const WhyAndSecret = message({ why: implicit(string), secret: implicit(string) });
+const errorsProto = (field: string) =>
+  parseProto(`syntax = "proto3"; package test; service Projects { rpc Get(Q) returns (stream Q); }
+    message Q { string tenant = 1; } message NoAccess { string why = 1; ${field} }`);
+/** A stream, since Triple sends the error of a unary call as a Java exception, and not as a detail. */
+const denying = (errors: Record<string, typeof Why | typeof WhyAndSecret>) =>
+  service("test.Projects", { get: serverStream(Query, Query, { errors }) });
+type Denying = ReturnType<typeof denying>;
+
+/** Returns the error that a caller gets through a gateway with `contract`, from a backend whose error has a secret. */
+async function forwardedError(t: TestContext, contract: Denying, ofBackend: Transport, ofGateway: Transport) {
+  const backend = createServer().handle(denying({ no_access: WhyAndSecret }), {
+    get(_, { error }) {
+      const { code, message: text, data } = error("no_access", { why: "no", secret: "hash" });
+      throw new RpcError(code, text, { error: "no_access", data, details: [otherDetail] });
+    },
+  });
+  const { port } = await backend.listen({ transport: ofBackend });
+  const client = createClient({ target: `127.0.0.1:${port}`, transport: ofGateway });
+  t.after(() => Promise.all([client, backend].map((end) => end.close({ graceMs: 0 }))));
+  const gateway = createServer().handle(contract, forward(client, contract));
+  return failure((await connect(t, gateway, tcp())).service(contract).get({}).next());
+}
+
+for (const [name, ofBackend, ofGateway] of [
+  ["gRPC", grpc({ proto: errorsProto("string secret = 2;") }), grpc({ proto: errorsProto("") })],
+  ["HTTP", http(), http()],
+  ["Triple", dubbo(), dubbo()],
+] as const) {
+  test(`the details of a declared error do not hold the backend's bytes of it [${name}]`, async (t) => {
+    const { error, data, details, metadata } = await forwardedError(
+      t,
+      denying({ no_access: Why }),
+      ofBackend,
+      ofGateway,
+    );
+    assert.deepEqual([error, data, details], ["no_access", { why: "no" }, [otherDetail]]);
+    assert.equal(metadata?.get("grpc-status-details-bin"), undefined);
+  });
+
+  test(`an error that only the backend declares keeps its bytes only if they are Protobuf [${name}]`, async (t) => {
+    const { error, data, details } = await forwardedError(t, denying({}), ofBackend, ofGateway);
+    // Over gRPC, the gateway cannot tell such an error from any other detail.
+    const kept = name === "gRPC" ? ["type.googleapis.com/test.NoAccess"] : [];
+    const typeUrls = details?.map(({ typeUrl }) => typeUrl);
+    assert.deepEqual([error, data, typeUrls], [undefined, undefined, [...kept, otherDetail.typeUrl]]);
+  });
+}
+
+test("a declared error's detail is removed although it was not decoded, but validation issues are not", async (t) => {
+  const errors = { noAccess: Why, badRequest: Why };
+  const contract = (request: z.ZodString) => service("test.Projects", { get: unary(request, string, { errors }) });
+  const details = [{ typeUrl: "type.googleapis.com/test.NoAccess", value: Uint8Array.of(255) }, otherDetail];
+  const get = () => Promise.reject(new RpcError("not_found", "No", { details }));
+  const backend = await connect(t, createServer().handle(contract(z.string().min(1)), { get }), tcp());
+  const Lenient = contract(z.string());
+  const gateway = createServer().handle(Lenient, forward(backend, Lenient));
+  const projects = (await connect(t, gateway, tcp())).service(Lenient);
+  assert.deepEqual((await failure(projects.get("a"))).details, [otherDetail]);
+  assert.equal(issuesOf(await failure(projects.get(""))).length, 1);
 });

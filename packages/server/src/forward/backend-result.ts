@@ -3,6 +3,7 @@ import { completeForm, hasForms } from "@pipit/codec/internal";
 import { type CallEnd, type Code, isRpcError, type Metadata, type Method, RpcError } from "@pipit/core";
 import { isSealed } from "@pipit/core/internal";
 import type { ServerCall } from "../call/server-call.ts";
+import { detailsForCaller } from "./backend-details.ts";
 import { withoutUnknownFields } from "./unknown-fields.ts";
 
 /** Proxies and Java servers put addresses and stack traces into the text of errors with these codes. */
@@ -23,9 +24,6 @@ const rejectionCodes: readonly Code[] = ["invalid_argument", "resource_exhausted
 
 /** If the gateway's own credentials or client fail with these codes, they would log the caller out or end its retries. */
 const callerCodes: readonly Code[] = ["unauthenticated", "permission_denied", "cancelled"];
-
-/** The error detail in which gRPC servers send a stack trace. */
-const debugInfoType = "/google.rpc.DebugInfo";
 
 /** Returns a reply, an item or an error's data for the caller. */
 export function messageForCaller(decoded: unknown): unknown {
@@ -57,7 +55,7 @@ export function errorForCaller(call: ServerCall, thrown: unknown): unknown {
   const handled = thrown.handled === "yes" ? "yes" : "maybe";
   if (isAnswer(thrown)) {
     const { serverMessage = "", metadata } = thrown;
-    const details = thrown.details?.filter(({ typeUrl }) => !typeUrl.endsWith(debugInfoType));
+    const details = detailsForCaller(call.method, thrown);
     const declared = { error: sendableName(call.method, thrown), data: messageForCaller(thrown.data) };
     return new RpcError(code, serverMessage, { ...declared, details, metadata, handled, retryAfterMs });
   }
