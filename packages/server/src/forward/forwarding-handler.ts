@@ -79,10 +79,12 @@ async function* checkEach(requests: unknown, check: RequestCheck): AsyncGenerato
 }
 
 function backendOptions(call: ServerCall, method: Method, { metadata, isSubscription }: MethodForwarding): CallOptions {
+  // After its end, as in `afterCall`, a call passes on no deadline. The current context, if any, is the parent then.
+  const parent = call.ended ? undefined : call;
   return {
-    context: call,
+    context: parent,
     // The caller's deadline applies, even if it is later than the client's timeout. Without one, that timeout does.
-    timeoutMs: call.deadlineMs < Infinity ? Infinity : undefined,
+    timeoutMs: parent !== undefined && parent.deadlineMs < Infinity ? Infinity : undefined,
     signal: isSubscription ? drainSignal(call) : undefined,
     metadata: metadata === undefined ? undefined : toMetadata(metadata(call)),
     idempotencyKey: method.idempotency === "once" ? delegateKey(call, method) : undefined,

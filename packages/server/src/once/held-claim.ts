@@ -1,6 +1,6 @@
 // Tested in packages/conformance/test/guarantees/5-once.test.ts.
 import { encodeMessage, isRpcError, RpcError } from "@pipit/core";
-import { ignoreRejection, isThenable } from "@pipit/core/internal";
+import { isThenable } from "@pipit/core/internal";
 import { awaitHook } from "../call/await-hook.ts";
 import { endWith, endWithReply, endWithThrown, reportUnsent } from "../call/end-call.ts";
 import { unsendable } from "../call/handler-error.ts";
@@ -24,8 +24,9 @@ export function holdClaim(call: ServerCall, name: Claim["name"], claim: NewClaim
     // The handler's writes need the transaction, and so its reply is stored with them.
     if (claim.release === undefined || claim.transaction !== undefined) return;
     // Duplicates now reach the backend, which may be alone in knowing their user.
-    earlyRelease = new Promise((resolve) => resolve(claim.release?.()));
-    ignoreRejection(earlyRelease);
+    const released = new Promise<void>((resolve) => resolve(claim.release?.()));
+    // The backend runs the call even if the release fails, so the caller must still get its result.
+    earlyRelease = released.catch((error: unknown) => call.core.reportError(call, error, call.core.createId()));
     allowProxyRetry(call, true);
   }
 
