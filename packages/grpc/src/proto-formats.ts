@@ -1,3 +1,4 @@
+import { isVoidSchema } from "@pipit/codec/internal";
 import { type EmbeddedIdl, type Method, RpcError, type Service } from "@pipit/core";
 import { ownsBuffer } from "@pipit/core/internal";
 import { propertyName, readableName } from "@pipit/idl/internal";
@@ -125,16 +126,36 @@ export class ProtoFormats implements Formats {
     const declared = errors as Readonly<Record<string, unknown>>;
     return {
       path: `/${service}/${matched.method.name}`,
-      request: withViews(request, messageCodec(request, matched.request)),
-      response: withViews(response, messageCodec(response, matched.response)),
+      request: messageFormat(request, matched.request),
+      response: messageFormat(response, matched.response),
       errors: new Map(
         Array.from(matched.errors, ([error, { message, value }]) => [
           error,
-          { type: message.name, format: messageCodec(declared[error], value) },
+          {
+            type: message.name,
+            format: acceptingUndefined(declared[error], value, messageCodec(declared[error], value)),
+          },
         ]),
       ),
     };
   }
+}
+
+/** The mapping of a contract's type to a Protobuf message. */
+type Plan = Parameters<typeof messageCodec>[1];
+
+function messageFormat(type: unknown, plan: Plan): MessageFormat {
+  return acceptingUndefined(type, plan, withViews(type, messageCodec(type, plan)));
+}
+
+/** Writes `undefined`, the value of `z.void()`, as a message without fields, such as `google.protobuf.Empty`. */
+function acceptingUndefined(type: unknown, plan: Plan, format: MessageFormat): MessageFormat {
+  const isEmpty = plan.kind === "message" && plan.form === "object" && plan.members.length === 0;
+  if (!isEmpty || type === undefined || !isVoidSchema(type as object)) return format;
+  return {
+    encodeTo: (writer, value) => format.encodeTo(writer, value ?? {}),
+    decodeFrom: (reader) => format.decodeFrom(reader),
+  };
 }
 
 /**
