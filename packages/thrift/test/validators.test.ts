@@ -88,6 +88,15 @@ test("a void schema stands for no arguments, for void, and for an empty struct",
   }
 });
 
+test("an object that a handler returns for void is not sent, and causes no warning", async (t) => {
+  const Users = service("row.Users", { clear: unary(z.void(), z.void()) });
+  const warnings = await warningsOf(async () => {
+    const users = await connect(t, Users, { clear: () => ({ hash: "secret" }) });
+    assert.equal(await users.clear(), undefined);
+  });
+  assert.deepEqual(warnings, []);
+});
+
 test("a reply of null or undefined does not arrive as an empty struct, unless its schema is void", async (t) => {
   const Users = service("nullish.Users", { ping: unary(z.object({}), z.object({}).nullish()) });
   for (const reply of [null, undefined]) {
