@@ -148,6 +148,16 @@ export const gatewayDifferences: readonly GatewayDifference[] = [
     results: [{ over: ["gateway"], effects: ["code"], kind: "zod", values: ["oversized"], places: ["error"] }],
   },
   {
+    name: "detail that carries a declared error",
+    reason: "Its bytes hold the fields that the gateway's contract leaves out.",
+    isOutsideSuites: true,
+  },
+  {
+    name: "error that only the backend declares",
+    reason: "The gateway cannot decode it, and with Protobuf cannot tell it from any other detail.",
+    isOutsideSuites: true,
+  },
+  {
     name: "gRPC's `DebugInfo`",
     reason: "It holds a stack trace.",
     isOutsideSuites: true,
@@ -279,6 +289,11 @@ export const gatewayDifferences: readonly GatewayDifference[] = [
   {
     name: "duplicate of a `once` call",
     reason: "Only the backend stores replies, so the gateway cannot tell a duplicate from a first call.",
+    isOutsideSuites: true,
+  },
+  {
+    name: "`once` call without a deadline",
+    reason: "The gateway's client has a timeout, which reaches the backend as a deadline.",
     isOutsideSuites: true,
   },
   {
