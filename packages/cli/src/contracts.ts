@@ -46,7 +46,9 @@ export async function requireReflection<T>(reply: Promise<T>, otherAdvice = ""):
     if (!isRpcError(error) || error.code !== "unimplemented") throw error;
     const overHttp = isHiddenByHttp(error) ? " and http({ services: [Reflection, …] })" : "";
     const text = `Server reflection is disabled. Use createServer({ reflection: true })${overHttp}${otherAdvice}`;
-    throw new UsageError(text, { cause: error });
+    // A wrong path gets the same answer as a hidden service.
+    const pathAdvice = isHiddenByHttp(error) ? ". Also check the path in the URL" : "";
+    throw new UsageError(text + pathAdvice, { cause: error });
   }
 }
 

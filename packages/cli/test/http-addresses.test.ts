@@ -51,6 +51,12 @@ test("call and health reach a handler under a prefix, with the default services"
   assert.deepEqual(await run("health", url), { code: 1, out: '{"status":"draining"}', errors: "" });
 });
 
+test("the hint about reflection also suggests a wrong path", async (t) => {
+  const handler = httpHandler(calendarServer(t), { basePath: "/api/rpc", services: [Calendar, Reflection] });
+  const { errors } = await run("call", `${await mount(t, handler.node)}/wrong`, "Calendar/year");
+  assert.match(errors, /check the path/);
+});
+
 test("a command whose service HTTP hides names the option services, and works with it", async (t) => {
   const server = calendarServer(t);
   const hidden = await mount(t, httpHandler(server).node);
