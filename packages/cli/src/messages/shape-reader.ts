@@ -88,12 +88,25 @@ class Reader {
   #readObject(shape: Shape, json: Readonly<Record<string, unknown>>): Reading {
     const members = Object.entries(json).map(([key, member]) => ({ key, ...this.read(memberOf(shape, key), member) }));
     const isConverted = members.some(({ key, value }) => value !== json[key]);
-    const isMissing = (key: string): boolean => !Object.hasOwn(json, key) && memberOf(shape, key)["x-lenient"] !== true;
+    const isMissing = (key: string): boolean => !Object.hasOwn(json, key) && !this.#mayBeAbsent(memberOf(shape, key));
     const missing = shape.required?.filter(isMissing) ?? [];
     return {
       value: isConverted ? Object.fromEntries(members.map(({ key, value }) => [key, value])) : json,
       mismatches: missing.length + total(members),
     };
+  }
+
+  /** Whether the validator may accept an object without this member, although its shape lists the member as required. */
+  #mayBeAbsent(member: Shape): boolean {
+    const visited = new Set<Shape>();
+    let shape = member;
+    while (!visited.has(shape)) {
+      if (shape["x-lenient"] === true || shape["x-type"] === "preprocess") return true;
+      if (shape.$ref === undefined) return Object.keys(shape).length === 0;
+      visited.add(shape);
+      shape = definitionOf(this.#root, shape.$ref);
+    }
+    return false;
   }
 }
 

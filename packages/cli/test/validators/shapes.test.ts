@@ -45,6 +45,21 @@ test("a shape that refers only to itself leaves the message as it is", () => {
   }
 });
 
+test("a required member is not missing if its definition may accept its absence", () => {
+  const json = { at: "2030-01-31T12:00:00Z" };
+  const readWith = (definition: Shape): unknown => {
+    const timed = { type: "object", properties: { at: { "x-type": "date" } } };
+    const other = { type: "object", properties: { extra: { $ref: "#/$defs/extra" } }, required: ["extra"] };
+    return readByShape({ anyOf: [timed, other], $defs: { extra: definition } }, json);
+  };
+  for (const definition of [{ "x-lenient": true }, { "x-type": "preprocess" }, {}] as const) {
+    assert.equal(readWith(definition), json);
+  }
+  for (const definition of [{ type: "string" }, { $ref: "#/$defs/extra" }]) {
+    assert.deepEqual(readWith(definition), { at: new Date(json.at) });
+  }
+});
+
 test("a deep message of a recursive union is read once for each level", () => {
   const operator = (name: string): Shape => ({
     type: "object",
