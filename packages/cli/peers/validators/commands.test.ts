@@ -19,6 +19,7 @@ import {
   epoch,
   outputOf,
   reflectionOf,
+  relatedModels,
   requestSchemaIn,
   serveEcho,
 } from "../../test/validators/echo.ts";
@@ -180,6 +181,23 @@ test("template and call read the validators of --contract", async (t) => {
     await outputOf("call", addresses[1], "Echo/take", template, "--contract", file);
   }
   assert.deepEqual(received, [{ due: epoch }, { due: epoch }, { due: epoch }]);
+});
+
+test("ArkType models that embed each other have a small schema, by which call converts", async (t) => {
+  const request: unknown = relatedModels<Untyped>(16, (relations) => ark({ at: "Date", ...relations }).partial());
+  assert.ok((await reflectionOf(await serveEcho(t, request))).length < 10_000);
+  await assertReceives(t, request, { relation0: { at: epoch } }, { relation0: { at: epoch } });
+});
+
+test("Valibot models that embed each other have no schema above the limit, and can be called", async (t) => {
+  const modelOf = (relations: valibot.ObjectEntries) => v.partial(v.object({ id: v.string(), ...relations }));
+  const serve = (count: number) =>
+    serveEcho(t, toStandardJsonSchema(relatedModels<valibot.GenericSchema>(count, modelOf)));
+  assert.match(await reflectionOf(await serve(12)), /requestJsonSchema/);
+  const echo = await serve(16);
+  assert.ok(!(await reflectionOf(echo)).includes("requestJsonSchema"));
+  await outputOf("call", echo.addresses[0], "Echo/take", '{"id":"a"}');
+  assert.deepEqual(echo.received, [{ id: "a" }]);
 });
 
 test("template prints what the manual shows", async () => {

@@ -68,3 +68,13 @@ export function requestSchemaIn(document: string): { readonly properties: Readon
   assert.ok(schema !== undefined);
   return schema;
 }
+
+/** The last of `count` models, each of which embeds the three before it. With inlined schemas, it grows exponentially. */
+export function relatedModels<Model>(count: number, modelOf: (relations: Record<string, Model>) => Model): Model {
+  const models: Model[] = [];
+  while (models.length < count) {
+    const relations = models.slice(-3).map((model, index) => [`relation${index}`, model] as const);
+    models.push(modelOf(Object.fromEntries(relations)));
+  }
+  return models.at(-1) as Model;
+}

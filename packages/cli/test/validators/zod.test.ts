@@ -1,9 +1,10 @@
 // The commands with a Zod contract. peers/validators/commands.test.ts has Valibot and ArkType.
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
+import { createClient, createServer, Reflection, service, unary } from "pipit";
 import * as z from "zod";
 import { pipit } from "../pipit.ts";
-import { assertReceives, epoch, outputOf, reflectionOf, requestSchemaIn, serveEcho } from "./echo.ts";
+import { assertReceives, epoch, outputOf, reflectionOf, relatedModels, requestSchemaIn, serveEcho } from "./echo.ts";
 
 const text = "2030-01-31T12:00:00Z";
 const date = new Date(text);
@@ -111,6 +112,42 @@ describe("the CLI and reflection describe Zod contracts", () => {
       page: z.union([z.undefined(), z.object({ size: z.number().catch(1) })]),
     });
     await assertReceives(t, request, { ids: ["1"], page: { size: 1 } }, { ids: [1], page: {} });
+  });
+
+  test("a value is not converted if a member of its union preprocesses an absent field", async (t) => {
+    const tags = z.preprocess((value) => value ?? [], z.array(z.string()));
+    const request = z.union([z.object({ at: z.date() }), z.object({ at: z.string(), tags })]);
+    await assertReceives(t, request, { at: text, tags: [] }, { at: text });
+  });
+
+  test("models that embed each other have a small schema, by which call converts", async (t) => {
+    const request = relatedModels<z.ZodType>(16, (relations) => z.object({ at: z.date(), ...relations }).partial());
+    assert.ok((await reflectionOf(await serveEcho(t, request))).length < 10_000);
+    await assertReceives(t, request, { relation0: { at: date } }, { relation0: { at: text } });
+  });
+
+  test("openapi shows a reused schema of an ordinary contract in place", async (t) => {
+    const Id = z.string();
+    const { addresses } = await serveEcho(t, z.object({ id: Id, parent: Id.optional() }));
+    const { properties } = requestSchemaIn(await outputOf("openapi", addresses[1]));
+    assert.deepEqual(properties, { id: { type: "string" }, parent: { type: "string" } });
+  });
+
+  test("reflection describes no further validator once the schemas are too large together", async (t) => {
+    const large = z.literal("x".repeat(4_000_000));
+    const contract = service("test.Large", { first: unary(large, large), second: unary(z.string(), z.string()) });
+    const limits = { maxMessageBytes: 2 ** 24 };
+    const server = createServer({ reflection: true, limits }).handle(contract, { first: String, second: String });
+    t.after(() => server.close());
+    await using client = createClient({ target: `127.0.0.1:${(await server.listen()).port}`, limits });
+    const { services } = await client.service(Reflection).list({ jsonSchemas: true }, { timeoutMs: 60_000 });
+    const hasSchema = services[0]?.methods.map(({ requestJsonSchema }) => requestJsonSchema !== undefined);
+    assert.deepEqual(hasSchema, [true, false]);
+  });
+
+  test("a catch function that returns a rejected promise causes no unhandled rejection", async (t) => {
+    const id = z.unknown().catch(() => Promise.reject(new Error("The database is down")));
+    assert.match(await reflectionOf(await serveEcho(t, z.object({ id }))), /"id":\{"x-lenient":true\}/);
   });
 
   test("the error of an invalid message names the mistake, and not the dates beside it", async (t) => {

@@ -5,6 +5,7 @@ import type { JsonSchema } from "./json-schema.ts";
 import {
   type ArkTypeContext,
   arkTypeName,
+  definitionName,
   inputJsonSchema,
   plainForms,
   type ValibotContext,
@@ -103,10 +104,20 @@ const standardFormats: readonly unknown[] = [
   "binary",
 ];
 
+// A reused schema is inlined, since the generated names of definitions would make an OpenAPI document hard to read.
+// But models that embed each other then grow exponentially, so each library has a limit (docs/limits.md).
+
+/** The number of inlined schemas and enum values above which Zod uses references. */
+const maxZodParts = 5000;
+/** The number of inlined schemas and enum values above which Valibot, which can only inline, gives no shape. */
+const maxValibotParts = 20_000;
+/** The inlined JSON length above which ArkType uses references. */
+const maxArkTypeChars = 100_000;
+
 /** Describing a validator is slow, and runs the functions that compute its defaults. */
 const shapes = new WeakMap<object, Shape | undefined>();
 
-/** Describes a validator. Returns undefined if it lacks Standard JSON Schema, or if its conversion throws. */
+/** Describes a validator. Returns undefined if it lacks Standard JSON Schema, is too large, or cannot be converted. */
 export function shapeOf(validator: object): Shape | undefined {
   if (!shapes.has(validator)) shapes.set(validator, describe(validator));
   return shapes.get(validator);
@@ -114,12 +125,58 @@ export function shapeOf(validator: object): Shape | undefined {
 
 function describe(validator: object): Shape | undefined {
   try {
-    const schema = inputJsonSchema(validator, shapeOptions());
-    // The copy is plain data, which every protocol can encode.
-    return schema && (JSON.parse(JSON.stringify(withoutAnnotations(schema))) as Shape);
+    const { vendor } = (validator as { readonly "~standard": { readonly vendor: string } })["~standard"];
+    if (vendor === "zod") return describeZod(validator);
+    return vendor === "arktype" ? describeArkType(validator) : convert(validator, "inline");
   } catch {
     return undefined;
   }
+}
+
+/** References are the second choice, because Zod 4.3.0 throws at some ordinary schemas with them. */
+function describeZod(validator: object): Shape | undefined {
+  try {
+    return convert(validator, "inline");
+  } catch {
+    return convert(validator, "ref");
+  }
+}
+
+/** ArkType has no hook that could stop a conversion, so the form with references is measured first. */
+function describeArkType(validator: object): Shape | undefined {
+  const compact = convert(validator, "ref");
+  return compact === undefined || inlinedLength(compact) > maxArkTypeChars ? compact : convert(validator, "inline");
+}
+
+function convert(validator: object, reused: "ref" | "inline"): Shape | undefined {
+  const schema = inputJsonSchema(validator, shapeOptions(reused));
+  // The copy is plain data, which every protocol can encode.
+  return schema && (JSON.parse(JSON.stringify(withoutAnnotations(schema))) as Shape);
+}
+
+/** Estimates the JSON length of a shape with a copy of the definition at each `$ref` that is not recursive. */
+function inlinedLength({ $defs = {}, ...root }: Shape): number {
+  const lengths = new Map<string, number>([["#", 0]]);
+
+  function lengthOfDefinition(pointer: string): number {
+    if (!lengths.has(pointer)) {
+      // A recursive reference finds this entry.
+      lengths.set(pointer, 0);
+      lengths.set(pointer, lengthOf($defs[decodeURIComponent(definitionName(pointer))] ?? {}));
+    }
+    return lengths.get(pointer) as number;
+  }
+
+  function lengthOf(shape: Shape): number {
+    let referencedLength = 0;
+    const text = JSON.stringify(shape, (key, value: unknown) => {
+      if (key === "$ref" && typeof value === "string") referencedLength += lengthOfDefinition(value);
+      return value;
+    });
+    return text.length + referencedLength;
+  }
+
+  return lengthOf(root);
 }
 
 /** Copies the keywords that are known to hold no annotation. */
@@ -146,20 +203,39 @@ function withoutAnnotations(schema: unknown): unknown {
 }
 
 /** Each library ignores the options of the others. Metadata can set any keyword, so the libraries must not read it. */
-function shapeOptions(): object {
+function shapeOptions(reused: "ref" | "inline"): object {
+  const countZodPart = partCounter(reused === "inline" ? maxZodParts : Number.POSITIVE_INFINITY);
+  const countValibotPart = partCounter(maxValibotParts);
   return {
     // https://zod.dev/json-schema#configuration
     unrepresentable: "any",
     metadata: new Map(),
-    override: markZod,
+    override(context: ZodContext): void {
+      markZod(context);
+      // Zod calls this hook once for each schema. It makes the copies at the end, with `JSON.stringify`.
+      const { jsonSchema } = context;
+      Object.defineProperty(jsonSchema, "toJSON", { value: () => countZodPart(jsonSchema), configurable: true });
+    },
+    reused,
     // https://arktype.io/docs/configuration#tojsonschema
     fallback: markArkType,
+    useRefs: reused === "ref",
     // https://github.com/open-circle/valibot/tree/main/packages/to-json-schema
     errorMode: "ignore",
     ignoreActions: ["metadata"],
     // Replaces the global definitions, which include schemas that no contract uses.
     definitions: {},
-    overrideSchema: markValibot,
+    overrideSchema: (context: ValibotContext) => countValibotPart(markValibot(context)),
+  };
+}
+
+/** Returns a function that passes schemas through, and throws once they and their enum values exceed `maxParts`. */
+function partCounter(maxParts: number): (schema: JsonSchema) => JsonSchema {
+  let parts = 0;
+  return (schema) => {
+    parts += 1 + ((schema as Shape).enum?.length ?? 0);
+    if (parts > maxParts) throw new RangeError(`The schema has over ${maxParts} parts`);
+    return schema;
   };
 }
 
@@ -169,6 +245,7 @@ function markZod({ zodSchema, jsonSchema }: ZodContext): void {
   Object.assign(jsonSchema, markOf(typeName), markOfLiterals(def.values ?? []));
   if (def.in?._zod.def.type === "transform") Object.assign(jsonSchema, { "x-type": "preprocess" });
   if (def.coerce === true || def.type === "catch") Object.assign(jsonSchema, { "x-lenient": true });
+  ignoreRejectedDefault(jsonSchema);
   // Zod throws at a default that is no JSON, such as that of `z.bigint().catch(0n)`.
   Object.assign(jsonSchema, { default: undefined });
 }
@@ -179,13 +256,16 @@ function markArkType(context: ArkTypeContext): JsonSchema {
 }
 
 function markValibot({ valibotSchema, jsonSchema }: ValibotContext): JsonSchema {
-  // The converter has called the default function. If that is async, its unhandled rejection would end the process.
-  const { default: defaultValue } = jsonSchema;
-  if (defaultValue instanceof Promise) defaultValue.catch(() => undefined);
+  ignoreRejectedDefault(jsonSchema);
   if ("fallback" in valibotSchema) Object.assign(jsonSchema, { "x-lenient": true });
   const { type } = valibotSchema;
   if (type === "literal") return { ...jsonSchema, ...markOfLiterals([valibotSchema.literal]) };
   return { ...jsonSchema, ...markOf(type === "instance" ? builtInName(valibotSchema.class) : type) };
+}
+
+/** The converter has called the user's function. If that is async, its unhandled rejection would end the process. */
+function ignoreRejectedDefault({ default: defaultValue }: JsonSchema): void {
+  if (defaultValue instanceof Promise) defaultValue.catch(() => undefined);
 }
 
 /** The keywords for a type that JSON lacks, by its name in lower case. Undefined for other types. */
