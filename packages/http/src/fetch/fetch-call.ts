@@ -279,8 +279,9 @@ export class FetchCall {
   async #endStream(message: Uint8Array, read: ReadBytes): Promise<void> {
     const { error, fields } = parseEndStream(message);
     this.#trailers = metadataOf(fields);
-    // The runtime reuses an HTTP/1.1 connection only if the body was read to its end.
-    await read(1).catch(() => undefined);
+    // The runtime reuses an HTTP/1.1 connection only if the body was read to its end. But a server that is closing does
+    // not end the body, and a proxy may hide that the connection is lost.
+    if (error?.code !== "unavailable") await read(1).catch(() => undefined);
     if (error !== undefined) throw this.#serverError(error, fields);
     this.#handled = "yes";
   }

@@ -2,12 +2,15 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
-import { connect } from "node:net";
+import { Agent, createServer as createHttpServer, request } from "node:http";
+import { type AddressInfo, connect } from "node:net";
 import { text as textOf } from "node:stream/consumers";
+import { finished } from "node:stream/promises";
 import { test, type TestContext } from "node:test";
-import { createClient } from "@pipit/client";
 import { type Context, RpcError } from "@pipit/core";
+import { userAgent } from "@pipit/grpc/internal";
 import { virtualClock } from "@pipit/simulation";
+import { createFetchClient } from "../../src/client.ts";
 import { http } from "../../src/http.ts";
 import {
   collect,
@@ -24,6 +27,8 @@ import {
   streamOf,
 } from "./adapters.ts";
 
+const host = "127.0.0.1";
+
 const closing = {
   error: { code: "unavailable", message: "The server is closing" },
   metadata: { "pipit-handled": ["maybe"] },
@@ -33,6 +38,13 @@ const closing = {
 async function* watch<T>(item: T, context: Pick<Context, "signal">): AsyncGenerator<T> {
   yield item;
   await once(context.signal, "abort");
+}
+
+/** Reads a response until it ends or loses its connection. */
+async function receivedOf({ body }: Response): Promise<Response> {
+  const chunks: Uint8Array[] = [];
+  await body?.pipeTo(new WritableStream({ write: (chunk) => void chunks.push(chunk) })).catch(() => undefined);
+  return new Response(Buffer.concat(chunks));
 }
 
 describeAdapters((start, adapter) => {
@@ -49,7 +61,7 @@ describeAdapters((start, adapter) => {
         },
       },
     });
-    const response = await send("watch", streamOf(enveloped("a")));
+    const response = receivedOf(await send("watch", streamOf(enveloped("a"))));
     await server.close({ graceMs: 1 });
     assert.deepEqual(await messagesOf(response), [{ text: "a" }, closing]);
     assert.equal(RpcError.from(await cancelled).code, "unavailable");
@@ -57,9 +69,10 @@ describeAdapters((start, adapter) => {
 
   test("a gRPC-Web stream ends with the status UNAVAILABLE", async (t) => {
     const { server, send } = await start(t, { handlers: { watch } });
-    const response = await send("watch", streamOf(enveloped("a"), { "content-type": "application/grpc-web+json" }));
+    const grpcWeb = { "content-type": "application/grpc-web+json" };
+    const response = receivedOf(await send("watch", streamOf(enveloped("a"), grpcWeb)));
     await server.close({ graceMs: 0 });
-    assert.match(await response.text(), /{"text":"a"}.*grpc-status: 14\r\n/s);
+    assert.match(await (await response).text(), /{"text":"a"}.*grpc-status: 14\r\n/s);
   });
 
   test("a stream whose request is still open gets its last message", async (t) => {
@@ -70,7 +83,7 @@ describeAdapters((start, adapter) => {
       yield enveloped("a");
       await ended;
     }
-    const response = await send("chat", streamOf(requests()));
+    const response = receivedOf(await send("chat", streamOf(requests())));
     await server.close({ graceMs: 0 });
     assert.deepEqual(await messagesOf(response), [{ text: "a" }, closing]);
   });
@@ -88,7 +101,7 @@ describeAdapters((start, adapter) => {
       },
     });
     const response = await send("watch", streamOf(enveloped("a"), { "connect-accept-encoding": "gzip" }));
-    const [item, last, ...others] = await collect(envelopesOf(response));
+    const [item, last, ...others] = await collect(envelopesOf(await receivedOf(response)));
     assert.deepEqual([item?.[0], JSON.parse(String(last?.[1])), others], [1, closing, []]);
   });
 
@@ -139,12 +152,13 @@ function flood() {
   return { items, untilBackedUp: () => finalValue(() => count) };
 }
 
-const lastChunks = /"The server is closing".*\r\n0\r\n\r\n$/;
+/** The last message, without the empty chunk that completes a response, after which a client reuses its connection. */
+const lastChunk = /"The server is closing".*}\r\n$/;
 
 test("the connection closes after the last message, and a request that waited behind the stream does not run", async (t) => {
   const { server, socket } = await openStream(t, { watch });
   await server.close({ graceMs: 0 });
-  assert.match(await textOf(socket), lastChunks);
+  assert.match(await textOf(socket), lastChunk);
   assert.equal(server.stats().calls.started, 1);
 });
 
@@ -153,7 +167,7 @@ test("a client that is behind in reading still gets the last message", async (t)
   const { server, socket } = await openStream(t, { watch: items });
   await untilBackedUp();
   await server.close({ graceMs: 0 });
-  assert.match((await textOf(socket)).slice(-200), lastChunks);
+  assert.match((await textOf(socket)).slice(-200), lastChunk);
 });
 
 test("a client that does not read loses its connection a second after the close", async (t) => {
@@ -162,36 +176,61 @@ test("a client that does not read loses its connection a second after the close"
   await untilBackedUp();
   await server.close({ graceMs: 0 });
   await clock.advance(1000);
-  assert.doesNotMatch((await textOf(socket).catch(() => "")).slice(-200), lastChunks);
+  assert.doesNotMatch((await textOf(socket).catch(() => "")).slice(-200), lastChunk);
 });
 
-test("createClient gets the error after an item, and a lost connection before it, whose retry is free", async (t) => {
-  const [haveBegun, onBegun] = signal();
-  let begunCount = 0;
-  const server = createShop(t, {
-    handlers: {
-      async *watch(item, context) {
-        context.sendMetadata();
-        if (item.text === "busy") yield item;
-        if (++begunCount === 2) onBegun();
-        await once(context.signal, "abort");
-      },
-    },
-  });
+test("a request after the last message is not lost on the closing connection", async (t) => {
+  const server = createShop(t, { handlers: { watch } });
   const { port } = await server.listen({ transport: http() });
-  await using client = createClient({ target: `http://127.0.0.1:${port}`, transport: http() });
-  const errors = Promise.all(
-    ["busy", "quiet"].map((text) =>
-      collect(client.service(Shop).watch({ text })).then(
-        () => undefined,
-        (error) => RpcError.from(error),
-      ),
-    ),
-  );
-  await haveBegun;
-  await server.close({ graceMs: 1 });
-  const [busy, quiet] = await errors;
-  assert.deepEqual([busy?.code, busy?.handled, quiet?.code], ["unavailable", "yes", "unavailable"]);
-  assert.match(String(busy?.message), /The server is closing/);
-  assert.doesNotMatch(String(quiet?.message), /The server is closing/);
+  const agent = new Agent({ keepAlive: true });
+  t.after(() => agent.destroy());
+  const headers = { "content-type": "application/connect+json" };
+  const post = () =>
+    request({ host, port, agent, method: "POST", path: "/shop.Shop/watch", headers }).end(enveloped("a"));
+  const [response] = await once(post(), "response");
+  void server.close({ graceMs: 0 });
+  await textOf(response).catch(() => undefined);
+  const [error] = await once(post(), "error");
+  assert.equal(error.code, "ECONNREFUSED");
 });
+
+/** Starts a proxy that only pipes responses, as Vite's does. */
+async function startProxy(t: TestContext, port: number): Promise<string> {
+  const proxy = createHttpServer((incoming, outgoing) => {
+    const { url: path, headers } = incoming;
+    const upstream = request({ host, port, method: "POST", path, headers, agent: false }, (response) => {
+      response.pipe(outgoing.writeHead(response.statusCode as number, response.headers));
+    });
+    incoming.pipe(upstream);
+  });
+  await once(proxy.listen(0, host), "listening");
+  t.after(() => proxy.close().closeAllConnections());
+  return `http://${host}:${(proxy.address() as AddressInfo).port}`;
+}
+
+test("the fetch client gets the error through a proxy that hides the lost connection", async (t) => {
+  const server = createShop(t, { handlers: { watch } });
+  const url = await startProxy(t, (await server.listen({ transport: http() })).port);
+  const items = createFetchClient(Shop, { url }).watch({ text: "a" })[Symbol.asyncIterator]();
+  await items.next();
+  const failure = assert.rejects(items.next(), { code: "unavailable", message: /The server is closing/ });
+  await server.close({ graceMs: 0 });
+  await failure;
+});
+
+for (const [sender, field] of [
+  ["createClient", { "user-agent": userAgent }],
+  ["createClient behind a proxy that replaces user-agent", { "pipit-retries": "1" }],
+] as const) {
+  test(`${sender} only loses its connection, because its retry is then free`, async (t) => {
+    const server = createShop(t, { handlers: { watch } });
+    const { port } = await server.listen({ transport: http() });
+    const headers = { "content-type": "application/connect+json", ...field };
+    const sent = request({ host, port, method: "POST", path: "/shop.Shop/watch", headers }).end(enveloped("a"));
+    const [response] = await once(sent, "response");
+    let received = "";
+    const ended = finished(response.on("data", (chunk: Buffer) => (received += chunk.toString())));
+    await Promise.all([server.close({ graceMs: 0 }), assert.rejects(ended)]);
+    assert.doesNotMatch(received, /The server is closing/);
+  });
+}

@@ -204,13 +204,6 @@ const corrections: readonly Difference[] = [
     since: { "1.0": "no", "1.3": "maybe" },
   },
   {
-    reason:
-      "A stream was cut without a last message, so that its caller kept waiting behind a proxy that hides the cut",
-    programs: ["calls that outlast the grace period"],
-    observations: ["the stream's response at the proxy"],
-    since: { "1.0": "cut", today: "complete" },
-  },
-  {
     reason: "A client with http() reported that the handler may have run, although it had received an item",
     programs: ["calls that outlast the grace period"],
     over: ["HTTP"],

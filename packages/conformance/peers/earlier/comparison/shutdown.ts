@@ -1,4 +1,4 @@
-import { once } from "node:events";
+import { EventEmitter, once } from "node:events";
 import { createServer as createHttpServer, request } from "node:http";
 import type { AddressInfo } from "node:net";
 import { createClient, createServer, RpcError, serverStream, service, string, unary } from "pipit";
@@ -10,17 +10,17 @@ import { timeoutMs } from "./sockets.ts";
 const host = "127.0.0.1";
 const Feed = service("compared.Feed", { watch: serverStream(string, string), find: unary(string, string) });
 
-/** An HTTP/1.1 proxy that passes on a lost connection, and records how the response to each path has ended. */
-function createProxy(port: number, endings: Map<string, string>) {
+/** An HTTP/1.1 proxy that passes on a lost connection, and emits how each response has ended, under its path. */
+function createProxy(port: number, endings: EventEmitter) {
   return createHttpServer((incoming, outgoing) => {
     const { method, url: path = "", headers } = incoming;
     const cut = (ending: string): void => {
-      endings.set(path, ending);
+      endings.emit(path, ending);
       outgoing.destroy();
     };
     const upstream = request({ host, port, method, path, headers, agent: false }, (response) => {
       upstream.off("error", onNoResponse).on("error", () => cut("cut"));
-      response.on("error", () => cut("cut")).on("end", () => endings.set(path, "complete"));
+      response.on("error", () => cut("cut")).on("end", () => endings.emit(path, "complete"));
       response.pipe(outgoing.writeHead(response.statusCode as number, response.headers));
     });
     const onNoResponse = (): void => cut("no response");
@@ -51,7 +51,7 @@ async function openCalls(clientKind: "fetch" | "HTTP"): Promise<Observations> {
       return "late";
     },
   });
-  const endings = new Map<string, string>();
+  const endings = new EventEmitter();
   const proxy = createProxy((await server.listen({ transport: http() })).port, endings);
   await once(proxy.listen(0, host), "listening");
   try {
@@ -62,13 +62,15 @@ async function openCalls(clientKind: "fetch" | "HTTP"): Promise<Observations> {
     await items.next();
     const failures = Promise.all([failureOf(items.next()), failureOf(feed.find("", { timeoutMs }))]);
     await finding;
+    const ended = Promise.all([once(endings, "/compared.Feed/watch"), once(endings, "/compared.Feed/find")]);
     await server.close({ graceMs: 10 });
     const [stream, unaryCall] = await failures;
+    const [[streamEnding], [unaryEnding]] = await ended;
     return {
       "the stream's error": stream,
       "the unary call's error": unaryCall,
-      "the stream's response at the proxy": endings.get("/compared.Feed/watch"),
-      "the unary call's response at the proxy": endings.get("/compared.Feed/find"),
+      "the stream's response at the proxy": streamEnding,
+      "the unary call's response at the proxy": unaryEnding,
     };
   } finally {
     proxy.close().closeAllConnections();
