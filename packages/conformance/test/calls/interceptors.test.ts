@@ -393,8 +393,14 @@ holdsEverywhere((it) => {
         return request;
       },
     } as never);
+    let waitedMs = 0;
     const client = world.client(await world.listen(server)).use(async (request, next) => {
-      await new Promise<void>((resolve) => world.clock.after(300, resolve));
+      // Node counts a timer from the start of the event loop's turn, so on a busy machine it seems to fire early.
+      const startMs = world.clock.now();
+      while (waitedMs < 300) {
+        await new Promise<void>((resolve) => world.clock.after(300, resolve));
+        waitedMs = world.clock.now() - startMs;
+      }
       return next(request);
     });
     await world.run(client.call(Probe.methods.plain, { text: "" }, { timeoutMs: 60_000 }));
