@@ -56,7 +56,9 @@ function filesOf(stage: string, words: readonly string[]): string[] {
   const args = words.includes("--") ? words.slice(words.indexOf("--") + 1) : [];
   if (words.includes("test:peers")) return [...peerTests(args).values()].flat();
   if (words[words.indexOf("npm") + 1] !== "test" || args.includes("--name")) return [];
-  if (args.length === 0) return filesOfTask("test");
+  // A bare `npm test` takes only samples.
+  if (args.length === 0) return [];
+  if (args[0] === "--full") return filesOfTask("test");
   return args[0] === "--task" ? filesOfTask(args[1] ?? "", args.slice(2)) : testFiles(args);
 }
 

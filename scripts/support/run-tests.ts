@@ -19,7 +19,7 @@ const extendedTimeoutMs = 3_600_000;
  * that depends on the state of its process opts out with a comment that starts like this.
  */
 const ownProcessMarker = "// Runs in its own process";
-const maxFilesPerProcess = 30;
+const maxFilesPerProcess = 60;
 
 interface FileReport {
   readonly path: string;

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { between } from "pipit/testing";
+import { sampleOf } from "../../../tooling/sample.ts";
 import { cluster, names } from "../test/cluster.ts";
 import { leaseMs } from "./cache-node.ts";
 
@@ -15,12 +16,14 @@ test("1,000 simultaneous reads at each of three nodes load a cold key once", asy
   );
 });
 
-for (const [seed, what] of [
+const faultRuns = [
   [1, "nodes freeze and are cut off"],
   [2, "nodes freeze and are cut off"],
   [3, "also the database is slow or gone, and clocks are set"],
   [4, "also the database is slow or gone, and clocks are set"],
-] as const) {
+] as const;
+
+for (const [seed, what] of sampleOf(faultRuns, 2)) {
   test(`no read is older than a write that was acknowledged before it, while ${what} (seed ${seed})`, async () => {
     const isAllBroken = seed > 2;
     const { clock, random, network, nodes, faults } = await cluster(seed);

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { openDatabase } from "nodes/sqlite";
 import { between, seededRandom } from "pipit/testing";
+import { sampleSize } from "../../../tooling/sample.ts";
 import { Batch } from "./contracts.ts";
 import { bucketCount, isSound, maxLength, Table } from "./table.ts";
 
@@ -23,7 +24,7 @@ function pass(from: Table, name: string, to: Table): boolean {
 }
 
 test("tables are equal after they got each other's writes, in any order and with wrong clocks", async () => {
-  for (let seed = 1; seed <= 8; seed++) {
+  for (let seed = 1; seed <= sampleSize(8); seed++) {
     const random = seededRandom(seed);
     let nowMs = 1_000_000;
     const tables = await Promise.all(

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { sampleSize } from "../../../tooling/sample.ts";
 import { below, pick, type Random, seededRandom } from "../fuzz/support/random.ts";
 import * as c from "../src/index.ts";
 
@@ -94,7 +95,7 @@ interface Release {
 
 test("each read gives the right value, in histories with reused names, rolling deployments and rollbacks", () => {
   const seen = { refusals: 0, reusedNames: 0, rollbacks: 0, oldRecords: 0, newerRecords: 0 };
-  for (let seed = 1; seed <= 40; seed++) {
+  for (let seed = 1; seed <= sampleSize(40); seed++) {
     const random = seededRandom(seed);
     const history: Version[] = [names.slice(0, 2).map((name, id) => ({ id, name, form: pick(random, forms) }))];
     const table = new Map<number, { bytes: Uint8Array; written: number; meaning: Meaning }>();
@@ -148,5 +149,5 @@ test("each read gives the right value, in histories with reused names, rolling d
       live = second;
     }
   }
-  for (const [name, count] of Object.entries(seen)) assert.ok(count >= 20, `only ${count} ${name}`);
+  for (const [name, count] of Object.entries(seen)) assert.ok(count >= sampleSize(20), `only ${count} ${name}`);
 });

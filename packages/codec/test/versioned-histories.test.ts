@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { sampleSize } from "../../../tooling/sample.ts";
 import { below, pick, type Random, seededRandom } from "../fuzz/support/random.ts";
 import * as c from "../src/index.ts";
 
@@ -135,31 +136,33 @@ function checkHistory(
 
 test("after a dozen edits that reuse names, each read of each version's record gives the stored values", (t) => {
   t.mock.method(process, "emitWarning", () => undefined);
-  for (let seed = 1; seed <= 60; seed++) assert.ok(checkHistory(seed, true, (_, list) => list) > 50);
+  for (let seed = 1; seed <= sampleSize(60); seed++) assert.ok(checkHistory(seed, true, (_, list) => list) > 50);
 });
 
 test("a list that is oldest first and ends with the current version is never ambiguous", (t) => {
   const { mock } = t.mock.method(process, "emitWarning", () => undefined);
-  for (let seed = 61; seed <= 100; seed++) assert.ok(checkHistory(seed, true, (_, list, own) => [...list, own]) > 50);
+  for (let seed = 61; seed <= 60 + sampleSize(40); seed++)
+    assert.ok(checkHistory(seed, true, (_, list, own) => [...list, own]) > 50);
   assert.equal(mock.callCount(), 0);
 });
 
 test("the earlier versions may also be listed newest first", () => {
-  for (let seed = 1; seed <= 20; seed++) assert.ok(checkHistory(seed, true, (_, list) => list.reverse()) > 50);
+  for (let seed = 1; seed <= sampleSize(20); seed++)
+    assert.ok(checkHistory(seed, true, (_, list) => list.reverse()) > 50);
 });
 
 test("the oldest versions may be dropped from the list, although aliases still refer to them", () => {
-  for (let seed = 1; seed <= 40; seed++) assert.ok(checkHistory(seed, true, (_, list) => list, 8) > 10);
+  for (let seed = 1; seed <= sampleSize(40); seed++) assert.ok(checkHistory(seed, true, (_, list) => list, 8) > 10);
 });
 
 test("if no name is reused, the order of the earlier versions does not matter", () => {
-  for (let seed = 1; seed <= 30; seed++) assert.ok(checkHistory(seed, false, shuffled) > 50);
+  for (let seed = 1; seed <= sampleSize(30); seed++) assert.ok(checkHistory(seed, false, shuffled) > 50);
 });
 
 test("in a rolling deployment, the current version reads the next one and all earlier ones, or warns", (t) => {
   const { mock } = t.mock.method(process, "emitWarning", () => undefined);
   let exact = 0;
-  for (let seed = 1; seed <= 150; seed++) {
+  for (let seed = 1; seed <= sampleSize(150); seed++) {
     // Each warning is emitted once, so each history has its own names.
     const history = randomHistory(seededRandom(seed), true)
       .slice(0, 3 + (seed % 11))
@@ -183,7 +186,7 @@ test("in a rolling deployment, the current version reads the next one and all ea
     }
     exact++;
   }
-  assert.ok(exact > 135, `only ${exact} deployments had no warning`);
+  assert.ok(exact > sampleSize(135), `only ${exact} deployments had no warning`);
 });
 
 function withSuffix(field: Field, suffix: string): Field {

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { RpcError } from "@pipit/core";
+import { sampleOf } from "../../../tooling/sample.ts";
 import { At, Type } from "../src/format/datagram.ts";
 import { maxSessionBytes, overheadBytes } from "../src/server/sessions.ts";
 import { keyring, request, scene, serverAddress } from "./support/scene.ts";
@@ -26,7 +27,7 @@ for (const keys of [undefined, keyring(1)]) {
   const label = keys === undefined ? "without keys" : "with keys";
 
   test(`under 20 % loss, duplication and reordering, every call gets its own reply and runs once, ${label}`, async () => {
-    for (const seed of [1, 2, 3]) {
+    for (const seed of sampleOf([1, 2, 3])) {
       const { serve, connect, run, runs, clock } = scene(seed, badNetwork, { keyring: keys });
       await serve();
       const { read, write, report } = connect();

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { seededRandom } from "pipit/testing";
+import { sampleSize } from "../../../../tooling/sample.ts";
 import type { ChartEvent, Inspected, Specification } from "../contracts/index.ts";
 import { ChartKeeper } from "./chart-keeper.ts";
 import { ChartStore } from "./chart-store.ts";
@@ -59,7 +60,7 @@ test("points and alarms are the same as with a single owner, however often owner
     assert.ok(expected.filter(({ type }) => type === "alarm").length > 10);
   });
 
-  for (let seed = 1; seed <= 20; seed++) {
+  for (let seed = 1; seed <= sampleSize(20); seed++) {
     await withStore(async (open) => {
       const random = seededRandom(seed);
       const pick = (count: number): number => random.u32() % count;

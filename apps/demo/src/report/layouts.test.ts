@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { sampleSize } from "../../../../tooling/sample.ts";
 import type { Specification } from "../contracts/index.ts";
 import { parseMeasurements } from "../measurements/measurements-file.ts";
 import { type PlannedChart, planForFile } from "./plan-for-file.ts";
@@ -154,7 +155,7 @@ test("continuous production is counted with a note, although it has pauses", () 
     "at random, saved without seconds": () => nextArrival(15).slice(0, 16),
   };
   for (const [name, timeOf] of Object.entries(clocks)) {
-    for (let file = 0; file < 20; file++) {
+    for (let file = 0; file < sampleSize(20); file++) {
       const chart = chartOf([tidy, ...readings.map(({ value }, i) => `${timeOf(i)},lathe,width,${value}`)].join("\n"));
       assertSamples(chart, [], name);
       assert.match(chart.notes.join(), /consecutive readings/);

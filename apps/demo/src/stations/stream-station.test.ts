@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createClient, createServer, RpcError } from "pipit";
 import { memory, seededRandom } from "pipit/testing";
+import { sampleSize } from "../../../../tooling/sample.ts";
 import { emptyChart, addMeasurement } from "../charts/chart.ts";
 import { type Inspected, Inspection, type Measurement, type Specification } from "../contracts/index.ts";
 import { Forwarder } from "../inspection/forwarder.ts";
@@ -73,7 +74,7 @@ function fallible(seed: number, knowsRepetitions = true) {
 test("every measurement is recorded once and in order, whatever calls are lost", async () => {
   let resumed = 0;
   let repeated = 0;
-  for (let seed = 1; seed <= 20; seed++) {
+  for (let seed = 1; seed <= sampleSize(20); seed++) {
     const { server, recorded, counts } = fallible(seed);
     const link = memory();
     await server.listen({ transport: link });
@@ -101,7 +102,10 @@ test("every measurement is recorded once and in order, whatever calls are lost",
     await client.close();
     await server.close({ graceMs: 0 });
   }
-  assert.ok(resumed > 20 && repeated > 100, `only ${resumed} losses and ${repeated} repetitions: nothing was tried`);
+  assert.ok(
+    resumed > sampleSize(20) && repeated > sampleSize(100),
+    `only ${resumed} losses and ${repeated} repetitions: nothing was tried`,
+  );
 });
 
 test("control: charts that do not recognise repetitions record some measurements twice", async () => {

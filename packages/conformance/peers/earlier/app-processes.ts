@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after } from "node:test";
@@ -26,6 +26,9 @@ export function copyApps(release: EarlierRelease): string {
   cpSync(join(sources[release], "apps"), join(folder, "apps"), { recursive: true });
   const nodes = nodesFolderOf(release);
   cpSync(join(sources[release], nodes), join(folder, nodes), { recursive: true });
+  // The apps' tests import it since 1.6.
+  const sample = "tooling/sample.ts";
+  if (existsSync(join(sources[release], sample))) cpSync(join(sources[release], sample), join(folder, sample));
   mkdirSync(join(folder, "node_modules"));
   symlinkSync(join(folder, nodes), join(folder, "node_modules/nodes"));
   return folder;

@@ -6,8 +6,9 @@ import { createClient, createServer, RpcError, service, unary } from "pipit";
 import { httpHandler } from "pipit/http";
 import { createFetchClient } from "pipit/http/client";
 import { z } from "zod";
+import { sampleSize } from "../../../../tooling/sample.ts";
 
-const numRuns = 50;
+const numRuns = sampleSize(50);
 
 const Tag = z.object({ name: z.string() });
 const Row = z.object({
@@ -24,6 +25,8 @@ const rowSchemas = {
   transformed: Row.extend({ title: z.string().transform((title) => `${title}!`) }),
   "with a default": Row.extend({ folder: z.string().default("inbox") }),
 };
+/** The schema of a caller that sees what was sent. */
+const anything = z.unknown();
 const pageOf = (row: z.ZodType): z.ZodType => z.object({ marker: z.unknown(), rows: z.array(row) });
 
 class Entity {
@@ -89,8 +92,9 @@ async function serve(t: TestContext, transport: string, schema: z.ZodType, reply
   t.after(() => Promise.all([client.close(), server.close()]));
   const handler = httpHandler(server);
   const fetch: typeof globalThis.fetch = (url, init) => handler.fetch(new Request(url, init));
+  const contracts = new Map([anything, schema].map((each) => [each, contractOf(each)]));
   return async (clientSchema) => {
-    const contract = contractOf(clientSchema);
+    const contract = contracts.get(clientSchema) ?? assert.fail("The caller's schema is unknown");
     const api =
       transport === "HTTP" ? createFetchClient(contract, { url: "http://127.0.0.1", fetch }) : client.service(contract);
     try {
@@ -111,7 +115,7 @@ for (const transport of ["the native protocol", "HTTP"]) {
       /** The rows as they are sent, and as the caller gets them. */
       async function observe(marker: unknown, given: readonly object[]): Promise<unknown[]> {
         reply = { marker, rows: given };
-        const pages = [await get(z.unknown()), await get(schema)] as ({ rows: unknown } | undefined)[];
+        const pages = [await get(anything), await get(schema)] as ({ rows: unknown } | undefined)[];
         return pages.map((page) => page?.rows);
       }
 

@@ -15,6 +15,7 @@ import {
 import { ringHash, roundRobin } from "pipit/balancer";
 import { memoryRegistry } from "pipit/registry";
 import { createTransport, fakeClock, seededRandom, simulatedNetwork } from "pipit/testing";
+import { sampleOf } from "../../../../tooling/sample.ts";
 
 const Stock = service("safeguards.Stock", {
   find: unary(string, string, { idempotency: "safe", errors: { soldOut: string } }),
@@ -71,7 +72,7 @@ const quickErrors = [
   [new RpcError("unknown", "a declared error", { error: "soldOut", data: "" }), []],
 ] as const;
 
-for (const [error, ejected] of quickErrors) {
+for (const [error, ejected] of sampleOf(quickErrors)) {
   test(`a server that answers ${error.message} at once attracts no calls, and keeps its shard`, async (t) => {
     const { answerAfter, connect, serve } = createFleet(t);
     await serve("a", () => Promise.reject(error));

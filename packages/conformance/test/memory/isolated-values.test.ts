@@ -7,10 +7,11 @@ import { encodeMessage, service, unary } from "@pipit/core";
 import { hessian } from "@pipit/dubbo";
 import { parseProto, protobuf, protoJson } from "@pipit/protobuf";
 import { parseThrift, thriftCodec } from "@pipit/thrift";
+import { sampleSize } from "../../../../tooling/sample.ts";
 import { below, pick, type Random, seededRandom } from "../../../codec/fuzz/support/random.ts";
 import { sourcesOf } from "../../../codec/test/engines.ts";
 
-const seeds = 25;
+const seeds = sampleSize(25);
 /** A codec interprets its first 20 messages, and runs compiled code after that. */
 const messagesPerType = 26;
 

@@ -1,8 +1,9 @@
 import { tcpStreams } from "@pipit/transport-tcp";
-import { createClient, createServer, type ServerOptions, type Service, tcp } from "pipit";
+import { type Client, createClient, createServer, type ServerOptions, type Service, tcp } from "pipit";
 import { http } from "pipit/http";
 import { createFetchClient } from "pipit/http/client";
 import { udp } from "pipit/transport-udp";
+import { isSample } from "../../../../tooling/sample.ts";
 import { webSocketOver } from "./web-socket-client.ts";
 
 /** A service, and how it is served. */
@@ -34,22 +35,25 @@ export function withoutUndefined(value: unknown): unknown {
 
 const host = "127.0.0.1";
 
-/** Serves a contract on real sockets, and runs `use` with each of Pipit's clients that carry JavaScript values. */
+/**
+ * Serves a contract on real sockets, and runs `use` with each of Pipit's clients that carry JavaScript values. A sample
+ * takes one client for each encoding: the native one, and the fetch client.
+ */
 export async function overEveryTransport(
   { contract, clientContract = contract, handlers, options }: Setup,
   use: (client: Caller, transport: string, url: string) => Promise<void>,
 ): Promise<void> {
   const server = createServer({ onError() {}, ...options }).handle(contract, handlers as never);
-  const datagrams = { maxDatagramBytes: 16_000 };
   const target = `${host}:${(await server.listen({ host, transport: [tcp(), http({ webSocket: true })] })).port}`;
-  const udpTarget = `${host}:${(await server.listen({ host, transport: udp(datagrams) })).port}`;
   const url = `http://${target}`;
-  const clients = {
-    native: createClient({ target }),
-    UDP: createClient({ target: udpTarget, transport: udp(datagrams) }),
-    WebSocket: createClient({ target: `ws://${target}`, transport: webSocketOver(tcpStreams()) }),
-    "http()": createClient({ target: url, transport: http() }),
-  };
+  const clients: Record<string, Client> = { native: createClient({ target }) };
+  if (!isSample) {
+    const datagrams = { maxDatagramBytes: 16_000 };
+    const udpTarget = `${host}:${(await server.listen({ host, transport: udp(datagrams) })).port}`;
+    clients["UDP"] = createClient({ target: udpTarget, transport: udp(datagrams) });
+    clients["WebSocket"] = createClient({ target: `ws://${target}`, transport: webSocketOver(tcpStreams()) });
+    clients["http()"] = createClient({ target: url, transport: http() });
+  }
   try {
     for (const [name, client] of Object.entries(clients)) await use(client.service(clientContract) as never, name, url);
     await use(createFetchClient(clientContract, { url }) as never, "fetch", url);

@@ -1,4 +1,5 @@
 import { test } from "node:test";
+import { sampleOf } from "../../../../tooling/sample.ts";
 import { type MakeTransport, type MakeWorld, type World, worlds, worldsOf } from "./world.ts";
 
 /**
@@ -106,15 +107,17 @@ export async function runIn(make: MakeWorld, body: Body): Promise<void> {
   }
 }
 
-/** Runs the tests of a guarantee in every world, or in those of `over`. */
+/** Runs the tests of a guarantee in every world, or in those of `over`. In a sample, the tests take the worlds in turn. */
 export function holdsEverywhere(
   guarantee: Guarantee,
   over: Readonly<Record<string, MakeWorld>> = worlds,
   cannot: readonly Promised[] = [],
 ): void {
+  const places = Object.keys(over);
   for (const [place, make] of Object.entries(over)) {
-    for (const { name, body, tcpNeedsNode, only = place, needs = [] } of testsOf(guarantee)) {
-      if (only !== place) continue;
+    for (const [turn, { name, body, tcpNeedsNode, only, needs = [] }] of testsOf(guarantee).entries()) {
+      const placesOfTest = only === undefined ? sampleOf(places, turn) : [only];
+      if (!placesOfTest.includes(place)) continue;
       const lacking = needs.find((need) => cannot.includes(need));
       const skip =
         lacking !== undefined

@@ -6,6 +6,7 @@ import { service, unary } from "@pipit/core";
 import { asReceived, validatorOf } from "@pipit/core/internal";
 import { seededRandom } from "@pipit/simulation";
 import { z } from "zod";
+import { sampleSize } from "../../../../tooling/sample.ts";
 import { stripFields } from "./strip-fields.ts";
 
 type Receive = (message: unknown) => unknown;
@@ -155,7 +156,7 @@ function randomSample(seed: number): Sample {
 }
 
 test("a selection is sent and validated as on the general path, for random schemas and rows", () => {
-  const seeds = 600;
+  const seeds = sampleSize(600);
   let saved = 0;
   for (let seed = 0; seed < seeds; seed++) {
     const sample = randomSample(seed);

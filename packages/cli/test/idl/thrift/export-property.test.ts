@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { parseThrift, type Thrift } from "@pipit/thrift";
 import * as fc from "fast-check";
 import { type Service, service, struct, unary } from "pipit";
+import { sampleSize } from "../../../../../tooling/sample.ts";
 import { exportContracts } from "../../../src/idl/export.ts";
 import { thriftExporter } from "../../../src/idl/thrift/export-thrift.ts";
 import { thriftBreaks } from "../../../src/idl/thrift/thrift-breaks.ts";
@@ -33,7 +34,7 @@ test("any contract fits the .thrift that is written for it, and a second run cha
       const text = write(contract);
       assert.equal(write(contract, text), text);
     }),
-    { numRuns: 200 },
+    { numRuns: sampleSize(200) },
   );
 });
 
@@ -47,6 +48,6 @@ test("whatever changes in a contract, old clients of the .thrift can go on", () 
       const text = write(service("a.A", { put: unary(now, struct({})) }), old);
       assert.deepEqual(thriftBreaks(parseThrift(old), parseThrift(text)), []);
     }),
-    { numRuns: 200 },
+    { numRuns: sampleSize(200) },
   );
 });
