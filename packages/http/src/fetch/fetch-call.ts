@@ -213,7 +213,8 @@ export class FetchCall {
     if (!isStream) this.#trailers = metadataOf(trailers);
     const mediaType = mediaTypeOf(contentType);
     if (mayExplainOutage({ status, fields })) {
-      throw foreignError({ status, fields }, `HTTP status ${status}${await readExplanation(read)}`, this.#metadata);
+      const explanation = explanationOf(await readBriefly(read, maxExplanationBytes + 1));
+      throw foreignError({ status, fields }, `HTTP status ${status}${explanation}`, this.#metadata);
     }
     if (status !== 200) {
       const body = mediaType === "application/json" ? await read(maxErrorBytes + 1) : new Uint8Array();
@@ -281,7 +282,8 @@ export class FetchCall {
     this.#trailers = metadataOf(fields);
     // The runtime reuses an HTTP/1.1 connection only if the body was read to its end. But a server that is closing does
     // not end the body, and a proxy may hide that the connection is lost.
-    if (error?.code !== "unavailable") await read(1).catch(() => undefined);
+    if (error?.code === "unavailable") await readBriefly(read, 1);
+    else await read(1).catch(() => undefined);
     if (error !== undefined) throw this.#serverError(error, fields);
     this.#handled = "yes";
   }
@@ -340,17 +342,15 @@ export class FetchCall {
   }
 }
 
-/** How long an error waits for a proxy's explanation, in milliseconds. It normally arrives with the headers. */
-const explanationTimeoutMs = 100;
+/** How long an error waits for the rest of its response, in milliseconds. That normally arrives with the error. */
+const errorBodyTimeoutMs = 100;
 
-/** Reads a proxy's explanation. The status has decided the error, so a body that stalls or breaks is ignored. */
-function readExplanation(read: ReadBytes): Promise<string> {
+/** Reads from a response whose error is already known. A body that stalls or breaks gives no bytes. */
+function readBriefly(read: ReadBytes, maxBytes: number): Promise<Uint8Array> {
   return new Promise((resolve) => {
-    const stopTimeout = startPeerTimeout(systemClock, explanationTimeoutMs, () => resolve(""), { background: false });
-    read(maxExplanationBytes + 1)
-      .then(explanationOf)
-      .finally(stopTimeout)
-      .then(resolve, () => resolve(""));
+    const giveUp = (): void => resolve(new Uint8Array());
+    const stopTimeout = startPeerTimeout(systemClock, errorBodyTimeoutMs, giveUp, { background: false });
+    read(maxBytes).finally(stopTimeout).then(resolve, giveUp);
   });
 }
 

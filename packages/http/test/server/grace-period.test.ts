@@ -1,7 +1,7 @@
 // What the calls that are still open get when the grace period of a shutdown ends.
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import { once } from "node:events";
+import { EventEmitter, once } from "node:events";
 import { Agent, createServer as createHttpServer, request } from "node:http";
 import { type AddressInfo, connect } from "node:net";
 import { text as textOf } from "node:stream/consumers";
@@ -11,7 +11,7 @@ import { type Context, RpcError } from "@pipit/core";
 import { userAgent } from "@pipit/grpc/internal";
 import { virtualClock } from "@pipit/simulation";
 import { createFetchClient } from "../../src/client.ts";
-import { http } from "../../src/http.ts";
+import { http, httpHandler } from "../../src/index.ts";
 import {
   collect,
   createShop,
@@ -216,6 +216,36 @@ test("the fetch client gets the error through a proxy that hides the lost connec
   const failure = assert.rejects(items.next(), { code: "unavailable", message: /The server is closing/ });
   await server.close({ graceMs: 0 });
   await failure;
+});
+
+test("the fetch client reads a body whose end follows the error unavailable, so that its connection is reused", async () => {
+  const error = Buffer.from(JSON.stringify({ error: { code: "unavailable" } }));
+  let isReadToEnd = false;
+  async function* body(): AsyncGenerator<Uint8Array> {
+    yield Uint8Array.of(2, 0, 0, 0, error.length, ...error);
+    await new Promise(setImmediate);
+    isReadToEnd = true;
+  }
+  const headers = { "content-type": "application/connect+json" };
+  const fetch = async () => new Response(body() as never, { headers });
+  const items = createFetchClient(Shop, { url: `http://${host}`, fetch }).watch({ text: "a" });
+  await assert.rejects(collect(items), { code: "unavailable" });
+  assert.ok(isReadToEnd);
+});
+
+test("a stream with a mock socket, as from Fastify's inject(), is only cut", async (t) => {
+  const server = createShop(t, { handlers: { watch } });
+  const handler = httpHandler(server);
+  const app = createHttpServer((incoming, outgoing) => {
+    incoming.socket = new EventEmitter() as never;
+    handler.node(incoming, outgoing);
+  });
+  await once(app.listen(0, host), "listening");
+  t.after(() => app.close());
+  const url = `http://${host}:${(app.address() as AddressInfo).port}`;
+  const items = createFetchClient(Shop, { url }).watch({ text: "a" })[Symbol.asyncIterator]();
+  await items.next();
+  await Promise.all([assert.rejects(items.next(), { code: "unavailable" }), server.close({ graceMs: 0 })]);
 });
 
 for (const [sender, field] of [
