@@ -10,6 +10,16 @@ export function endpoints(count: number, rest: Partial<Endpoint> = {}): Endpoint
   return Array.from({ length: count }, (_, index) => ({ id: `e${index}`, address: `10.0.0.1:${index}`, ...rest }));
 }
 
+/** Endpoints named a, b, c …, each with the given fields. */
+export function lettered(...fields: Partial<Endpoint>[]): Endpoint[] {
+  return fields.map((each, index) => ({ id: letter(index), address: `${letter(index)}:1`, ...each }));
+}
+
+/** A request that excludes the endpoints with these one-letter ids. */
+export function without(ids: string): PickRequest {
+  return { exclude: ({ id }) => ids.includes(id) };
+}
+
 export function letter(index: number): string {
   return String.fromCharCode(97 + index);
 }
