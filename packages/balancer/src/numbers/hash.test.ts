@@ -27,6 +27,18 @@ const vectors: readonly (readonly [string, number, string])[] = [
   ["Grüße", 0, "c7c0930a97c6bc80"],
   ["日本語", 0, "c3f6209cbdfcba6f"],
   ["日本語", 4294967295, "7fbecda42b3d680e"],
+  // The first and last code points of each length in UTF-8.
+  ["\u007f", 0, "20a03b9e6877750b"],
+  ["\u0080", 0, "ef6a0120d7bc01aa"],
+  ["\u07ff", 0, "0ca45b5a0b680592"],
+  ["\u0800", 0, "5fecb07c2b33c2d6"],
+  ["\uffff", 0, "45b8f24debdea5f9"],
+  ["\u{10000}", 0, "b894f316ae2a05a7"],
+  ["\u{10ffff}", 0, "202598f5ba4c4a24"],
+  // Longer than the hasher's initial buffer.
+  ["x".repeat(1_000), 0, "189b6cff02508d27"],
+  ["語".repeat(100), 0, "daf50224c2b6bd58"],
+  ["語".repeat(1_000), 0, "a426122e2b6b90df"],
   ["🐦 pipit", 0, "7e443ed47239ed30"],
   ["                                 ", 0, "b32807322c542af3"],
   [
@@ -55,6 +67,14 @@ test("a hasher forgets what it hashed before", () => {
     const text = String.fromCharCode(...Array.from({ length }, () => random.u32() % 0x1_0000));
     hasher.hash(text, round);
     assert.equal((BigInt(hasher.high >>> 0) << 32n) | BigInt(hasher.low >>> 0), hash64(text, round));
+  }
+});
+
+test("one hasher gives the published bits for one key after another", () => {
+  const hasher = new Hasher();
+  for (const [text, seed, expected] of [...vectors, ...vectors.toReversed()]) {
+    hasher.hash(text, seed);
+    assert.equal(hasher.low >>> 0, Number.parseInt(expected.slice(8), 16), text);
   }
 });
 

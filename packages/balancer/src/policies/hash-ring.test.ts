@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { hash64 } from "@pipit/balancer";
 import { endpoints, seeded, take } from "../../test/support/fixtures.ts";
+import { Testbed } from "../../test/support/testbed.ts";
 import { boundedLoad } from "./bounded-load.ts";
 import type { Endpoint } from "../contract.ts";
 import { pointCounts } from "./hash-ring.ts";
@@ -51,6 +53,27 @@ test("a ring has 65,536 points at most, and one more for each endpoint that woul
       }
 });
 
+test("a position belongs to the first point at or after it whose endpoint is not excluded, around the ring", () => {
+  // The extra endpoint has a point in the last 1/65,536 of the ring, where the lookup table ends.
+  for (const list of [endpoints(3), [...endpoints(9), { id: "last296", address: "last:1" }]]) {
+    const points = list
+      .flatMap(({ id }) => Array.from({ length: 160 }, (_, seed) => ({ id, at: Number(hash64(id, seed) >> 32n) })))
+      .sort((one, other) => one.at - other.at);
+    // A call without a key takes its position from the first draw.
+    const beds = [ringHash, boundedLoad].map((policy) => new Testbed(policy, list));
+    for (const [index, { id, at }] of points.entries()) {
+      const next = points[index + 1] ?? points[0];
+      const nextOther =
+        points.find((point) => point.at > at && point.id !== id) ?? points.find((point) => point.id !== id);
+      for (const bed of beds) {
+        assert.equal(bed.choose([at / 2 ** 32]), id);
+        assert.equal(bed.choose([(at + 1) / 2 ** 32]), next?.id);
+        assert.equal(bed.choose([at / 2 ** 32], { exclude: (endpoint) => endpoint.id === id }), nextOther?.id);
+      }
+    }
+  }
+});
+
 for (const [name, policy] of Object.entries({ ringHash, boundedLoad }))
   for (const weight of [0.01, 1, 1_000]) {
     test(`${name}: few keys move between others when an endpoint changes, with weights about ${weight}`, () => {
@@ -61,6 +84,7 @@ for (const [name, policy] of Object.entries({ ringHash, boundedLoad }))
       };
       const fleet = endpoints(50).map((each, index) => ({ ...each, weight: weight * (1 + (index % 3)) }));
       const before = owners(fleet);
+      assert.equal(new Set(before).size, fleet.length);
       const changed = { ...fleet[4], id: "e4", address: "e4:1" };
       for (const after of [
         owners(fleet.filter(({ id }) => id !== "e4")),
