@@ -69,4 +69,7 @@ test("weights become the smallest whole numbers in proportion", () => {
   assert.deepEqual(integerWeights([7]), [1]);
   assert.deepEqual(integerWeights([0.5, 1, 0.25]), [2, 4, 1]);
   assert.deepEqual(integerWeights([1e-9, 1]), [1, 1000]);
+  assert.deepEqual(integerWeights([1, 3]), [1, 3]);
+  assert.deepEqual(integerWeights([0.5, 2]), [1, 4]);
+  assert.deepEqual(integerWeights([1.1, 3.3]), [333, 1000]);
 });

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { pickFirst } from "@pipit/balancer";
-import { answer, endpoints, fail, take } from "../../test/support/fixtures.ts";
+import { answer, endpoints, fail, lettered, take, weighted } from "../../test/support/fixtures.ts";
+import { Testbed } from "../../test/support/testbed.ts";
 
 test("pick first stays with the first endpoint", () => {
   const balancer = pickFirst();
@@ -41,4 +42,27 @@ test("pick first keeps its endpoint when the list changes around it", () => {
   answer(balancer.pick());
   balancer.update([{ id: "z", address: "z:1" }, ...endpoints(3)]);
   assert.deepEqual(take(balancer, 2), ["e1", "e1"]);
+});
+
+test("pick first moves to the next endpoint whose last call did not fail, or else to the very next", () => {
+  for (const [failed, expected] of [
+    ["b", "c"],
+    ["bc", "d"],
+    ["bcd", "e"],
+    ["bcde", "a"],
+    ["abcde", "c"],
+  ] as const) {
+    const bed = new Testbed(pickFirst, weighted(1, 1, 1, 1, 1));
+    bed.call("a", { result: "failed" });
+    assert.equal(bed.choose(), "b");
+    bed.call("a");
+    for (const id of failed) bed.call(id, { result: "failed" });
+    assert.equal(bed.choose(), expected, `${failed} failed`);
+  }
+});
+
+test("pick first stays with the standby when the first endpoint was suspect between two calls", () => {
+  const balancer = pickFirst();
+  for (const state of ["up", "suspect", "up"] as const) balancer.update(lettered({ state }, {}));
+  assert.deepEqual(take(balancer, 1), ["b"]);
 });

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { random } from "@pipit/balancer";
-import { endpoints, lowest, seeded, take, tally } from "../../test/support/fixtures.ts";
+import { endpoints, lowest, seeded, take, tally, weighted, without } from "../../test/support/fixtures.ts";
+import { Testbed } from "../../test/support/testbed.ts";
 
 test("random picks by the draw", () => {
   const draws = [0, 0xffff_ffff, 0x4000_0000, 0x3fff_ffff];
@@ -23,4 +24,12 @@ test("without endpoints there is nothing to pick", () => {
   assert.equal(balancer.pick(), undefined);
   balancer.update([]);
   assert.equal(balancer.pick(), undefined);
+});
+
+test("random finds the only endpoint that is not excluded, whatever it draws", () => {
+  const bed = new Testbed(random, weighted(1, 1, 1));
+  for (const draw of [0, 0.5, 0.9]) {
+    const picks = ["bc", "ac", "ab"].map((ids) => bed.choose([draw], without(ids)));
+    assert.deepEqual(picks, ["a", "b", "c"], `draw ${draw}`);
+  }
 });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { roundRobin } from "@pipit/balancer";
-import { endpoints, lowest, take, tally } from "../../test/support/fixtures.ts";
+import { roundRobin, weightedRoundRobin } from "@pipit/balancer";
+import { endpoints, lowest, take, tally, weighted, without } from "../../test/support/fixtures.ts";
 
 test("round robin gives each endpoint in turn", () => {
   const balancer = roundRobin({ random: lowest });
@@ -31,4 +31,13 @@ test("round robin ignores weight but for 0", () => {
     { id: "c", address: "c:1" },
   ]);
   assert.deepEqual(take(balancer, 4), ["a", "c", "a", "c"]);
+});
+
+test("a pick that excludes all of several equal endpoints costs none of them its turn", () => {
+  for (const policy of [roundRobin, weightedRoundRobin]) {
+    const balancer = policy({ random: lowest });
+    balancer.update(weighted(1, 1, 1));
+    const picks = ["", "abc", "", "abc", ""].flatMap((ids) => take(balancer, 1, without(ids)));
+    assert.equal(picks.join(""), "a-b-c", policy.name);
+  }
 });

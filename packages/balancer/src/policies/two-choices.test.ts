@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { leastRequest, type PolicyBalancer, random, weightedRandom } from "@pipit/balancer";
-import { endpoints, seeded, take, tally, weighted } from "../../test/support/fixtures.ts";
+import { answer, endpoints, seeded, take, tally, weighted, without } from "../../test/support/fixtures.ts";
+import { pairDraws, Testbed } from "../../test/support/testbed.ts";
 
 const pickCount = 1_000_000;
 
@@ -101,4 +102,74 @@ test("an endpoint that is alone is picked, and excluded gives nothing", () => {
   balancer.update(endpoints(1));
   assert.deepEqual(take(balancer, 2), ["e0", "e0"]);
   assert.equal(balancer.pick({ exclude: () => true }), undefined);
+});
+
+test("least request picks the fewer calls per weight, counting the new call, and on a tie the first drawn", () => {
+  for (const [openAtA, expected] of [
+    [1, "aa"],
+    [2, "ab"],
+    [3, "bb"],
+  ] as const) {
+    const bed = new Testbed(leastRequest, weighted(3, 1));
+    bed.open("a", openAtA);
+    assert.equal(bed.choose([0, 0, 0.5, 0]) + bed.choose([0.5, 0, 0, 0]), expected, `${openAtA} calls at a`);
+  }
+});
+
+test("two choices samples by weight, and redraws a second candidate that equals the first up to four times", () => {
+  const bed = new Testbed(leastRequest, weighted(3, 1));
+  bed.open("a", 10);
+  // Each candidate takes two draws. Half of b's column in the alias table belongs to the heavier a.
+  const draws = (ids: string) => ids.split("").flatMap((id) => (id === "a" ? [0.5, 0.51] : [0.5, 0.49]));
+  for (const [candidates, expected] of [
+    ["abaaaa", "b"],
+    ["aab", "b"],
+    ["aaaaab", "b"],
+    ["aaaaaab", "a"],
+  ] as const) {
+    assert.equal(bed.choose(draws(candidates)), expected, candidates);
+  }
+});
+
+test("two choices compares up to eight pairs for a winner that is not excluded, and then takes any endpoint", () => {
+  const bed = new Testbed(leastRequest, weighted(1, 1, 1));
+  bed.open("b");
+  for (const [lostToA, expected] of [
+    [0, "c"],
+    [7, "c"],
+    [8, "b"],
+  ] as const) {
+    assert.equal(bed.choose(pairDraws(`${"ab ".repeat(lostToA)}bc`, 3), without("a")), expected, `${lostToA} pairs`);
+  }
+});
+
+test("weighted random draws again for an excluded endpoint, and picks nothing if all are excluded", () => {
+  const bed = new Testbed(weightedRandom, weighted(1, 1, 1));
+  assert.equal(bed.choose([0, 0, 0, 0, 0.9, 0], without("a")), "c");
+  assert.equal(bed.choose([], without("abc")), "-");
+});
+
+test("weighted random gives each endpoint exactly its share of evenly spaced draws", () => {
+  for (const weights of [
+    [1, 2, 3, 4],
+    [4, 3, 2, 1],
+    [1, 5, 1, 5, 3],
+    [1, 2, 3],
+  ]) {
+    const total = weights.reduce((sum, weight) => sum + weight, 0);
+    const list = weighted(...weights);
+    const bed = new Testbed(weightedRandom, list);
+    const picks = list.flatMap((_, column) =>
+      Array.from({ length: total }, (_, row) => bed.choose([(column + 0.5) / list.length, (row + 0.5) / total])),
+    );
+    assert.deepEqual(tally(picks), Object.fromEntries(list.map(({ id, weight = 1 }) => [id, weight * list.length])));
+  }
+});
+
+test("a repeated `done` does not make an endpoint look less busy than an idle one", () => {
+  const bed = new Testbed(leastRequest, weighted(1, 1));
+  const pick = bed.open("b");
+  answer(pick);
+  answer(pick);
+  assert.equal(bed.choose(pairDraws("ab", 2)), "a");
 });

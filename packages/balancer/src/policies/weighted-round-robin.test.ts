@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { weightedRoundRobin } from "@pipit/balancer";
-import { lowest, seeded, take, tally, weighted } from "../../test/support/fixtures.ts";
+import { lowest, seeded, take, tally, weighted, without } from "../../test/support/fixtures.ts";
+import { Testbed } from "../../test/support/testbed.ts";
 
 function first(count: number, ...weights: number[]): string {
   const balancer = weightedRoundRobin({ random: lowest });
@@ -39,4 +40,32 @@ test("an excluded endpoint's turns go to the others, however heavy it is", () =>
   const balancer = weightedRoundRobin({ random: lowest });
   balancer.update(weighted(1000, 1));
   assert.deepEqual(take(balancer, 3, { exclude: ({ id }) => id === "a" }), ["b", "b", "b"]);
+});
+
+test("of two endpoints with the same deadline, the one that has waited longer goes first", () => {
+  assert.equal(first(6, 3, 2, 1), "abacba");
+  assert.equal(first(15, 7, 3, 3, 2), "abacdaabcadabca");
+  assert.equal(first(21, 1, 2, 3, 4, 5, 6), "efdcfebdfecfdefabcdef");
+});
+
+test("weights in the trillions need no table of their cycle", () => {
+  assert.equal(first(6, 2 ** 41 + 1, 2 ** 40), "abaaba");
+});
+
+test("the first draw selects the starting point within one cycle", () => {
+  for (const [draw, expected] of [
+    [0, "aabacaa"],
+    [0.3, "bacaaaa"],
+    [0.6, "caaaaba"],
+  ] as const) {
+    const bed = new Testbed(weightedRoundRobin, weighted(5, 1, 1));
+    bed.draws = [draw];
+    assert.equal(take(bed.balancer, 7).join(""), expected);
+  }
+});
+
+test("the endpoints that are not excluded keep their proportions", () => {
+  const balancer = weightedRoundRobin({ random: lowest });
+  balancer.update(weighted(1, 2, 3));
+  assert.deepEqual(tally(take(balancer, 50, without("a"))), { b: 20, c: 30 });
 });
