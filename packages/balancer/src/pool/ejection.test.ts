@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Endpoint, type PolicyBalancer, roundRobin } from "@pipit/balancer";
-import { answer, endpoints, fail, lowest, take, tally } from "../../test/support/fixtures.ts";
+import { type Endpoint, type PolicyBalancer, roundRobin, weightedRoundRobin } from "@pipit/balancer";
+import { answer, endpoints, fail, lettered, lowest, take, tally, weighted } from "../../test/support/fixtures.ts";
+import { Testbed } from "../../test/support/testbed.ts";
 import { type CallCounts, ejectionSettings, ejectionMs, maxEjected, outliers } from "./ejection.ts";
 
 /** Counts of `[successes, failures]` each. */
@@ -83,6 +84,21 @@ test("an explicit criterion decides alone, as in gRPC", () => {
   const oneFailure = counts(even, even, even, even, [99, 1]);
   assert.deepEqual(indices(oneFailure, ejectionSettings({ successRate: { standardDeviations: 1.9 } })), [4]);
   assert.deepEqual(indices(oneFailure, ejectionSettings()), []);
+});
+
+test("a rule that is turned off ejects nothing", () => {
+  const even = [100, 0] as const;
+  assert.deepEqual(indices(counts(even, even, even, even, [50, 50]), percentageOnly), []);
+  assert.deepEqual(indices(counts(even, [0, 100]), successRateOnly), []);
+});
+
+test("an endpoint exactly at a rule's bound is not ejected", () => {
+  const even = [100, 0] as const;
+  const explicit = ejectionSettings({ successRate: { standardDeviations: 1 } });
+  assert.deepEqual(indices(counts(even, even, even, even, even), explicit), []);
+  // It fails exactly twice as often as its peer, and then slightly more.
+  assert.deepEqual(indices(counts([0, 100], [50, 50]), ejectionSettings()), []);
+  assert.deepEqual(indices(counts([0, 100], [51, 49]), ejectionSettings()), [0]);
 });
 
 test("an endpoint found by both rules is named once", () => {
@@ -296,4 +312,120 @@ test("an ejection has a reason and a remaining time, and expires in the statisti
     fleet.balancer.pool.eject("e0", 700);
     assert.deepEqual(ejections(fleet), [{ reason: "manual", remainingMs: 700 }]);
   }
+});
+
+/** Endpoint a fails 50 calls and b answers 50, which is enough for the next sweep to eject a. */
+function failA(bed: Testbed): void {
+  bed.call("a", { result: "failed" }, 50);
+  bed.call("b", {}, 50);
+}
+
+test("without the option `ejection`, failures eject no endpoint", () => {
+  const bed = new Testbed(roundRobin, weighted(1, 1));
+  failA(bed);
+  bed.nowMs = 10_000;
+  assert.equal(bed.ejected(), "");
+});
+
+test("the first sweep is one interval after the first update, whatever updates follow", () => {
+  const bed = new Testbed(roundRobin, weighted(1, 1), { ejection: {} });
+  bed.nowMs = 5_000;
+  failA(bed);
+  bed.balancer.update(weighted(1, 1, 1));
+  bed.nowMs = 10_000;
+  assert.equal(bed.ejected(), "a");
+});
+
+test("a sweep that is due runs at the next update, outcome or read of the statistics", () => {
+  for (const trigger of ["update", "done", "stats"]) {
+    const bed = new Testbed(roundRobin, weighted(1, 1), { ejection: {} });
+    failA(bed);
+    const pick = bed.open("b");
+    bed.nowMs = 10_000;
+    if (trigger === "update") bed.balancer.update(weighted(1, 1));
+    if (trigger === "done") answer(pick);
+    if (trigger === "stats") bed.pool.stats();
+    bed.nowMs = 39_999;
+    assert.equal(bed.stats("a").ejection?.remainingMs, 1, trigger);
+  }
+});
+
+test("a sweep that ejects nothing does not restart a policy's cycle", () => {
+  const bed = new Testbed(weightedRoundRobin, weighted(1, 1, 1), { ejection: {} });
+  const picks: string[] = [];
+  for (; bed.nowMs < 60_000; bed.nowMs += 10_000) picks.push(bed.choose());
+  assert.equal(picks.join(""), "abcabc");
+});
+
+test("a sweep does not extend an ejection", () => {
+  const bed = new Testbed(roundRobin, weighted(1, 1), { ejection: { maxPercent: 100 } });
+  failA(bed);
+  bed.pool.eject("a", 15_000);
+  bed.nowMs = 10_000;
+  assert.deepEqual(bed.stats("a").ejection, { reason: "manual", remainingMs: 5_000 });
+});
+
+test("only `up` and `suspect` endpoints with a weight are ejected, by a sweep or by a call, and only once", () => {
+  for (const [fields, isCounted] of [
+    [{ state: "up" }, true],
+    [{ state: "suspect" }, true],
+    [{ state: "stale" }, false],
+    [{ state: "draining" }, false],
+    [{ weight: 0 }, false],
+  ] as const) {
+    const bed = new Testbed(roundRobin, weighted(1, 1, 1), { ejection: { maxPercent: 100 } });
+    failA(bed);
+    bed.balancer.update(lettered(fields, {}, fields));
+    bed.nowMs = 10_000;
+    assert.equal(bed.ejected(), isCounted ? "a" : "", JSON.stringify(fields));
+    assert.deepEqual([bed.pool.eject("c"), bed.pool.eject("c")], [isCounted, false], JSON.stringify(fields));
+    assert.deepEqual([bed.pool.eject("unknown"), bed.pool.restore("unknown")], [false, false]);
+  }
+});
+
+test("stale endpoints do not prevent panic mode", () => {
+  const stale = { state: "stale" } as const;
+  const bed = new Testbed(roundRobin, lettered({}, {}, {}, stale, stale), { ejection: { maxPercent: 100 } });
+  for (const id of "ab") bed.pool.eject(id);
+  assert.equal(take(bed.balancer, 3).join(""), "abc");
+});
+
+test("an ejected endpoint that becomes stale ranks with the stale ones", () => {
+  const bed = new Testbed(roundRobin, weighted(1, 1));
+  bed.pool.eject("a");
+  bed.balancer.update(lettered({ state: "stale" }, { state: "stale" }));
+  assert.equal(take(bed.balancer, 4).join(""), "abab");
+});
+
+test("when the limit shrinks, the longest ejection stays, wherever its endpoint is in the list", () => {
+  for (const longest of "abc") {
+    const bed = new Testbed(roundRobin, weighted(1, 1, 1, 1, 1, 1), { ejection: { maxPercent: 50 } });
+    for (const id of "abc") bed.pool.eject(id, id === longest ? 2_000 : 1_000);
+    bed.balancer.update(weighted(1, 1, 1));
+    assert.equal(bed.ejected(), longest);
+  }
+});
+
+test("forgotten failures cause no ejection and end the one they caused, unless `baseMs` is set", () => {
+  for (const [ejection, expected] of [
+    [{}, ""],
+    [{ baseMs: 30_000 }, "a"],
+  ] as const) {
+    for (const forgetAtMs of [5_000, 10_000]) {
+      const bed = new Testbed(roundRobin, weighted(1, 1), { ejection });
+      failA(bed);
+      bed.nowMs = forgetAtMs;
+      bed.choose();
+      for (const id of ["unknown", "a"]) bed.pool.forgetFailures?.(id);
+      bed.nowMs = 10_000;
+      assert.equal(bed.ejected(), expected, `${JSON.stringify(ejection)} at ${forgetAtMs} ms`);
+    }
+  }
+});
+
+test("a manual ejection outlasts forgotten failures", () => {
+  const bed = new Testbed(roundRobin, weighted(1, 1));
+  bed.pool.eject("a");
+  bed.pool.forgetFailures?.("a");
+  assert.equal(bed.ejected(), "a");
 });

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createPool, type Endpoint, peakEwma, type PoolOptions, type Result } from "@pipit/balancer";
-import { endpoints, seeded, take, tally } from "../../test/support/fixtures.ts";
+import { endpoints, seeded, take, tally, weighted } from "../../test/support/fixtures.ts";
+import { Testbed } from "../../test/support/testbed.ts";
 
 /** One endpoint, its clock, and a way to end calls to it. */
 function setUp(options: PoolOptions = {}) {
@@ -270,4 +271,57 @@ test("an endpoint whose first call is a stream that stays open gets its share of
   }
   const count = tally(late)[stream?.endpoint.id ?? "-"] ?? 0;
   assert.ok(count >= late.length / 3, `${count} of ${late.length} calls`);
+});
+
+test("two responses that are only a little slower replace the estimate too", () => {
+  const { end, stats } = setUp();
+  for (const elapsedMs of [20, 20, 30, 30]) end("ok", elapsedMs);
+  assert.equal(stats().latencyMs, 30);
+});
+
+test("an attempt without a response is a lower bound on latency only if it proves something", () => {
+  const cases: readonly (readonly [
+    measuredMs: number | undefined,
+    result: Result,
+    elapsedMs: number[],
+    estimateMs: number | undefined,
+  ])[] = [
+    // Before the first response, the typical latency is 30 ms.
+    [undefined, "cancelled", [29], undefined],
+    [undefined, "cancelled", [30], 30],
+    [undefined, "failed", [500], undefined],
+    [5, "cancelled", [10, 10], 10],
+    [45, "cancelled", [45, 45], 45],
+    [5, "failed", [500], 500],
+  ];
+  for (const [measuredMs, result, times, expected] of cases) {
+    const { end, stats } = setUp();
+    if (measuredMs !== undefined) end("ok", measuredMs);
+    for (const elapsedMs of times) end(result, elapsedMs);
+    assert.equal(stats().latencyMs, expected, `${measuredMs} ms, then ${result} after ${times.join()} ms`);
+  }
+});
+
+test("with `penaltyMs: 0`, a failure is a latency sample, and still counts in the streak", () => {
+  const { end, stats } = setUp({ penaltyMs: 0 });
+  end("ok", 100);
+  end("failed", 2);
+  end("failed", 2);
+  const { latencyMs, penaltyMs, failureStreak } = stats();
+  assert.deepEqual({ latencyMs, penaltyMs, failureStreak }, { latencyMs: 2, penaltyMs: 0, failureStreak: 2 });
+});
+
+test("an endpoint's latency and penalty are forgotten only if it has no unary call in flight", () => {
+  for (const [isStream, expected] of [
+    [true, [undefined, 0, 0]],
+    [false, [100, 800, 1]],
+  ] as const) {
+    const bed = new Testbed(peakEwma, weighted(1));
+    bed.measure({ a: 100 });
+    bed.call("a", { result: "failed" });
+    bed.open("a", 1, { isStream });
+    for (const id of ["unknown", "a"]) bed.pool.forgetLatencyIfIdle?.(id);
+    const { latencyMs, penaltyMs, failureStreak } = bed.stats("a");
+    assert.deepEqual([latencyMs, penaltyMs, failureStreak], expected);
+  }
 });

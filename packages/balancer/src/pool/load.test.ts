@@ -1,7 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type LoadReport, peakEwma, type PolicyBalancer, weightedRoundRobin } from "@pipit/balancer";
-import { endpoints, lowest, seeded, take, tally } from "../../test/support/fixtures.ts";
+import {
+  type LoadReport,
+  peakEwma,
+  type PolicyBalancer,
+  weightedRoundRobin,
+  type WeightedRoundRobinOptions,
+} from "@pipit/balancer";
+import { endpoints, lowest, seeded, take, tally, weighted } from "../../test/support/fixtures.ts";
+import { Testbed } from "../../test/support/testbed.ts";
 
 /** Each endpoint answers once in 10 ms, with a report by its id. */
 function answerAll(balancer: PolicyBalancer, reports: Readonly<Record<string, LoadReport>>): void {
@@ -114,4 +121,63 @@ test("reported weights: expire after three minutes, and the blackout begins anew
   assert.deepEqual(tally(take(balancer, 9)), { e0: 3, e1: 3, e2: 3 });
   clock.nowMs = 191_000;
   assert.deepEqual(tally(take(balancer, 299)), { e0: 33, e1: 133, e2: 133 });
+});
+
+/** Endpoints a, b and c of weights 1, 2 and 3, which have sent these reports at time 0. */
+function reporting(settings: WeightedRoundRobinOptions["reported"], ...reports: LoadReport[]): Testbed {
+  const bed = new Testbed((options) => weightedRoundRobin({ ...options, reported: settings }), weighted(1, 2, 3));
+  for (const [index, load] of reports.entries()) bed.call("abc".charAt(index), { load });
+  return bed;
+}
+
+const configured = { a: 50, b: 100, c: 150 };
+const busyAndIdle = { a: 40, b: 160, c: 100 };
+
+test("reported weights: the configured weights apply without the option, with one report, and from expiry on", () => {
+  for (const [bed, nowMs, expected] of [
+    [reporting(undefined, busy, idle), 10_000, configured],
+    [reporting(true, busy), 10_000, configured],
+    [reporting({ blackoutMs: 0, expiryMs: 500 }, busy, idle), 499, busyAndIdle],
+    [reporting({ blackoutMs: 0, expiryMs: 500 }, busy, idle), 500, configured],
+    [reporting({ blackoutMs: undefined }, busy, idle), 9_999, configured],
+  ] as const) {
+    bed.nowMs = nowMs;
+    assert.deepEqual(tally(take(bed.balancer, 300)), expected, `at ${nowMs} ms`);
+  }
+});
+
+test("reported weights: a report without utilization or without calls leaves the weight as it is", () => {
+  for (const load of [{}, { ...idle, utilization: 0 }, { ...idle, callsPerSecond: 0 }]) {
+    const bed = reporting({ blackoutMs: 0 }, busy, idle);
+    bed.call("a", { load });
+    assert.deepEqual(tally(take(bed.balancer, 300)), busyAndIdle, JSON.stringify(load));
+  }
+});
+
+test("reported weights: `errorPenalty` multiplies the error rate", () => {
+  // 0.2 + 2 × 0.3 is the utilization of a busy server.
+  const bed = reporting({ blackoutMs: 0, errorPenalty: 2 }, { ...idle, errorsPerSecond: 30 }, idle);
+  assert.deepEqual(tally(take(bed.balancer, 300)), busyAndIdle);
+});
+
+test("reported weights: change once in `periodMs`, which is at least 100", () => {
+  for (const [periodMs, dueMs] of [
+    [1, 100],
+    [700, 700],
+  ] as const) {
+    const bed = reporting({ blackoutMs: 0, periodMs }, busy, idle);
+    take(bed.balancer, 300);
+    bed.call("a", { load: idle });
+    bed.nowMs = dueMs - 1;
+    assert.deepEqual(tally(take(bed.balancer, 300)), busyAndIdle);
+    bed.nowMs = dueMs;
+    assert.deepEqual(tally(take(bed.balancer, 300)), { a: 100, b: 100, c: 100 });
+  }
+});
+
+test("reported weights: the cycle continues while the weights stay the same", () => {
+  const bed = reporting({ blackoutMs: 0 }, idle, idle);
+  const picks: string[] = [];
+  for (; bed.nowMs < 6_000; bed.nowMs += 1_000) picks.push(bed.choose());
+  assert.equal(picks.join(""), "abcabc");
 });

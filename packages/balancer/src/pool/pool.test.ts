@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Endpoint, peakEwma, roundRobin } from "@pipit/balancer";
-import { endpoints, lowest, seeded, take, tally } from "../../test/support/fixtures.ts";
+import { type Endpoint, peakEwma, rendezvous, roundRobin, weightedRoundRobin } from "@pipit/balancer";
+import { endpoints, lettered, lowest, seeded, take, tally, without } from "../../test/support/fixtures.ts";
 
 function withStates(...states: NonNullable<Endpoint["state"]>[]): Endpoint[] {
   return states.map((state, index) => ({ id: `${state}${index}`, address: `${index}:1`, state }));
@@ -26,7 +26,7 @@ test("a retry that excludes the best goes down the tiers, and the pick says whic
   for (;;) {
     const pick = balancer.pick({ exclude: ({ id }) => tried.includes(id) });
     if (pick === undefined) break;
-    assert.equal(pick.endpoint.id.startsWith(pick.tier), true);
+    assert.equal(pick.tier, pick.endpoint.state);
     tried.push(pick.endpoint.id);
     pick.done({ result: "refused", elapsedMs: 1 });
   }
@@ -105,4 +105,36 @@ test("a burst of picks reads the clock once in a millisecond or so, and slow pic
   assert.ok(pick(1_000_000, 0.0001) < 140);
   pick(8_192, 1);
   assert.equal(pick(6_400, 1), 100);
+});
+
+test("after an update that changes one thing, a balancer picks as a new one would", () => {
+  const local = { zone: "here" };
+  const before = lettered(local, local, local, {});
+  const changes: Readonly<Record<string, Endpoint[]>> = {
+    state: lettered({ ...local, state: "draining" }, local, local, {}),
+    weight: lettered({ ...local, weight: 3 }, local, local, {}),
+    zone: lettered({}, local, local, {}),
+    hashKey: lettered({ ...local, hashKey: "other" }, local, local, {}),
+    id: lettered({ ...local, id: "z" }, local, local, {}),
+    order: before.toReversed(),
+  };
+  for (const policy of [weightedRoundRobin, rendezvous]) {
+    const picksAfter = (...lists: Endpoint[][]): string[] => {
+      const balancer = policy({ random: lowest, zone: { local: "here" } });
+      for (const list of lists) balancer.update(list);
+      return Array.from({ length: 20 }, (_, key) => take(balancer, 1, { hashKey: `key ${key}` })).flat();
+    };
+    for (const [name, after] of Object.entries(changes)) {
+      assert.deepEqual(picksAfter(before, after), picksAfter(after), `${policy.name}: ${name}`);
+    }
+  }
+});
+
+test("an update that changes nothing does not restart a policy's cycle", () => {
+  const balancer = weightedRoundRobin({ random: lowest });
+  const picks = Array.from({ length: 8 }, () => {
+    balancer.update(lettered({ weight: 2, zone: "here", hashKey: "key" }, { state: "up" }, {}));
+    return take(balancer, 1, without("z"));
+  });
+  assert.equal(picks.join(""), "abcaabca");
 });
