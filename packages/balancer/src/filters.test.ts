@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Endpoint, maglev, peakEwma, ringHash, roundRobin } from "@pipit/balancer";
-import { endpoints, lowest, seeded, take, tally } from "../test/support/fixtures.ts";
+import { type Endpoint, maglev, peakEwma, pickFirst, ringHash, roundRobin } from "@pipit/balancer";
+import { endpoints, lettered, lowest, seeded, take, tally, weighted } from "../test/support/fixtures.ts";
+import { Testbed } from "../test/support/testbed.ts";
 import { slowStartFactor, slowStartSettings } from "./selection/slow-start.ts";
 import { zoneShares } from "./selection/zone.ts";
 
@@ -81,6 +82,44 @@ test("zones: a hashing policy keeps a key in its zone and on its endpoint", () =
     const [first, ...rest] = take(balancer, 3, { hashKey: `key ${key}` });
     assert.ok(first?.startsWith("a"));
     assert.deepEqual(rest, [first, first]);
+  }
+});
+
+test("zones: the draw selects the local zone first, then the others by name, for any order of the list", () => {
+  // The local zone m keeps a quarter of the calls, and each other zone gets a quarter.
+  const list = lettered({ zone: "z" }, { zone: "m" }, { zone: "k" }, { zone: "p" });
+  for (const order of ["abcd", "dcba", "badc", "cadb", "acdb"]) {
+    const bed = new Testbed(
+      (options) => pickFirst({ ...options, zone: { local: "m", clientShare: 1 } }),
+      list.toSorted((one, other) => order.indexOf(one.id) - order.indexOf(other.id)),
+    );
+    const picks = [0, 0.249, 0.25, 0.499, 0.5, 0.749, 0.75, 0.999].map((draw) => bed.choose([draw]));
+    assert.equal(picks.join(""), "bbccddaa", order);
+  }
+});
+
+test("subset: each zone gets the part of the subset that matches its share of the calls", () => {
+  const balancer = roundRobin({ random: seeded(1), zone: { local: "a" }, subset: { size: 4, seed: 1 } });
+  balancer.update(zoned({ a: 5, b: 15 }));
+  const used = new Set(take(balancer, 100));
+  assert.deepEqual(tally([...used].map((id) => id.charAt(0))), { a: 2, b: 2 });
+});
+
+test("subset: a list that fits into the subset keeps its order", () => {
+  for (const list of [endpoints(3), endpoints(3).reverse()]) {
+    const balancer = pickFirst({ subset: { size: 3, seed: 1 } });
+    balancer.update(list);
+    assert.deepEqual(take(balancer, 1), [list[0]?.id]);
+  }
+});
+
+test("subset: of two endpoints with the same rank, the lower key is chosen, for any order", () => {
+  // With seed 1, the hashes of these keys have the same high half.
+  const list = lettered({ hashKey: "e65783" }, { hashKey: "e79489" });
+  for (const ordered of [list, list.toReversed()]) {
+    const balancer = pickFirst({ subset: { size: 1, seed: 1 } });
+    balancer.update(ordered);
+    assert.deepEqual(take(balancer, 1), ["a"]);
   }
 });
 
@@ -167,6 +206,51 @@ test("slow start: under a hashing policy keys move to a new endpoint one by one 
     for (const key of now) moved.add(key);
   }
   assert.ok(count > 30 && count < 75, `${count}`);
+});
+
+test("slow start: with `least: 0`, a new endpoint gets no call at first, even on the lowest draw", () => {
+  const bed = new Testbed((options) => roundRobin({ ...options, slowStart: { least: 0 } }), weighted(1));
+  bed.balancer.update(weighted(1, 1));
+  assert.equal(take(bed.balancer, 4).join(""), "aaaa");
+});
+
+test("slow start: the window begins when an endpoint joins, however old the balancer is", () => {
+  const bed = new Testbed((options) => roundRobin({ ...options, slowStart: { least: 0 } }), weighted(1));
+  bed.nowMs = 1_000_000;
+  bed.balancer.update(weighted(1, 1));
+  assert.equal(take(bed.balancer, 4).join(""), "aaaa");
+});
+
+test("slow start: a search that finds nothing is repeated without slow start only within the window", () => {
+  const bed = new Testbed((options) => roundRobin({ ...options, slowStart: {} }), weighted(1));
+  bed.balancer.update(weighted(1, 1));
+  // A second search would use up turns of a weighted cycle, and count lost picks twice.
+  for (const [nowMs, expected] of [
+    [29_999, "abab"],
+    [30_000, "ab"],
+  ] as const) {
+    const asked: string[] = [];
+    bed.nowMs = nowMs;
+    assert.equal(bed.choose([], { exclude: ({ id }) => asked.push(id) > 0 }), "-");
+    assert.equal(asked.join(""), expected);
+  }
+});
+
+test("slow start: a pick passes over four new endpoints at most", () => {
+  const bed = new Testbed((options) => roundRobin({ ...options, slowStart: { least: 0 } }), weighted(1));
+  bed.balancer.update(weighted(1, 1, 1, 1, 1, 1, 1));
+  assert.equal(take(bed.balancer, 4).join(""), "afaf");
+});
+
+test("slow start: a call that passes over a zone's only endpoint goes to another zone", () => {
+  const list = lettered({ zone: "far" }, { zone: "here" });
+  const bed = new Testbed(
+    (options) => pickFirst({ ...options, zone: { local: "here" }, slowStart: {} }),
+    list.slice(0, 1),
+  );
+  bed.balancer.update(list);
+  // The first draw selects the zone. The second admits the new endpoint if it is below 0.1.
+  assert.deepEqual([bed.choose([0, 0.09]), bed.choose([0, 0.11])], ["b", "a"]);
 });
 
 test("all filters together never pick an endpoint that was removed, drains, or is excluded", () => {
