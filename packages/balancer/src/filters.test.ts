@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Endpoint, maglev, peakEwma, pickFirst, ringHash, roundRobin } from "@pipit/balancer";
+import { type Endpoint, maglev, peakEwma, pickFirst, random, ringHash, roundRobin } from "@pipit/balancer";
 import { endpoints, lettered, lowest, seeded, take, tally, weighted } from "../test/support/fixtures.ts";
 import { Testbed } from "../test/support/testbed.ts";
 import { slowStartFactor, slowStartSettings } from "./selection/slow-start.ts";
@@ -185,6 +185,27 @@ test("slow start: an endpoint back from an ejection warms up; one that is alone 
   assert.ok((tally(take(balancer, 1_000))["e0"] ?? 0) < 200);
   balancer.update([{ id: "new", address: "new:1" }]);
   assert.deepEqual(tally(take(balancer, 100)), { new: 100 });
+});
+
+test("slow start: it applies to the very pick that ends an ejection", () => {
+  const bed = new Testbed((options) => random({ ...options, slowStart: {} }), lettered({}, {}), { panicThreshold: 0 });
+  bed.pool.eject("a", 1_000);
+  bed.nowMs = 1_000;
+  // The first draw chooses a, and the second is above its tenth of a share.
+  assert.equal(bed.choose([0, 0.5]), "b");
+});
+
+test("subset: a hashing policy keeps the members of each zone until the list of endpoints changes", () => {
+  const balancer = ringHash({ random: seeded(1), zone: { local: "a" }, subset: { size: 4, seed: 1 } });
+  const remoteMembers = () => new Set(take(balancer, 400).filter((id) => id.startsWith("b"))).size;
+  // The local zone has half of its endpoints, so it sends a third of its calls away.
+  const list = zoned({ a: 4, b: 4 });
+  const drained = list.map((each, index) => (index < 2 ? { ...each, state: "draining" as const } : each));
+  balancer.update(list);
+  balancer.update(drained);
+  assert.equal(remoteMembers(), 1);
+  balancer.update(drained.slice(2));
+  assert.equal(remoteMembers(), 2);
 });
 
 test("slow start: under a hashing policy keys move to a new endpoint one by one and each once", () => {

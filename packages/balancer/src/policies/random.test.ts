@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { random } from "@pipit/balancer";
+import { random, weightedRandom } from "@pipit/balancer";
 import { endpoints, lowest, seeded, take, tally, weighted, without } from "../../test/support/fixtures.ts";
 import { Testbed } from "../../test/support/testbed.ts";
 
@@ -32,4 +32,15 @@ test("random finds the only endpoint that is not excluded, whatever it draws", (
     const picks = ["bc", "ac", "ab"].map((ids) => bed.choose([draw], without(ids)));
     assert.deepEqual(picks, ["a", "b", "c"], `draw ${draw}`);
   }
+});
+
+test("weightedRandom draws once for each endpoint, and then takes the first that is not excluded", () => {
+  const bed = new Testbed(weightedRandom, weighted(1, 1, 1));
+  // A choice takes two draws: a column of the alias table, and a side of that column.
+  const [a, c] = [
+    [0, 0],
+    [0.9, 0],
+  ];
+  assert.equal(bed.choose([...a, ...a, ...c], without("a")), "c");
+  assert.equal(bed.choose([...a, ...a, ...a, ...c], without("a")), "b");
 });

@@ -106,20 +106,23 @@ class PolicyBalancerCore<E extends Endpoint> implements PolicyBalancer<E> {
 
   pick(request?: PickRequest<E>): EndpointPick<E> | undefined {
     const { pool } = this;
-    const isWarming = this.#slowStart !== undefined && pool.lastStartMs > this.#lastWarmedUpStartMs;
-    if (isWarming || this.#policy.needsTime || pool.dueAtMs !== Number.POSITIVE_INFINITY) {
+    if (this.#isWarming() || this.#policy.needsTime || pool.dueAtMs !== Number.POSITIVE_INFINITY) {
       pool.tick(request?.nowMs);
     }
     if (this.#version !== pool.version) this.#updateViews();
     const backend =
-      request?.exclude === undefined && this.#onlyBackend !== undefined
-        ? this.#onlyBackend
-        : this.#select(request, isWarming);
+      request?.exclude === undefined && this.#onlyBackend !== undefined ? this.#onlyBackend : this.#select(request);
     backend?.begin(request?.isStream === true);
     return backend;
   }
 
-  #select(request: PickRequest<E> | undefined, isWarming: boolean): Backend<E> | undefined {
+  /** Whether an endpoint may be in slow start. A tick of the pool can begin one, by ending an ejection. */
+  #isWarming(): boolean {
+    return this.#slowStart !== undefined && this.pool.lastStartMs > this.#lastWarmedUpStartMs;
+  }
+
+  #select(request: PickRequest<E> | undefined): Backend<E> | undefined {
+    const isWarming = this.#isWarming();
     const criteria = this.#criteria;
     const exclude = request?.exclude;
     criteria.exclude = exclude;
