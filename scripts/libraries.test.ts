@@ -4,7 +4,6 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { after, test } from "node:test";
-import { installLibraries, takeLatestReleases } from "../tooling/libraries.ts";
 import { isWindows } from "../tooling/platform.ts";
 import { peerTests } from "./support/test-files.ts";
 
@@ -23,6 +22,9 @@ done
 `;
 writeFileSync(join(bin, "npm"), npm, { mode: 0o755 });
 process.env["PATH"] = `${bin}${delimiter}${process.env["PATH"]}`;
+// The installer keeps its cache in the temporary folder, where it may belong to another user. It reads this on import.
+process.env["TMPDIR"] = bin;
+const { installLibraries, takeLatestReleases } = await import("../tooling/libraries.ts");
 
 const argumentsOf = (folder: string) => readFileSync(join(folder, "arguments"), "utf8").split("\n");
 const packages = ["@scope/web@1.2.3", "orm@7.1.0"];
