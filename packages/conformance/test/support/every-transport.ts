@@ -1,5 +1,5 @@
 import { tcpStreams } from "@pipit/transport-tcp";
-import { type Client, createClient, createServer, type ServerOptions, type Service, tcp } from "pipit";
+import { createClient, createServer, type PipitClient, type ServerOptions, type Service, tcp } from "pipit";
 import { http } from "pipit/http";
 import { createFetchClient } from "pipit/http/client";
 import { udp } from "pipit/transport-udp";
@@ -46,7 +46,7 @@ export async function overEveryTransport(
   const server = createServer({ onError() {}, ...options }).handle(contract, handlers as never);
   const target = `${host}:${(await server.listen({ host, transport: [tcp(), http({ webSocket: true })] })).port}`;
   const url = `http://${target}`;
-  const clients: Record<string, Client> = { native: createClient({ target }) };
+  const clients: Record<string, PipitClient> = { native: createClient({ target }) };
   if (!isSample) {
     const datagrams = { maxDatagramBytes: 16_000 };
     const udpTarget = `${host}:${(await server.listen({ host, transport: udp(datagrams) })).port}`;
