@@ -129,6 +129,8 @@ export class SessionServerConnection
 
   onPreface(): void {
     this.session.attach(this.stream);
+    // A request in the same read may block the event loop for longer than the client waits for this preface.
+    this.flush();
   }
 
   onIdle(): void {
