@@ -1,5 +1,6 @@
 import { checkedInteger } from "../support/check-options.ts";
 import { checkedNewest } from "../support/newest.ts";
+import { Queue } from "../support/queue.ts";
 
 /** An async iterable for push sources that cannot be generators: events, sockets, subscriptions. */
 export interface Channel<T> extends AsyncIterable<T> {
@@ -55,8 +56,8 @@ type End =
 class BoundedChannel<T> implements Channel<T> {
   readonly #capacity: number;
   readonly #newest: number;
-  readonly #values: T[] = [];
-  readonly #senders: Waiter[] = [];
+  #values = new Queue<T>();
+  readonly #senders = new Queue<Waiter>();
   readonly #takers: Taker<T>[] = [];
   #end: End | undefined;
   #iterated = false;
@@ -109,7 +110,7 @@ class BoundedChannel<T> implements Channel<T> {
   }
 
   #leave(): Promise<IteratorResult<T>> {
-    this.#values.length = 0;
+    this.#values = new Queue();
     this.#finish({ type: "left" });
     return Promise.resolve({ value: undefined, done: true });
   }
@@ -117,7 +118,7 @@ class BoundedChannel<T> implements Channel<T> {
   #finish(end: End): void {
     if (this.#end !== undefined && end.type !== "left") return;
     this.#end = end;
-    if (end.type === "left") for (const sender of this.#senders.splice(0)) sender.reject(sendRefusal(end));
+    if (end.type === "left") while (this.#senders.length > 0) this.#senders.shift()?.reject(sendRefusal(end));
     for (const taker of this.#takers.splice(0)) {
       if (end.type === "failed") taker.reject(end.error);
       else taker.resolve({ value: undefined, done: true });

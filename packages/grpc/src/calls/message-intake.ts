@@ -1,6 +1,6 @@
 import type { AwaitedCall, Reservation } from "@pipit/connection/unstable";
 import { RpcError } from "@pipit/core";
-import { warn } from "@pipit/core/internal";
+import { Queue, warn } from "@pipit/core/internal";
 import type { Http2Session } from "../http2/http2-session.ts";
 import type { Http2Stream } from "../http2/http2-stream.ts";
 import { minWindowBytes } from "../http2/receive-window.ts";
@@ -73,7 +73,7 @@ export class MessageIntake implements MessageSink, AwaitedMessage {
   /** Total decompressed size, in bytes, that the call's still compressed stream messages declare. */
   #expansionBytes = 0;
   /** Queued actions, such as delivering later messages, that wait to preserve order. */
-  #later: (() => void)[] | undefined;
+  #later: Queue<() => void> | undefined;
   /** Whether delivery of received messages is on hold, until a decompression ends or {@link resume} is called. */
   #isBusy = false;
   /** A decompression that waits for the stream's reader. */
@@ -142,7 +142,7 @@ export class MessageIntake implements MessageSink, AwaitedMessage {
     this.#count();
     if (mustDecompress) this.#expand(this.#expansionOf(message));
     const isFirst = this.#later === undefined;
-    const later = (this.#later ??= []);
+    const later = (this.#later ??= new Queue());
     later.push(mustDecompress ? () => this.#decompress(message) : () => this.#deliverQueued(message, size));
     if (isFirst) this.#runPending();
   }
@@ -155,7 +155,7 @@ export class MessageIntake implements MessageSink, AwaitedMessage {
 
   /** Queues all messages until {@link resume}. Call before any DATA arrives. */
   pause(): void {
-    this.#later = [];
+    this.#later = new Queue();
     this.#isBusy = true;
   }
 
