@@ -24,6 +24,11 @@ export interface RetryOptions {
   readonly baseMs?: number | undefined;
   /** Upper limit of the backoff, in milliseconds. Default 1,000. */
   readonly maxMs?: number | undefined;
+  /**
+   * Whether `safe` and `idempotent` calls are resent when their server is silent for a few seconds. Default true. Set
+   * `false` for handlers that block the event loop: calls are then retried only when keepalive closes the connection.
+   */
+  readonly onSilence?: boolean | undefined;
   /** Set if all servers share one `ReplyStore`, so any can deduplicate a retry of a `once` call. Default false. */
   readonly sharedReplyStore?: boolean | undefined;
 }
@@ -36,6 +41,7 @@ export interface ResolvedRetry {
   readonly codes: readonly Code[] | undefined;
   readonly baseMs: number;
   readonly maxMs: number;
+  readonly onSilence: boolean;
 }
 
 /** One object, shared by all methods without retry options. */
@@ -45,6 +51,7 @@ const defaultRetry: ResolvedRetry = {
   codes: undefined,
   baseMs: 25,
   maxMs: 1000,
+  onSilence: true,
 };
 
 /** Validates the retry options and fills in their defaults. @throws TypeError or RangeError for an invalid option */
@@ -65,5 +72,6 @@ export function resolveRetry(options: RetryOptions | undefined): ResolvedRetry {
     codes: codes && [...codes],
     baseMs,
     maxMs,
+    onSilence: options.onSilence !== false,
   };
 }
