@@ -1,5 +1,6 @@
 import type { Clock } from "@pipit/core";
-import { isPrintableError, messageOf, printWarning } from "@pipit/core/internal";
+import { isPrintableError, messageOf } from "@pipit/core/internal";
+import { printLine } from "./print-line.ts";
 
 /** Length of the window in which an error's stack is printed only once, in milliseconds. */
 const windowMs = 10_000;
@@ -25,9 +26,7 @@ export class ErrorLog {
   }
 
   print(error: unknown, method: string, id: string): void {
-    const text = this.#format(error, method, id);
-    if (globalThis.process?.stderr === undefined) printWarning(text);
-    else process.stderr.write(`${text}\n`);
+    printLine(this.#format(error, method, id));
   }
 
   #format(error: unknown, method: string, id: string): string {

@@ -25,11 +25,16 @@ export function systemResolver(): DnsResolver {
   };
 }
 
-/** Returns the text of `/etc/resolv.conf`, or "" if it cannot be read, as on Windows and in some containers. */
+/**
+ * Returns the text of `/etc/resolv.conf`, or "" if it cannot be read, as on Windows and in some containers.
+ * @throws Error while no file can be opened, so that the lookup fails and the next one reads again
+ */
 function readResolvConf(): string {
   try {
     return builtin("node:fs").readFileSync("/etc/resolv.conf", "utf8");
-  } catch {
+  } catch (error) {
+    const { code } = error as { readonly code?: unknown };
+    if (code === "EMFILE" || code === "ENFILE") throw error;
     return "";
   }
 }
