@@ -88,7 +88,8 @@ export function holdClaim(call: ServerCall, name: Claim["name"], claim: NewClaim
     else send();
   }
 
-  return { name, transaction: claim.transaction, delegate, reply, fail };
+  const storesErrors = (): boolean => !isSettled && call.idempotencyKey !== undefined && !mayRunAgain();
+  return { name, transaction: claim.transaction, delegate, storesErrors, reply, fail };
 }
 
 /** A proxy must not repeat a call whose effects may last, since the next server may not know its key. */

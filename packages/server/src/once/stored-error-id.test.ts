@@ -1,0 +1,30 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { RpcError, service, unary } from "@pipit/core";
+import { ListeningTransport } from "../../test/support/listening-transport.ts";
+import { createServer } from "../create-server.ts";
+
+const Orders = service("once.Orders", { place: unary<string, string>({ idempotency: "once" }) });
+
+test("the stored error of a cancelled handler names an id only if onError has got it", async () => {
+  const ids: string[] = [];
+  const server = createServer({ overloadProtection: false, onError: (_, { id }) => ids.push(id) }).handle(Orders, {
+    place: (kind, { signal }) =>
+      new Promise<never>((_, reject) => {
+        const error = kind === "bug" ? new TypeError("no address") : new DOMException("aborted", "AbortError");
+        signal.addEventListener("abort", () => reject(error));
+      }),
+  });
+  const transport = new ListeningTransport();
+  await server.listen({ transport });
+  async function retryOf(kind: string): Promise<string | undefined> {
+    const place = () => transport.call(Orders.methods.place, kind, { idempotencyKey: kind });
+    place().handler?.onCancel(new RpcError("cancelled", "The caller left"));
+    await new Promise((resolve) => setImmediate(resolve));
+    return place().error?.message;
+  }
+  assert.match(String(await retryOf("abort")), /cancelled or timed out$/);
+  assert.equal(ids.length, 0);
+  assert.equal(await retryOf("bug"), `The handler failed, error id ${ids[0]}`);
+  await server.close();
+});
