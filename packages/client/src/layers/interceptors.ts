@@ -12,6 +12,7 @@ import { assertInterceptor, rejectCall, runInContext, runInterceptors, runsForOt
 import { ClientCall } from "../call/client-call.ts";
 import type { WaitQueue } from "../endpoints/waiters.ts";
 import { neverSignal } from "../support/never-signal.ts";
+import { keepingLostKey } from "./lost-key.ts";
 
 /** Where a call waits until its interceptors call `next()`. */
 const interceptors: WaitQueue = { awaited: "the interceptors", wait: () => undefined, leave: () => undefined };
@@ -21,14 +22,15 @@ const interceptors: WaitQueue = { awaited: "the interceptors", wait: () => undef
  * an async function: each extra promise costs a tenth of a small call, and more with `AsyncLocalStorage`.
  */
 export function interceptUnary(call: ClientCall): Promise<unknown> {
-  const running = runChain(call, call.request, (request, options) => {
+  const send = (request: unknown, options: CallOptions): Promise<InterceptorReply> => {
     const inner = new ClientCall(call.plan, request, options, call);
     return inner.send((message): InterceptorReply => {
       const { end } = inner;
       const metadata = end?.metadata ?? new Metadata();
       return { streaming: false, message, metadata, trailers: end?.trailers ?? new Metadata(), end };
     });
-  });
+  };
+  const running = runChain(call, call.request, keepingLostKey(call, send));
   return running.then(
     (reply) => unwrap(call, reply),
     (thrown: unknown) => {

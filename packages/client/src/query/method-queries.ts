@@ -1,5 +1,6 @@
 import type { Method } from "@pipit/core";
 import { checkOptions, describeValue, orEmptyStruct } from "@pipit/core/internal";
+import { mutationFn } from "./mutation-fn.ts";
 import { requestKey } from "./request-key.ts";
 
 /** A query or mutation key. It consists of plain JSON. */
@@ -83,7 +84,17 @@ export interface MethodQueries<Req, Res, Err, Options> {
     Present<Req>[Field],
     NoInfer<SkipTokenOr<Given, FetchPage<Res, Present<Req>[Field]>>>
   >;
-  /** Options of a mutation, whose variables are the request. */
+  /**
+   * Options of a mutation whose idempotency key is in its request, so that the key survives if the mutation is persisted.
+   * The mutation fails with a TypeError unless the function returns a string.
+   */
+  mutationOptions(
+    options: Omit<Options, "idempotencyKey"> & { readonly idempotencyKey: (request: Req) => string },
+  ): MutationOptions<Req, Res, Err>;
+  /**
+   * Options of a mutation, whose variables are the request. For a `once` method, a retry keeps the idempotency key
+   * until the server has answered. That needs TanStack Query 5.89.
+   */
   mutationOptions(options?: Options): MutationOptions<Req, Res, Err>;
 }
 
@@ -128,6 +139,9 @@ export function methodQueries(
         getNextPageParam,
       };
     },
-    mutationOptions: (options) => ({ mutationKey: [...methodKey], mutationFn: (request) => call(request, options) }),
+    mutationOptions: (options?: object) => ({
+      mutationKey: [...methodKey],
+      mutationFn: mutationFn(method, call, options),
+    }),
   };
 }

@@ -22,6 +22,30 @@ export function assertIdempotencyKey(key: string): void {
   if (length > maxKeyBytes) throw invalid(`Idempotency key of ${length} bytes: at most ${maxKeyBytes} are allowed`);
 }
 
+/** Names a call option that supplies a `once` call's key, unless the program sets one in a default or a wrapper. */
+export const fallbackKey: unique symbol = /* @__PURE__ */ Symbol.for("pipit.key.1") as never;
+
+/** The value of the option {@link fallbackKey}. */
+export interface KeyOffer {
+  readonly key: string;
+  /** Whether an earlier attempt with this key may have run. */
+  readonly isOpen: boolean;
+  /** A wrapper of the client may pass its options to several calls. Only the first gets the key. */
+  isTaken: boolean;
+  /** The errors of the attempts with this key, as they were before any interceptor. Empty without interceptors. */
+  readonly errors: unknown[];
+}
+
+/** Takes the key that {@link fallbackKey} offers, if nobody has. */
+export function takeKeyOffer(
+  options: (CallOptions & { readonly [fallbackKey]?: KeyOffer }) | undefined,
+): KeyOffer | undefined {
+  const offer = options?.[fallbackKey];
+  if (offer === undefined || offer.isTaken) return undefined;
+  offer.isTaken = true;
+  return offer;
+}
+
 /** The option `idempotencyKey` as a string. JavaScript callers may pass a number, an id object, or `null` for none. */
 export function idempotencyKeyOf(options: CallOptions): string | undefined {
   const key: { toString(): string } | null | undefined = options.idempotencyKey;
