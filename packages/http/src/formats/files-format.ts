@@ -1,6 +1,7 @@
 import { array, CodecError, optional, Reader, string, struct, u32 } from "@pipit/codec";
 import { chargeMemory, jsonCodec, toCodecError, withFiles } from "@pipit/codec/internal";
 import type { MessageFormat } from "@pipit/connection/unstable";
+import { recordFileContents } from "@pipit/core/internal";
 
 /** The most files in one request. Even an empty file takes far more memory and time than the bytes that describe it. */
 const maxFiles = 100;
@@ -49,7 +50,9 @@ function toFiles(list: readonly Description[], contents: Uint8Array): Blob[] {
   }
   let offset = 0;
   return list.map(({ name, type, size }) => {
-    const parts = [contents.subarray(offset, (offset += size)) as Uint8Array<ArrayBuffer>];
-    return name === undefined ? new Blob(parts, { type }) : new File(parts, name, { type });
+    const bytes = contents.subarray(offset, (offset += size)) as Uint8Array<ArrayBuffer>;
+    const file = name === undefined ? new Blob([bytes], { type }) : new File([bytes], name, { type });
+    recordFileContents(file, bytes);
+    return file;
   });
 }

@@ -14,10 +14,17 @@ type Hashes = Map<object, string>;
  * Digests are stored, so the canonical text must never change.
  *
  * Returns undefined unless the value is plain data: the state of a class instance can be private.
+ *
+ * @param files the contents of the value's files, which count with their names and types
  */
-export function valueDigest(value: unknown): string | undefined {
+export function valueDigest(value: unknown, files?: ReadonlyMap<object, Uint8Array>): string | undefined {
   try {
-    return sha256Hex(canonicalText(value, new Map()));
+    const hashes: Hashes = new Map();
+    for (const [file, bytes] of files ?? []) {
+      const { name = null, type } = file as { readonly name?: string; readonly type: string };
+      hashes.set(file, `File(${JSON.stringify([name, type, sha256Hex(bytes)])})`);
+    }
+    return sha256Hex(canonicalText(value, hashes));
   } catch {
     // Not plain data, or a cycle that has overflowed the stack.
     return undefined;
