@@ -41,6 +41,7 @@ test("calls are retried exactly as law 4 says", () => {
     [lost, "safe", "again"],
     [lost, "idempotent", "again"],
     [lost, "once", "same instance"],
+    [lost, "once", "same instance", { untried: true }],
     [lost, "once", "no", { instance: undefined }],
     [lost, "once", "again", { sharedStore: true }],
     [unsent, "once", "elsewhere", { untried: true }],
