@@ -168,12 +168,9 @@ for (const [name, ofBackend, ofGateway] of [
     assert.equal(metadata?.get("grpc-status-details-bin"), undefined);
   });
 
-  test(`an error that only the backend declares keeps its bytes only if they are Protobuf [${name}]`, async (t) => {
+  test(`an error that only the backend declares does not pass in the details [${name}]`, async (t) => {
     const { error, data, details } = await forwardedError(t, denying({}), ofBackend, ofGateway);
-    // Over gRPC, the gateway cannot tell such an error from any other detail.
-    const kept = name === "gRPC" ? ["type.googleapis.com/test.NoAccess"] : [];
-    const typeUrls = details?.map(({ typeUrl }) => typeUrl);
-    assert.deepEqual([error, data, typeUrls], [undefined, undefined, [...kept, otherDetail.typeUrl]]);
+    assert.deepEqual([error, data, details], [undefined, undefined, [otherDetail]]);
   });
 }
 

@@ -154,12 +154,22 @@ export const gatewayDifferences: readonly GatewayDifference[] = [
   },
   {
     name: "error that only the backend declares",
-    reason: "The gateway cannot decode it, and with Protobuf cannot tell it from any other detail.",
+    reason: "The gateway cannot decode it, and older backends do not mark it among their details.",
     isOutsideSuites: true,
   },
   {
     name: "gRPC's `DebugInfo`",
     reason: "It holds a stack trace.",
+    isOutsideSuites: true,
+  },
+  {
+    name: "text of a declared Java exception",
+    reason: "It may hold a path or an address.",
+    isOutsideSuites: true,
+  },
+  {
+    name: "reply metadata that the caller's protocol cannot carry",
+    reason: "It must not fail a call that has run.",
     isOutsideSuites: true,
   },
   {

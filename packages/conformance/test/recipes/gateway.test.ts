@@ -1,7 +1,7 @@
 // The code of docs/gateway.md, as printed.
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { createClient, createServer, forward, RpcError, service, unary } from "pipit";
+import { createClient, createServer, clientStream, forward, RpcError, service, unary } from "pipit";
 import { http } from "pipit/http";
 import { createFetchClient } from "pipit/http/client";
 import * as z from "zod";
@@ -49,7 +49,7 @@ test("the first example prints the user of the token, and not the forged one", a
   assert.match(program, /^\/\/ \{ id: '7', owner: 'ada' \}$/m);
 });
 
-test("the wrapper checks the validated request and sets the tenant, through a cancellation and a restart", async (t) => {
+test("the interceptor checks the validated request and sets the tenant, through a cancellation and a restart", async (t) => {
   const Query = z.object({ projectId: z.string().trim(), tenantId: z.string().optional() });
   const Projects = service("test.Projects", { get: unary(Query, Query, { idempotency: "safe" }) });
   const slow = cancellation();
@@ -63,7 +63,7 @@ test("the wrapper checks the validated request and sets the tenant, through a ca
     if (projectId === "secret" && user.id !== "ada") throw new RpcError("permission_denied", "Not a member");
   }
   const gateway = newGateway();
-  const given = { forward, Projects, gateway, assertMember, backend: connect(t, address) };
+  const given = { z, forward, Projects, gateway, assertMember, backend: connect(t, address) };
   await importCode(codeBlock("docs/gateway.md", "assertMember"), { given });
   const { get } = createFetchClient(Projects, { url: await listenForPages(t, gateway), timeoutMs: 60_000 });
 
@@ -75,6 +75,38 @@ test("the wrapper checks the validated request and sets the tenant, through a ca
   await first.close();
   await listen(t, newBackend(), Number(address.split(":")[1]));
   assert.deepEqual(await get({ projectId: "secret" }, bearer("ada")), secret);
+});
+
+test("the interceptor covers methods that are added later, and its outage is not a once call's reply", async (t) => {
+  const Query = z.object({ projectId: z.string(), tenantId: z.string().optional() });
+  const Projects = service("test.Projects", {
+    pay: unary(Query, z.string(), { idempotency: "once" }),
+    withoutProject: unary(Query.omit({ projectId: true }), z.string()),
+    withoutTenant: unary(Query.omit({ tenantId: true }), z.string()),
+    streamed: clientStream(Query, z.string()),
+  });
+  let runs = 0;
+  const run = () => `run ${++runs}`;
+  const handlers = { pay: run, withoutProject: run, withoutTenant: run, streamed: run };
+  const retry = { sharedReplyStore: true };
+  const backend = connect(t, await listen(t, createServer().handle(Projects, handlers)), { retry });
+  let outages = 1;
+  async function assertMember(): Promise<void> {
+    if (outages-- > 0) throw new Error("The database is down");
+  }
+  const gateway = newGateway();
+  const given = { z, forward, Projects, gateway, assertMember, backend };
+  await importCode(codeBlock("docs/gateway.md", "assertMember"), { given });
+  const projects = connect(t, await listen(t, gateway)).service(Projects);
+
+  const [query, ada] = [{ projectId: "a" }, bearer("ada")];
+  const pay = () => projects.pay(query, { ...ada, idempotencyKey: "first" });
+  await assert.rejects(pay(), { code: "internal" });
+  assert.deepEqual([await pay(), await pay()], ["run 1", "run 1"]);
+  await assert.rejects(projects.withoutProject({}, ada), { code: "internal" });
+  await assert.rejects(projects.withoutTenant(query, ada), { code: "internal" });
+  await assert.rejects(projects.streamed([query], ada), { code: "internal" });
+  assert.equal(runs, 1);
 });
 
 test("the handler for files passes each user's file on, through a cancellation and a restart", async (t) => {

@@ -28,6 +28,8 @@ export { noMethodText } from "@pipit/connection/unstable";
 
 const field = {
   attempt: "grpc-previous-rpc-attempts",
+  /** Names the declared error among the details, so that a gateway can withhold it. Has only its word characters. */
+  declared: "pipit-declared",
   proxyAttempt: "x-envoy-attempt-count",
   traceparent: "traceparent",
 } as const;
@@ -193,6 +195,7 @@ export function failureFields(
   if (handled !== undefined) fields.push(PipitHeader.handled, handled);
   if (handled === "refused" || handled === "no") fields.push(...proxyRetryFields(request));
   if (isPipitClient && error.raisedBy === "nested call") fields.push(PipitHeader.nestedFailure, "1");
+  if (isPipitClient && error.error !== undefined) fields.push(field.declared, error.error.replaceAll(/\W/g, ""));
   const { retryAfterMs } = error;
   if (retryAfterMs !== undefined)
     fields.push(pushbackHeader, String(retryAfterMs < neverRetryMs ? Math.ceil(retryAfterMs) : -1));
@@ -204,6 +207,7 @@ export interface EndFields extends FailureHeaders {
   readonly metadata: Metadata | undefined;
   readonly retriesUsed: number;
   readonly errorName: string | undefined;
+  readonly declared: string | undefined;
 }
 
 export function readEndFields(fields: readonly string[]): EndFields {
@@ -211,5 +215,6 @@ export function readEndFields(fields: readonly string[]): EndFields {
   const metadata = fieldsToMetadata(fields);
   const retriesUsed = parseCount(fieldOf(fields, PipitHeader.retriesUsed), 0);
   const errorName = fieldOf(fields, errorNameField);
-  return { metadata, retriesUsed, handled, isRefused, isProxyRetry, errorName, raisedBy, retryAfterMs };
+  const declared = fieldOf(fields, field.declared);
+  return { metadata, retriesUsed, handled, isRefused, isProxyRetry, errorName, declared, raisedBy, retryAfterMs };
 }

@@ -62,7 +62,7 @@ function problemOf(name: string, value: string | Uint8Array, protocol = "gRPC"):
 }
 
 /** Whether {@link metadataToFields} accepts this entry. */
-export function isSendable(name: string, value: string): boolean {
+export function isSendable(name: string, value: string | Uint8Array): boolean {
   return problemOf(name, value) === undefined;
 }
 

@@ -84,7 +84,7 @@ export class ConnectCall extends HttpClientCall {
     if (status === undefined) return this.succeed(reply, end.metadata, end.retriesUsed);
     const { format } = this.method;
     const details = status.details.length > 0 ? status.details : undefined;
-    const declared = declaredError(this.call, format, this.owner.context.reader, details, end.errorName);
+    const declared = declaredError(this.call, format, this.owner.context.reader, details, end);
     const trailers = acrossProxyAttempts(end, this.call.method);
     const failure = serverFailure(status, trailers, { path: format.path, hasReplied: !mayBeRefused, declared });
     this.fail(failure.error, failure.handled, failure.isRefused, end.retriesUsed);

@@ -1,5 +1,7 @@
 import { type IncomingCall, maxMetadataBytes, Metadata, RpcError } from "@pipit/core";
-import { eachValue, isSealed } from "@pipit/core/internal";
+import { eachValue, isSealed, methodPath, warningPerMethod } from "@pipit/core/internal";
+
+const warning = /* @__PURE__ */ warningPerMethod();
 
 /** Sends the response headers of a failing call, unless they are empty, were sent already, or cannot be sent. */
 export function sendBeforeError(metadata: Metadata | undefined, incoming: IncomingCall): void {
@@ -38,6 +40,32 @@ export function checkedSize(what: string, metadata: Metadata, incoming: Incoming
   const { byteLength } = metadata;
   if (byteLength <= limitOf(incoming)) return metadata;
   throw new RpcError("internal", `${what} of ${byteLength} bytes: at most ${limitOf(incoming)} can be sent`);
+}
+
+/**
+ * Returns a forwarded call's response headers or trailers, without those that the caller's protocol would refuse, since
+ * that would fail a call that the backend has run. Warns of that once per method.
+ */
+export function sendablePart(metadata: Metadata, incoming: IncomingCall): Metadata {
+  let room = limitOf(incoming);
+  const overflows = metadata.byteLength > room;
+  const kept = new Metadata();
+  for (const [name, value] of eachValue(metadata)) {
+    const bytes = overflows ? new Metadata().set(name, value).byteLength : 0;
+    const fits = bytes <= room;
+    if (fits && incoming.canSendMetadata?.(name, value) !== false) {
+      room -= bytes;
+      kept.append(name, value);
+    } else if (!warning.wasEmitted(incoming.method)) {
+      const why = fits ? "the caller's protocol cannot carry it" : "it exceeds limits.maxMetadataBytes";
+      warning.emit(
+        incoming.method,
+        `The reply metadata "${name}" of ${methodPath(incoming.method)} was dropped, because ${why}. ` +
+          "If callers do not need it, list the names that they need in forward's option replyMetadata",
+      );
+    }
+  }
+  return kept;
 }
 
 function limitOf(incoming: IncomingCall): number {

@@ -1,10 +1,18 @@
 /* What a gateway's caller gets of the backend's result. Tested in packages/conformance/test/calls/forward.test.ts. */
 import { completeForm, hasForms } from "@pipit/codec/internal";
-import { type CallEnd, type Code, isRpcError, type Metadata, type Method, RpcError } from "@pipit/core";
-import { isSealed } from "@pipit/core/internal";
+import { type CallEnd, type Code, isRpcError, Metadata, type Method, RpcError } from "@pipit/core";
+import { eachValue, isSealed } from "@pipit/core/internal";
 import type { ServerCall } from "../call/server-call.ts";
 import { detailsForCaller } from "./backend-details.ts";
+import { hasPrivateText } from "./java-exceptions.ts";
 import { withoutUnknownFields } from "./unknown-fields.ts";
+
+/** What may pass from the backend to the caller, beside the messages of the contract. See the options of `forward`. */
+export interface Passing {
+  /** The method whose contract decodes the backend's result. */
+  readonly method: Method;
+  readonly replyMetadata: readonly string[] | undefined;
+}
 
 /** Proxies and Java servers put addresses and stack traces into the text of errors with these codes. */
 const faultCodes: readonly Code[] = [
@@ -33,19 +41,32 @@ export function messageForCaller(decoded: unknown): unknown {
 }
 
 /** Sends the headers of the backend's stream, unless the gateway has sent its own, as with `flushHeaders`. */
-export function passOnHeaders(call: ServerCall, headers: Metadata): void {
-  if (!isSealed(call.replyMetadata)) call.sendMetadata(headers);
+export function passOnHeaders(call: ServerCall, headers: Metadata, passing: Passing): void {
+  if (!isSealed(call.replyMetadata)) call.sendMetadata(metadataForCaller(call, headers, passing));
 }
 
 /** Gives the backend's reply metadata and trailers to the caller. The trailers of an answer travel in its error. */
-export function passOnEndMetadata(call: ServerCall, { metadata, trailers, error }: CallEnd): void {
+export function passOnEndMetadata(call: ServerCall, { metadata, trailers, error }: CallEnd, passing: Passing): void {
   if (!call.open || (error !== undefined && !isAnswer(error))) return;
-  if (metadata !== undefined && !isSealed(call.replyMetadata)) call.replyMetadata.setAll(metadata);
-  if (trailers !== undefined && error === undefined) call.trailers.setAll(trailers);
+  if (metadata !== undefined && !isSealed(call.replyMetadata))
+    call.replyMetadata.setAll(metadataForCaller(call, metadata, passing));
+  if (trailers !== undefined && error === undefined) call.trailers.setAll(metadataForCaller(call, trailers, passing));
+}
+
+/**
+ * Returns the headers or trailers that the option `replyMetadata` admits. What the caller's protocol refuses is dropped
+ * only when it is sent, so that the gateway's own code can still read and convert it.
+ */
+function metadataForCaller(call: ServerCall, received: Metadata, { replyMetadata: names }: Passing): Metadata {
+  call.hasBackendMetadata = true;
+  if (names === undefined) return received;
+  const listed = new Metadata();
+  for (const [name, value] of eachValue(received)) if (names.includes(name)) listed.append(name, value);
+  return listed;
 }
 
 /** Passes on what the backend answered. Hides, and reports, its faults and those of the connection to it. */
-export function errorForCaller(call: ServerCall, thrown: unknown): unknown {
+export function errorForCaller(call: ServerCall, thrown: unknown, passing: Passing): unknown {
   const isFromClient = isRpcError(thrown) && thrown.record !== undefined;
   if (!isFromClient) return thrown;
   // The gateway has ended the call: it is shutting down, or a check has rejected a streamed request.
@@ -54,10 +75,12 @@ export function errorForCaller(call: ServerCall, thrown: unknown): unknown {
   // Never "no", which would let the caller repeat what the gateway's own handler has done.
   const handled = thrown.handled === "yes" ? "yes" : "maybe";
   if (isAnswer(thrown)) {
-    const { serverMessage = "", metadata } = thrown;
+    const isForLog = hasPrivateText(passing.method, thrown);
+    const text = isForLog ? call.core.toCallerError(call, thrown).message : (thrown.serverMessage ?? "");
+    const metadata = thrown.metadata && metadataForCaller(call, thrown.metadata, passing);
     const details = detailsForCaller(call.method, thrown);
     const declared = { error: sendableName(call.method, thrown), data: messageForCaller(thrown.data) };
-    return new RpcError(code, serverMessage, { ...declared, details, metadata, handled, retryAfterMs });
+    return new RpcError(code, text, { ...declared, details, metadata, handled, retryAfterMs });
   }
   const { message } = call.core.toCallerError(call, thrown);
   return new RpcError(callerCodes.includes(code) ? "unavailable" : code, message, { handled, retryAfterMs });
@@ -67,10 +90,10 @@ export function errorForCaller(call: ServerCall, thrown: unknown): unknown {
  * Like {@link errorForCaller}, but does not report a subscription that the backend has ended with `unavailable`. That is
  * how each subscription ends when a backend shuts down.
  */
-export function errorForSubscriber(call: ServerCall, thrown: unknown): unknown {
-  if (!isRpcError(thrown) || thrown.code !== "unavailable") return errorForCaller(call, thrown);
+export function errorForSubscriber(call: ServerCall, thrown: unknown, passing: Passing): unknown {
+  if (!isRpcError(thrown) || thrown.code !== "unavailable") return errorForCaller(call, thrown, passing);
   const isFromHandler = thrown.serverMessage !== undefined && thrown.handled === "yes";
-  if (!isFromHandler || isAnswer(thrown)) return errorForCaller(call, thrown);
+  if (!isFromHandler || isAnswer(thrown)) return errorForCaller(call, thrown, passing);
   return new RpcError("unavailable", "The backend has ended the subscription", { retryAfterMs: thrown.retryAfterMs });
 }
 

@@ -5,6 +5,7 @@ import {
   type Metadata,
   type Method,
   type MethodDef,
+  type MethodKind,
   type Methods,
   type Service,
   streamsOutput,
@@ -14,6 +15,7 @@ import {
   checkOptions,
   describeValue,
   type ForwardingClient,
+  lowerCaseName,
   type OptionNames,
 } from "@pipit/core/internal";
 import { forwardingHandler } from "./forwarding-handler.ts";
@@ -27,6 +29,8 @@ export interface ForwardOptions<Name extends string = string, C = Context> {
   readonly metadata?:
     | ((context: C) => Metadata | Readonly<Record<string, string | Uint8Array | undefined>>)
     | undefined;
+  /** The names of the backend's reply headers and trailers that reach the caller, also with an error. Default: all. */
+  readonly replyMetadata?: readonly string[] | undefined;
   /**
    * The streaming methods that never end by themselves. Their calls fail with `unavailable` as soon as this server starts
    * to shut down, so that callers move on. A backend's handler that ends one with `unavailable` is not reported to
@@ -44,9 +48,11 @@ type InputOf<M> =
 
 type OutputOf<M> =
   M extends MethodDef<infer K, infer _Q, infer S, infer _E>
-    ? K extends "server_stream" | "bidi"
-      ? AsyncIterable<InferInput<S>>
-      : Promise<InferInput<S>>
+    ? MethodKind extends K
+      ? Promise<never> & AsyncIterable<never> // a method of any kind, as in the type `Service`
+      : K extends "server_stream" | "bidi"
+        ? AsyncIterable<InferInput<S>>
+        : Promise<InferInput<S>>
     : never;
 
 /** `Name` is a parameter of its own, since only then is `C` inferred from `server.handle`. */
@@ -59,7 +65,7 @@ interface Backend {
   service(contract: Service): object;
 }
 
-const optionNames: OptionNames<ForwardOptions> = { metadata: 1, subscriptions: 1 };
+const optionNames: OptionNames<ForwardOptions> = { metadata: 1, replyMetadata: 1, subscriptions: 1 };
 
 /**
  * Returns a gateway's handlers, which pass each call on to a backend, with its deadline, cancellation and backpressure.
@@ -68,6 +74,7 @@ const optionNames: OptionNames<ForwardOptions> = { metadata: 1, subscriptions: 1
  * The backend's handler gets the request that these handlers are given, or else the call fails with `internal`. The
  * caller gets the backend's replies, reply metadata and answers such as `not_found`. The text of a fault goes only to
  * `onError`. Fields that the contract does not declare, which a `message` keeps in `$unknown`, pass in neither direction.
+ * To check or change the requests of all methods, use an interceptor.
  *
  * @example
  * ```ts
@@ -89,13 +96,14 @@ export function forward(client: Backend, contract: Service, options: ForwardOpti
   assertForwardingClient(client);
   assertContract(contract);
   checkOptions("forward", options, optionNames);
-  const { metadata, subscriptions = [] } = options as ForwardOptions;
+  const { metadata, replyMetadata: names, subscriptions = [] } = options as ForwardOptions;
   if (metadata !== undefined && typeof metadata !== "function")
     throw new TypeError(`Option metadata: expected a function of the call's context, got ${describeValue(metadata)}`);
   assertSubscriptions(contract, subscriptions);
+  const replyMetadata = names === undefined ? undefined : lowerCaseNames(names);
   const handlers = Object.entries(contract.methods).map(([name, method]) => {
-    const isSubscription = subscriptions.includes(name);
-    return [name, forwardingHandler(client, method, { metadata, isSubscription })] as const;
+    const forwarding = { method, metadata, replyMetadata, isSubscription: subscriptions.includes(name) };
+    return [name, forwardingHandler(client, forwarding)] as const;
   });
   return Object.fromEntries(handlers);
 }
@@ -105,6 +113,14 @@ function assertForwardingClient(client: unknown): asserts client is ForwardingCl
   throw new TypeError(
     `forward needs the result of createClient, from Pipit 1.6 or later, got ${describeValue(client)}`,
   );
+}
+
+function lowerCaseNames(names: unknown): string[] {
+  return (Array.isArray(names) ? (names as unknown[]) : [names]).map((name) => {
+    const lowerCase = name !== names && typeof name === "string" ? lowerCaseName(name) : undefined;
+    if (lowerCase !== undefined) return lowerCase;
+    throw new TypeError(`Option replyMetadata: expected an array of whole header names, got ${describeValue(name)}`);
+  });
 }
 
 function assertSubscriptions(contract: Service, names: readonly string[]): void {

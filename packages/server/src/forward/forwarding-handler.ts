@@ -18,19 +18,21 @@ import {
   errorForCaller,
   errorForSubscriber,
   messageForCaller,
+  type Passing,
   passOnEndMetadata,
   passOnHeaders,
 } from "./backend-result.ts";
 import { type RequestCheck, requestCheck } from "./request-check.ts";
 
 /** The options of `forward` for one method. */
-export interface MethodForwarding {
+export interface MethodForwarding extends Passing {
   readonly metadata: ((context: Context) => unknown) | undefined;
   readonly isSubscription: boolean;
 }
 
 /** Returns the handler that passes the calls of `method` on. @throws TypeError for `once` without a shared store */
-export function forwardingHandler(client: ForwardingClient, method: Method, forwarding: MethodForwarding): AnyHandler {
+export function forwardingHandler(client: ForwardingClient, forwarding: MethodForwarding): AnyHandler {
+  const { method } = forwarding;
   const { send, sharesReplyStore } = client.forwardingCaller(method, validatorsOf(method)?.unvalidated ?? method);
   if (method.idempotency === "once" && !sharesReplyStore) throw needsSharedStore(method);
   const check = requestCheck(method);
@@ -38,22 +40,26 @@ export function forwardingHandler(client: ForwardingClient, method: Method, forw
 
   async function forwardCall(input: unknown, call: ServerCall): Promise<unknown> {
     try {
+      // Comes first, so that the gateway does not store a failure of the check or of the option `metadata`.
+      const idempotencyKey = method.idempotency === "once" ? delegateKey(call, method) : undefined;
       const checked = checkInput(input);
       const request = checked instanceof Promise ? await checked : checked;
-      return messageForCaller(await send(request, backendOptions(call, method, forwarding)));
+      return messageForCaller(await send(request, backendOptions(call, forwarding, idempotencyKey)));
     } catch (error) {
-      throw errorForCaller(call, error);
+      throw errorForCaller(call, error, forwarding);
     }
   }
 
   async function* forwardStream(input: unknown, call: ServerCall): AsyncGenerator {
     try {
       const request = await checkInput(input);
-      const onMetadata = (headers: Metadata): void => passOnHeaders(call, headers);
-      const options = { ...backendOptions(call, method, forwarding), onMetadata };
+      const onMetadata = (headers: Metadata): void => passOnHeaders(call, headers, forwarding);
+      const options = { ...backendOptions(call, forwarding), onMetadata };
       for await (const reply of send(request, options) as AsyncIterable<unknown>) yield messageForCaller(reply);
     } catch (error) {
-      throw forwarding.isSubscription ? errorForSubscriber(call, error) : errorForCaller(call, error);
+      throw forwarding.isSubscription
+        ? errorForSubscriber(call, error, forwarding)
+        : errorForCaller(call, error, forwarding);
     }
   }
 
@@ -78,7 +84,8 @@ async function* checkEach(requests: unknown, check: RequestCheck): AsyncGenerato
   for await (const request of requests as AsyncIterable<unknown>) yield check(request);
 }
 
-function backendOptions(call: ServerCall, method: Method, { metadata, isSubscription }: MethodForwarding): CallOptions {
+function backendOptions(call: ServerCall, forwarding: MethodForwarding, idempotencyKey?: string): CallOptions {
+  const { metadata, isSubscription } = forwarding;
   // After its end, as in `afterCall`, a call passes on no deadline. The current context, if any, is the parent then.
   const parent = call.ended ? undefined : call;
   return {
@@ -87,8 +94,8 @@ function backendOptions(call: ServerCall, method: Method, { metadata, isSubscrip
     timeoutMs: parent !== undefined && parent.deadlineMs < Infinity ? Infinity : undefined,
     signal: isSubscription ? drainSignal(call) : undefined,
     metadata: metadata === undefined ? undefined : toMetadata(metadata(call)),
-    idempotencyKey: method.idempotency === "once" ? delegateKey(call, method) : undefined,
-    onEnd: (end) => passOnEndMetadata(call, end),
+    idempotencyKey,
+    onEnd: (end) => passOnEndMetadata(call, end, forwarding),
   };
 }
 

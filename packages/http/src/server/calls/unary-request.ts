@@ -8,7 +8,7 @@ import {
   RpcError,
   type StreamPeer,
 } from "@pipit/core";
-import { CallFields, fieldOf, metadataToFields, replyFields } from "@pipit/grpc/internal";
+import { CallFields, fieldOf, isSendable, metadataToFields, replyFields } from "@pipit/grpc/internal";
 import { ConnectHeader, parseTimeoutMs, trailerPrefix } from "../../rules/headers.ts";
 import { BodyReader, type MessageSink } from "../exchange/body-reader.ts";
 import type { DelayedCall, Exchange, ExchangeHandler } from "../exchange/exchange.ts";
@@ -117,6 +117,7 @@ export abstract class UnaryRequest implements MessageSink, ExchangeHandler {
       userAgent: fieldOf(fields, "user-agent"),
       authority: authority || undefined,
       maxMetadataBytes: connection.messages.maxMetadataBytes,
+      canSendMetadata: isSendable,
     });
     const resume = (): void => this.acceptor.onCall(call, environment);
     this.#delayed = { method: call.method, requestSize: call.requestSize, resume };

@@ -130,6 +130,11 @@ export abstract class Exchange implements RequestHead {
   #withCors(fields: string[]): string[] {
     const cors = this.corsFields;
     if (cors === undefined) return fields;
+    // Browsers refuse a second value, such as that of a gateway's backend.
+    for (let i = fields.length - 2; i >= 0; i -= 2) {
+      const name = fields[i] as string;
+      if (name.startsWith("access-control-") && cors.includes(name)) fields.splice(i, 2);
+    }
     // The wildcard does not work for requests with credentials, so the names are listed.
     const names = cors.length > 2 ? fields.filter((name, i) => i % 2 === 0 && !safelisted.has(name)) : [];
     if (names.length > 0) fields.push("access-control-expose-headers", [...new Set(names)].join(", "));

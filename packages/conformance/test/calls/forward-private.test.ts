@@ -1,0 +1,200 @@
+// What `forward` keeps from a gateway's caller, and that it never fails a call for it.
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import {
+  type CallEnd,
+  type Context,
+  createClient,
+  createServer,
+  forward,
+  RpcError,
+  type Server,
+  serverStream,
+  service,
+  string,
+  struct,
+  tcp,
+  type Transport,
+  unary,
+} from "pipit";
+import { dubbo } from "pipit/dubbo";
+import { grpc } from "pipit/grpc";
+import { http } from "pipit/http";
+import { parseProto } from "pipit/protobuf";
+import { parseThrift } from "pipit/thrift";
+import { thriftHttp } from "pipit/thrift/http";
+import { warningsOf } from "../../../../tooling/warnings.ts";
+import { collect, failure } from "../support/outcome.ts";
+
+const roomy = { limits: { maxMetadataBytes: 64 * 1024 } };
+
+async function connect(t: TestContext, server: Pick<Server, "listen" | "close">, transport: Transport, options = {}) {
+  const target = `127.0.0.1:${(await server.listen({ transport })).port}`;
+  const client = createClient({ target, transport, retry: { sharedReplyStore: true }, ...options });
+  t.after(() => Promise.all([client.close({ graceMs: 0 }), server.close({ graceMs: 0 })]));
+  return client;
+}
+
+const Text = struct({ text: string });
+const Shop = service("test.Shop", { buy: unary(Text, Text) });
+const proto = parseProto(`syntax = "proto3"; package test;
+  service Shop { rpc Buy(Text) returns (Text); } message Text { string text = 1; }`);
+const idl = parseThrift("namespace * test struct Text { 1: string text } service Shop { Text buy(1: Text text) }");
+
+function setMetadata({ replyMetadata, trailers }: Context): void {
+  for (const metadata of [replyMetadata, trailers]) {
+    metadata.set("city", "Tromsø").set("digest", Uint8Array.of(1)).set("connection", "close").set("path", "/");
+    metadata.set("large", "x".repeat(20_000)).set("access-control-allow-origin", "*").set("db", "10.0.0.7");
+  }
+  replyMetadata.set("etag", "1");
+  trailers.set("cost", "3");
+}
+
+function shop(t: TestContext) {
+  const backend = createServer(roomy).handle(Shop, {
+    buy(request, context) {
+      setMetadata(context);
+      if (request.text === "") throw new RpcError("not_found", "Nothing");
+      return request;
+    },
+  });
+  return connect(t, backend, tcp(), roomy);
+}
+
+const namesOf = ({ metadata, trailers, error }: Partial<CallEnd>) =>
+  new Set([metadata, trailers, error?.metadata].flatMap((each) => each?.toJSON().names ?? []));
+
+for (const [name, transport] of Object.entries({
+  native: tcp(),
+  HTTP: http(),
+  gRPC: grpc({ proto }),
+  Triple: dubbo(),
+  Dubbo: dubbo({ protocol: "dubbo" }),
+  "Thrift over HTTP": thriftHttp({ idl }),
+})) {
+  test(`a backend's reply metadata does not fail the call, and the usable part arrives [${name}]`, async (t) => {
+    const gateway = createServer().handle(Shop, forward(await shop(t), Shop));
+    const { buy } = (await connect(t, gateway, transport)).service(Shop);
+    let names = new Set<string>();
+    assert.deepEqual(await buy({ text: "tea" }, { onEnd: (end) => (names = namesOf(end)) }), { text: "tea" });
+    const arrived = ["etag", "cost", "large"].filter((each) => names.has(each));
+    assert.deepEqual(arrived, ["etag", "cost"]);
+    assert.equal((await failure(buy({ text: "" }))).serverMessage, "Nothing");
+  });
+}
+
+test("only the listed reply metadata passes, with a reply, an error and a stream", async (t) => {
+  const options = { replyMetadata: ["ETag", "cost"] };
+  const Feed = service("test.Feed", { watch: serverStream(Text, Text) });
+  const feed = createServer(roomy).handle(Feed, { watch: (request, context) => (setMetadata(context), [request]) });
+  const gateway = createServer()
+    .handle(Shop, forward(await shop(t), Shop, options))
+    .handle(Feed, forward(await connect(t, feed, tcp(), roomy), Feed, options));
+  const client = await connect(t, gateway, tcp());
+  const seen: string[] = [];
+  const onEnd = (end: CallEnd) => seen.push([...namesOf(end)].join());
+  await client.service(Shop).buy({ text: "tea" }, { onEnd });
+  await failure(client.service(Shop).buy({ text: "" }, { onEnd }));
+  await collect(client.service(Feed).watch({ text: "tea" }, { onEnd }));
+  assert.deepEqual(seen, ["etag,cost", "etag,cost", "etag,cost"]);
+});
+
+test("a name that could never pass is refused at the start", async (t) => {
+  const backend = await shop(t);
+  for (const replyMetadata of ["etag", ["x-*"], [undefined]])
+    assert.throws(() => forward(backend, Shop, { replyMetadata } as never), /Option replyMetadata: expected/);
+});
+
+for (const [name, text, isHidden] of [
+  ["java.io.IOException", "/srv/key.pem", true],
+  ["java.sql.SQLException", "jdbc:mysql://db", true],
+  ["java.lang.Exception", "Failed: java.sql.SQLException: jdbc:mysql://db", true],
+  ["java.lang.RuntimeException", "orm.DataAccessException: bad SQL", true],
+  ["java.lang.Exception", "Sold out", false],
+  ["java.lang.IllegalArgumentException", "The price must be positive", false],
+  ["shop.BizException", "See shop.OtherException", false],
+] as const) {
+  test(`the text "${text}" of ${name} ${isHidden ? "is only logged" : "passes"}`, async (t) => {
+    const Java = service("test.Java", { run: unary(string, string, { errors: { failed: struct({}, { name }) } }) });
+    const provider = createServer().handle(Java, {
+      run: (message, { error }) => Promise.reject(error("failed", {}, { message })),
+    });
+    const logged: unknown[] = [];
+    const gateway = createServer({ onError: (error) => logged.push(error) });
+    gateway.handle(Java, forward(await connect(t, provider, dubbo()), Java));
+    const { error, code, message } = await failure((await connect(t, gateway, tcp())).service(Java).run(text));
+    assert.deepEqual([error, code], ["failed", "failed_precondition"]);
+    assert.deepEqual([message.includes(text), String(logged).includes(text)], [!isHidden, isHidden]);
+  });
+}
+
+test("the text of a plain Exception is only logged if it repeats that of its cause", async (t) => {
+  const errors = { failed: struct({}, { name: "java.lang.Exception" }) };
+  const Java = service("test.Java", { run: unary(string, string, { errors }) });
+  const provider = createServer().handle(Java, {
+    run: (message, { error }) => Promise.reject(error("failed", {}, { message })),
+  });
+  const backend = await connect(t, provider, dubbo());
+  // Pipit's providers send no cause, so this adds it as the transport does for Java's.
+  const cause = new Error("java.sql.SQLException: jdbc:mysql://db");
+  backend.use((request, next) =>
+    next(request).catch((error: RpcError) => Promise.reject(Object.assign(error, { cause }))),
+  );
+  const gateway = createServer({ onError() {} }).handle(Java, forward(backend, Java));
+  const { run } = (await connect(t, gateway, tcp())).service(Java);
+  assert.doesNotMatch((await failure(run("Failed: jdbc:mysql://db"))).message, /jdbc/);
+  assert.equal((await failure(run("Could not save"))).serverMessage, "Could not save");
+});
+
+test("a failure of the option metadata is not a once call's reply", async (t) => {
+  const Orders = service("test.Orders", { place: unary(string, string, { idempotency: "once" }) });
+  const backend = await connect(t, createServer().handle(Orders, { place: () => "placed" }), tcp());
+  let outages = 1;
+  function metadata() {
+    if (outages-- > 0) throw new RpcError("aborted", "No token yet");
+    return {};
+  }
+  const gateway = createServer({ identify: () => "ada" }).handle(Orders, forward(backend, Orders, { metadata }));
+  const { place } = (await connect(t, gateway, tcp())).service(Orders);
+  await assert.rejects(place("tea", { idempotencyKey: "first" }), { code: "aborted" });
+  assert.equal(await place("tea", { idempotencyKey: "first" }), "placed");
+});
+
+test("dropped reply metadata warns once per method, but not if it is unlisted or the call fails", async (t) => {
+  const Own = service(Shop.name, { buy: unary(Text, Text) });
+  const backend = await shop(t);
+  async function count(text: string, replyMetadata?: string[]) {
+    const gateway = createServer().handle(Own, forward(backend, Own, { replyMetadata }));
+    const { buy } = (await connect(t, gateway, http())).service(Own);
+    return (await warningsOf(() => Promise.allSettled([buy({ text }), buy({ text })]))).length;
+  }
+  assert.deepEqual([await count("tea", ["etag"]), await count(""), await count("tea")], [0, 0, 1]);
+});
+
+test("the gateway's own code can convert reply metadata that the caller's protocol would refuse", async (t) => {
+  const forwarded = forward(await shop(t), Shop, { replyMetadata: ["city"] });
+  const gateway = createServer().handle(Shop, {
+    async buy(request, context) {
+      const reply = await forwarded.buy(request, context);
+      context.replyMetadata.set("city", encodeURIComponent(context.replyMetadata.text("city") ?? ""));
+      context.trailers.delete("city");
+      return reply;
+    },
+  });
+  const { buy } = (await connect(t, gateway, http())).service(Shop);
+  let city: string | undefined;
+  await buy({ text: "tea" }, { onEnd: ({ metadata }) => (city = metadata?.text("city")) });
+  assert.equal(city, "Troms%C3%B8");
+});
+
+test("the gateway's CORS header replaces the backend's, which passes if the gateway sends none", async (t) => {
+  const gateway = createServer().handle(Shop, forward(await shop(t), Shop));
+  const origin = "https://app.example";
+  const { port } = await gateway.listen({ transport: http({ origins: [origin] }) });
+  t.after(() => gateway.close({ graceMs: 0 }));
+  async function allowed(headers: object) {
+    const init = { method: "POST", headers: { "content-type": "application/json", ...headers }, body: '{"text":"a"}' };
+    return (await fetch(`http://127.0.0.1:${port}/test.Shop/buy`, init)).headers.get("access-control-allow-origin");
+  }
+  assert.deepEqual([await allowed({ origin }), await allowed({})], [origin, "*"]);
+});
