@@ -124,7 +124,7 @@ test("the handler for files passes each user's file on, through a cancellation a
   }
   const { server, port } = await startBackend(t, 0);
   const gateway = newGateway();
-  const given = { createFetchClient, RpcError, Album, gateway, backendUrl: `http://127.0.0.1:${port}` };
+  const given = { createFetchClient, forward, Album, gateway, backendUrl: `http://127.0.0.1:${port}` };
   await importCode(codeBlock("docs/gateway.md", "const album"), { given });
   const album = createFetchClient(Album, { url: await listenForPages(t, gateway), timeoutMs: 60_000 });
   const add = (user: string, name: string, signal?: AbortSignal) =>

@@ -17,4 +17,16 @@ export interface ForwardingCaller {
   readonly send: (input: unknown, options: CallOptions) => unknown;
   /** The client's option `retry.sharedReplyStore`. */
   readonly sharesReplyStore: boolean;
+  /** Whether a request may hold files. */
+  readonly carriesFiles?: boolean;
+}
+
+/** Key of a fetch client's {@link FetchBackend}. Registered, so that another copy of Pipit finds it too. */
+export const fetchBackendKey: unique symbol = Symbol.for("pipit.fetchBackend.1");
+
+/** What `forward` needs of a fetch client. The server does the rest, since pages download the client. */
+export interface FetchBackend {
+  /** Returns a function that calls `method`. It takes the options of a fetch client's call. */
+  callerOf(method: Method): ForwardingCaller["send"];
+  readonly sharesReplyStore: boolean;
 }

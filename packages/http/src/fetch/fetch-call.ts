@@ -209,9 +209,11 @@ export class FetchCall {
     const read = bodyReader(response, this.#controller.signal, hasHeartbeats ? startTimeout : undefined);
     const fields = [...response.headers].flat();
     const { headers, trailers } = splitTrailers(fields);
+    const mediaType = mediaTypeOf(contentType);
+    const isReply = status === 200 && mediaType === connectMediaType("json", isStream);
+    if (isStream && !isReply && this.#settings.hidesErrorPages) this.#metadata = metadataOf(headers);
     if (!hasParameter(contentType, lateMetadataParameter)) this.#reportMetadata(headers);
     if (!isStream) this.#trailers = metadataOf(trailers);
-    const mediaType = mediaTypeOf(contentType);
     if (mayExplainOutage({ status, fields })) {
       const explanation = explanationOf(await readBriefly(read, maxExplanationBytes + 1));
       throw foreignError({ status, fields }, `HTTP status ${status}${explanation}`, this.#metadata);
@@ -220,7 +222,7 @@ export class FetchCall {
       const body = mediaType === "application/json" ? await read(maxErrorBytes + 1) : new Uint8Array();
       throw this.#statusError({ status, fields }, body, maxErrorBytes);
     }
-    if (mediaType !== connectMediaType("json", isStream)) {
+    if (!isReply) {
       const text = `The response has the content type "${mediaType}": check the option url`;
       throw isConnectMediaType(mediaType)
         ? new RpcError("internal", text)

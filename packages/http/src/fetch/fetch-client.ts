@@ -1,5 +1,13 @@
 import type { CallOptions, Client, Method, Service } from "@pipit/core";
-import { assertContract, checkedInteger, checkedPositive, checkOptions, type OptionNames } from "@pipit/core/internal";
+import {
+  assertContract,
+  checkedInteger,
+  checkedPositive,
+  checkOptions,
+  type FetchBackend,
+  fetchBackendKey,
+  type OptionNames,
+} from "@pipit/core/internal";
 import { FetchCall } from "./fetch-call.ts";
 import type { FetchCallOptions, FetchClientOptions, FetchSettings } from "./options.ts";
 
@@ -19,6 +27,7 @@ const optionNames: OptionNames<FetchClientOptions> = {
   timeoutMs: 1,
   maxMessageBytes: 1,
   fetch: 1,
+  retry: 1,
 };
 
 /**
@@ -34,7 +43,8 @@ const optionNames: OptionNames<FetchClientOptions> = {
 export function createFetchClient<S extends Service>(contract: S, options: FetchClientOptions): FetchClient<S> {
   assertContract(contract);
   checkOptions("createFetchClient", options, optionNames);
-  const { url, timeoutMs = 10_000, maxMessageBytes = 4 * 1024 * 1024 } = options;
+  const { url, timeoutMs = 10_000, maxMessageBytes = 4 * 1024 * 1024, retry = {} } = options;
+  checkOptions("Option retry of createFetchClient", retry, { sharedReplyStore: 1 });
   if ((typeof url !== "string" && !(url instanceof URL)) || /[?#@]/.test(String(url).replace(/\/@/g, "")))
     throw new TypeError('Option url: expected a URL without a query or a password, such as "/rpc"');
   const settings: FetchSettings = {
@@ -44,7 +54,11 @@ export function createFetchClient<S extends Service>(contract: S, options: Fetch
     maxMessageBytes: checkedInteger("maxMessageBytes", maxMessageBytes, 1),
   };
   const methods = Object.entries(contract.methods).map(([name, method]) => [name, callerOf(method, settings)]);
-  return Object.fromEntries(methods) as FetchClient<S>;
+  const backend: FetchBackend = {
+    callerOf: (method) => callerOf(method, { ...settings, hidesErrorPages: true }),
+    sharesReplyStore: retry.sharedReplyStore === true,
+  };
+  return Object.defineProperty(Object.fromEntries(methods), fetchBackendKey, { value: backend }) as FetchClient<S>;
 }
 
 function callerOf(method: Method, settings: FetchSettings): (request: unknown, options?: FetchCallOptions) => unknown {

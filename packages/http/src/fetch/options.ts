@@ -17,6 +17,11 @@ export interface FetchClientOptions {
   readonly maxMessageBytes?: number | undefined;
   /** Makes the requests. Default: the global `fetch`. */
   readonly fetch?: ((url: string, init: RequestInit) => Promise<Response>) | undefined;
+  /**
+   * Declares that all servers behind `url` keep the replies of `once` calls in one database, so that `forward` may pass
+   * its caller's retries on. The fetch client itself retries no more than without it. Default: not declared.
+   */
+  readonly retry?: { readonly sharedReplyStore?: boolean | undefined } | undefined;
 }
 
 /** Options of one call of a fetch client. A stream has no default timeout. */
@@ -30,4 +35,6 @@ export type FetchSettings = FetchClientOptions & {
   readonly url: string;
   readonly timeoutMs: number;
   readonly maxMessageBytes: number;
+  /** Whether `onMetadata` must not get the headers of a proxy's error page, since a gateway would pass them on. */
+  readonly hidesErrorPages?: boolean;
 };

@@ -18,6 +18,7 @@ import {
   lowerCaseName,
   type OptionNames,
 } from "@pipit/core/internal";
+import { adaptFetchClient } from "./fetch-backend.ts";
 import { forwardingHandler } from "./forwarding-handler.ts";
 
 /** Options of {@link forward}. */
@@ -60,10 +61,8 @@ type Forwarders<M extends Methods, Name extends string, C> = {
   readonly [N in Name]: (input: InputOf<M[N]>, context: C) => OutputOf<M[N]>;
 };
 
-/** The result of `createClient`. */
-interface Backend {
-  service(contract: Service): object;
-}
+/** The result of `createClient`, or of `createFetchClient`. */
+type Backend = { service(contract: Service): object } | Readonly<Record<string, (request: never) => unknown>>;
 
 const optionNames: OptionNames<ForwardOptions> = { metadata: 1, replyMetadata: 1, subscriptions: 1 };
 
@@ -80,7 +79,8 @@ const optionNames: OptionNames<ForwardOptions> = { metadata: 1, replyMetadata: 1
  * ```ts
  * gateway.handle(Orders, forward(backend, Orders, { metadata: ({ user }) => ({ "x-user": user.id }) }));
  * ```
- * @param client a client from `createClient`, whose transport, retries and interceptors apply
+ * @param client a client from `createClient`, whose transport, retries and interceptors apply. Or one from
+ * `createFetchClient`, which works in Cloudflare Workers and carries files, but cannot stream requests
  * @throws TypeError for an invalid option, and for a `once` method unless the client has `retry.sharedReplyStore`
  */
 export function forward<M extends Methods, Name extends string, C = Context>(
@@ -92,7 +92,8 @@ export function forward<M extends Methods>(
   client: Backend,
   contract: Service<M>,
 ): Forwarders<M, keyof M & string, Context>;
-export function forward(client: Backend, contract: Service, options: ForwardOptions<string, never> = {}): object {
+export function forward(backend: Backend, contract: Service, options: ForwardOptions<string, never> = {}): object {
+  const client: unknown = adaptFetchClient(backend) ?? backend;
   assertForwardingClient(client);
   assertContract(contract);
   checkOptions("forward", options, optionNames);
@@ -111,7 +112,7 @@ export function forward(client: Backend, contract: Service, options: ForwardOpti
 function assertForwardingClient(client: unknown): asserts client is ForwardingClient {
   if (typeof (client as Partial<ForwardingClient> | undefined)?.forwardingCaller === "function") return;
   throw new TypeError(
-    `forward needs the result of createClient, from Pipit 1.6 or later, got ${describeValue(client)}`,
+    `forward needs the result of createClient, from Pipit 1.6 or later, or of createFetchClient, got ${describeValue(client)}`,
   );
 }
 

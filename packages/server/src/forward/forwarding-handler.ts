@@ -33,9 +33,10 @@ export interface MethodForwarding extends Passing {
 /** Returns the handler that passes the calls of `method` on. @throws TypeError for `once` without a shared store */
 export function forwardingHandler(client: ForwardingClient, forwarding: MethodForwarding): AnyHandler {
   const { method } = forwarding;
-  const { send, sharesReplyStore } = client.forwardingCaller(method, validatorsOf(method)?.unvalidated ?? method);
+  const unvalidated = validatorsOf(method)?.unvalidated ?? method;
+  const { send, sharesReplyStore, carriesFiles = false } = client.forwardingCaller(method, unvalidated);
   if (method.idempotency === "once" && !sharesReplyStore) throw needsSharedStore(method);
-  const check = requestCheck(method);
+  const check = requestCheck(method, carriesFiles);
   const checkInput: RequestCheck = streamsInput(method) ? (requests) => checkEach(requests, check) : check;
 
   async function forwardCall(input: unknown, call: ServerCall): Promise<unknown> {

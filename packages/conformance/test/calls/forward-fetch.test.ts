@@ -1,0 +1,55 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { bidi, createServer, forward, type Metadata, type Server, serverStream, service, string, unary } from "pipit";
+import { httpHandler } from "pipit/http";
+import { createFetchClient } from "pipit/http/client";
+import * as z from "zod";
+import { collect } from "../support/outcome.ts";
+
+const Album = service("test.Album", {
+  add: unary(z.object({ photos: z.array(z.file()) }), z.string(), { idempotency: "once" }),
+  list: serverStream(z.string(), z.string()),
+});
+const url = "http://unused.invalid";
+const identify = ({ metadata }: { metadata: Metadata }) => metadata.text("x-user");
+
+function fetchOf(server: Server<{ readonly user: string }>): (url: string, init: RequestInit) => Promise<Response> {
+  const handler = httpHandler(server);
+  return (target, init) => handler.fetch(new Request(target, init));
+}
+
+test("a gateway over fetch carries files, stores no outage, and keeps its users' keys apart", async () => {
+  let count = 0;
+  let isUp = false;
+  const reach = fetchOf(
+    createServer({ identify }).handle(Album, {
+      add: async ({ photos }, { user }) => `${++count} ${user} ${await photos[0]?.text()}`,
+      list: () => [],
+    }),
+  );
+  const page = () => new Response("10.0.0.7 is down", { status: 503, headers: { "set-cookie": "proxy=1" } });
+  const backend = createFetchClient(Album, {
+    url,
+    fetch: async (target, init) => (isUp ? reach(target, init) : page()),
+    retry: { sharedReplyStore: true },
+  });
+  const gateway = createServer({ identify, onError() {} });
+  gateway.handle(Album, forward(backend, Album, { metadata: ({ user }) => ({ "x-user": user }) }));
+  const album = createFetchClient(Album, { url, fetch: fetchOf(gateway), headers: { "x-user": "ada" } });
+  const photos = [new File(["x"], "a.png")];
+  const add = (user: string) => album.add({ photos }, { idempotencyKey: "k", metadata: { "x-user": user } });
+
+  await assert.rejects(add("ada"), { code: "unavailable", message: /error id \w+$/ });
+  const cookies: unknown[] = [];
+  const onMetadata = (headers: Metadata) => void cookies.push(headers.text("set-cookie"));
+  assert.equal((await collect(album.list("", { onMetadata }))).error?.code, "unavailable");
+  assert.deepEqual(cookies, [undefined]);
+  isUp = true;
+  assert.deepEqual([await add("ada"), await add("ada"), await add("bo")], ["1 ada x", "1 ada x", "2 bo x"]);
+});
+
+test("forward refuses what a fetch client cannot do safely", () => {
+  const Chat = service("test.Chat", { talk: bidi(string, string) });
+  assert.throws(() => forward(createFetchClient(Album, { url }), Album), /sharedReplyStore/);
+  assert.throws(() => forward(createFetchClient(Chat, { url }), Chat), /cannot stream requests/);
+});
