@@ -48,6 +48,25 @@ test("a gateway over fetch carries files, stores no outage, and keeps its users'
   assert.deepEqual([await add("ada"), await add("ada"), await add("bo")], ["1 ada x", "1 ada x", "2 bo x"]);
 });
 
+test("a JSON error keeps its code, and its text and cookie pass only if it has a code of Connect", async () => {
+  for (const [code, passes] of [
+    [undefined, false],
+    [16, false],
+    ["unauthenticated", true],
+  ] as const) {
+    const page = async () =>
+      Response.json({ code, message: "10.0.0.7" }, { status: 401, headers: { "set-cookie": "proxy=1" } });
+    const backend = createFetchClient(Album, { url, fetch: page, retry: { sharedReplyStore: true } });
+    const gateway = createServer({ identify, onError() {} }).handle(Album, forward(backend, Album));
+    const album = createFetchClient(Album, { url, fetch: fetchOf(gateway), headers: { "x-user": "ada" } });
+    let hasCookie = false;
+    const onMetadata = (headers: Metadata) => void (hasCookie ||= headers.has("set-cookie"));
+    const { error } = await collect(album.list("", { onMetadata }));
+    assert.equal(error?.code, "unauthenticated");
+    assert.deepEqual([error?.message.includes("10.0.0.7"), hasCookie], [passes, passes]);
+  }
+});
+
 test("forward refuses what a fetch client cannot do safely", () => {
   const Chat = service("test.Chat", { talk: bidi(string, string) });
   assert.throws(() => forward(createFetchClient(Album, { url }), Album), /sharedReplyStore/);

@@ -44,13 +44,14 @@ export interface RpcErrorOptions {
   /**
    * @internal Where a server's error came from, if the protocol reports it: from a nested call of its handler, or from
    * an exception that the contract does not declare, but with which Java or Thrift services report ordinary results.
-   * If no server sent the error: from a proxy whose server is down, from the function that supplies the call's
-   * credentials, or from a closed client.
+   * If no server sent the error: from a proxy whose server is down, from any other JSON error page, from the function
+   * that supplies the call's credentials, or from a closed client.
    */
   readonly raisedBy?:
     | "nested call"
     | "business exception"
     | "failing proxy"
+    | "JSON page"
     | "credentials"
     | "closed client"
     | undefined;

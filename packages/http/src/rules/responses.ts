@@ -98,7 +98,7 @@ export function serverFailure(
     details: details.length > 0 ? details : undefined,
     metadata: trailers.metadata,
     retryAfterMs: trailers.retryAfterMs ?? retryAfterMs,
-    raisedBy: trailers.raisedBy ?? gatewayError?.raisedBy,
+    raisedBy: trailers.raisedBy ?? (gatewayError && (gatewayError.raisedBy ?? "JSON page")),
   });
   return { error, isRefused, handled: hasReplied ? "yes" : isRefused ? "no" : (trailers.handled ?? "maybe") };
 }

@@ -83,7 +83,9 @@ export function errorForCaller(call: ServerCall, thrown: unknown, passing: Passi
     return new RpcError(code, text, { ...declared, details, metadata, handled, retryAfterMs });
   }
   const { message } = call.core.toCallerError(call, thrown);
-  return new RpcError(callerCodes.includes(code) ? "unavailable" : code, message, { handled, retryAfterMs });
+  // A JSON page may be that of a backend's middleware, which has rejected the caller's own token.
+  const isMisleading = callerCodes.includes(code) && thrown.raisedBy !== "JSON page";
+  return new RpcError(isMisleading ? "unavailable" : code, message, { handled, retryAfterMs });
 }
 
 /**
@@ -98,9 +100,9 @@ export function errorForSubscriber(call: ServerCall, thrown: unknown, passing: P
 }
 
 /** Whether the backend meant an error for the caller. The text of any other error may be confidential. */
-function isAnswer({ code, handled, serverMessage, error, details, retryAfterMs }: RpcError): boolean {
+function isAnswer({ code, handled, serverMessage, error, details, retryAfterMs, raisedBy }: RpcError): boolean {
   if (error !== undefined) return true;
-  if (serverMessage === undefined || faultCodes.includes(code)) return false;
+  if (serverMessage === undefined || raisedBy === "JSON page" || faultCodes.includes(code)) return false;
   if (handled !== "no" || !rejectionCodes.includes(code)) return true;
   // Validation issues and a delay are meant for the caller.
   return retryAfterMs !== undefined || (details?.length ?? 0) > 0;
