@@ -7,6 +7,7 @@ import type { ImportOptions } from "./idl/contract-writer.ts";
 import { wildcard } from "./idl/java/class-path.ts";
 import { generateJava } from "./idl/java/generate-java.ts";
 import { isClassPath } from "./idl/java/java-services.ts";
+import { movedNamesWarning } from "./idl/java/moved-names.ts";
 import { generateProto } from "./idl/proto/generate-proto.ts";
 import { generateThrift } from "./idl/thrift/generate-thrift.ts";
 import { readIfThere } from "./node-files.ts";
@@ -56,7 +57,10 @@ export async function writeModule(text: string, { out, check }: CommandOptions, 
   }
   const old = readIfThere(out);
   // Git may check the file out with CRLF line endings.
-  const isSame = old !== undefined && decodeText(old).replaceAll("\r\n", "\n") === `${text}\n`;
+  const oldText = old === undefined ? "" : decodeText(old).replaceAll("\r\n", "\n");
+  const isSame = oldText === `${text}\n`;
+  const warning = movedNamesWarning(oldText, text);
+  if (warning !== undefined) terminal.printError(warning);
   if (check && !isSame) {
     terminal.printError(`${out} ${old ? "is out of date" : "does not exist"}. Run the same command without --check`);
     return false;

@@ -44,6 +44,12 @@ export class MethodTypes {
     );
   }
 
+  /** Whether the request has one element per argument. */
+  get isTuple(): boolean {
+    const { schema } = this.#request;
+    return typeof schema === "object" && schema.type === "tuple";
+  }
+
   /** The number of arguments of the Java method. A request type without fields means no arguments. */
   get argumentCount(): number {
     const { schema } = this.#request;

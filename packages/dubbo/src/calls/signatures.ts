@@ -29,6 +29,11 @@ export class Signatures {
     return given ?? embeddedIn(method)?.get(name) ?? { name, types: undefined };
   }
 
+  /** Whether the option `overloads` has the method's signature. */
+  isGiven({ service, name }: Method): boolean {
+    return this.#overloads.has(`${service}/${name}`) || this.#overloads.has(name);
+  }
+
   /** Lists a server's methods that may match a Java method, best first. `types` is undefined if not known. */
   find(lookup: Lookup, service: string, name: string, types: readonly string[] | undefined): readonly Method[] {
     const found: string[] = [];
