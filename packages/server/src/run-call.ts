@@ -155,6 +155,7 @@ function invoke(call: ServerCall, input: unknown): unknown {
 function pump(call: ServerCall, items: unknown): void {
   // Clients keep health watches and reflection streams open while they make other calls, which must not wait for them.
   if (call.entry.builtIn !== undefined) call.freeSlot();
+  else if (call.entry.isSubscription) call.core.subscriptions.start(call);
   try {
     new ReplyPump(call, items, {
       onDone: () => endStream(call),

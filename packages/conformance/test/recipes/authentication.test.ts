@@ -4,18 +4,7 @@ import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { test, type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import {
-  type Channel,
-  channel,
-  createServer,
-  drainSignal,
-  RpcError,
-  serverStream,
-  service,
-  string,
-  tcp,
-  unary,
-} from "pipit";
+import { type Channel, channel, createServer, RpcError, serverStream, service, string, tcp, unary } from "pipit";
 import { createFetchClient } from "pipit/http/client";
 import { importCode } from "../../../../tooling/import-code.ts";
 import { codeBlock, replaced } from "../../../../tooling/manual.ts";
@@ -184,7 +173,7 @@ async function startInbox(t: TestContext) {
     }
   }
   await importCode(codeBlock("docs/browser.md", "createSession"), { given: { server, Account: Login, createSession } });
-  const given = { server, Account: Inbox, sessions, inboxOf, drainSignal, RpcError };
+  const given = { server, Account: Inbox, sessions, inboxOf, RpcError };
   await importCode(codeBlock("docs/subscriptions.md", "watchInbox"), { given });
   return { inboxes, url: await listenForPages(t, server) };
 }

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { getEventListeners } from "node:events";
 import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { channel } from "./channel.ts";
@@ -17,4 +18,15 @@ test("a failed send() rejects, but is no unhandled rejection if it is not awaite
   await setImmediate();
   process.off("unhandledRejection", hear);
   assert.deepEqual(unheard, []);
+});
+
+test("a signal fails the channel, also if it has aborted already, and keeps no listener of an ended channel", async () => {
+  const controller = new AbortController();
+  const { signal } = controller;
+  channel({ signal }).close();
+  assert.deepEqual(getEventListeners(signal, "abort"), []);
+  const waiting = channel({ signal })[Symbol.asyncIterator]().next();
+  controller.abort(new Error("left"));
+  await assert.rejects(waiting, /left/);
+  await assert.rejects(channel({ signal })[Symbol.asyncIterator]().next(), /left/);
 });

@@ -21,6 +21,8 @@ export interface ChannelOptions {
   readonly capacity?: number | undefined;
   /** Keeps only this many of the newest values for a slow reader. Older values are dropped, and `send` never waits. */
   readonly newest?: number | undefined;
+  /** Fails the channel with the signal's reason when it aborts. In a handler, pass `context.signal`. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** Default channel buffer size: enough for one event loop iteration, yet a slow reader soon causes backpressure. */
@@ -35,7 +37,7 @@ const defaultCapacity = 16;
 export function channel<T>(options: ChannelOptions = {}): Channel<T> {
   const capacity = checkedInteger("capacity", options.capacity ?? defaultCapacity, 0);
   const newest = options.newest === undefined ? Infinity : checkedNewest(options.newest);
-  return new BoundedChannel<T>(newest === Infinity ? capacity : Infinity, newest);
+  return new BoundedChannel<T>(newest === Infinity ? capacity : Infinity, newest, options.signal);
 }
 
 interface Waiter {
@@ -59,12 +61,18 @@ class BoundedChannel<T> implements Channel<T> {
   #values = new Queue<T>();
   readonly #senders = new Queue<Waiter>();
   readonly #takers: Taker<T>[] = [];
+  readonly #stopListening: (() => void) | undefined;
   #end: End | undefined;
   #iterated = false;
 
-  constructor(capacity: number, newest: number) {
+  constructor(capacity: number, newest: number, signal: AbortSignal | undefined) {
     this.#capacity = capacity;
     this.#newest = newest;
+    if (signal === undefined) return;
+    const fail = (): void => this.fail(signal.reason);
+    this.#stopListening = () => signal.removeEventListener("abort", fail);
+    if (signal.aborted) fail();
+    else signal.addEventListener("abort", fail);
   }
 
   send(value: T): Promise<void> {
@@ -118,6 +126,7 @@ class BoundedChannel<T> implements Channel<T> {
   #finish(end: End): void {
     if (this.#end !== undefined && end.type !== "left") return;
     this.#end = end;
+    this.#stopListening?.();
     if (end.type === "left") while (this.#senders.length > 0) this.#senders.shift()?.reject(sendRefusal(end));
     for (const taker of this.#takers.splice(0)) {
       if (end.type === "failed") taker.reject(end.error);

@@ -56,7 +56,7 @@ export class AccessControl {
     const check = checks[index];
     if (check === undefined || !call.open) return this.#run(call);
     const method = builtIn?.authorizeAs ?? own;
-    const reject = (thrown: unknown): void => endWith(call, asUnhandled(check.toError(call, thrown)));
+    const reject = (thrown: unknown): void => endWith(call, asUnhandled(resumable(call, check.toError(call, thrown))));
     const proceed = (result: unknown): void => {
       try {
         check.accept(call, result, method);
@@ -74,6 +74,11 @@ export class AccessControl {
     if (isThenable(result)) awaitHook(call, result, proceed, reject);
     else proceed(result);
   }
+}
+
+/** A hook's fault, as while its database is down, must not end a subscription for good. `resumeStream` would give up. */
+function resumable(call: ServerCall, error: RpcError): RpcError {
+  return call.entry.isSubscription && error.code === "internal" ? new RpcError("unavailable", error.message) : error;
 }
 
 const prepareCheck: Check = {
@@ -98,6 +103,7 @@ function identifyCheck(identify: Identify<unknown>, admitsAnonymous: (method: Me
         );
       }
       call.setUser(user, id);
+      if (call.entry.isSubscription) call.core.subscriptions.setExpiry(call);
     },
     toError: (call, thrown) => call.core.toCallerError(call, thrown),
   };

@@ -1,12 +1,17 @@
 import type { Service } from "@pipit/core";
 import { assertMethodNames, checkOptions } from "@pipit/core/internal";
 
+type MethodOverrides = { readonly compress?: boolean | undefined; readonly subscription?: boolean | undefined };
+
 /** Options of `server.handle`. */
 export interface HandleOptions<Name extends string = string> {
   /** Overrides the contract's `compress` for replies. The client decides about requests. */
   readonly compress?: boolean | undefined;
-  /** `compress` for individual methods, keyed by method name. It overrides that of the service. */
-  readonly methods?: { readonly [N in Name]?: { readonly compress?: boolean | undefined } | undefined } | undefined;
+  /**
+   * Options of individual methods, keyed by method name. `compress` overrides that of the service. `subscription`
+   * overrides that of the contract, which a generated contract cannot set.
+   */
+  readonly methods?: { readonly [N in Name]?: MethodOverrides | undefined } | undefined;
   /**
    * Lets replies and declared errors have further properties, as database rows do. These are not sent. Both need
    * codecs. Default false: a generated message rejects them.
@@ -24,5 +29,6 @@ export function checkHandleOptions(contract: Service, options: HandleOptions): v
   checkOptions("server.handle", options, { compress: 1, methods: 1, ignoreExtraFields: 1, targetLatencyMs: 1 });
   const { methods = {} } = options;
   assertMethodNames(contract, methods);
-  for (const ofMethod of Object.values(methods)) checkOptions("server.handle", ofMethod ?? {}, { compress: 1 });
+  for (const ofMethod of Object.values(methods))
+    checkOptions("server.handle", ofMethod ?? {}, { compress: 1, subscription: 1 });
 }

@@ -3,6 +3,7 @@ import type { Context, IncomingCall, Method, Service } from "@pipit/core";
 import {
   assertContract,
   checkedPositive,
+  checkedSubscription,
   describeValue,
   emitWarning,
   methodPath,
@@ -26,6 +27,8 @@ export interface HandlerEntry {
   readonly trim?: ((message: unknown, error?: string) => unknown) | undefined;
   /** Whether the method is unary and stores no replies (`idempotency: "once"`), so its calls take the fast path. */
   readonly isPlain: boolean;
+  /** Whether the contract, or `server.handle`, declares the method a subscription. */
+  readonly isSubscription: boolean;
   /** Shared by the unary methods of a service that has a `targetLatencyMs`. */
   readonly latencyLimiter?: LatencyLimiter | undefined;
   /** Set if the protocol itself provides the method, such as gRPC's health check. */
@@ -35,7 +38,7 @@ export interface HandlerEntry {
 /** Returns the handler entry for a method that the protocol provides, such as gRPC reflection; else undefined. */
 export function builtInEntry({ method, builtIn }: IncomingCall): HandlerEntry | undefined {
   if (builtIn === undefined) return undefined;
-  return { method, handler: builtIn.handler, validators: undefined, isPlain: false, builtIn };
+  return { method, handler: builtIn.handler, validators: undefined, isPlain: false, isSubscription: false, builtIn };
 }
 
 /** The services of one server. */
@@ -84,6 +87,7 @@ export class HandlerTable {
         validators,
         trim,
         isPlain,
+        isSubscription: checkedSubscription(options.methods?.[name]?.subscription ?? method.subscription, method.kind),
         latencyLimiter,
       };
       const compress = options.methods?.[name]?.compress ?? options.compress;

@@ -35,7 +35,7 @@ export interface ForwardOptions<Name extends string = string, C = Context> {
   /**
    * The streaming methods that never end by themselves. Their calls fail with `unavailable` as soon as this server starts
    * to shut down, so that callers move on. A backend's handler that ends one with `unavailable` is not reported to
-   * `onError`. Default: none; all calls get the grace period.
+   * `onError`. Methods with `subscription: true` need not be listed. Default: none.
    */
   readonly subscriptions?: readonly Name[] | undefined;
 }

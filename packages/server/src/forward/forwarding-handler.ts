@@ -7,6 +7,7 @@ import {
   ignoreRejection,
   isThenable,
   methodPath,
+  withPolicy,
 } from "@pipit/core/internal";
 import { drainSignal } from "../call/drain-signal.ts";
 import type { AnyHandler } from "../call/handler-table.ts";
@@ -35,6 +36,10 @@ export function forwardingHandler(client: ForwardingClient, forwarding: MethodFo
   const { method } = forwarding;
   const unvalidated = validatorsOf(method)?.unvalidated ?? method;
   const { send, sharesReplyStore, carriesFiles = false } = client.forwardingCaller(method, unvalidated);
+  // Only the caller restarts a subscription. A retry here would hide the gap, and repeat credentials that have expired.
+  let subscribe: typeof send | undefined;
+  const subscriber = (): typeof send =>
+    (subscribe ??= client.forwardingCaller(method, withPolicy(unvalidated, { idempotency: "none" })).send);
   if (method.idempotency === "once" && !sharesReplyStore) throw needsSharedStore(method);
   const check = requestCheck(method, carriesFiles);
   const checkInput: RequestCheck = streamsInput(method) ? (requests) => checkEach(requests, check) : check;
@@ -52,13 +57,15 @@ export function forwardingHandler(client: ForwardingClient, forwarding: MethodFo
   }
 
   async function* forwardStream(input: unknown, call: ServerCall): AsyncGenerator {
+    const { isSubscription: isDeclared } = call.entry;
     try {
       const request = await checkInput(input);
       const onMetadata = (headers: Metadata): void => passOnHeaders(call, headers, forwarding);
       const options = { ...backendOptions(call, forwarding), onMetadata };
-      for await (const reply of send(request, options) as AsyncIterable<unknown>) yield messageForCaller(reply);
+      const replies = (isDeclared ? subscriber() : send)(request, options) as AsyncIterable<unknown>;
+      for await (const reply of replies) yield messageForCaller(reply);
     } catch (error) {
-      throw forwarding.isSubscription
+      throw isDeclared || forwarding.isSubscription
         ? errorForSubscriber(call, error, forwarding)
         : errorForCaller(call, error, forwarding);
     }

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { after, test, type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Client } from "pg";
-import { createServer, drainSignal, serverStream, service, struct, u32 } from "pipit";
+import { createServer, serverStream, service, struct, u32 } from "pipit";
 import { importCode } from "../../../../../tooling/import-code.ts";
 import { codeBlock, replaced } from "../../../../../tooling/manual.ts";
 import { connect, listen, type Untyped } from "../../../test/recipes/support.ts";
@@ -20,7 +20,6 @@ async function start(t: TestContext) {
   await reader.query("DROP TABLE IF EXISTS orders; CREATE TABLE orders (id serial PRIMARY KEY, item text)");
   const page = "SELECT id FROM orders WHERE id > $1 ORDER BY id LIMIT 100";
   const given = {
-    drainSignal,
     ordersAfter: async (id: number) => (await reader.query(page, [id])).rows,
     setTimeout: (_ms: number, value: undefined, options: object) => sleep(5, value, options),
   };

@@ -43,7 +43,7 @@ function backendSource(): string {
   return `
     import { setTimeout } from "node:timers/promises";
     import { sql } from "drizzle-orm";
-    import { drainSignal, RpcError } from "pipit";
+    import { RpcError } from "pipit";
     import { runBackend } from ${JSON.stringify(join(programs, "backend.ts"))};
     import { db, store } from "./store.ts";
 

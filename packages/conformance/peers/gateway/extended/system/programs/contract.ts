@@ -6,7 +6,7 @@ export type Order = Infer<typeof Order>;
 export const Shop = service("test.Shop", {
   buy: unary(struct({ item: string }), Order, { idempotency: "once" }),
   /** The user's own orders. */
-  watch: serverStream(struct({ after: u32 }), Order),
+  watch: serverStream(struct({ after: u32 }), Order, { subscription: true }),
 });
 
 /** What a page has seen since it was opened. */

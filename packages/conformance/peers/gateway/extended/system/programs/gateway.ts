@@ -26,7 +26,6 @@ const gateway = createServer({
   Shop,
   forward(backend, Shop, {
     metadata: ({ user }) => ({ "x-user": user.id, "x-gateway": name }),
-    subscriptions: ["watch"],
   }),
 );
 

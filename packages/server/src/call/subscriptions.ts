@@ -1,0 +1,92 @@
+// Tested in packages/conformance/test/calls/subscriptions.test.ts.
+import { type CallSource, RpcError } from "@pipit/core";
+import { untraced } from "@pipit/core/internal";
+import { mayTake } from "../admission/fair-share.ts";
+import type { ServerCall } from "./server-call.ts";
+
+/** How long a rejected subscriber should wait, in milliseconds. Subscriptions end seldom. */
+const retryAfterMs = 5000;
+/** A smaller `expiresAtMs` lies before 1973, so it is in seconds, or a duration. */
+const minExpiryMs = 1e11;
+
+/**
+ * The calls of a server's subscription methods, each from its arrival until its handler has ended. They have a limit of
+ * their own, and need a concurrency slot only until their stream starts.
+ */
+export class Subscriptions {
+  readonly #limit: number;
+  /** Each call, with the function that stops the timer of its expiry. */
+  readonly #calls = new Map<ServerCall, (() => void) | undefined>();
+  readonly #streaming = new Set<ServerCall>();
+  readonly #countBySource = new WeakMap<CallSource, number>();
+  #shutdown: RpcError | undefined;
+  #onEmpty: (() => void) | undefined;
+
+  constructor(limit: number) {
+    this.#limit = limit;
+  }
+
+  /** How many run without a concurrency slot. */
+  get streaming(): number {
+    return this.#streaming.size;
+  }
+
+  /** Adds a call that has just arrived. Returns an error instead if it must be rejected. */
+  add(call: ServerCall): RpcError | undefined {
+    if (this.#shutdown !== undefined) return this.#shutdown;
+    const { source } = call.incoming;
+    const held = this.#countBySource.get(source) ?? 0;
+    if (!mayTake(held, this.#limit - this.#calls.size, this.#limit)) {
+      const message = "The server is at its limit of subscriptions (maxSubscriptions)";
+      return untraced(() => new RpcError("resource_exhausted", message, { retryAfterMs }));
+    }
+    this.#countBySource.set(source, held + 1);
+    this.#calls.set(call, undefined);
+    return undefined;
+  }
+
+  /**
+   * Ends a call at its user's `expiresAtMs`. Repeating `identify` instead would miss a session that a middleware has
+   * read: only a new call passes all checks again.
+   *
+   * @throws TypeError if the value is no time
+   */
+  setExpiry(call: ServerCall): void {
+    const { expiresAtMs } = call.user as { readonly expiresAtMs?: unknown };
+    if (expiresAtMs === undefined || expiresAtMs === null || expiresAtMs === Infinity || !call.open) return;
+    if (typeof expiresAtMs !== "number" || !(expiresAtMs >= minExpiryMs))
+      throw new TypeError("Option identify: expected expiresAtMs to be a number of milliseconds since 1970");
+    const end = (): void =>
+      call.cancel(untraced(() => new RpcError("unavailable", "The subscription must be authenticated again")));
+    // oxlint-disable-next-line no-restricted-globals, no-restricted-properties -- a token's expiry is a wall-clock time
+    const delayMs = expiresAtMs - Date.now();
+    // Otherwise each restart would get the handler's first items.
+    if (delayMs <= 0) return end();
+    this.#calls.set(call, call.core.clock.after(delayMs, end, { background: true }));
+  }
+
+  /** Call it when the handler has returned its stream. */
+  start(call: ServerCall): void {
+    if (!call.open) return;
+    this.#streaming.add(call);
+    call.freeSlot();
+  }
+
+  /** Call it when a call's handler has ended, or will never run. */
+  delete(call: ServerCall): void {
+    this.#calls.get(call)?.();
+    if (!this.#calls.delete(call)) return;
+    const { source } = call.incoming;
+    this.#countBySource.set(source, (this.#countBySource.get(source) ?? 1) - 1);
+    this.#streaming.delete(call);
+    if (this.#calls.size === 0) this.#onEmpty?.();
+  }
+
+  /** Cancels all calls, and rejects later ones. If handlers are still cleaning up, returns a promise of their end. */
+  drain(): Promise<void> | undefined {
+    const reason = (this.#shutdown = new RpcError("unavailable", "The server is shutting down"));
+    // The newest first, or a queued call would start when a running one is cancelled.
+    for (const call of [...this.#calls.keys()].reverse()) call.cancel(reason);
+    return this.#calls.size === 0 ? undefined : new Promise((resolve) => (this.#onEmpty = resolve));
+  }
+}
