@@ -15,6 +15,8 @@ export const commits = {
   "158ae519": "158ae5194df29d69eee42bfb99c6cbfb649434f4",
   "0f752de4": "0f752de4d5d61c67f51b708723944ed5bcc925bc",
   d9203413: "d92034133f5c460b5ff84eee8c90c34c33bdbf9e",
+  // With digits alone, this key would be an array index, which Object.keys lists first.
+  "963290841c": "963290841ce87102143a6bcb35ba43c15fdd888c",
 } as const;
 
 export type EarlierRelease = keyof typeof commits;

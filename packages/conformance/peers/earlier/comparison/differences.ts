@@ -6,6 +6,7 @@ export const versions = {
   "1.3": "158ae519",
   "1.4": "0f752de4",
   "1.5": "d9203413",
+  "1.6": "963290841c",
   today: "today",
 } as const;
 
