@@ -78,7 +78,7 @@ export class MethodTypes {
       const { schema } = this.#request;
       if (typeof schema === "object" && schema.type === "tuple") {
         const list = new JavaList(undefined);
-        list.items.push(...given);
+        for (const argument of given) list.items.push(argument);
         return this.#request.convert(list, messageBytes, generic);
       }
       if (isEmpty(this.#request)) return {};

@@ -84,7 +84,7 @@ export class NacosNaming {
     for (let pageNo = 1; pageNo <= maxPages; pageNo++) {
       const fields = { ...this.#scope, serviceName: "", pageNo, pageSize: servicesPerPage };
       const page = await session.request<{ count: number; serviceNames?: string[] }>("ServiceListRequest", fields);
-      names.push(...(page.serviceNames ?? []));
+      for (const name of page.serviceNames ?? []) names.push(name);
       if (pageNo * servicesPerPage >= page.count) break;
     }
     return names;

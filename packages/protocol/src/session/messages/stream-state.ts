@@ -1,4 +1,5 @@
 import type { AwaitedCall, ReassemblyBuffer, Reservation } from "@pipit/connection/unstable";
+import type { Queue } from "@pipit/core/internal";
 import type { BulkSend } from "../output/bulk-send.ts";
 import type { StreamCredit } from "../flow/flow-control.ts";
 import type { SendingStream } from "../flow/send-credit.ts";
@@ -61,7 +62,7 @@ export class StreamState implements StreamCredit, SendingStream {
   /** The outgoing message in progress: waiting, with its frame not yet written, or being sent in chunks. */
   sending: PendingCompression | BulkSend | undefined;
   /** Frames queued behind an incoming message that is being decompressed, in order. Otherwise undefined. */
-  arriving: Waiting[] | undefined;
+  arriving: Queue<Waiting> | undefined;
   /** The optional fields of the reply's header (trailers and retries used), if it has any. */
   replyHeader: ReplyHeader | undefined;
   /** Callbacks that write the frames queued behind the stream's chunked or compressed message, in order. */
