@@ -1,45 +1,68 @@
 // Tested in packages/conformance/test/calls/interceptor-keys.test.ts.
-import { type CallOptions, encodeMessage, type InterceptorReply, isRpcError, Metadata, type Method } from "@pipit/core";
-import { idempotencyKeyOf, type KeyOffer, orEmptyStruct, takeKeyOffer, toHex } from "@pipit/core/internal";
+import { type CallOptions, encodeMessage, type InterceptorReply, isRpcError, type Method } from "@pipit/core";
+import { idempotencyKeyOf, type KeyOffer, orEmptyStruct, takeKeyOffer } from "@pipit/core/internal";
 import type { ClientCall } from "../call/client-call.ts";
 import { changed } from "../support/changed.ts";
+import { metadataText } from "../support/metadata-text.ts";
 
 type Send = (request: unknown, options: CallOptions) => Promise<InterceptorReply>;
+
+/** The key for the next attempt that has this request and metadata. Other metadata may mean another write. */
+interface KeptKey {
+  /** Encoded, because an interceptor may copy the request, or change it in place. */
+  readonly request: Uint8Array;
+  readonly metadata: string;
+  readonly key: string;
+  /** Set if the key is a mutation's. */
+  readonly offer: KeyOffer | undefined;
+}
 
 /**
  * Gives an interceptor's exact repetition of a `once` call the key of the attempt whose connection was lost. After an
  * answer or a cancellation, the key is new: the server may have stored an error under the old one.
  */
-export function keepingLostKey({ plan, options: given }: ClientCall, send: Send): Send {
-  const { method, core } = plan;
-  if (method.idempotency !== "once" || (given !== undefined && idempotencyKeyOf(given) !== undefined)) return send;
-  let lost: { readonly key: string; readonly content: string } | undefined;
-  /** A mutation's key, which the first attempt takes. */
-  let offer: KeyOffer | undefined;
+export function keepingLostKey(call: ClientCall, send: Send): Send {
+  const { method, core } = call.plan;
+  if (method.idempotency !== "once" || idempotencyKeyOf(call.options ?? {}) !== undefined) return send;
+  const keptKeys: KeptKey[] = [];
   return (request, options) => {
-    const kept = lost !== undefined && lost.content === contentOf(method, request, options) ? lost : undefined;
-    if (kept !== undefined) lost = undefined;
-    const taken = takeKeyOffer(given);
-    offer ??= taken;
-    const key = kept?.key ?? taken?.key ?? core.createKey();
+    const metadata = metadataText(options.metadata);
+    const kept = keptKeys.length === 0 ? undefined : take(keptKeys, encode(method, request), metadata);
+    const offer = kept?.offer ?? takeKeyOffer(call.options);
+    const key = kept?.key ?? offer?.key ?? core.createKey();
     return send(request, changed(options, { idempotencyKey: key })).catch((error: unknown) => {
-      if (key === offer?.key) offer.errors.push(error);
-      if (!isRpcError(error)) throw error;
-      const isLost = error.code === "unavailable" && error.handled === "maybe" && error.serverMessage === undefined;
-      // A refusal says nothing about the lost attempt.
-      const isOpen = error.handled === "no" ? kept !== undefined || taken?.isOpen === true : isLost;
-      const content = isOpen && lost === undefined ? contentOf(method, request, options) : undefined;
-      if (content !== undefined) lost = { key, content };
+      offer?.onFailed(error);
+      // Once a mutation has a new key, the repetition must use it, or the mutation's own retry would not know the key.
+      const isKept = offer?.isOpen === false || isUnanswered(error, kept !== undefined || offer !== undefined);
+      const bytes = isKept ? encode(method, request) : undefined;
+      if (bytes !== undefined) keptKeys.push({ request: bytes, metadata, key: offer?.key ?? key, offer });
       throw error;
     });
   };
 }
 
-/** What an attempt sends. An interceptor may copy it or change it in place, and other metadata may mean another write. */
-function contentOf(method: Method, request: unknown, { metadata }: CallOptions): string | undefined {
+/** Whether a key's connection was lost, and no answer has come since. A refusal says nothing about earlier attempts. */
+function isUnanswered(error: unknown, wasUnanswered: boolean): boolean {
+  if (!isRpcError(error)) return false;
+  if (error.handled === "no") return wasUnanswered;
+  return error.code === "unavailable" && error.handled === "maybe" && error.serverMessage === undefined;
+}
+
+/** Removes and returns the key that was kept for an attempt. */
+function take(keptKeys: KeptKey[], request: Uint8Array | undefined, metadata: string): KeptKey | undefined {
+  const index = keptKeys.findIndex(
+    (kept) =>
+      kept.metadata === metadata &&
+      kept.request.length === request?.length &&
+      kept.request.every((byte, at) => byte === request[at]),
+  );
+  return index === -1 ? undefined : keptKeys.splice(index, 1)[0];
+}
+
+/** Returns undefined for an invalid request, which the call itself rejects. */
+function encode(method: Method, request: unknown): Uint8Array | undefined {
   try {
-    const bytes = encodeMessage(method, "request", orEmptyStruct(request, method.request));
-    return toHex(bytes) + JSON.stringify([...new Metadata(metadata)]);
+    return encodeMessage(method, "request", orEmptyStruct(request, method.request));
   } catch {
     return undefined;
   }

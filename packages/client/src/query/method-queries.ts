@@ -85,16 +85,14 @@ export interface MethodQueries<Req, Res, Err, Options> {
     NoInfer<SkipTokenOr<Given, FetchPage<Res, Present<Req>[Field]>>>
   >;
   /**
-   * Options of a mutation whose idempotency key is in its request, so that the key survives if the mutation is persisted.
-   * The mutation fails with a TypeError unless the function returns a string.
+   * Options of a mutation, whose variables are the request. For a `once` method, let `idempotencyKey` read the key from
+   * the request, so that every retry sends the same key, even after a reload. The mutation fails with a TypeError unless
+   * that function returns a non-empty string.
    */
   mutationOptions(
-    options: Omit<Options, "idempotencyKey"> & { readonly idempotencyKey: (request: Req) => string },
+    options?: Options | (Omit<Options, "idempotencyKey"> & { readonly idempotencyKey: (request: Req) => string }),
   ): MutationOptions<Req, Res, Err>;
-  /**
-   * Options of a mutation, whose variables are the request. For a `once` method, a retry keeps the idempotency key
-   * until the server has answered. That needs TanStack Query 5.89.
-   */
+  /** Options of a mutation, with only the client's call options. `Parameters<…>` sees this signature. */
   mutationOptions(options?: Options): MutationOptions<Req, Res, Err>;
 }
 
@@ -139,7 +137,7 @@ export function methodQueries(
         getNextPageParam,
       };
     },
-    mutationOptions: (options?: object) => ({
+    mutationOptions: (options) => ({
       mutationKey: [...methodKey],
       mutationFn: mutationFn(method, call, options),
     }),

@@ -31,11 +31,52 @@ test("a retry keeps its key until the server has answered", async () => {
   assert.deepEqual(await keysAfter(late, late), [0, 0, 2]);
 });
 
-test("a key can come from the request, and must be a string", async () => {
+test("a retry keeps its key if only the reply is unreadable or gone", async () => {
+  const unreadable = new RpcError("internal", "not JSON", { handled: "yes" });
+  const gone = new RpcError("data_loss", "gone", { handled: "yes", serverMessage: "gone" });
+  assert.deepEqual(await keysAfter(unreadable, gone), [0, 0, 0]);
+});
+
+test("another request or other metadata gets a new key, and only one call of a wrapper gets it", async () => {
+  const keys: unknown[] = [];
+  const { buy } = createQueries(Shop, {
+    async buy(_: string, options?: CallOptions): Promise<string> {
+      keys.push(takeKeyOffer(options)?.key);
+      assert.equal(takeKeyOffer(options), undefined);
+      throw lost;
+    },
+  });
+  const context = { client: {} };
+  for (const [item, region] of [
+    ["tea", "eu"],
+    ["tea", "eu"],
+    ["tea", "us"],
+    ["jam", "us"],
+  ] as const) {
+    const { mutationFn } = buy.mutationOptions({ metadata: { region } });
+    await assert.rejects(Reflect.apply(mutationFn, undefined, [item, context]) as Promise<string>, lost);
+  }
+  assert.deepEqual(
+    keys.map((key) => keys.indexOf(key)),
+    [0, 0, 2, 3],
+  );
+});
+
+test("a key can come from the request, and must be a non-empty string", async () => {
   const { buy } = createQueries(Shop, {
     buy: async (_: string, options?: CallOptions) => `${options?.idempotencyKey}`,
   });
   assert.equal(await buy.mutationOptions({ idempotencyKey: (item) => item.toUpperCase() }).mutationFn("tea"), "TEA");
+  await assert.rejects(buy.mutationOptions({ idempotencyKey: () => "" }).mutationFn("tea"), TypeError);
   // @ts-expect-error The function must return a string.
   await assert.rejects(buy.mutationOptions({ idempotencyKey: () => undefined }).mutationFn("tea"), TypeError);
+});
+
+test("a replacement of mutationOptions may take only call options", async () => {
+  const { buy } = createQueries(Shop, { buy: async (item: string, _options?: CallOptions) => item });
+  const replacements: (typeof buy)[] = [
+    { ...buy, mutationOptions: (options?: CallOptions) => buy.mutationOptions(options) },
+    { ...buy, mutationOptions: (options) => buy.mutationOptions({ timeoutMs: 1000, ...options }) },
+  ];
+  for (const replaced of replacements) assert.equal(await replaced.mutationOptions().mutationFn("tea"), "tea");
 });

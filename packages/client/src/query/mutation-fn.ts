@@ -1,5 +1,7 @@
-import { isRpcError, type Method, systemRandom } from "@pipit/core";
-import { describeValue, fallbackKey, type KeyOffer, toHex } from "@pipit/core/internal";
+import type { MetadataInit, Method } from "@pipit/core";
+import { describeValue, fallbackKey, syncResult } from "@pipit/core/internal";
+import { metadataText } from "../support/metadata-text.ts";
+import { MutationKey } from "./mutation-key.ts";
 
 type Call = (request: unknown, options?: object) => Promise<unknown>;
 
@@ -7,53 +9,50 @@ type Call = (request: unknown, options?: object) => Promise<unknown>;
 interface OpenAttempt {
   readonly method: Method;
   readonly request: unknown;
+  readonly metadata: string;
   readonly key: string;
 }
 
-/**
- * By the second argument of `mutationFn`, which is one object for all attempts of a mutation since TanStack Query 5.89.
- * Not per `mutationFn`, since each render replaces the function of a running mutation.
- */
+/** By mutation context. Not per `mutationFn`, since each render replaces the function of a running mutation. */
 const openAttempts = new WeakMap<object, OpenAttempt>();
 
 /** Returns the function of a mutation. For a `once` method, a retry keeps its key until the server has answered. */
 export function mutationFn(
   method: Method,
   call: Call,
-  options: { readonly idempotencyKey?: unknown } | undefined,
+  options: { readonly idempotencyKey?: unknown; readonly metadata?: MetadataInit } | undefined,
 ): (request: unknown) => Promise<unknown> {
-  return async (request, context?: unknown) => {
-    const chosen = options?.idempotencyKey;
-    if (typeof chosen === "function") return call(request, { ...options, idempotencyKey: checked(chosen(request)) });
-    const isMutation = typeof context === "object" && context !== null && "client" in context;
-    if (method.idempotency !== "once" || chosen !== undefined || !isMutation) return call(request, options);
+  async function callWithAutomaticKey(request: unknown, context: object): Promise<unknown> {
+    const metadata = metadataText(options?.metadata);
     const last = openAttempts.get(context);
     openAttempts.delete(context);
-    const isOpen = last?.method === method && Object.is(last.request, request);
-    const key = isOpen ? last.key : toHex(systemRandom.bytes(16));
-    const offer: KeyOffer = { key, isOpen, isTaken: false, errors: [] };
+    const isRetry = last?.method === method && Object.is(last.request, request) && last.metadata === metadata;
+    const offer = new MutationKey(isRetry ? last.key : undefined);
     try {
       return await call(request, { ...options, [fallbackKey]: offer });
     } catch (error) {
-      const errors = offer.errors.length > 0 ? offer.errors : [error];
-      if (errors.reduce(staysOpen, isOpen)) openAttempts.set(context, { method, request, key });
+      if (!offer.hasFailed) offer.onFailed(error);
+      if (offer.isOpen) openAttempts.set(context, { method, request, metadata, key: offer.key });
       throw error;
     }
+  }
+
+  return async (request, context?: unknown) => {
+    const own = options?.idempotencyKey;
+    if (typeof own === "function") return call(request, { ...options, idempotencyKey: checkedKey(own(request)) });
+    const isAutomatic = method.idempotency === "once" && isMutationContext(context);
+    return isAutomatic ? callWithAutomaticKey(request, context) : call(request, options);
   };
 }
 
-/** Whether a key may have run unseen. Not after the server's own error: it may be stored, and would then repeat. */
-function staysOpen(wasOpen: boolean, error: unknown): boolean {
-  // A refusal says nothing about earlier attempts. A wrapper's own error may stand for a stored one.
-  if (!isRpcError(error) || error.handled === "no") return wasOpen;
-  // A server also reports the timeout of a handler that is still running. Only a second one may be a stored error.
-  if (error.code === "deadline_exceeded" && !wasOpen) return true;
-  // An unreadable reply has no server message, and `data_loss` means that only the reply is gone.
-  return error.handled !== "yes" || error.serverMessage === undefined || error.code === "data_loss";
+/** Since 5.89, TanStack Query passes the same context object to all attempts of a mutation. */
+function isMutationContext(context: unknown): context is object {
+  return typeof context === "object" && context !== null && "client" in context;
 }
 
-/** Without this check, a request that lacks its key would silently get a random one. */
-function checked(key: unknown): string {
-  if (typeof key === "string") return key;
-  throw new TypeError(`Option idempotencyKey returned ${describeValue(key)}, expected a string`);
+/** Without this check, a request that lacks its key would silently lose its protection. */
+function checkedKey(returned: unknown): string {
+  const key = syncResult("Option idempotencyKey", returned);
+  if (typeof key === "string" && key !== "") return key;
+  throw new TypeError(`Option idempotencyKey returned ${describeValue(key)}, expected a non-empty string`);
 }

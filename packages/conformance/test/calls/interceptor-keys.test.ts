@@ -1,30 +1,69 @@
+/* Which attempts share an idempotency key. guarantees/5-once.ts tests the plain retry over every protocol. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { test } from "node:test";
-import { createClient, service, string, unary } from "pipit";
+import { type TestContext, test } from "node:test";
+import { createClient, type Interceptor, service, string, unary } from "pipit";
+import { createQueries } from "pipit/client/query";
 import { http } from "pipit/http";
+import { outcome } from "../support/outcome.ts";
 
 const Shop = service("test.Shop", { buy: unary(string, string, { idempotency: "once" }) });
 
-test("an interceptor's retry keeps its key only for an equal request after a lost connection", async (t) => {
+/** A client whose attempts fail as `fates` says, and are answered after that. */
+async function failingShop(t: TestContext, fates: readonly ("lost" | "answered")[], interceptor: Interceptor) {
   const keys: unknown[] = [];
   const server = createServer((request, response) => {
-    if (keys.push(request.headers["pipit-key"]) <= 2) return void request.socket.destroy();
-    response.writeHead(503, { "content-type": "application/json" }).end('{"code":"unavailable","message":"busy"}');
+    if (fates[keys.push(request.headers["pipit-key"]) - 1] === "lost") return void request.socket.destroy();
+    response
+      .writeHead(409, { "content-type": "application/json", "pipit-handled": "yes" })
+      .end('{"code":"aborted","message":"busy"}');
   }).listen(0, "127.0.0.1");
   await once(server, "listening");
   const target = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const client = createClient({ target, transport: http(), retries: false });
+  const client = createClient({ target, transport: http(), retries: false }).use(interceptor);
   t.after(() => client.close().then(() => server.close()));
-  client.use(async (request, next) => {
-    for (const message of ["a", "b", "a"]) await next({ ...request, streaming: false, message }).catch(() => undefined);
+  /** For each attempt, the index of the first attempt that had its key. */
+  const firstUses = (): number[] => keys.map((key) => keys.indexOf(key));
+  return { shop: client.service(Shop), keys, firstUses };
+}
+
+const retryOnce: Interceptor = (request, next) => next(request).catch(() => next(request));
+
+test("each request of an interceptor keeps its own key until it is answered", async (t) => {
+  const { shop, firstUses } = await failingShop(t, ["lost", "lost"], async (request, next) => {
+    for (const message of ["a", "b", "b", "a"]) await outcome(next({ ...request, streaming: false, message }));
     return next(request);
   });
-  await assert.rejects(client.service(Shop).buy("a"), { code: "unavailable" });
-  assert.deepEqual(
-    keys.map((key) => keys.indexOf(key)),
-    [0, 1, 0, 3],
-  );
+  await assert.rejects(shop.buy("a"), { code: "aborted" });
+  assert.deepEqual(firstUses(), [0, 1, 1, 0, 4]);
+});
+
+test("an attempt with other metadata gets another key, also if the metadata was changed in place", async (t) => {
+  const { shop, firstUses } = await failingShop(t, ["lost"], async (request, next) => {
+    for (const region of ["eu", "us"]) {
+      request.metadata.set("region", region);
+      await outcome(next(request));
+    }
+    request.metadata.set("region", "eu");
+    return next(request);
+  });
+  await assert.rejects(shop.buy("a"), { code: "aborted" });
+  assert.deepEqual(firstUses(), [0, 1, 0]);
+});
+
+test("an interceptor's retry keeps the caller's own key after an answer", async (t) => {
+  const { shop, keys } = await failingShop(t, [], retryOnce);
+  await assert.rejects(shop.buy("a", { idempotencyKey: "own" }), { code: "aborted" });
+  assert.deepEqual(keys, ["own", "own"]);
+});
+
+test("a mutation's retry takes the key of an interceptor's lost retry", async (t) => {
+  const { shop, firstUses } = await failingShop(t, ["answered", "lost", "lost"], retryOnce);
+  const { mutationFn } = createQueries(Shop, shop).buy.mutationOptions();
+  const context = { client: {} };
+  for (let attempt = 0; attempt < 3; attempt++)
+    await assert.rejects(Reflect.apply(mutationFn, undefined, ["a", context]) as Promise<string>);
+  assert.deepEqual(firstUses(), [0, 1, 1, 1, 4, 5]);
 });

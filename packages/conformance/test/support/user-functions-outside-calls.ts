@@ -21,6 +21,7 @@ import {
   string,
   struct,
 } from "pipit";
+import { createQueries } from "pipit/client/query";
 import { createLocals, httpHandler, type MountOptions } from "pipit/http";
 import { createFetchClient } from "pipit/http/client";
 import { consulRegistry } from "pipit/registry/consul";
@@ -523,6 +524,18 @@ const fetchRows = (["headers", "fetch", "onMetadata", "onEnd"] as const).map(
   }),
 );
 
+const mutationRow: OtherRow = {
+  name: "idempotencyKey of mutationOptions",
+  async check(hook) {
+    let sent = 0;
+    const probe = createFetchClient(Probe, { url: "", fetch: async () => (sent++, Response.json(message)) });
+    const { mutationFn } = createQueries(Probe, probe).once.mutationOptions({ idempotencyKey: hook.fn(() => "key") });
+    await assertFails(() => mutationFn(message));
+    hook.recover();
+    assert.deepEqual([await mutationFn(message), sent], [message, 1]);
+  },
+};
+
 // Mounted servers.
 
 /** A page of another origin calls a mounted server. `status` is that of its response while the function fails. */
@@ -557,6 +570,7 @@ const mountedRows: readonly OtherRow[] = [
 export const otherRows: readonly OtherRow[] = [
   ...mountedRows,
   ...fetchRows,
+  mutationRow,
   ...schemaRows,
   ...resumeRows,
   ...lifecycleRows,

@@ -28,12 +28,12 @@ export const fallbackKey: unique symbol = /* @__PURE__ */ Symbol.for("pipit.key.
 /** The value of the option {@link fallbackKey}. */
 export interface KeyOffer {
   readonly key: string;
-  /** Whether an earlier attempt with this key may have run. */
+  /** Whether an attempt with this key may have run, although the caller has not seen its result. */
   readonly isOpen: boolean;
   /** A wrapper of the client may pass its options to several calls. Only the first gets the key. */
   isTaken: boolean;
-  /** The errors of the attempts with this key, as they were before any interceptor. Empty without interceptors. */
-  readonly errors: unknown[];
+  /** Reports the error of an attempt with this key, before an interceptor can replace it. Updates `key` and `isOpen`. */
+  onFailed(error: unknown): void;
 }
 
 /** Takes the key that {@link fallbackKey} offers, if nobody has. */

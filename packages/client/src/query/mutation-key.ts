@@ -1,0 +1,38 @@
+// Tested in packages/client/src/query/mutation-fn.test.ts.
+import { isRpcError, systemRandom } from "@pipit/core";
+import { type KeyOffer, toHex } from "@pipit/core/internal";
+
+/** The automatic idempotency key of one attempt of a mutation. It is replaced when a server has answered. */
+export class MutationKey implements KeyOffer {
+  key: string;
+  isOpen: boolean;
+  isTaken = false;
+  /** Whether {@link onFailed} has been called. */
+  hasFailed = false;
+
+  /** @param openKey the key of the previous attempt, if its result is unknown */
+  constructor(openKey: string | undefined) {
+    this.key = openKey ?? createKey();
+    this.isOpen = openKey !== undefined;
+  }
+
+  onFailed(error: unknown): void {
+    this.hasFailed = true;
+    this.isOpen = isOpenAfter(error, this.isOpen);
+    if (!this.isOpen) this.key = createKey();
+  }
+}
+
+function createKey(): string {
+  return toHex(systemRandom.bytes(16));
+}
+
+/** A server's own error closes a key: the error may be stored, and every retry with that key would get it again. */
+function isOpenAfter(error: unknown, wasOpen: boolean): boolean {
+  // A refusal says nothing about earlier attempts. A wrapper's own error may replace a stored error.
+  if (!isRpcError(error) || error.handled === "no") return wasOpen;
+  // A server also reports the timeout of a handler that is still running. Only a second timeout may be a stored error.
+  if (error.code === "deadline_exceeded" && !wasOpen) return true;
+  // An unreadable reply has no server message, and `data_loss` means that only the reply is gone.
+  return error.handled !== "yes" || error.serverMessage === undefined || error.code === "data_loss";
+}
