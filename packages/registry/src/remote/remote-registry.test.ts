@@ -84,6 +84,30 @@ test("a driver may omit has, reject without an error, reject ended, and close as
   assert.deepEqual(log, ["put", "put", "put", "closed"]);
 });
 
+test("an entry is written again if its session ends during the write", async () => {
+  const clock = fakeClock();
+  const writtenIn: number[] = [];
+  let sessions = 0;
+  async function openSession(): Promise<EntrySession> {
+    const session = ++sessions;
+    let end = (): void => {};
+    return {
+      ended: new Promise((resolve) => (end = resolve)),
+      async put() {
+        writtenIn.push(session);
+        if (session === 1) end();
+        await settled();
+      },
+      remove: async () => {},
+      close: async () => {},
+    };
+  }
+  const registry = remoteRegistry({ ...fakeServer(clock).driver(), openSession }, { clock, ...quiet });
+  await registry.register(registration("a"));
+  assert.deepEqual(writtenIn, [1, 2]);
+  await registry.close();
+});
+
 test("a registry has no report method if its driver would ignore reports", async () => {
   const clock = fakeClock();
   const registry = remoteRegistry(fakeServer(clock).driver(), { clock, ...quiet });
