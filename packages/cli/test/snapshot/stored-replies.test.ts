@@ -22,3 +22,13 @@ test("a struct can gain optional fields, and reorder them", () => {
   assert.ok(!warns(Order, struct({ cents: u32, id: u32, note: optional(string) })));
   assert.ok(warns(Order, struct({ id: u32, cents: u32, note: string })));
 });
+
+test("a new required field in the data of a declared error is a warning too", () => {
+  const method = (data: z.ZodType) => unary(string, string, { idempotency: "once", errors: { soldOut: data } });
+  const findings = findingsOf(method(z.object({})), method(z.object({ left: z.number() })));
+  const warnings = findings.filter(({ level }) => level === "warning");
+  assert.match(
+    warnings.map(({ path, text }) => `${path}: ${text}`).join(),
+    /error soldOut.*left.*a retry of a once call/,
+  );
+});
