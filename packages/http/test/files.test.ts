@@ -16,6 +16,7 @@ const Album = service("files.Album", {
   addAll: unary<{ files: Blob[]; byName?: Map<string, File> }, string[]>(),
   addOnce: unary(z.instanceof(File), z.number(), { idempotency: "once" }),
   attach: unary(z.object({ id: z.bigint(), file: z.file() }), z.number(), { idempotency: "once" }),
+  scan: unary<{ id: number | bigint; front: File; back: File }, number>({ idempotency: "once" }),
   inCodec: unary(struct({ file: any }), string),
   lines: serverStream<{ csv: File }, string>(),
   echo: unary<unknown, unknown>(),
@@ -36,6 +37,7 @@ async function start(t: TestContext, options: ServerOptions = {}) {
     addAll: ({ files, byName }) => Promise.all([...files, ...(byName?.values() ?? [])].map(describe)),
     addOnce: () => ++runs,
     attach: () => ++runs,
+    scan: () => ++runs,
     inCodec: ({ file }) => describe(file as File),
     async *lines({ csv }) {
       yield* (await csv.text()).split("\n");
@@ -101,6 +103,17 @@ test("a once call can have a file beside a bigint", async (t) => {
   const attach = (size: number) => album.attach({ id: 7n, file: jpeg(size) }, { idempotencyKey: "upload-1" });
   assert.deepEqual([await attach(9), await attach(9)], [1, 1]);
   await assert.rejects(attach(8), /used for another request/);
+});
+
+test("a once call with a file is a duplicate whatever the order of its fields, but not if its files swap", async (t) => {
+  const { album } = await start(t);
+  const [front, back] = [jpeg(1), jpeg(2)];
+  for (const id of [7, 7n]) {
+    const key = { idempotencyKey: typeof id };
+    const first = await album.scan({ id, front, back }, key);
+    assert.equal(await album.scan({ back, front, id }, key), first);
+    await assert.rejects(album.scan({ id, front: back, back: front }, key), /used for another request/);
+  }
 });
 
 test("a file that a request has twice is sent twice, and no request can name one file twice", async (t) => {

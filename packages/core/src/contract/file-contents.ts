@@ -1,4 +1,4 @@
-/** Where the running {@link withFileContents} collects them. */
+/** The map of the running {@link withFileContents}. */
 let collected: Map<object, Uint8Array> | undefined;
 
 /** Runs `decode`, and adds the bytes of each file that it creates to `contents`. A `Blob` gives them only asynchronously. */
@@ -12,7 +12,7 @@ export function withFileContents<T>(contents: Map<object, Uint8Array>, decode: (
   }
 }
 
-/** Tells {@link withFileContents}, if it is running, of a file that was decoded from these bytes. */
+/** Records the bytes of a decoded file, if {@link withFileContents} is running. */
 export function recordFileContents(file: object, bytes: Uint8Array): void {
   collected?.set(file, bytes);
 }
