@@ -2,13 +2,11 @@ import { type Clock, RpcError, systemClock } from "@pipit/core";
 import { DeadlineHeap, type HeapEntry, printWarning } from "@pipit/core/internal";
 import { mayTake } from "../admission/fair-share.ts";
 import {
-  addSchemas,
   isSameRequest,
   type ReplyClaim,
   type ReplyClaimRequest,
   type ReplyStore,
   type RequestDigests,
-  schemasIn,
   type StoredReply,
 } from "./reply-store.ts";
 
@@ -145,11 +143,9 @@ class MemoryReplyStore implements ReplyStore {
     const claimed: Running = { share, requestDigest, valueDigest, weightBytes, waiting: [] };
     this.#running.set(key, claimed);
     this.#charge(share, 1, weightBytes);
-    const schemas = schemasIn(request);
-    const described = (reply: StoredReply): StoredReply => (schemas ? addSchemas({ ...reply }, schemas) : reply);
     return {
       type: "claimed",
-      commit: (reply) => this.#commit(key, claimed, described(reply), now + remainingMs),
+      commit: (reply) => this.#commit(key, claimed, reply, now + remainingMs),
       release: () => this.#release(key, claimed),
     };
   }
@@ -254,7 +250,7 @@ class MemoryReplyStore implements ReplyStore {
 function ownCopy(reply: StoredReply): StoredReply {
   const owned = (bytes: Uint8Array): Uint8Array =>
     bytes.length === bytes.buffer.byteLength ? bytes : new Uint8Array(bytes);
-  if (reply.type === "reply") return { ...reply, bytes: owned(reply.bytes) };
+  if (reply.type === "reply") return { type: "reply", bytes: owned(reply.bytes) };
   return reply.data === undefined ? reply : { ...reply, data: owned(reply.data) };
 }
 

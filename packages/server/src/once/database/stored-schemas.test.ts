@@ -1,0 +1,221 @@
+import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
+import { setImmediate as turn } from "node:timers/promises";
+import * as c from "@pipit/codec";
+import { RpcError, service, unary } from "@pipit/core";
+import { ListeningTransport } from "../../../test/support/listening-transport.ts";
+import { ModelDatabase } from "../../../test/support/model-database.ts";
+import { createServer } from "../../create-server.ts";
+import type { ReplyStore, StoredReply } from "../reply-store.ts";
+import { compactSchema } from "./compact-schema.ts";
+import { databaseReplyStore } from "./database-reply-store.ts";
+import type { ReplyRow } from "./reply-row.ts";
+
+/* packages/conformance/peers/earlier/reply-table.test.ts runs deployments on PostgreSQL. */
+
+const Order = c.struct({ id: c.u32, n: c.u32 });
+const Reordered = c.struct({ n: c.u32, id: c.u32 });
+const order = { id: 7, n: 1 };
+
+/** Calls a server with one version of the contract, always with the same key. Its handler returns or throws `result`. */
+async function buy(replyStore: ReplyStore, reply: unknown, result?: unknown, errors = {}): Promise<unknown> {
+  const Shop = service("test.Shop", { buy: unary(c.string, reply as typeof c.any, { idempotency: "once", errors }) });
+  await using server = createServer({ replyStore, overloadProtection: false, onError() {} }).handle(Shop, {
+    buy() {
+      if (result instanceof RpcError) throw result;
+      return result ?? assert.fail("The handler ran again");
+    },
+  });
+  const transport = new ListeningTransport();
+  await server.listen({ transport });
+  const requestBytes = Uint8Array.from(c.string.encode("tea"));
+  const call = transport.call(Shop.methods.buy, "tea", { idempotencyKey: "k", requestBytes });
+  await turn();
+  if (call.error !== undefined) throw call.error;
+  return call.replied;
+}
+
+async function replay(writer: unknown, reader: unknown, value: unknown, store = openStore()): Promise<unknown> {
+  await buy(store, writer, value);
+  return buy(store, reader);
+}
+
+function openStore(database = new ModelDatabase()): ReplyStore {
+  return databaseReplyStore(database.options);
+}
+
+function schemasIn({ rows }: ModelDatabase): unknown[] {
+  return Array.from(rows.values(), ({ call }) => (JSON.parse(call) as unknown[])[4]);
+}
+
+test("the row of the test vector is written exactly, and read by name", async () => {
+  const vector = JSON.parse(readFileSync(new URL("../../../vectors/reply-row.json", import.meta.url), "utf8")) as {
+    readonly replySchema: c.Schema;
+    readonly errorSchemas: { readonly soldOut: c.Schema };
+    readonly reply: unknown;
+    readonly row: { readonly id: string };
+  };
+  const database = new ModelDatabase();
+  const errors = { soldOut: c.codecFromSchema(vector.errorSchemas.soldOut) };
+  await buy(openStore(database), c.codecFromSchema(vector.replySchema), vector.reply, errors);
+  const { id, call, digest, error, body } = database.rows.get(vector.row.id) as ReplyRow;
+  assert.deepEqual({ id, call, digest, error, body: Buffer.from(body ?? []).toString("hex") }, vector.row);
+  assert.deepEqual(await buy(openStore(database), Reordered), order);
+});
+
+/** A message with every kind of schema, whose containers hold `Item`. */
+function everyKind(Item: typeof Order): c.AnyCodec {
+  const Tree: c.AnyCodec = c.struct({ item: Item, children: c.array(c.lazy(() => Tree)) });
+  return c.message({
+    containers: c.tuple([c.nullable(Item), c.nullable(Item), c.set(Item), c.record(Item), c.map(c.u64, Item), Tree]),
+    choice: c.optional(c.union({ none: c.bool, some: Item })),
+    enums: c.tuple([c.enumeration(["a", "b"]), c.array(c.openEnumeration({ open: 0, paid: 5 }))]),
+    leaves: c.tuple([c.int64String, c.int64, c.f32, c.date, c.bytes, c.typedArray(Int16Array), c.any]),
+    at: c.timestamp,
+    zero: c.implicit(c.u32),
+  });
+}
+
+test("reordered fields keep their values within every kind of schema", async () => {
+  const tree = { item: order, children: [{ item: order, children: [] }] };
+  const leaves = [
+    "-5",
+    5n,
+    Number.NaN,
+    new Date(5),
+    Uint8Array.of(5),
+    Int16Array.of(5),
+    { small: 5n, large: 2n ** 70n, none: undefined, map: new Map() },
+  ];
+  const value = {
+    containers: [null, order, new Set([order]), { ["__proto__"]: order }, new Map([[1n, order]]), tree],
+    choice: { type: "some", value: order },
+    enums: ["b", ["paid", 9]],
+    leaves,
+    at: new Date(1500),
+    zero: 0,
+    $unknown: Uint8Array.of(8, 1),
+  };
+  const unchanged = await replay(everyKind(Order), everyKind(Order), value);
+  assert.deepEqual(await replay(everyKind(Order), everyKind(Reordered), value), unchanged);
+});
+
+test("a schema without aliases is stored in the codec's canonical form", () => {
+  const codec = everyKind(Order);
+  const digest = createHash("sha256").update(JSON.stringify(compactSchema(codec.schema)));
+  assert.equal(digest.digest("hex").slice(0, 16), c.fingerprintOf(codec));
+});
+
+const Aliased = c.struct({ count: c.u32, id: c.u32 }, { aliases: { count: ["n"] } });
+const withOptional = (name: string) => c.struct({ id: c.u32, [name]: c.optional(c.u32) });
+const withState = (...names: string[]) => c.enumeration(["unknown", ...names], { fallback: "unknown" });
+const withOneof = (tag: string) => c.message({ pay: c.optional(c.union({ [tag]: c.string, iban: c.string })) });
+const iban = { pay: { type: "iban", value: "DE1" } };
+
+for (const [change, writer, reader, value, expected] of [
+  ["a new optional field", c.struct({ id: c.u32 }), withOptional("n"), { id: 7 }, { id: 7 }],
+  ["a new default", c.struct({}), c.struct({ n: c.optional(c.u32, { default: 3 }) }), {}, { n: 3 }],
+  ["a removed field", Order, c.struct({ n: c.u32 }), order, { n: 1 }],
+  ["a rename with an alias", Order, Aliased, order, { id: 7, count: 1 }],
+  ["the rollback of a rename with an alias", Aliased, Order, { id: 7, count: 1 }, order],
+  ["a rename of an absent field", withOptional("n"), withOptional("tax"), { id: 7 }, { id: 7 }],
+  ["the removal of another enumeration value", withState("new", "paid"), withState("paid"), "paid", "paid"],
+  ["a rename of another case", withOneof("card"), withOneof("token"), iban, iban],
+  ["a wider number", c.u32, c.nullable(c.u64), 7, 7n],
+  ["the rollback of a wider number", c.nullable(c.u64), c.u32, 7n, 7],
+] as const) {
+  test(`a retry gets its reply after ${change}`, async () => {
+    assert.deepEqual(await replay(writer, reader, value), expected);
+  });
+}
+
+for (const [change, writer, reader, value] of [
+  ["a new required field", c.struct({ id: c.u32 }), Order, { id: 7 }],
+  ["a rename without an alias", c.array(Order), c.array(withOptional("tax")), [order]],
+  ["a rename of its enumeration value", withState("paid"), withState("settled"), "paid"],
+  ["a rename of its case", withOneof("card"), withOneof("token"), { pay: { type: "card", value: "42" } }],
+  ["a change of type", c.u32, c.date, 7],
+  ["a change to CBOR", Order, c.any, order],
+  ["a change of a typed array", c.typedArray(Int16Array), c.typedArray(Int8Array), Int16Array.of(300)],
+  ["a shorter tuple", c.tuple([c.u32, c.u32]), c.tuple([c.u32]), [7, 1]],
+  ["a change that overflows its number", c.u32, c.u8, 300],
+  ["a change that rounds its integer", c.u64, c.f64, 2n ** 53n + 1n],
+  ["a change that rounds its fraction", c.f64, c.f32, 0.1],
+] as const) {
+  test(`a retry fails with data_loss after ${change}`, async () => {
+    await assert.rejects(replay(writer, reader, value), { code: "data_loss", message: /^The call has run/ });
+  });
+}
+
+test("a row has no schema for CBOR", async () => {
+  const database = new ModelDatabase();
+  assert.deepEqual(await replay(c.any, c.any, order, openStore(database)), order);
+  assert.deepEqual(schemasIn(database), [undefined]);
+});
+
+function large(count: number): c.AnyCodec {
+  const fields = Array.from({ length: count }, (_, i) => [`someDescriptiveName${i}`, c.optional(c.string)] as const);
+  return c.message({ id: c.u32, details: c.optional(c.message(Object.fromEntries(fields))) });
+}
+
+test("a reply whose schema is too large to store is read with the reader's schema", async () => {
+  const database = new ModelDatabase();
+  assert.deepEqual(await replay(large(150), large(151), { id: 7 }, openStore(database)), { id: 7 });
+  assert.deepEqual(schemasIn(database), [undefined]);
+});
+
+test("the data of an error is read by name, even beside a schema that is too large", async () => {
+  const store = openStore();
+  const soldOut = { error: "soldOut", data: order };
+  const thrown = new RpcError("failed_precondition", "Sold out", soldOut);
+  await assert.rejects(buy(store, large(150), thrown, { soldOut: Order }), soldOut);
+  await assert.rejects(buy(store, large(150), undefined, { soldOut: Reordered }), soldOut);
+  await assert.rejects(buy(store, large(150)), { code: "data_loss" });
+});
+
+test("a reply is read by name through a wrapper that copies requests and encrypts replies", async () => {
+  const store = openStore();
+  const flip = (reply: StoredReply): StoredReply =>
+    reply.type === "reply" ? { ...reply, bytes: reply.bytes.map((byte) => ~byte) } : reply;
+  const wrapper: ReplyStore = {
+    async claim(request) {
+      const claim = await store.claim({ ...request });
+      if (claim.type === "claimed") return { ...claim, commit: (reply) => claim.commit(flip(reply)) };
+      return claim.type === "replied" ? { ...claim, reply: flip(claim.reply) } : claim;
+    },
+  };
+  assert.deepEqual(await replay(Order, Reordered, order, wrapper), order);
+});
+
+for (const behavior of ["rejects", "truncates"]) {
+  test(`a column that ${behavior} long text gets rows without schemas`, async () => {
+    const database = new ModelDatabase();
+    const store = databaseReplyStore({
+      ...database.options,
+      insert(transaction, row) {
+        if (behavior === "rejects" && row.call.length > 128) throw new Error("Value too long");
+        return database.options.insert(transaction, { ...row, call: row.call.slice(0, 128) });
+      },
+    });
+    assert.deepEqual(await replay(Order, Order, order, store), order);
+    assert.deepEqual(schemasIn(database), [undefined]);
+  });
+}
+
+test("an outage is not mistaken for a narrow column", async () => {
+  for (const length of [1, 2]) {
+    const database = new ModelDatabase();
+    let failures = 0;
+    const store = databaseReplyStore({
+      ...database.options,
+      insert(transaction, row) {
+        if ((failures > 0 || row.call.length > 1000) && failures++ < length) throw new Error("Connection lost");
+        return database.options.insert(transaction, row);
+      },
+    });
+    if (length === 2) await assert.rejects(buy(store, Order, order), { code: "unavailable" });
+    assert.deepEqual(await replay(Order, Reordered, order, store), order);
+  }
+});

@@ -1,0 +1,30 @@
+import type { Method } from "@pipit/core";
+import type { ReplyClaimRequest, StoredReply } from "./reply-store.ts";
+
+/*
+ * What the server and the database stores exchange beyond `ReplyStore`, so that only those stores import the code for
+ * other versions of a contract. A symbol survives a wrapper's `{ ...request }`, but is no column in a user's own store.
+ */
+
+/** The key of the called method in a claim request. */
+export const calledMethod: unique symbol = /* @__PURE__ */ Symbol.for("pipit.calledMethod.1");
+
+/** The key of the function that converts a stored result. */
+export const convertBytes: unique symbol = /* @__PURE__ */ Symbol.for("pipit.convertBytes.1");
+
+/** A claim request as the server makes it. */
+export interface MethodClaimRequest extends ReplyClaimRequest {
+  /** Returns the method without its validators. A function, so that logging a request does not print the contract. */
+  readonly [calledMethod]?: () => Method;
+}
+
+/** A stored result that another version of the contract may have written. */
+export type ConvertibleReply = StoredReply & {
+  /**
+   * Converts the reply, or the error's data, to the called method's encoding. The server calls it, and not the store,
+   * because a wrapper of the store may have to decrypt the bytes first.
+   *
+   * @throws RpcError `data_loss` if the method's schema cannot represent the message
+   */
+  readonly [convertBytes]?: (bytes: Uint8Array) => Uint8Array;
+};
