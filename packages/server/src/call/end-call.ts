@@ -1,4 +1,5 @@
 import { isRpcError, RpcError } from "@pipit/core";
+import { withEnumRemedy } from "./enum-remedy.ts";
 import { replyToSend } from "./validate-reply.ts";
 import type { ServerCall } from "./server-call.ts";
 
@@ -48,7 +49,7 @@ export function failUnsent(call: ServerCall, error: unknown): void {
  */
 export function reportUnsent(call: ServerCall, error: unknown): RpcError {
   const id = call.core.createId();
-  call.core.reportError(call, error, id);
+  call.core.reportError(call, call.method.idl?.format === "java" ? withEnumRemedy(error) : error, id);
   // These name only a size limit, or metadata that the protocol cannot carry.
   if (isRpcError(error) && (error.code === "resource_exhausted" || error.cause === undefined)) return error;
   return new RpcError("internal", `Reply failed validation, error id ${id}`);
