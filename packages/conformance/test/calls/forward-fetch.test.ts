@@ -1,9 +1,22 @@
+// What only a gateway with a fetch client has. ../gateway/fetch.long.extended.test.ts runs the call guarantees through one.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { bidi, createServer, forward, type Metadata, type Server, serverStream, service, string, unary } from "pipit";
-import { httpHandler } from "pipit/http";
+import {
+  bidi,
+  type Context,
+  createServer,
+  forward,
+  type Metadata,
+  type Server,
+  serverStream,
+  service,
+  string,
+  unary,
+} from "pipit";
+import { http, httpHandler } from "pipit/http";
 import { createFetchClient } from "pipit/http/client";
 import * as z from "zod";
+import { connect, listen } from "../recipes/support.ts";
 import { collect } from "../support/outcome.ts";
 
 const Album = service("test.Album", {
@@ -65,6 +78,24 @@ test("a JSON error keeps its code, and its text and cookie pass only if it has a
     assert.equal(error?.code, "unauthenticated");
     assert.deepEqual([error?.message.includes("10.0.0.7"), hasCookie], [passes, passes]);
   }
+});
+
+test("the headers that HTTP adds to a backend's response do not pass as its metadata", async (t) => {
+  const Feed = service("test.Feed", { get: unary(string, string), watch: serverStream(string, string) });
+  const get = (text: string, { replyMetadata }: Context) => (replyMetadata.set("etag", "1"), text);
+  const backend = createServer().handle(Feed, { get, watch: (text, context) => [get(text, context)] });
+  const { port } = await backend.listen({ transport: http({ origins: ["*"] }) });
+  t.after(() => backend.close({ graceMs: 0 }));
+  const gateway = createServer().handle(
+    Feed,
+    forward(createFetchClient(Feed, { url: `http://127.0.0.1:${port}` }), Feed),
+  );
+  const feed = connect(t, await listen(t, gateway)).service(Feed);
+  const names: unknown[] = [];
+  const onMetadata = (headers: Metadata) => void names.push(headers.toJSON().names);
+  await feed.get("", { onMetadata });
+  await collect(feed.watch("", { onMetadata }));
+  assert.deepEqual(names, [["etag"], ["etag"]]);
 });
 
 test("forward refuses what a fetch client cannot do safely", () => {

@@ -6,7 +6,7 @@ import { open, rename, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
-import { bidi, bytes, channel, createServer, RpcError, service, uint } from "pipit";
+import { bidi, bytes, channel, type Context, createServer, forward, RpcError, service, uint } from "pipit";
 import { grpc } from "pipit/grpc";
 import { createFetchClient } from "pipit/http/client";
 import { parseProto } from "pipit/protobuf";
@@ -78,20 +78,27 @@ test("large files: two pages upload at once, and each loop ends when its file is
 });
 
 // To the handler, this is what a cancellation by grpc-js looks like.
-test("large files: a gRPC stream that ends normally leaves a file only if it has the declared size", async (t) => {
-  const { server, Videos, names } = await startVideos(t);
-  const proto = parseProto(`syntax = "proto3"; package example; import "google/protobuf/wrappers.proto";
+for (const way of ["direct", "through a gateway"]) {
+  test(`large files: a gRPC stream that ends normally leaves a file only if it has the declared size [${way}]`, async (t) => {
+    const { server: backend, client, Videos, names } = await startVideos(t);
+    // Behind a gateway, the handler sees another protocol than the caller's.
+    const passSize = ({ metadata }: Context) => ({ "file-size": metadata.text("file-size") });
+    const gateway = createServer().handle(Videos, forward(client, Videos, { metadata: passSize }) as never);
+    t.after(() => gateway.close({ graceMs: 0 }));
+    const server = way === "direct" ? backend : gateway;
+    const proto = parseProto(`syntax = "proto3"; package example; import "google/protobuf/wrappers.proto";
     service Videos { rpc Upload(stream google.protobuf.BytesValue) returns (stream google.protobuf.UInt32Value); }`);
-  const { port } = await server.listen({ host: "127.0.0.1", transport: grpc({ proto }) });
-  const videos: Untyped = connect(t, `127.0.0.1:${port}`, { transport: grpc({ proto }) }).service(Videos);
-  const upload = (metadata: object) => collect(videos.upload([new Uint8Array(1000)], { metadata }));
-  for (const metadata of [{ "file-size": "2000" }, { "file-size": "999" }, { "file-size": "large" }, {}]) {
-    assert.match(String((await upload(metadata)).error), /Wrong or missing file-size/);
-    assert.deepEqual(names(), []);
-  }
-  assert.equal((await upload({ "file-size": "1000" })).error, undefined);
-  assert.match(names().join(), /^[\w-]+$/);
-});
+    const { port } = await server.listen({ host: "127.0.0.1", transport: grpc({ proto }) });
+    const videos: Untyped = connect(t, `127.0.0.1:${port}`, { transport: grpc({ proto }) }).service(Videos);
+    const upload = (metadata: object) => collect(videos.upload([new Uint8Array(1000)], { metadata }));
+    for (const metadata of [{ "file-size": "2000" }, { "file-size": "999" }, { "file-size": "large" }, {}]) {
+      assert.match(String((await upload(metadata)).error), /Wrong or missing file-size/);
+      assert.deepEqual(names(), []);
+    }
+    assert.equal((await upload({ "file-size": "1000" })).error, undefined);
+    assert.match(names().join(), /^[\w-]+$/);
+  });
+}
 
 type Upload = Awaited<ReturnType<typeof startVideos>> & {
   chunks: ReturnType<typeof channel<Uint8Array>>;

@@ -14,12 +14,6 @@ export interface ErrorDetail {
   readonly value: Uint8Array;
 }
 
-/**
- * The name of the declared error that a server sent in these details, also if the client's contract lacks it.
- * On the wire, its data looks like any other detail.
- */
-export const declaredInDetails: WeakMap<readonly ErrorDetail[], string> = /* @__PURE__ */ new WeakMap();
-
 /** What an {@link RpcError} can carry beside its code and message. */
 export interface RpcErrorOptions {
   readonly cause?: unknown;

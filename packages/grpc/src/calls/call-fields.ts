@@ -206,7 +206,9 @@ export function failureFields(
 export interface EndFields extends FailureHeaders {
   readonly metadata: Metadata | undefined;
   readonly retriesUsed: number;
+  /** Names a declared error whose details were too large to send. */
   readonly errorName: string | undefined;
+  /** Names the declared error among the details, by its word characters. */
   readonly declared: string | undefined;
 }
 

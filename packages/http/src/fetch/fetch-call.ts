@@ -211,6 +211,7 @@ export class FetchCall {
     const { headers, trailers } = splitTrailers(fields);
     const mediaType = mediaTypeOf(contentType);
     const isReply = status === 200 && mediaType === connectMediaType("json", isStream);
+    // Metadata that is already set is not reported to `onMetadata`.
     if (isStream && !isReply && this.#settings.hidesErrorPages) this.#metadata = metadataOf(headers);
     if (!hasParameter(contentType, lateMetadataParameter)) this.#reportMetadata(headers);
     if (!isStream) this.#trailers = metadataOf(trailers);

@@ -28,11 +28,8 @@ export function trailersWith(
 /** An error's metadata without the headers of a backend proxy's error page, such as its cookies and upstream names. */
 function withoutProxyHeaders({ metadata, proxyHeaders }: RpcError): Metadata | undefined {
   if (metadata === undefined || proxyHeaders === undefined) return metadata;
-  let own: Metadata | undefined;
-  for (const [name, value] of eachValue(metadata)) {
-    if (!proxyHeaders.getAll(name).includes(value)) (own ??= new Metadata()).append(name, value);
-  }
-  return own;
+  const own = filterMetadata(metadata, (name, value) => !proxyHeaders.getAll(name).includes(value));
+  return own.size > 0 ? own : undefined;
 }
 
 /** Returns response headers or trailers. @throws RpcError `internal` if they exceed the size limit */
@@ -47,24 +44,38 @@ export function checkedSize(what: string, metadata: Metadata, incoming: Incoming
  * that would fail a call that the backend has run. Warns of that once per method.
  */
 export function sendablePart(metadata: Metadata, incoming: IncomingCall): Metadata {
-  let room = limitOf(incoming);
-  const overflows = metadata.byteLength > room;
-  const kept = new Metadata();
-  for (const [name, value] of eachValue(metadata)) {
-    const bytes = overflows ? new Metadata().set(name, value).byteLength : 0;
-    const fits = bytes <= room;
-    if (fits && incoming.canSendMetadata?.(name, value) !== false) {
-      room -= bytes;
-      kept.append(name, value);
-    } else if (!warning.wasEmitted(incoming.method)) {
-      const why = fits ? "the caller's protocol cannot carry it" : "it exceeds limits.maxMetadataBytes";
-      warning.emit(
-        incoming.method,
-        `The reply metadata "${name}" of ${methodPath(incoming.method)} was dropped, because ${why}. ` +
-          "If callers do not need it, list the names that they need in forward's option replyMetadata",
-      );
-    }
+  const { method } = incoming;
+  function drop(name: string, why: string): false {
+    if (warning.wasEmitted(method)) return false;
+    warning.emit(
+      method,
+      `The reply metadata "${name}" of ${methodPath(method)} was dropped, because ${why}. ` +
+        "If callers do not need it, list the names that they need in forward's option replyMetadata",
+    );
+    return false;
   }
+  const carried = filterMetadata(
+    metadata,
+    (name, value) =>
+      incoming.canSendMetadata?.(name, value) !== false || drop(name, "the caller's protocol cannot carry it"),
+  );
+  let freeBytes = limitOf(incoming);
+  if (carried.byteLength <= freeBytes) return carried;
+  return filterMetadata(carried, (name, value) => {
+    const { byteLength } = new Metadata().set(name, value);
+    if (byteLength > freeBytes) return drop(name, "it exceeds limits.maxMetadataBytes");
+    freeBytes -= byteLength;
+    return true;
+  });
+}
+
+/** Returns a copy with the values for which `isKept` is true, in their order. */
+export function filterMetadata(
+  metadata: Metadata,
+  isKept: (name: string, value: string | Uint8Array) => boolean,
+): Metadata {
+  const kept = new Metadata();
+  for (const [name, value] of eachValue(metadata)) if (isKept(name, value)) kept.append(name, value);
   return kept;
 }
 

@@ -2,7 +2,7 @@
 // - packages/conformance/test/calls/forward.test.ts
 // - packages/conformance/test/calls/forward-unknown-fields.test.ts
 import type { ErrorDetail, Method, RpcError } from "@pipit/core";
-import { declaredInDetails } from "@pipit/core/internal";
+import { declaredDetailName } from "@pipit/core/internal";
 
 /** The error detail in which gRPC servers send a stack trace. */
 const debugInfoType = "google.rpc.DebugInfo";
@@ -18,7 +18,7 @@ export function detailsForCaller(method: Method, { details, error }: RpcError): 
   const received = error === undefined ? [] : [error];
   // A status may carry a second declared error, or one whose data the gateway could not decode.
   const declared = [...received, ...Object.keys(method.errors)];
-  const ofBackend = details && declaredInDetails.get(details);
+  const ofBackend = details && declaredDetailName(details);
   if (ofBackend !== undefined) declared.push(ofBackend);
   return details?.filter(({ typeUrl }) => {
     const type = typeUrl.slice(typeUrl.lastIndexOf("/") + 1);

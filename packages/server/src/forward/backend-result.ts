@@ -1,7 +1,9 @@
 /* What a gateway's caller gets of the backend's result. Tested in packages/conformance/test/calls/forward.test.ts. */
 import { completeForm, hasForms } from "@pipit/codec/internal";
-import { type CallEnd, type Code, isRpcError, Metadata, type Method, RpcError } from "@pipit/core";
-import { eachValue, isSealed } from "@pipit/core/internal";
+import { type CallEnd, type Code, isRpcError, type Metadata, type Method, RpcError } from "@pipit/core";
+import { isSealed } from "@pipit/core/internal";
+import { withEnumRemedy } from "../call/enum-remedy.ts";
+import { filterMetadata } from "../call/response-metadata.ts";
 import type { ServerCall } from "../call/server-call.ts";
 import { detailsForCaller } from "./backend-details.ts";
 import { hasPrivateText } from "./java-exceptions.ts";
@@ -11,6 +13,7 @@ import { withoutUnknownFields } from "./unknown-fields.ts";
 export interface Passing {
   /** The method whose contract decodes the backend's result. */
   readonly method: Method;
+  /** The lower-case names of the headers and trailers that pass. Undefined admits all. */
   readonly replyMetadata: readonly string[] | undefined;
 }
 
@@ -58,11 +61,9 @@ export function passOnEndMetadata(call: ServerCall, { metadata, trailers, error 
  * only when it is sent, so that the gateway's own code can still read and convert it.
  */
 function metadataForCaller(call: ServerCall, received: Metadata, { replyMetadata: names }: Passing): Metadata {
-  call.hasBackendMetadata = true;
-  if (names === undefined) return received;
-  const listed = new Metadata();
-  for (const [name, value] of eachValue(received)) if (names.includes(name)) listed.append(name, value);
-  return listed;
+  const passed = names === undefined ? received : filterMetadata(received, (name) => names.includes(name));
+  if (passed.size > 0) call.hasBackendMetadata = true;
+  return passed;
 }
 
 /** Passes on what the backend answered. Hides, and reports, its faults and those of the connection to it. */
@@ -82,7 +83,7 @@ export function errorForCaller(call: ServerCall, thrown: unknown, passing: Passi
     const declared = { error: sendableName(call.method, thrown), data: messageForCaller(thrown.data) };
     return new RpcError(code, text, { ...declared, details, metadata, handled, retryAfterMs });
   }
-  const { message } = call.core.toCallerError(call, thrown);
+  const { message } = call.core.toCallerError(call, withEnumRemedy(thrown));
   // A JSON page may be that of a backend's middleware, which has rejected the caller's own token.
   const isMisleading = callerCodes.includes(code) && thrown.raisedBy !== "JSON page";
   return new RpcError(isMisleading ? "unavailable" : code, message, { handled, retryAfterMs });

@@ -1,10 +1,14 @@
 // Tested in packages/conformance/test/calls/forward-fetch.test.ts.
-import { type CallEnd, type CallOptions, type Context, Metadata, streamsInput } from "@pipit/core";
-import { eachValue, type FetchBackend, fetchBackendKey, type ForwardingClient, methodPath } from "@pipit/core/internal";
+import { type CallEnd, type CallOptions, type Context, type Metadata, streamsInput } from "@pipit/core";
+import { type FetchBackend, fetchBackendKey, type ForwardingClient, methodPath } from "@pipit/core/internal";
+import { filterMetadata } from "../call/response-metadata.ts";
 
-/** Headers that HTTP reserves, or that every response has. A fetch client reports them, unlike `createClient`. */
-const reserved = /^(?:(?:proxy-)?connection|keep-alive|transfer-encoding|upgrade|te|host|accept-encoding|user-agent)$/;
-const general = /^(?:date|vary|x-accel-buffering|x-content-type-options|access-control-.*)$/;
+/** Headers that describe one connection or request. */
+const reservedHeaders =
+  /^(?:(?:proxy-)?connection|keep-alive|transfer-encoding|upgrade|te|host|accept-encoding|user-agent)$/;
+
+/** Headers that servers and proxies add to every response. */
+const transportHeaders = /^(?:date|vary|x-accel-buffering|x-content-type-options|access-control-.*)$/;
 
 /** Adapts the result of `createFetchClient` for `forward`. Returns undefined for any other value. */
 export function adaptFetchClient(client: unknown): ForwardingClient | undefined {
@@ -37,11 +41,10 @@ function fetchOptions({ context, onMetadata, onEnd, ...options }: CallOptions): 
   };
 }
 
+/** Removes the headers that a fetch client reports, but `createClient` does not, since they are no metadata of the call. */
 function ownHeaders(headers: Metadata): Metadata {
-  const kept = new Metadata();
-  for (const [name, value] of eachValue(headers)) {
+  return filterMetadata(headers, (name, value) => {
     const isForProxies = name === "cache-control" && value === "no-transform";
-    if (!reserved.test(name) && !general.test(name) && !isForProxies) kept.append(name, value);
-  }
-  return kept;
+    return !reservedHeaders.test(name) && !transportHeaders.test(name) && !isForProxies;
+  });
 }

@@ -30,12 +30,15 @@ export interface ForwardOptions<Name extends string = string, C = Context> {
   readonly metadata?:
     | ((context: C) => Metadata | Readonly<Record<string, string | Uint8Array | undefined>>)
     | undefined;
-  /** The names of the backend's reply headers and trailers that reach the caller, also with an error. Default: all. */
+  /**
+   * The names of the backend's reply headers, trailers and Dubbo attachments that reach the caller, also with an error.
+   * Default: all, including cookies and the headers of a proxy before the backend.
+   */
   readonly replyMetadata?: readonly string[] | undefined;
   /**
-   * The streaming methods that never end by themselves. Their calls fail with `unavailable` as soon as this server starts
-   * to shut down, so that callers move on. A backend's handler that ends one with `unavailable` is not reported to
-   * `onError`. Methods with `subscription: true` need not be listed. Default: none.
+   * An older mechanism: declare `subscription: true` in the contract instead. Calls of the listed streaming methods fail
+   * with `unavailable` as soon as this server starts to shut down, but outlive their user's `expiresAtMs`. A backend's
+   * handler that ends one with `unavailable` is not reported to `onError`. Default: none.
    */
   readonly subscriptions?: readonly Name[] | undefined;
 }
@@ -81,7 +84,8 @@ const optionNames: OptionNames<ForwardOptions> = { metadata: 1, replyMetadata: 1
  * ```
  * @param client a client from `createClient`, whose transport, retries and interceptors apply. Or one from
  * `createFetchClient`, which works in Cloudflare Workers and carries files, but cannot stream requests
- * @throws TypeError for an invalid option, and for a `once` method unless the client has `retry.sharedReplyStore`
+ * @throws TypeError for an invalid option, for a `once` method unless the client has `retry.sharedReplyStore`, and for
+ * a method that streams requests if the client is a fetch client
  */
 export function forward<M extends Methods, Name extends string, C = Context>(
   client: Backend,
@@ -103,7 +107,7 @@ export function forward(backend: Backend, contract: Service, options: ForwardOpt
   assertSubscriptions(contract, subscriptions);
   const replyMetadata = names === undefined ? undefined : lowerCaseNames(names);
   const handlers = Object.entries(contract.methods).map(([name, method]) => {
-    const forwarding = { method, metadata, replyMetadata, isSubscription: subscriptions.includes(name) };
+    const forwarding = { method, metadata, replyMetadata, endsAtDrain: subscriptions.includes(name) };
     return [name, forwardingHandler(client, forwarding)] as const;
   });
   return Object.fromEntries(handlers);
@@ -117,11 +121,11 @@ function assertForwardingClient(client: unknown): asserts client is ForwardingCl
 }
 
 function lowerCaseNames(names: unknown): string[] {
-  return (Array.isArray(names) ? (names as unknown[]) : [names]).map((name) => {
-    const lowerCase = name !== names && typeof name === "string" ? lowerCaseName(name) : undefined;
-    if (lowerCase !== undefined) return lowerCase;
-    throw new TypeError(`Option replyMetadata: expected an array of whole header names, got ${describeValue(name)}`);
-  });
+  const refuse = (got: unknown): never => {
+    throw new TypeError(`Option replyMetadata: expected an array of whole header names, got ${describeValue(got)}`);
+  };
+  if (!Array.isArray(names)) return refuse(names);
+  return names.map((name: unknown) => (typeof name === "string" ? lowerCaseName(name) : undefined) ?? refuse(name));
 }
 
 function assertSubscriptions(contract: Service, names: readonly string[]): void {

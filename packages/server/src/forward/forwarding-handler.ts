@@ -28,7 +28,8 @@ import { type RequestCheck, requestCheck } from "./request-check.ts";
 /** The options of `forward` for one method. */
 export interface MethodForwarding extends Passing {
   readonly metadata: ((context: Context) => unknown) | undefined;
-  readonly isSubscription: boolean;
+  /** Whether the option `subscriptions` lists the method. The server itself ends a declared subscription. */
+  readonly endsAtDrain: boolean;
 }
 
 /** Returns the handler that passes the calls of `method` on. @throws TypeError for `once` without a shared store */
@@ -57,15 +58,15 @@ export function forwardingHandler(client: ForwardingClient, forwarding: MethodFo
   }
 
   async function* forwardStream(input: unknown, call: ServerCall): AsyncGenerator {
-    const { isSubscription: isDeclared } = call.entry;
+    const { isSubscription } = call.entry;
     try {
       const request = await checkInput(input);
       const onMetadata = (headers: Metadata): void => passOnHeaders(call, headers, forwarding);
       const options = { ...backendOptions(call, forwarding), onMetadata };
-      const replies = (isDeclared ? subscriber() : send)(request, options) as AsyncIterable<unknown>;
+      const replies = (isSubscription ? subscriber() : send)(request, options) as AsyncIterable<unknown>;
       for await (const reply of replies) yield messageForCaller(reply);
     } catch (error) {
-      throw isDeclared || forwarding.isSubscription
+      throw isSubscription || forwarding.endsAtDrain
         ? errorForSubscriber(call, error, forwarding)
         : errorForCaller(call, error, forwarding);
     }
@@ -93,14 +94,14 @@ async function* checkEach(requests: unknown, check: RequestCheck): AsyncGenerato
 }
 
 function backendOptions(call: ServerCall, forwarding: MethodForwarding, idempotencyKey?: string): CallOptions {
-  const { metadata, isSubscription } = forwarding;
+  const { metadata, endsAtDrain } = forwarding;
   // After its end, as in `afterCall`, a call passes on no deadline. The current context, if any, is the parent then.
   const parent = call.ended ? undefined : call;
   return {
     context: parent,
     // The caller's deadline applies, even if it is later than the client's timeout. Without one, that timeout does.
     timeoutMs: parent !== undefined && parent.deadlineMs < Infinity ? Infinity : undefined,
-    signal: isSubscription ? drainSignal(call) : undefined,
+    signal: endsAtDrain ? drainSignal(call) : undefined,
     metadata: metadata === undefined ? undefined : toMetadata(metadata(call)),
     idempotencyKey,
     onEnd: (end) => passOnEndMetadata(call, end, forwarding),

@@ -1,4 +1,4 @@
-// What `forward` keeps from a gateway's caller, and that it never fails a call for it.
+// Which of a backend's reply metadata passes `forward`, and that none fails a call that has run.
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import {
@@ -23,7 +23,7 @@ import { http } from "pipit/http";
 import { parseProto } from "pipit/protobuf";
 import { parseThrift } from "pipit/thrift";
 import { thriftHttp } from "pipit/thrift/http";
-import { warningsOf } from "../../../../tooling/warnings.ts";
+import { captureWarnings, warningsOf } from "../../../../tooling/warnings.ts";
 import { collect, failure } from "../support/outcome.ts";
 
 const roomy = { limits: { maxMetadataBytes: 64 * 1024 } };
@@ -73,6 +73,7 @@ for (const [name, transport] of Object.entries({
   "Thrift over HTTP": thriftHttp({ idl }),
 })) {
   test(`a backend's reply metadata does not fail the call, and the usable part arrives [${name}]`, async (t) => {
+    await using _ = await captureWarnings(/was dropped/);
     const gateway = createServer().handle(Shop, forward(await shop(t), Shop));
     const { buy } = (await connect(t, gateway, transport)).service(Shop);
     let names = new Set<string>();
@@ -103,47 +104,6 @@ test("a name that could never pass is refused at the start", async (t) => {
   const backend = await shop(t);
   for (const replyMetadata of ["etag", ["x-*"], [undefined]])
     assert.throws(() => forward(backend, Shop, { replyMetadata } as never), /Option replyMetadata: expected/);
-});
-
-for (const [name, text, isHidden] of [
-  ["java.io.IOException", "/srv/key.pem", true],
-  ["java.sql.SQLException", "jdbc:mysql://db", true],
-  ["java.lang.Exception", "Failed: java.sql.SQLException: jdbc:mysql://db", true],
-  ["java.lang.RuntimeException", "orm.DataAccessException: bad SQL", true],
-  ["java.lang.Exception", "Sold out", false],
-  ["java.lang.IllegalArgumentException", "The price must be positive", false],
-  ["shop.BizException", "See shop.OtherException", false],
-] as const) {
-  test(`the text "${text}" of ${name} ${isHidden ? "is only logged" : "passes"}`, async (t) => {
-    const Java = service("test.Java", { run: unary(string, string, { errors: { failed: struct({}, { name }) } }) });
-    const provider = createServer().handle(Java, {
-      run: (message, { error }) => Promise.reject(error("failed", {}, { message })),
-    });
-    const logged: unknown[] = [];
-    const gateway = createServer({ onError: (error) => logged.push(error) });
-    gateway.handle(Java, forward(await connect(t, provider, dubbo()), Java));
-    const { error, code, message } = await failure((await connect(t, gateway, tcp())).service(Java).run(text));
-    assert.deepEqual([error, code], ["failed", "failed_precondition"]);
-    assert.deepEqual([message.includes(text), String(logged).includes(text)], [!isHidden, isHidden]);
-  });
-}
-
-test("the text of a plain Exception is only logged if it repeats that of its cause", async (t) => {
-  const errors = { failed: struct({}, { name: "java.lang.Exception" }) };
-  const Java = service("test.Java", { run: unary(string, string, { errors }) });
-  const provider = createServer().handle(Java, {
-    run: (message, { error }) => Promise.reject(error("failed", {}, { message })),
-  });
-  const backend = await connect(t, provider, dubbo());
-  // Pipit's providers send no cause, so this adds it as the transport does for Java's.
-  const cause = new Error("java.sql.SQLException: jdbc:mysql://db");
-  backend.use((request, next) =>
-    next(request).catch((error: RpcError) => Promise.reject(Object.assign(error, { cause }))),
-  );
-  const gateway = createServer({ onError() {} }).handle(Java, forward(backend, Java));
-  const { run } = (await connect(t, gateway, tcp())).service(Java);
-  assert.doesNotMatch((await failure(run("Failed: jdbc:mysql://db"))).message, /jdbc/);
-  assert.equal((await failure(run("Could not save"))).serverMessage, "Could not save");
 });
 
 test("a failure of the option metadata is not a once call's reply", async (t) => {
@@ -187,8 +147,20 @@ test("the gateway's own code can convert reply metadata that the caller's protoc
   assert.equal(city, "Troms%C3%B8");
 });
 
+test("the gateway's own unsendable header still fails the call, if none of the backend's passes", async (t) => {
+  const forwarded = forward(await shop(t), Shop, { replyMetadata: [] });
+  const gateway = createServer({ onError() {} }).handle(Shop, {
+    buy(request, context) {
+      context.replyMetadata.set("city", "Tromsø");
+      return forwarded.buy(request, context);
+    },
+  });
+  await assert.rejects((await connect(t, gateway, http())).service(Shop).buy({ text: "tea" }), { code: "internal" });
+});
+
 test("the gateway's CORS header replaces the backend's, which passes if the gateway sends none", async (t) => {
-  const gateway = createServer().handle(Shop, forward(await shop(t), Shop));
+  const replyMetadata = ["access-control-allow-origin"];
+  const gateway = createServer().handle(Shop, forward(await shop(t), Shop, { replyMetadata }));
   const origin = "https://app.example";
   const { port } = await gateway.listen({ transport: http({ origins: [origin] }) });
   t.after(() => gateway.close({ graceMs: 0 }));

@@ -1,0 +1,111 @@
+// What a gateway's caller and its log get of Java's exceptions and enum constants.
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import {
+  array,
+  type Codec,
+  createClient,
+  createServer,
+  enumeration,
+  forward,
+  type RpcError,
+  type Server,
+  serverStream,
+  service,
+  string,
+  struct,
+  tcp,
+  type Transport,
+  unary,
+} from "pipit";
+import { dubbo } from "pipit/dubbo";
+import { http } from "pipit/http";
+import { collect, failure } from "../support/outcome.ts";
+
+async function connect(t: TestContext, server: Pick<Server, "listen" | "close">, transport: Transport) {
+  const client = createClient({ target: `127.0.0.1:${(await server.listen({ transport })).port}`, transport });
+  t.after(() => Promise.all([client.close({ graceMs: 0 }), server.close({ graceMs: 0 })]));
+  return client;
+}
+
+for (const [name, text, isHidden] of [
+  ["java.io.IOException", "/srv/key.pem", true],
+  ["java.sql.SQLException", "jdbc:mysql://db", true],
+  ["java.lang.Exception", "Failed: java.sql.SQLException: jdbc:mysql://db", true],
+  ["java.lang.RuntimeException", "orm.DataAccessException: bad SQL", true],
+  ["javax.net.ssl.SSLException", "No name matching db.internal", true],
+  ["java.rmi.RemoteException", "Connection refused to host: 10.0.0.7", true],
+  ["java.lang.RuntimeException", "java.lang.Exception: jdbc:mysql://db", true],
+  ["java.lang.RuntimeException", "pool.Pool$InitializationException: jdbc:mysql://db", true],
+  ["java.lang.Exception", "Not paid.Error 7", false],
+  ["java.lang.Exception", "Sold out", false],
+  ["java.lang.IllegalArgumentException", "The price must be positive", false],
+  ["shop.BizException", "See shop.OtherException", false],
+] as const) {
+  test(`the text "${text}" of ${name} ${isHidden ? "is only logged" : "passes"}`, async (t) => {
+    const Java = service("test.Java", { run: unary(string, string, { errors: { failed: struct({}, { name }) } }) });
+    const provider = createServer().handle(Java, {
+      run: (message, { error }) => Promise.reject(error("failed", {}, { message })),
+    });
+    const logged: unknown[] = [];
+    const gateway = createServer({ onError: (error) => logged.push(error) });
+    gateway.handle(Java, forward(await connect(t, provider, dubbo()), Java));
+    const { error, code, message } = await failure((await connect(t, gateway, tcp())).service(Java).run(text));
+    assert.deepEqual([error, code], ["failed", "failed_precondition"]);
+    assert.deepEqual([message.includes(text), String(logged).includes(text)], [!isHidden, isHidden]);
+  });
+}
+
+test("the text of a plain Exception is only logged if it repeats that of any cause", async (t) => {
+  const errors = { failed: struct({}, { name: "java.lang.Exception" }) };
+  const Java = service("test.Java", { run: unary(string, string, { errors }) });
+  const provider = createServer().handle(Java, {
+    run: (message, { error }) => Promise.reject(error("failed", {}, { message })),
+  });
+  const backend = await connect(t, provider, dubbo());
+  // Pipit's providers send no cause, so this adds it as the transport does for Java's.
+  const cause = new Error("java.sql.SQLException: jdbc:mysql://db", {
+    cause: new Error("java.net.UnknownHostException: db.internal"),
+  });
+  backend.use((request, next) =>
+    next(request).catch((error: RpcError) => Promise.reject(Object.assign(error, { cause }))),
+  );
+  const gateway = createServer({ onError() {} }).handle(Java, forward(backend, Java));
+  const { run } = (await connect(t, gateway, tcp())).service(Java);
+  assert.doesNotMatch((await failure(run("Failed: jdbc:mysql://db"))).message, /jdbc/);
+  assert.doesNotMatch((await failure(run("Failed: db.internal"))).message, /db\.internal/);
+  assert.equal((await failure(run("Could not save"))).serverMessage, "Could not save");
+});
+
+for (const [origin, idl, front] of [
+  ["handwritten", undefined, http()],
+  ["generated", { format: "java", files: {} }, http()],
+  ["generated", { format: "java", files: {} }, tcp()],
+] as const) {
+  test(`the log names the remedies for a new enum constant, and both work [${origin}, ${front.name}]`, async (t) => {
+    function contractWith(status: Codec<string>) {
+      const Order = struct({ status }, { name: "shop.Order" });
+      return service("shop.Orders", { list: unary(string, array(Order)), watch: serverStream(string, Order) }, { idl });
+    }
+    const list = () => [{ status: "LATE" }];
+    const provider = createServer().handle(contractWith(enumeration<string>(["PAID", "LATE"])), { list, watch: list });
+    const backend = await connect(t, provider, dubbo());
+    const logged: unknown[] = [];
+    async function through(status: Codec<string>) {
+      const Orders = contractWith(status);
+      const gateway = createServer({ onError: (error) => logged.push(error) }).handle(Orders, forward(backend, Orders));
+      return (await connect(t, gateway, front)).service(Orders);
+    }
+
+    const outdated = await through(enumeration<string>(["PAID"]));
+    for (const error of [await failure(outdated.list("")), (await collect(outdated.watch(""))).error]) {
+      assert.equal(error?.code, "internal");
+      assert.doesNotMatch(error.message, /LATE|fallback/);
+      assert.match(String(logged.shift()), /status.*"LATE".*`string`.*`fallback`/);
+    }
+    assert.deepEqual(await (await through(string)).list(""), [{ status: "LATE" }]);
+    const withFallback = await through(enumeration<string>(["PAID", "OTHER"], { fallback: "OTHER" }));
+    assert.deepEqual(await withFallback.list(""), [{ status: "OTHER" }]);
+    assert.deepEqual(logged, []);
+  });
+}
