@@ -9,12 +9,14 @@ import { fileURLToPath } from "node:url";
 import { isDeepStrictEqual } from "node:util";
 import { build } from "esbuild";
 import { noBrowser } from "nodes/browser";
-import { createServer, drainSignal, serverStream, service, struct, u32 } from "pipit";
+import { createServer, serverStream, service, struct, u32 } from "pipit";
 import { httpHandler } from "pipit/http";
 import { codeBlock } from "../../../../tooling/manual.ts";
 import { openTab, type Tab } from "./tab.ts";
 
-const Shop = service("test.Shop", { watch: serverStream(struct({ after: u32 }), struct({ id: u32 })) });
+const Shop = service("test.Shop", {
+  watch: serverStream(struct({ after: u32 }), struct({ id: u32 }), { subscription: true }),
+});
 
 const clients = {
   "the fetch client": 'createFetchClient(Shop, { url: "/rpc" })',
@@ -67,12 +69,11 @@ class Orders extends EventEmitter {
 /** Serves the pages /0, /1 and so on over HTTP/1.1. Each page subscribes, and links to the next. */
 async function startSite(t: TestContext, script: string, orders: Orders, port = 0) {
   const server = createServer().handle(Shop, {
-    async *watch({ after }, context) {
-      const signal = drainSignal(context);
-      context.sendMetadata({ subscribed: "yes" });
+    async *watch({ after }, { signal, sendMetadata }) {
+      sendMetadata({ subscribed: "yes" });
       for (;;) {
         while (after < orders.ids.length) yield { id: ++after };
-        await once(orders, "added", { signal }).catch(() => signal.throwIfAborted());
+        await once(orders, "added", { signal });
       }
     },
   });

@@ -5,6 +5,7 @@ import { bufferOwnership } from "./buffer-ownership.ts";
 import { extraFields } from "./extra-fields.ts";
 import { messageSize } from "./message-size.ts";
 import { metadataGuarantee } from "./metadata.ts";
+import { subscriptionGuarantee } from "./subscriptions.ts";
 import { tagGuarantee } from "./tags.ts";
 import { settlementGuarantee } from "./1-settlement.ts";
 import { deadlineGuarantee } from "./2-deadlines.ts";
@@ -41,5 +42,6 @@ export const guarantees: readonly Guarantee[] = [
   extraFields,
   messageSize,
   metadataGuarantee,
+  subscriptionGuarantee,
   tagGuarantee,
 ];

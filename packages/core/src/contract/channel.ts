@@ -21,7 +21,7 @@ export interface ChannelOptions {
   readonly capacity?: number | undefined;
   /** Keeps only this many of the newest values for a slow reader. Older values are dropped, and `send` never waits. */
   readonly newest?: number | undefined;
-  /** Fails the channel with the signal's reason when it aborts. In a handler, pass `context.signal`. */
+  /** When this signal aborts, the channel calls `fail` with its reason. In a handler, pass `context.signal`. */
   readonly signal?: AbortSignal | undefined;
 }
 

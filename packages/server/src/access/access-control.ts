@@ -7,7 +7,7 @@ import { awaitHook } from "../call/await-hook.ts";
 import type { ServerCall } from "../call/server-call.ts";
 import { endWith } from "../call/end-call.ts";
 import { asUnhandled } from "../call/handler-error.ts";
-import { type Authorize, type Identify, type IdentifyRequest, userId } from "./user.ts";
+import { type Authorize, expiryOf, type Identify, type IdentifyRequest, userId } from "./user.ts";
 
 /** One access check: calls a hook, and interprets its result. */
 interface Check {
@@ -76,7 +76,10 @@ export class AccessControl {
   }
 }
 
-/** A hook's fault, as while its database is down, must not end a subscription for good. `resumeStream` would give up. */
+/**
+ * Makes a hook's failure `unavailable` for a subscription. `resumeStream` gives up after `internal`, so a short outage of
+ * the session store would end each subscription that restarts meanwhile.
+ */
 function resumable(call: ServerCall, error: RpcError): RpcError {
   return call.entry.isSubscription && error.code === "internal" ? new RpcError("unavailable", error.message) : error;
 }
@@ -103,7 +106,7 @@ function identifyCheck(identify: Identify<unknown>, admitsAnonymous: (method: Me
         );
       }
       call.setUser(user, id);
-      if (call.entry.isSubscription) call.core.subscriptions.setExpiry(call);
+      if (call.entry.isSubscription) call.core.subscriptions.expireAt(call, expiryOf(user));
     },
     toError: (call, thrown) => call.core.toCallerError(call, thrown),
   };

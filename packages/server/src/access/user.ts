@@ -1,7 +1,13 @@
 import type { Metadata, Method, Peer } from "@pipit/core";
 
+/** A smaller `expiresAtMs` would be before 1974, so it is in seconds, or a duration. */
+const minExpiryMs = 1e11;
+
 /**
  * The user behind a call: an id, or an object with an id. The id must be unique, and stable when a token is renewed.
+ *
+ * The object may also have `expiresAtMs`, in milliseconds since 1970. A call of a method with `subscription: true` ends at
+ * that time. `expiresAtMs` does nothing for other methods, so `identify` itself must reject an expired token.
  */
 export type User = string | { readonly id: string | number | bigint };
 
@@ -37,4 +43,18 @@ export function userId(user: unknown): string | undefined {
   const { id } = user as { readonly id?: unknown };
   if (typeof id === "string") return id === "" ? undefined : id;
   return typeof id === "bigint" || Number.isSafeInteger(id) ? String(id) : undefined;
+}
+
+/**
+ * The `expiresAtMs` of a user; undefined if the user never expires. {@link User} does not declare the member, because an
+ * application's own user may have it with another type, or as a private one.
+ *
+ * @throws TypeError if it is not a time in milliseconds
+ */
+export function expiryOf(user: unknown): number | undefined {
+  const { expiresAtMs } = user as { readonly expiresAtMs?: unknown };
+  if (expiresAtMs === undefined || expiresAtMs === null || expiresAtMs === Number.POSITIVE_INFINITY) return undefined;
+  if (typeof expiresAtMs === "number" && expiresAtMs >= minExpiryMs) return expiresAtMs;
+  const got = typeof expiresAtMs === "number" ? expiresAtMs : `a value of type ${typeof expiresAtMs}`;
+  throw new TypeError(`Option identify: expected expiresAtMs to be a number of milliseconds since 1970, got ${got}`);
 }

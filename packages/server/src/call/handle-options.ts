@@ -1,17 +1,21 @@
 import type { Service } from "@pipit/core";
 import { assertMethodNames, checkOptions } from "@pipit/core/internal";
 
-type MethodOverrides = { readonly compress?: boolean | undefined; readonly subscription?: boolean | undefined };
-
 /** Options of `server.handle`. */
 export interface HandleOptions<Name extends string = string> {
   /** Overrides the contract's `compress` for replies. The client decides about requests. */
   readonly compress?: boolean | undefined;
   /**
    * Options of individual methods, keyed by method name. `compress` overrides that of the service. `subscription`
-   * overrides that of the contract, which a generated contract cannot set.
+   * overrides that of the contract: use it for a generated contract, which cannot declare a subscription.
    */
-  readonly methods?: { readonly [N in Name]?: MethodOverrides | undefined } | undefined;
+  readonly methods?:
+    | {
+        readonly [N in Name]?:
+          | { readonly compress?: boolean | undefined; readonly subscription?: boolean | undefined }
+          | undefined;
+      }
+    | undefined;
   /**
    * Lets replies and declared errors have further properties, as database rows do. These are not sent. Both need
    * codecs. Default false: a generated message rejects them.

@@ -1,13 +1,14 @@
-// Tested in packages/conformance/test/calls/subscriptions.test.ts.
+// Tested in:
+// - packages/conformance/test/guarantees/subscriptions.test.ts
+// - packages/conformance/test/calls/subscriptions.test.ts
 import { type CallSource, RpcError } from "@pipit/core";
 import { untraced } from "@pipit/core/internal";
 import { mayTake } from "../admission/fair-share.ts";
 import type { ServerCall } from "./server-call.ts";
+import { atWallClockTime } from "./system-time.ts";
 
-/** How long a rejected subscriber should wait, in milliseconds. Subscriptions end seldom. */
+/** How long a rejected subscriber should wait, in milliseconds. Subscriptions seldom end, so capacity returns slowly. */
 const retryAfterMs = 5000;
-/** A smaller `expiresAtMs` lies before 1973, so it is in seconds, or a duration. */
-const minExpiryMs = 1e11;
 
 /**
  * The calls of a server's subscription methods, each from its arrival until its handler has ended. They have a limit of
@@ -26,7 +27,7 @@ export class Subscriptions {
     this.#limit = limit;
   }
 
-  /** How many run without a concurrency slot. */
+  /** How many subscriptions run without a concurrency slot. */
   get streaming(): number {
     return this.#streaming.size;
   }
@@ -46,26 +47,21 @@ export class Subscriptions {
   }
 
   /**
-   * Ends a call at its user's `expiresAtMs`. Repeating `identify` instead would miss a session that a middleware has
-   * read: only a new call passes all checks again.
+   * Ends a call at a time in milliseconds since 1970. If that time has passed, the call ends before its handler starts, or
+   * each restart would get the first items.
    *
-   * @throws TypeError if the value is no time
+   * Repeating `identify` instead would miss the end of a session that a middleware has read: only a new call passes all
+   * checks again.
    */
-  setExpiry(call: ServerCall): void {
-    const { expiresAtMs } = call.user as { readonly expiresAtMs?: unknown };
-    if (expiresAtMs === undefined || expiresAtMs === null || expiresAtMs === Infinity || !call.open) return;
-    if (typeof expiresAtMs !== "number" || !(expiresAtMs >= minExpiryMs))
-      throw new TypeError("Option identify: expected expiresAtMs to be a number of milliseconds since 1970");
+  expireAt(call: ServerCall, timeMs: number | undefined): void {
+    if (timeMs === undefined || !call.open) return;
     const end = (): void =>
       call.cancel(untraced(() => new RpcError("unavailable", "The subscription must be authenticated again")));
-    // oxlint-disable-next-line no-restricted-globals, no-restricted-properties -- a token's expiry is a wall-clock time
-    const delayMs = expiresAtMs - Date.now();
-    // Otherwise each restart would get the handler's first items.
-    if (delayMs <= 0) return end();
-    this.#calls.set(call, call.core.clock.after(delayMs, end, { background: true }));
+    const stopTimer = atWallClockTime(call.core.clock, timeMs, end);
+    if (call.open) this.#calls.set(call, stopTimer);
   }
 
-  /** Call it when the handler has returned its stream. */
+  /** Frees a call's concurrency slot. Call it when the handler has returned its stream. */
   start(call: ServerCall): void {
     if (!call.open) return;
     this.#streaming.add(call);

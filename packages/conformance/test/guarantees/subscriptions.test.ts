@@ -1,0 +1,4 @@
+import { holdsEverywhere } from "../support/suite.ts";
+import { subscriptionGuarantee } from "./subscriptions.ts";
+
+holdsEverywhere(subscriptionGuarantee);

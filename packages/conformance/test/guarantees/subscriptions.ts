@@ -1,0 +1,103 @@
+// Methods with `subscription: true` end at shutdown and when their user expires, and have a limit of their own.
+import assert from "node:assert/strict";
+import type { IdentifyRequest, ServerOptions } from "pipit";
+import { Probe } from "../support/contracts.ts";
+import { News, NewsFeed, resuming, subscribe } from "../support/news-feed.ts";
+import { collect, failure } from "../support/outcome.ts";
+import type { Guarantee, GuaranteeTestOptions } from "../support/suite.ts";
+import type { World } from "../support/world.ts";
+
+const withStreams: GuaranteeTestOptions = { needs: ["streams"] };
+const empty = { text: "" };
+
+async function start(world: World, options: ServerOptions = {}) {
+  const feed = new NewsFeed();
+  const errors: unknown[] = [];
+  const server = world.server({ ...options, onError: (error) => errors.push(error) }).handle(News, feed.handlers);
+  return { feed, errors, server, probe: world.client(await world.listen(server)).service(Probe, { retries: false }) };
+}
+
+export const subscriptionGuarantee: Guarantee = (it) => {
+  it("a shutdown ends subscriptions at once, before or after their first item", withStreams, async (world) => {
+    const { feed, errors, server, probe } = await start(world);
+    const active = subscribe(probe.items);
+    await world.until(() => feed.open === 1);
+    feed.publish("first");
+    const quiet = subscribe(probe.items);
+    await world.until(() => feed.open === 2 && active.items.length === 1);
+    const closed = server.close({ graceMs: 600_000 });
+    await world.until(() => active.error !== undefined && quiet.error !== undefined);
+    await world.run(closed);
+    for (const { error } of [active, quiet]) {
+      assert.deepEqual([error?.code, error?.serverMessage], ["unavailable", "The server is shutting down"]);
+    }
+    assert.deepEqual([feed.open, errors], [0, []]);
+  });
+
+  it(
+    "subscriptions count toward maxSubscriptions, and leave the concurrency slots free",
+    withStreams,
+    async (world) => {
+      const { feed, server, probe } = await start(world, { maxConcurrentCalls: 1, maxSubscriptions: 3 });
+      // The second round shows that cancelled and rejected calls no longer count.
+      for (let round = 0; round < 2; round++) {
+        const subscribers = Array.from({ length: 3 }, () => subscribe(probe.items));
+        await world.until(() => feed.open === 3);
+        const { error } = await world.run(collect(probe.items(empty)));
+        assert.deepEqual([error?.code, error?.retryAfterMs], ["resource_exhausted", 5000]);
+        assert.deepEqual(await world.run(probe.plain(empty)), empty);
+        assert.equal(server.stats().inFlight, 3);
+        for (const subscriber of subscribers) subscriber.cancel();
+        await world.until(() => feed.open === 0 && server.stats().inFlight === 0);
+      }
+    },
+  );
+
+  it("at expiresAtMs, a valid user resumes, a revoked user ends, and other users go on", withStreams, async (world) => {
+    const asked: string[] = [];
+    function identify({ metadata }: IdentifyRequest) {
+      const id = metadata.text("authorization") ?? "";
+      const isRestart = asked.includes(id);
+      asked.push(id);
+      if (isRestart && id === "revoked") return undefined;
+      return { id, expiresAtMs: Date.now() + (isRestart || id === "other" ? 2 ** 32 : 100) };
+    }
+    const { feed, errors, probe } = await start(world, { identify });
+    const watch = resuming(world, probe.items);
+    const [valid, revoked, other] = [subscribe(watch, "valid"), subscribe(watch, "revoked"), subscribe(watch, "other")];
+    await world.until(() => revoked.error !== undefined && asked.length === 5);
+    await world.until(() => {
+      feed.publish("later");
+      return valid.items.length > 0 && other.items.length > 0 && feed.open === 2;
+    });
+    assert.deepEqual(asked.sort(), ["other", "revoked", "revoked", "valid", "valid"]);
+    assert.deepEqual([revoked.error?.code, revoked.items, errors], ["unauthenticated", [], []]);
+    valid.cancel();
+    other.cancel();
+  });
+
+  it("a user who has expired starts no subscription, but can make other calls", withStreams, async (world) => {
+    const { feed, probe } = await start(world, { identify: () => ({ id: "ada", expiresAtMs: Date.now() - 1000 }) });
+    const ada = subscribe(probe.items);
+    await world.until(() => ada.error !== undefined || feed.started > 0);
+    assert.deepEqual([ada.error?.code, feed.started], ["unavailable", 0]);
+    assert.deepEqual(await world.run(probe.plain(empty)), empty);
+  });
+
+  it("a subscriber outlasts an outage of identify, and does not see its cause", withStreams, async (world) => {
+    let isDown = true;
+    function identify(): string {
+      if (isDown) throw new Error("Cannot reach db.internal");
+      return "ada";
+    }
+    const { feed, errors, probe } = await start(world, { identify });
+    const ada = subscribe(resuming(world, probe.items));
+    await world.until(() => errors.length >= 2);
+    const { code, message } = await world.run(failure(probe.items(empty).next()));
+    assert.deepEqual([code, message.includes("db.internal")], ["unavailable", false]);
+    assert.equal((await world.run(failure(probe.plain(empty)))).code, "internal");
+    isDown = false;
+    await world.until(() => feed.open === 1);
+    ada.cancel();
+  });
+};
