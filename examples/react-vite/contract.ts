@@ -6,5 +6,5 @@ const Tally = struct({ option: string, votes: u32 });
 export const Poll = service("poll.Poll", {
   vote: unary(struct({ option: string }), Tally),
   /** Sends the tally of every option, and then each change. */
-  watch: serverStream(struct({}), Tally),
+  watch: serverStream(struct({}), Tally, { subscription: true }),
 });

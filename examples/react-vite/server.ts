@@ -1,5 +1,5 @@
 import { EventEmitter, once } from "node:events";
-import { createServer, drainSignal, RpcError, shutdownOnSignals } from "pipit";
+import { createServer, RpcError, shutdownOnSignals } from "pipit";
 import { http } from "pipit/http";
 import { Poll } from "./contract.ts";
 
@@ -14,9 +14,7 @@ const server = createServer().handle(Poll, {
     events.emit("change");
     return { option, votes: before + 1 };
   },
-  async *watch(_request, context) {
-    // Also aborts when a shutdown begins, so that open pages do not delay it.
-    const signal = drainSignal(context);
+  async *watch(_request, { signal }) {
     // A slow page skips intermediate tallies, so nothing queues up for it.
     const sent = new Map<string, number>();
     while (!signal.aborted) {

@@ -21,7 +21,7 @@ export type CacheView = Infer<typeof CacheView>;
 
 /** The service that the page calls. */
 export const CachePage = service("cache.Page", {
-  watch: serverStream(struct({}), CacheView),
+  watch: serverStream(struct({}), CacheView, { subscription: true }),
   write: unary(struct({ node: string, value: string }), Done, actionOptions),
   writeMany: unary(struct({}), Done, actionOptions),
   ...nodeMethods,

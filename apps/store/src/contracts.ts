@@ -34,7 +34,10 @@ export type Batch = Infer<typeof Batch>;
 
 /** What the nodes call. */
 export const Sync = service("store.Sync", {
-  /** All changes from a place on, and then each when it is made. A row that changed several times comes once. */
+  /**
+   * All changes from a place on, and then each when it is made. A row that changed several times comes once.
+   * Not a `subscription`, which would end when a shutdown begins: a node uses its grace period to pass on its last writes.
+   */
   changes: serverStream(struct({ from: Position }), Batch),
   /** Digests of some buckets of rows. Equal tables have equal ones. */
   digests: unary(struct({ buckets: array(uint) }), struct({ digests: array(string) }), { idempotency: "safe" }),

@@ -13,7 +13,7 @@ const row = { node: string, id: string };
 
 /** The service that the page calls. */
 export const StorePage = service("store.Page", {
-  watch: serverStream(struct({}), StoreView),
+  watch: serverStream(struct({}), StoreView, { subscription: true }),
   write: unary(struct({ ...row, value: string }), Done, actionOptions),
   delete: unary(struct(row), Done, actionOptions),
   /** Changes a row directly in the node's file. */

@@ -29,7 +29,7 @@ export const Sightings = service("birds.Sightings", {
   list: unary(struct({ before: optional(u32), limit: u32 }), Page, { idempotency: "safe" }),
   add: unary(struct({ ...details, photo: optional(Photo) }), Sighting, { idempotency: "once" }),
   getPhoto: unary(u32, nullable(Photo), { idempotency: "safe" }),
-  watch: serverStream(struct({ after: u32 }), Sighting),
+  watch: serverStream(struct({ after: u32 }), Sighting, { subscription: true }),
   /** Returns the ids of the sightings that a user has starred. */
   getStars: unary(string, array(u32), { idempotency: "safe" }),
   setStar: unary(struct({ user: string, id: u32, isStarred: bool }), struct({}), { idempotency: "idempotent" }),

@@ -27,7 +27,7 @@ export const Board = service("birds.Board", {
   logOut: unary(Empty, Empty),
   getUser: unary(Empty, nullable(string)),
   list: unary(z.object({ before: Id.optional() }), Page),
-  watch: serverStream(z.object({ after: Id }), Sighting),
+  watch: serverStream(z.object({ after: Id }), Sighting, { subscription: true }),
   add: unary(NewSighting, Sighting),
   getStars: unary(Empty, array(u32)),
   setStar: unary(z.object({ id: Id, isStarred: z.boolean() }), Empty),

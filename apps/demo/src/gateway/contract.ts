@@ -23,7 +23,10 @@ export type Fault = keyof typeof faults;
 /** The service that the page calls. */
 export const Gateway = service("demo.Gateway", {
   /** A snapshot of the page's state, then its changes. */
-  watch: serverStream<Record<string, never>, readonly LiveEvent[]>({ timeoutMs: Number.POSITIVE_INFINITY }),
+  watch: serverStream<Record<string, never>, readonly LiveEvent[]>({
+    subscription: true,
+    timeoutMs: Number.POSITIVE_INFINITY,
+  }),
   ...faults,
   /** Starts one more instance of a service. */
   add: unary(struct({ service: string }), Done, actionOptions),
