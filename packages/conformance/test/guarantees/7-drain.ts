@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { EventEmitter, on, once } from "node:events";
-import { type Context, drainSignal, memoryRegistry } from "pipit";
+import { type Context, drainSignal, memoryRegistry, type Server } from "pipit";
 import { Probe } from "../support/contracts.ts";
 import type { Guarantee } from "../support/suite.ts";
 import { collect, deferred, failure, outcome } from "../support/outcome.ts";
+import type { World } from "../support/world.ts";
 
 /** A draining server completes all calls that end within `graceMs`. */
 export const drainGuarantee: Guarantee = (it) => {
@@ -276,4 +277,34 @@ export const drainGuarantee: Guarantee = (it) => {
       await world.run(client.close({ graceMs: 0 }));
     }
   });
+
+  it("a closing server waits for a once handler whose caller has disconnected", { needs: ["once"] }, async (world) => {
+    const { server, signal, finish } = await abandonOnceCall(world);
+    let isClosed = false;
+    void server.close({ graceMs: 600_000 }).then(() => (isClosed = true));
+    await world.pass(world.isVirtual ? 5000 : 50);
+    assert.deepEqual({ isClosed, isAborted: signal.aborted }, { isClosed: false, isAborted: false });
+    finish();
+    await world.until(() => isClosed);
+  });
+
+  it("a once handler whose caller has disconnected is cancelled after graceMs", { needs: ["once"] }, async (world) => {
+    const { server, signal } = await abandonOnceCall(world);
+    await world.run(server.close({ graceMs: 20 }));
+    await world.until(() => signal.aborted);
+  });
 };
+
+/** Starts a `once` handler that runs until `finish`, and resets its caller's connection. */
+async function abandonOnceCall(world: World): Promise<{ server: Server; signal: AbortSignal; finish: () => void }> {
+  const [started, reply] = [deferred<AbortSignal>(), deferred<{ text: string }>()];
+  const server = world.server().handle(Probe, {
+    once: (_: unknown, { signal }: Context) => (started.resolve(signal), reply.promise),
+  } as never);
+  const client = world.client(await world.listen(server), { retries: false });
+  const lost = failure(client.call(Probe.methods.once, { text: "" }, { timeoutMs: 600_000 }));
+  const signal = await world.run(started.promise);
+  world.faults.reset();
+  await world.run(lost);
+  return { server, signal, finish: () => reply.resolve({ text: "saved" }) };
+}
