@@ -6,15 +6,27 @@ import { guarantees } from "../guarantees/all.ts";
 import { testsOf } from "../support/suite.ts";
 import { gatewayDifferences } from "./differences.ts";
 import { hops } from "./hops.ts";
+import { kinds } from "./leaks/kinds.ts";
 import { type GatewayRoute, gatewayRoutes, reasonToSkip } from "./routes.ts";
 
 const routes: readonly GatewayRoute[] = Object.values(gatewayRoutes).flat();
 
+const page = readFileSync(new URL("../../../../docs/gateway-differences.md", import.meta.url), "utf8");
+
+/** The first cells of the rows of all tables whose first column has this heading. */
+function rowsUnder(heading: string): (string | undefined)[] {
+  const tables = page.split("\n\n").filter((block) => block.startsWith(`| ${heading} |`));
+  return tables.flatMap((table) => Array.from(table.matchAll(/^\| (.+?) \|/gm), ([, cell]) => cell).slice(1));
+}
+
+test("the manual names each place that passes a gateway, and no other", () => {
+  const all = [...Object.values(kinds.handler), ...Object.values(kinds.proxy)];
+  assert.deepEqual(new Set(rowsUnder("passes")), new Set(all.flatMap(({ passesAs }) => passesAs ?? [])));
+});
+
 test("the manual has a row for each difference of a gateway, and no other", () => {
-  const page = readFileSync(new URL("../../../../docs/gateway-differences.md", import.meta.url), "utf8");
-  const firstCells = Array.from(page.matchAll(/^\| (.+?) \|/gm), ([, cell]) => cell);
   assert.deepEqual(
-    firstCells.filter((cell) => cell !== "what"),
+    rowsUnder("what"),
     gatewayDifferences.map(({ name }) => name),
   );
 });
@@ -40,5 +52,5 @@ test("each listed test of a guarantee exists, and runs on a route for which it i
 test("each protocol is before a gateway, and behind one", () => {
   const names = new Set(Object.keys(hops));
   assert.deepEqual(new Set(routes.map(({ front }) => front)), names);
-  assert.deepEqual(new Set(routes.map(({ back }) => back)), names);
+  assert.deepEqual(new Set(routes.map(({ back }) => back)), new Set([...names, "fetch"]));
 });

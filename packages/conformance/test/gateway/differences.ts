@@ -27,7 +27,7 @@ export interface GatewayDifference {
 
 const hiddenText = /A nested call failed/;
 const retrying = ({ gatewayRetries }: GatewayRoute): boolean => gatewayRetries === true;
-const notRetrying = (route: GatewayRoute): boolean => !retrying(route);
+const overFetch = ({ back }: GatewayRoute): boolean => back === "fetch";
 
 /** The table. */
 export const gatewayDifferences: readonly GatewayDifference[] = [
@@ -42,9 +42,22 @@ export const gatewayDifferences: readonly GatewayDifference[] = [
     name: "metadata that the backend's protocol cannot carry",
     reason: "The gateway sends it as a call's own metadata, which is never left out in silence.",
     guarantees: [
-      "metadata of an observer that the protocol cannot carry is left out, also in nested calls",
-      "metadata of an observer that the protocol can carry arrives",
-    ].map((test) => ({ test, failsWith: /with invalid_argument/, on: ({ front }) => front === "udp" })),
+      {
+        test: "metadata of an observer that the protocol cannot carry is left out, also in nested calls",
+        failsWith: /with invalid_argument/,
+        on: ({ front, back }) => front === "udp" || back === "fetch",
+      },
+      {
+        test: "metadata of an observer that the protocol can carry arrives",
+        failsWith: /with invalid_argument/,
+        on: ({ front }) => front === "udp",
+      },
+    ],
+  },
+  {
+    name: "malformed `BigDecimal` or `LocalDateTime`",
+    reason: "The contract declares a string, which Pipit processes exchange unchecked.",
+    isOutsideSuites: true,
   },
   {
     name: "metadata with outer spaces",
@@ -87,8 +100,36 @@ export const gatewayDifferences: readonly GatewayDifference[] = [
     ],
   },
   { name: "files", reason: "Only the fetch client sends files.", isOutsideSuites: true },
+  {
+    name: "a fetch client in the gateway",
+    reason: "Pages download that client, so it has no retry budget, criticality, tag or trace. `fetch` joins headers.",
+    guarantees: [
+      ...[
+        "the others rethrow its error",
+        "the others forward its error",
+        "the others reword its error",
+        "each of the others has four instances",
+      ].map((condition) => ({
+        test: `the last of five services gets at most eight attempts if ${condition}`,
+        failsWith: /\d+ attempts/,
+      })),
+      { test: "a more critical call replaces another one in a full queue, and runs first", failsWith: /\+ +'done'/ },
+      { test: "nested calls carry tracestate and the random flag with the trace", failsWith: /'undefined undefined'/ },
+      { test: "the tag travels through untagged servers, apart from metadata", failsWith: /'undefined mine'/ },
+      { test: "a malformed tag from a peer counts as absent", failsWith: /- +'valid'/ },
+      ...["reply", "error", "declared error", "bug"].map((end) => ({
+        test: `all values of all metadata arrive with a ${end}`,
+        failsWith: /'a=1; b=2'/,
+      })),
+    ].map((failing) => ({ ...failing, on: overFetch })),
+  },
 
   // Errors and replies
+  {
+    name: "new constant of a Java enum",
+    reason: "The caller's contract cannot hold it, and an open enumeration would admit misspelt constants.",
+    isOutsideSuites: true,
+  },
   {
     name: "text and id of a fault",
     reason: "Proxies and Java servers put addresses and stack traces into it, so the gateway only logs it.",
@@ -119,6 +160,11 @@ export const gatewayDifferences: readonly GatewayDifference[] = [
     isOutsideSuites: true,
   },
   {
+    name: "JSON error without a Connect `code`, as from a proxy or middleware",
+    reason: "Its text and headers may describe the private network.",
+    isOutsideSuites: true,
+  },
+  {
     name: '`handled: "no"`',
     reason: "The gateway's own handler has run, and a wrapper may have had effects, so the caller must not repeat it.",
     guarantees: [
@@ -129,7 +175,7 @@ export const gatewayDifferences: readonly GatewayDifference[] = [
       {
         test: "an idempotency key arrives unchanged, or is refused before it is sent",
         failsWith: /\+ +'maybe'/,
-        on: ({ front, back }) => back.includes("http") && !front.includes("http"),
+        on: ({ front, back }) => /http|fetch/.test(back) && !front.includes("http"),
       },
     ],
     results: [{ over: ["gateway"], effects: ["handled"], places: ["request"], handled: "maybe" }],
@@ -158,11 +204,6 @@ export const gatewayDifferences: readonly GatewayDifference[] = [
     isOutsideSuites: true,
   },
   {
-    name: "gRPC's `DebugInfo`",
-    reason: "It holds a stack trace.",
-    isOutsideSuites: true,
-  },
-  {
     name: "text of a declared Java exception",
     reason: "It may hold a path or an address.",
     isOutsideSuites: true,
@@ -175,6 +216,11 @@ export const gatewayDifferences: readonly GatewayDifference[] = [
   {
     name: "`flushHeaders` in the gateway",
     reason: "The gateway's headers have left before those of the backend arrive.",
+    isOutsideSuites: true,
+  },
+  {
+    name: "many subscriptions",
+    reason: "All callers share the gateway's connection to a backend.",
     isOutsideSuites: true,
   },
   {
@@ -215,7 +261,7 @@ export const gatewayDifferences: readonly GatewayDifference[] = [
       {
         test: "a handler's calls are retried after its budget is spent, and add nothing to that budget",
         failsWith: hiddenText,
-        on: notRetrying,
+        on: (route) => !retrying(route) && !overFetch(route),
       },
     ],
   },
@@ -314,7 +360,7 @@ export const gatewayDifferences: readonly GatewayDifference[] = [
         test: "afterCall runs once after once calls that a shutdown cancels, and close() waits",
         failsWith: /got the code cancelled/,
         // Over HTTP/1.1, a cancellation is a lost connection, which does not stop a `once` handler.
-        on: ({ back }) => back !== "http1" && back !== "thrift-http",
+        on: ({ back }) => !["http1", "thrift-http", "fetch"].includes(back),
       },
     ],
   },

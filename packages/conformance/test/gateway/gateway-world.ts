@@ -16,7 +16,8 @@ import { seededRandom } from "@pipit/simulation";
 import { errorIdIn } from "../support/outcome.ts";
 import type { World } from "../support/world.ts";
 import { hops } from "./hops.ts";
-import type { GatewayRoute } from "./routes.ts";
+import { forwardOverFetch, replaceSystemClock } from "./over-fetch.ts";
+import { backHopOf, type GatewayRoute } from "./routes.ts";
 
 /** The metadata in which a gateway names the user whom it has identified. */
 const userHeader = "x-gateway-user";
@@ -36,8 +37,9 @@ interface Pair {
  */
 export function gatewayWorld(route: GatewayRoute): World {
   const front = hops[route.front].front();
-  const back = hops[route.back].back(front.clock);
-  const hasMetadata = !hops[route.back].cannot.includes("metadata");
+  const back = hops[backHopOf(route)].back(front.clock);
+  const hasMetadata = !hops[backHopOf(route)].cannot.includes("metadata");
+  const restoreClock = route.back === "fetch" ? replaceSystemClock(front.clock) : undefined;
   const pairs = new Map<Server, Pair>();
   const clients: PipitClient[] = [];
   /** The backends' errors in the logs of the gateways, by the gateways' error ids. */
@@ -64,7 +66,10 @@ export function gatewayWorld(route: GatewayRoute): World {
       if (client !== undefined) return;
       const { host, port } = await front.run(backend.listen({ transport: back.server }));
       client = backendClient(`${host}:${port}`, back.client, options);
-      for (const contract of contracts) gateway.handle(contract, forward(client, contract, { metadata }) as never);
+      for (const contract of contracts) {
+        const overFetch = route.back === "fetch" && forwardOverFetch(backend, contract, { metadata });
+        gateway.handle(contract, { ...forward(client, contract, { metadata }), ...overFetch } as never);
+      }
     }
 
     const server: Server = {
@@ -125,7 +130,7 @@ export function gatewayWorld(route: GatewayRoute): World {
     },
     async end() {
       await front.run(Promise.all(clients.map((client) => client.close({ graceMs: 0 }))));
-      await front.end();
+      await front.end().finally(restoreClock);
     },
   };
 }

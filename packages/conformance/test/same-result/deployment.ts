@@ -66,8 +66,14 @@ export async function deploy(route: Route, contracts: Contracts, limits: SizeLim
 
   async function startGateway(back: Route): Promise<Server> {
     const { client = back.server, scheme = "" } = back;
-    if (typeof client === "string") throw new TypeError(`A gateway cannot forward over ${back.name}`);
     const address = await backend.listen({ host, transport: back.server(contracts) });
+    if (client === "fetch") {
+      const methods = Object.entries(service.methods).filter(([, { kind }]) => kind !== "client_stream");
+      const part = { ...service, methods: Object.fromEntries(methods) };
+      const options = { url: `http://${host}:${address.port}`, retry: { sharedReplyStore: true } };
+      return createServer({ onError() {} }).handle(part, forward(createFetchClient(part, options), part) as never);
+    }
+    if (typeof client === "string") throw new TypeError(`A gateway cannot forward over ${back.name}`);
     const created = createClient({
       target: `${scheme}${host}:${address.port}`,
       transport: client(contracts),
@@ -103,7 +109,8 @@ export async function deploy(route: Route, contracts: Contracts, limits: SizeLim
   };
 }
 
-function stubOf(service: Service, send: Send): object {
+/** Gives a third-party client the methods of a service. */
+export function stubOf(service: Service, send: Send): object {
   const methods = Object.values(service.methods).map((method) => [
     method.name,
     (request: unknown, { idempotencyKey }: { idempotencyKey?: string } = {}) =>

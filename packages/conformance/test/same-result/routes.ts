@@ -80,8 +80,33 @@ export const routes: readonly Route[] = [
   { name: "Triple", encoding: "hessian", server: () => dubbo() },
 ];
 
-/** Joins two routes with a gateway. The second one needs `createClient`. */
-export function throughGateway(frontName: string, backName: string): Route {
+/** A route through a gateway. */
+export type ForwardingRoute = Route & { readonly back: Route };
+
+/** Each route before a gateway, and each that `forward` can use behind one. */
+export const forwardingRoutes: readonly ForwardingRoute[] = [
+  throughGateway("native", "gRPC"),
+  throughGateway("WebSocket", "http()"),
+  throughGateway("UDP", "Dubbo"),
+  throughGateway("http()", "Triple"),
+  throughGateway("fetch", "gRPC"),
+  throughGateway("the local client", "Thrift"),
+  throughGateway("plain JSON", "native"),
+  throughGateway("gRPC", "WebSocket"),
+  throughGateway("gRPC-Web", "native"),
+  throughGateway("Connect", "ProtoJSON"),
+  throughGateway("ProtoJSON", "UDP"),
+  throughGateway("Thrift", "Connect"),
+  throughGateway("unframed compact Thrift", "Thrift over HTTP"),
+  throughGateway("Thrift over HTTP", "native"),
+  throughGateway("Dubbo", "unframed compact Thrift"),
+  throughGateway("Triple", "http()"),
+  throughGateway("native", "fetch"),
+  throughGateway("fetch", "fetch"),
+];
+
+/** Joins two routes with a gateway. The second one needs `createClient` or a fetch client. */
+export function throughGateway(frontName: string, backName: string): ForwardingRoute {
   const [front, back] = [routeNamed(frontName), routeNamed(backName)];
   return { ...front, back };
 }
@@ -91,7 +116,8 @@ export function hopsOf(route: Route): readonly Route[] {
   return route.back === undefined ? [route] : [route, route.back];
 }
 
-function routeNamed(name: string): Route {
+/** Finds a route. @throws TypeError if none has the name */
+export function routeNamed(name: string): Route {
   const route = [native, ...routes].find((candidate) => candidate.name === name);
   if (route === undefined) throw new TypeError(`No route is named "${name}"`);
   return route;

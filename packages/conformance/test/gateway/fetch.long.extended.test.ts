@@ -1,0 +1,4 @@
+import { gatewayRoutes } from "./routes.ts";
+import { holdsThroughGateway } from "./suite.ts";
+
+holdsThroughGateway(gatewayRoutes.fetch);
