@@ -4,20 +4,24 @@ import { isDeepStrictEqual } from "node:util";
 import { deserialize } from "node:v8";
 import { type ByVersion, differences, versions } from "./comparison/differences.ts";
 import type { Observations } from "./comparison/program.ts";
-import { programs } from "./comparison/programs.ts";
+import { firstVersionOf, programs } from "./comparison/programs.ts";
 import { Releases } from "./releases.ts";
 import { peersSince, type Release } from "./sources.ts";
 
 /* Ordinary programs observe the same with every release since 1.0, except as listed in comparison/differences.ts. */
 
-const earlier = peersSince(versions["1.0"]);
-const tested: readonly Release[] = [...earlier, "today"];
-const compared = Object.entries(versions).filter(([, release]) => tested.includes(release));
-const releases = new Releases(earlier);
+function releasesOf(program: string): readonly Release[] {
+  return [...peersSince(versions[firstVersionOf(program)]), "today"];
+}
+
+const tested = new Set(Object.keys(programs).flatMap(releasesOf));
+const compared = Object.entries(versions).filter(([, release]) => tested.has(release));
+const releases = new Releases([...tested].filter((release) => release !== "today"));
 after(() => releases[Symbol.asyncDispose]());
 const runners = await Promise.all(
   compared.map(async ([version, release]) => ({
     version,
+    release,
     runner: await releases.start(release, "compared"),
   })),
 );
@@ -28,8 +32,9 @@ function differsFromToday(values: Partial<ByVersion>): boolean {
 
 /** Runs a program with each version, and returns the observations on which they disagree. */
 async function observedDifferences(program: string, transport: string): Promise<Record<string, Partial<ByVersion>>> {
+  const selected = runners.filter(({ release }) => releasesOf(program).includes(release));
   const runs = await Promise.all(
-    runners.map(async ({ version, runner }) => {
+    selected.map(async ({ version, runner }) => {
       const printed = (await runner.request([program, transport])) as string;
       return [version, deserialize(Buffer.from(printed, "base64")) as Observations] as const;
     }),
@@ -46,12 +51,12 @@ async function observedDifferences(program: string, transport: string): Promise<
 }
 
 /** The value in each compared version. A version that is not listed has the value of its predecessor. */
-function inEachVersion(since: Readonly<Record<string, unknown>>): Partial<ByVersion> {
+function inEachVersion(program: string, since: Readonly<Record<string, unknown>>): Partial<ByVersion> {
   const values: Record<string, unknown> = {};
   let value: unknown;
   for (const [version, release] of Object.entries(versions)) {
     if (version in since) value = since[version];
-    if (tested.includes(release)) values[version] = value;
+    if (releasesOf(program).includes(release)) values[version] = value;
   }
   return values;
 }
@@ -60,8 +65,8 @@ function listedDifferences(program: string, transport: string): Record<string, P
   return Object.fromEntries(
     differences
       .filter((listed) => listed.programs.includes(program) && (listed.over?.includes(transport) ?? true))
-      .filter(({ since }) => differsFromToday(inEachVersion(since)))
-      .flatMap(({ observations, since }) => observations.map((name) => [name, inEachVersion(since)])),
+      .filter(({ since }) => differsFromToday(inEachVersion(program, since)))
+      .flatMap(({ observations, since }) => observations.map((name) => [name, inEachVersion(program, since)])),
   );
 }
 
@@ -75,11 +80,13 @@ for (const [program, variants] of Object.entries(programs)) {
 
 test("every listed difference has two values, and names programs and transports that exist", () => {
   for (const { reason, programs: names, over = [], since } of differences) {
-    const changes = Object.values(since).some((value) => !isDeepStrictEqual(value, since["1.0"]));
+    const [first, ...later] = Object.values(since);
+    const changes = later.some((value) => !isDeepStrictEqual(value, first));
     assert.ok(changes, reason);
     for (const name of names) {
       const variants = programs[name];
       assert.ok(variants !== undefined && over.every((transport) => transport in variants), name);
+      assert.ok(firstVersionOf(name) in since, reason);
     }
   }
 });

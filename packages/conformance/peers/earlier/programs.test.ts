@@ -75,6 +75,7 @@ for (const [first, file] of [
   ["158ae519", "mocks-1.3.ts"],
   ["0f752de4", "mocks-1.4.ts"],
   ["d9203413", "mocks-1.5.ts"],
+  ["963290841c", "mocks-1.6.ts"],
 ] as const) {
   for (const release of [first, "today"]) {
     test(`the typed mocks of ${first} compile with ${release}`, async () => {
@@ -127,5 +128,13 @@ test("the guard and the shutdown of today work with the pool and options of d920
     failedConnect: "No database",
     unusedPool: "TypeError",
     closed: ["pool"],
+  });
+});
+
+test("forward, afterCall and callLog of today work with the mocks of 963290841c", async () => {
+  assert.deepEqual((await releases.start("today", "mocks-1.6")).last, {
+    forwarded: "7 for ada 1",
+    codes: ["cancelled", "ok"],
+    wrapped: "mock 7",
   });
 });

@@ -10,7 +10,8 @@ export const versions = {
   today: "today",
 } as const;
 
-export type ByVersion = Readonly<Record<keyof typeof versions, unknown>>;
+export type Version = keyof typeof versions;
+export type ByVersion = Readonly<Record<Version, unknown>>;
 
 interface Difference {
   /** Why users may observe it. A change in today's code also needs an entry in the changelog. */
@@ -19,8 +20,8 @@ interface Difference {
   /** The transports that show it. Default: all of the program's. */
   readonly over?: readonly string[];
   readonly observations: readonly string[];
-  /** The value in 1.0, and in each version that changed it. At a release, `today` becomes its version. */
-  readonly since: Pick<ByVersion, "1.0"> & Partial<ByVersion>;
+  /** The value in the first version, and in each that changed it. At a release, `today` becomes its version. */
+  readonly since: Partial<ByVersion>;
 }
 
 const json = ["HTTP", "fetch"];
@@ -210,6 +211,25 @@ const corrections: readonly Difference[] = [
     over: ["HTTP"],
     observations: ["the stream's error"],
     since: { "1.0": { code: "unavailable", handled: "maybe" }, "1.2": { code: "unavailable", handled: "yes" } },
+  },
+  {
+    reason: "forward passed on the text of a proxy's JSON error page, which may be confidential",
+    programs: ["a JSON error page behind a gateway"],
+    observations: ["the caller reads the page"],
+    since: { "1.6": true, today: false },
+  },
+  {
+    reason: "A backend's reply metadata that the caller's protocol cannot carry failed a call that had run",
+    programs: ["forwarded calls"],
+    over: json,
+    observations: ["with Chinese reply metadata"],
+    since: { "1.6": "internal", today: "ok" },
+  },
+  {
+    reason: "A backend's CORS header was added to the gateway's, so that browsers refused the reply",
+    programs: ["a CORS header behind a gateway"],
+    observations: ["only the gateway's origin is allowed"],
+    since: { "1.6": false, today: true },
   },
 ];
 

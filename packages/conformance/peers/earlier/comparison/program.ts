@@ -6,7 +6,7 @@ import { isRpcError } from "pipit";
  */
 export type Observations = Readonly<Record<string, unknown>>;
 
-/** A program that uses only the API of 1.0, with a variant for each transport. It asserts nothing. */
+/** A program with a variant for each transport. It uses only the API of its first version, and asserts nothing. */
 export type Program = Readonly<Record<string, () => Promise<Observations>>>;
 
 /** Resolves with a call's reply, or with the code of its error. */

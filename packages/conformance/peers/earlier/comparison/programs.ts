@@ -1,5 +1,8 @@
+import type { Version } from "./differences.ts";
 import { dnsPrograms } from "./dns.ts";
+import { endedCallPrograms } from "./ended-calls.ts";
 import { flowControlPrograms } from "./flow-control.ts";
+import { gatewayPrograms } from "./gateways.ts";
 import { interceptorPrograms } from "./interceptors.ts";
 import { overloadPrograms } from "./overload.ts";
 import type { Program } from "./program.ts";
@@ -18,4 +21,11 @@ export const programs: Readonly<Record<string, Program>> = {
   ...overloadPrograms,
   ...dnsPrograms,
   ...shutdownPrograms,
+  ...gatewayPrograms,
+  ...endedCallPrograms,
 };
+
+/** The oldest version that has the API which a program uses. */
+export function firstVersionOf(program: string): Exclude<Version, "today"> {
+  return program in gatewayPrograms || program in endedCallPrograms ? "1.6" : "1.0";
+}
