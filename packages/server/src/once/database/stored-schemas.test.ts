@@ -219,3 +219,9 @@ test("an outage is not mistaken for a narrow column", async () => {
     assert.deepEqual(await replay(Order, Reordered, order, store), order);
   }
 });
+
+test("storing a reply does not parse its schemas", async (t) => {
+  const parse = t.mock.method(JSON, "parse");
+  await buy(openStore(), Order, order);
+  assert.ok(!parse.mock.calls.some(({ arguments: [text] }) => text.includes("struct")));
+});
