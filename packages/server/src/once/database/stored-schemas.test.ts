@@ -66,7 +66,7 @@ test("the row of the test vector is written exactly, and read by name", async ()
 });
 
 /** A message with every kind of schema, whose containers hold `Item`. */
-function everyKind(Item: typeof Order): c.AnyCodec {
+function everyKind(Item: typeof Order): { readonly schema: c.Schema } {
   const Tree: c.AnyCodec = c.struct({ item: Item, children: c.array(c.lazy(() => Tree)) });
   return c.message({
     containers: c.tuple([c.nullable(Item), c.nullable(Item), c.set(Item), c.record(Item), c.map(c.u64, Item), Tree]),

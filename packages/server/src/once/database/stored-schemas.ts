@@ -69,7 +69,7 @@ export function withConverter(
   const part = partOf(result);
   if (method === undefined || part === undefined) return result;
   const written = select(part, schemas?.reply, schemas?.errors);
-  const type = select<unknown>(part, method.response, method.errors);
+  const type = select<unknown>(part, method.response, { ...method.errors });
   if (written === undefined || JSON.stringify(written) === JSON.stringify(schemaOf(type))) return result;
   return {
     ...result,
