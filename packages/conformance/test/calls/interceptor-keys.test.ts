@@ -29,7 +29,10 @@ async function failingShop(t: TestContext, fates: readonly ("lost" | "answered")
   return { shop: client.service(Shop), keys, firstUses };
 }
 
-const retryOnce: Interceptor = (request, next) => next(request).catch(() => next(request));
+const retryOnce: Interceptor = async (request, next) => {
+  await outcome(next(request));
+  return next(request);
+};
 
 test("each request of an interceptor keeps its own key until it is answered", async (t) => {
   const { shop, firstUses } = await failingShop(t, ["lost", "lost"], async (request, next) => {
