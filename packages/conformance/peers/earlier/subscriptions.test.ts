@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { channel, createServer, type Server } from "pipit";
+import { channel, createServer } from "pipit";
 import { run } from "../../../../tooling/run.ts";
 import { News } from "./programs/subscribed-api.ts";
 import { Releases } from "./releases.ts";
@@ -30,7 +30,7 @@ test("a client of 1.6 resumes a subscription that server.handle declares", { tim
   let port = 0;
   let restarted: Promise<void> | undefined;
   async function start(): Promise<void> {
-    const server: Server<{ id: string }> = createServer({ identify: () => users.shift() });
+    const server = createServer({ identify: () => users.shift() });
     t.after(() => server.close({ graceMs: 0 }));
     server.handle(
       News,
