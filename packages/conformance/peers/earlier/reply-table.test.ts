@@ -2,8 +2,10 @@ import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { Client } from "pg";
 import { startDatabase } from "../postgres/database.ts";
+import type { DeployedCommand } from "./programs/deployed.ts";
 import type { Protocol } from "./programs/shop.ts";
 import type { ServerCommand } from "./programs/shop-server.ts";
+import type { RunningProgram } from "./releases.ts";
 import { keys, startShops } from "./shops.ts";
 import {
   type EarlierRelease,
@@ -69,6 +71,32 @@ for (const [failing, retrying] of pairsWithToday(peersSince("d9203413"))) {
   });
 }
 
+/** A server in a deployment: its release of Pipit, and its version of the contract. */
+type Deployed = readonly [Release, DeployedCommand["contract"]];
+
+for (const store of ["postgresReplyStore", "databaseReplyStore"] as const) {
+  for (const release of releasesSince("0f752de4").filter(isTestedInFull)) {
+    const old: Deployed = [release, "original"];
+    const upgraded: Deployed = ["today", "original"];
+
+    test(`${store}: retries get their first result in a rolling upgrade from ${release}, and its rollback`, async () => {
+      await assertRollout(store, createTable, [[old], [old, upgraded], [upgraded], [upgraded, old], [old]]);
+      assert.deepEqual(await callLengths(), [4, 5]);
+    });
+
+    test(`${store}: a narrow table of ${release} keeps working, without schemas`, async () => {
+      await assertRollout(store, createTable.replace("call text", "call varchar(191)"), [[old, upgraded]]);
+      assert.deepEqual(await callLengths(), [4]);
+    });
+  }
+
+  test(`${store}: retries get their first result while an edited reply is deployed and rolled back`, async () => {
+    const original: Deployed = ["today", "original"];
+    const edited: Deployed = ["today", "edited"];
+    await assertRollout(store, createTable, [[original], [original, edited], [edited], [edited, original], [original]]);
+  });
+}
+
 // Other services store these keys. If a retry reached an upgraded server and got another key, its step would run twice.
 for (const release of releasesSince("0f752de4")) {
   for (const protocol of protocols) {
@@ -89,6 +117,52 @@ for (const release of releasesSince("0f752de4")) {
       assert.deepEqual(await stepKeysOf("today"), await stepKeysOf(release));
     });
   }
+}
+
+/** In each stage, every server takes new orders from two users, and then all servers get a retry of each order so far. */
+async function assertRollout(
+  store: DeployedCommand["store"],
+  table: string,
+  stages: readonly (readonly Deployed[])[],
+): Promise<void> {
+  await sql.query(`DROP TABLE IF EXISTS pipit_reply; TRUNCATE placed; ${table}`);
+  const orders: (DeployedCommand["order"] & { readonly id: number })[] = [];
+  const running = new Map<Deployed, RunningProgram>();
+  const place = async (server: Deployed, { id, ...order }: (typeof orders)[number], nextId: number): Promise<void> => {
+    const command: DeployedCommand = { database, store, contract: server[1], order, nextId };
+    const result = await running.get(server)?.request(command);
+    const expected = { [order.item === "sold out" ? "soldOut" : "reply"]: { id, cents: 999 } };
+    assert.deepEqual({ server, order, result }, { server, order, result: expected });
+  };
+  for (const servers of stages) {
+    for (const [server, program] of running) {
+      if (servers.includes(server)) continue;
+      await program.stop();
+      running.delete(server);
+    }
+    for (const server of servers) {
+      if (!running.has(server)) running.set(server, await shops.releases.start(server[0], "deployed"));
+      for (const item of ["tea", "sold out"]) {
+        const key = `cart-${orders.length}`;
+        for (const user of ["ada", "bob"]) {
+          const order = { user, key, item, id: orders.length + 1 };
+          orders.push(order);
+          await place(server, order, order.id);
+        }
+      }
+    }
+    for (const order of orders) await Promise.all(servers.map((server) => place(server, order, 0)));
+  }
+  for (const program of running.values()) await program.stop();
+  const { rows } = await sql.query<{ key: string }>("SELECT key FROM placed");
+  const placed = orders.filter(({ item }) => item === "tea");
+  assert.deepEqual(rows.map(({ key }) => key).sort(), placed.map(({ key }) => key).sort());
+}
+
+/** The distinct lengths of the arrays in the column `call`. The fifth element has the schemas. */
+async function callLengths(): Promise<number[]> {
+  const query = "SELECT DISTINCT json_array_length(call::json) AS length FROM pipit_reply ORDER BY length";
+  return (await sql.query<{ length: number }>(query)).rows.map(({ length }) => length);
 }
 
 /** The writers and readers of a store that came with the release `first`. */
