@@ -88,7 +88,10 @@ for (const [origin, idl, front] of [
       return service("shop.Orders", { list: unary(string, array(Order)), watch: serverStream(string, Order) }, { idl });
     }
     const list = () => [{ status: "LATE" }];
-    const provider = createServer().handle(contractWith(enumeration<string>(["PAID", "LATE"])), { list, watch: list });
+    const provider = createServer().handle(contractWith(enumeration<string[]>(["PAID", "LATE"])), {
+      list,
+      watch: list,
+    });
     const backend = await connect(t, provider, dubbo());
     const logged: unknown[] = [];
     async function through(status: Codec<string>) {
@@ -97,14 +100,14 @@ for (const [origin, idl, front] of [
       return (await connect(t, gateway, front)).service(Orders);
     }
 
-    const outdated = await through(enumeration<string>(["PAID"]));
+    const outdated = await through(enumeration<string[]>(["PAID"]));
     for (const error of [await failure(outdated.list("")), (await collect(outdated.watch(""))).error]) {
       assert.equal(error?.code, "internal");
       assert.doesNotMatch(error.message, /LATE|fallback/);
       assert.match(String(logged.shift()), /status.*"LATE".*`string`.*`fallback`/);
     }
     assert.deepEqual(await (await through(string)).list(""), [{ status: "LATE" }]);
-    const withFallback = await through(enumeration<string>(["PAID", "OTHER"], { fallback: "OTHER" }));
+    const withFallback = await through(enumeration<string[]>(["PAID", "OTHER"], { fallback: "OTHER" }));
     assert.deepEqual(await withFallback.list(""), [{ status: "OTHER" }]);
     assert.deepEqual(logged, []);
   });

@@ -68,7 +68,7 @@ export function gatewayWorld(route: GatewayRoute): World {
       client = backendClient(`${host}:${port}`, back.client, options);
       for (const contract of contracts) {
         const overFetch = route.back === "fetch" && forwardOverFetch(backend, contract, { metadata });
-        gateway.handle(contract, { ...forward(client, contract, { metadata }), ...overFetch } as never);
+        gateway.handle(contract, { ...forward(client, contract, { metadata }), ...overFetch });
       }
     }
 

@@ -1,7 +1,8 @@
 // The code of docs/gateway.md, as printed.
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { createClient, createServer, clientStream, forward, RpcError, service, unary } from "pipit";
+import { createClient, createServer, clientStream, forward, RpcError, service, string, struct, unary } from "pipit";
+import { grpc } from "pipit/grpc";
 import { http } from "pipit/http";
 import { createFetchClient } from "pipit/http/client";
 import * as z from "zod";
@@ -107,6 +108,25 @@ test("the interceptor covers methods that are added later, and its outage is not
   await assert.rejects(projects.withoutTenant(query, ada), { code: "internal" });
   await assert.rejects(projects.streamed([query], ada), { code: "internal" });
   assert.equal(runs, 1);
+});
+
+test("a handwritten public contract with the generated idl reaches a gRPC backend, and hides its other fields", async (t) => {
+  const proto = `syntax = "proto3"; package test; service Users { rpc Get(User) returns (User); }
+    message User { string name = 1; string hash = 2; }`;
+  const idl = { format: "protobuf", files: { "users.proto": proto } };
+  const [Full, Named] = [struct({ name: string, hash: string }), struct({ name: string })];
+  const Generated = service("test.Users", { get: unary(Full, Full) }, { idl });
+  const users = createServer().handle(Generated, { get: ({ name }) => ({ name, hash: "secret" }) });
+  const { port } = await users.listen({ transport: grpc() });
+  t.after(() => users.close({ graceMs: 0 }));
+  const backend = connect(t, `127.0.0.1:${port}`, { transport: grpc() });
+
+  const Public = service("test.Users", { get: unary(Named, Named) });
+  const WithIdl = service(Public.name, Public.methods, { idl });
+  const url = await listenForPages(t, createServer().handle(WithIdl, forward(backend, WithIdl)));
+  const init = { method: "POST", headers: { "content-type": "application/json" }, body: '{"name":"Ada"}' };
+  assert.deepEqual(await (await fetch(`${url}/test.Users/get`, init)).json(), { name: "Ada" });
+  assert.deepEqual(await createFetchClient(Public, { url, timeoutMs: 60_000 }).get({ name: "Ada" }), { name: "Ada" });
 });
 
 test("the handler for files passes each user's file on, through a cancellation and a restart", async (t) => {

@@ -102,9 +102,9 @@ function fetchClient(contract: Service, { port }: Tapped): Untyped {
   return createFetchClient(contract, { url: `http://${host}:${port}`, timeoutMs });
 }
 
-function fullClient(t: TestContext, { client, server, scheme = "" }: Route, { port }: Tapped): PipitClient {
+function fullClient(t: TestContext, { client, server, scheme }: Route, { port }: Tapped): PipitClient {
   const created = createClient({
-    target: `${scheme}${host}:${port}`,
+    target: `${scheme ?? ""}${host}:${port}`,
     transport: (typeof client === "function" ? client : server)(publicContracts),
     defaults: { timeoutMs },
     retry: { maxAttempts: 1 },
