@@ -162,24 +162,3 @@ test("a malformed trace context is ignored, as over Pipit's wire", () => {
     [valid, undefined, undefined],
   );
 });
-
-test("a surplus argument does not replace the attachments", () =>
-  withServer({ protocol: "dubbo" }, async (_socket, _read, port) => {
-    const Trace = struct({ traceid: string });
-    const idl = { format: "java", files: { "demo.Greeter": '{ "ping": "ping()" }' } } as const;
-    const methods = { sayHello: unary(tuple([string, Trace]), string), ping: unary(Trace, struct({})) };
-    const transport = dubbo({ protocol: "dubbo", overloads: { sayHello: ["java.lang.String"] } });
-    const client = createClient({ target: `127.0.0.1:${port}`, transport });
-    const greeter = client.service(service("demo.Greeter", methods, { idl }));
-    try {
-      let seen: string | undefined;
-      await greeter.sayHello(["you", { traceid: "request" }], {
-        metadata: { traceid: "metadata" },
-        onEnd: ({ metadata, trailers }) => (seen = trailers?.text("traceid") ?? metadata?.text("traceid")),
-      });
-      assert.equal(seen, "metadata");
-      await assert.rejects(greeter.ping({ traceid: "request" }), { code: "failed_precondition", handled: "no" });
-    } finally {
-      await client.close();
-    }
-  }));

@@ -1,21 +1,20 @@
 import type { Writer } from "@pipit/codec";
-import { classNameOf } from "@pipit/codec/internal";
-import { type Method, type OutgoingCall, RpcError } from "@pipit/core";
+import type { Method, OutgoingCall } from "@pipit/core";
 import { requestAttachments, writeAttachments } from "../calls/attachments.ts";
 import type { DubboContext } from "../calls/dubbo-context.ts";
 import { chooseName, registeredTarget } from "../calls/provider-target.ts";
 import { descriptorOf, genericDescriptor, genericMethod } from "../calls/signatures.ts";
 import { HessianWriter } from "../hessian/hessian-writer.ts";
+import { assertCanOmitSurplus } from "./surplus-arguments.ts";
 
 /** The version of the protocol that Dubbo 2.7 and 3 speak. */
 const protocolVersion = "2.0.2";
 
 /**
  * Writes a call's arguments. They have no back-references to earlier bytes, so they can be encoded in advance.
- * Nothing separates the arguments from the attachments, so a provider would take a surplus argument for those.
  *
  * @throws RpcError `invalid_argument` if the request does not match the contract, and `failed_precondition` if it has
- *   more arguments than a generated signature
+ *   an argument beyond the Java signature that cannot be omitted
  */
 export function writeArguments(out: Writer, context: DubboContext, method: Method, request: unknown): void {
   const to = new HessianWriter(out);
@@ -26,25 +25,13 @@ export function writeArguments(out: Writer, context: DubboContext, method: Metho
     to.null();
     to.list(types.argumentCount, "[object");
   } else if (types.argumentCount > signature.types.length) {
-    let left = signature.types.length;
-    const surplus: unknown[] = types.isTuple && Array.isArray(request) ? request.slice(left) : [request];
-    // A generated name may have moved to another overload, which would run without the caller's filter.
-    if (!surplus.every(isNothing) && !context.signatures.isGiven(method)) {
-      const java = `${signature.name}(${signature.types.join(", ")})`;
-      const message = `The request has ${types.argumentCount} argument(s), but the Java method is ${java}`;
-      throw new RpcError("failed_precondition", message, { handled: "no" });
-    }
-    // Java rejects any other value in place of the attachments, and such a call must keep failing.
-    if (["Object", "Map"].includes(classNameOf(surplus[0] ?? {})))
-      return types.writeArguments(to, request, (write) => (left-- > 0 ? write() : undefined));
+    let remaining = signature.types.length;
+    assertCanOmitSurplus(context, method, request);
+    return types.writeArguments(to, request, (write) => {
+      if (remaining-- > 0) write();
+    });
   }
   types.writeArguments(to, request);
-}
-
-/** A validator always counts as one argument, so `z.object({})` and `z.void()` are told by their values. */
-function isNothing(argument: unknown): boolean {
-  if (argument === undefined || argument === null) return true;
-  return classNameOf(argument) === "Object" && Object.values(argument).every((value) => value === undefined);
 }
 
 /**
