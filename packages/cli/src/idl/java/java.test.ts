@@ -1,11 +1,13 @@
 import assert from "node:assert/strict";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { deflateRawSync } from "node:zlib";
 import type { Codec } from "@pipit/codec";
-import { generateModule } from "../../generate-command.ts";
+import type { CommandOptions } from "../../command-line.ts";
+import { generateModule, writeModule } from "../../generate-command.ts";
+import type { Terminal } from "../../terminal.ts";
 import { Op } from "./bytecode.ts";
 import { Access } from "./class-file.ts";
 import { loadJava } from "./load-java.ts";
@@ -298,4 +300,51 @@ test("names the fields of a constructor that is corrupt or does not end", () => 
     assert.match(text, /initializer that Pipit cannot read.*\s+size: implicit\(i32\)/);
     assert.match(warnings.join(), /:\n {2}a\.Query\.size\n {2}a\.Query\.tags$/);
   }
+});
+
+/** Generates a module in which `a.Api` has these overloads of `find`. Those of `a.Other` never change. */
+function moduleWithOverloads(...parameters: string[]): string {
+  const methods = parameters.map((types): MemberSpec => ["find", `(${types})V`]);
+  const files = { "a/Api.class": api(...methods), "a/Other.class": api(["find", "(Z)V"]) };
+  return generate(jar("overloads.jar", zip(files)), "a.Other", "a.Api");
+}
+
+/** Writes a module over an older one, and returns the lines about moved names. */
+async function movedNames(oldText: string, newText: string, check = false): Promise<string[]> {
+  const out = join(folder, "api.gen.ts");
+  writeFileSync(out, oldText);
+  const lines: string[] = [];
+  const terminal: Partial<Terminal> = { async print() {}, printError: (text) => void lines.push(...text.split("\n")) };
+  assert.equal(await writeModule(newText, { out, check } as CommandOptions, terminal as Terminal), !check);
+  assert.equal(readFileSync(out, "utf8"), check ? oldText : `${newText}\n`);
+  return lines.filter((line) => line.startsWith("  ")).map((line) => line.trim());
+}
+
+for (const [change, older, newer, warning] of [
+  ["adds a shorter overload", ["I"], ["I", ""], "find(). find(int) is now findWithInt"],
+  ["reorders its overloads", ["I", "J"], ["J", "I"], "find(long). find(int) is now findWithInt"],
+  ["removes the shortest overload", ["I", "IJ"], ["IJ"], "find(int, long). find(int) is gone"],
+  ["adds a longer overload", ["I"], ["IJ", "I"], undefined],
+  ["removes a longer overload", ["I", "IJ"], ["I"], undefined],
+  ["changes a method's parameters", ["I"], ["IJ"], undefined],
+  ["changes nothing", ["I", ""], ["I", ""], undefined],
+] as const) {
+  test(`${warning ? "warns" : "does not warn"} of a moved name if Java ${change}`, async () => {
+    const lines = await movedNames(moduleWithOverloads(...older), moduleWithOverloads(...newer));
+    assert.deepEqual(lines, warning ? [`a.Api.find now calls ${warning}`] : []);
+  });
+}
+
+test("warns of a moved name with --check, and after Git or a formatter has changed the old module", async () => {
+  const [older, newer] = [moduleWithOverloads("I"), moduleWithOverloads("I", "")];
+  const expected = ["a.Api.find now calls find(). find(int) is now findWithInt"];
+  assert.deepEqual(await movedNames(older, newer, true), expected);
+  for (const changed of [
+    older.replaceAll("\n", "\r\n"),
+    older.replaceAll(/"(java|a\.\w+)"/g, "'$1'").replaceAll(/^ {4}/gm, "\t\t"),
+    older.replaceAll("`{\n", "`{\n<<<<<<< HEAD\n"),
+  ]) {
+    assert.deepEqual(await movedNames(changed, newer), expected);
+  }
+  assert.deepEqual(await movedNames("export {};", newer), []);
 });

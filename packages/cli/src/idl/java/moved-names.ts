@@ -1,31 +1,47 @@
 /** Compares two modules that `pipit generate` wrote for Java interfaces. */
 
+/** The Java signatures of an interface's methods, by their names in the contract. */
+type Signatures = ReadonlyMap<string, string>;
+
+/** An entry of `embeddedFiles` in a module. A formatter may change the quotes and spaces, but not the template literal. */
+const embeddedFile = /^[ \t]*["']?([^\s"']+)["']?:\s*`(\{[^`]*)`/gm;
+
 /**
  * Returns a warning if a method name now means another overload. Names depend on the other overloads, so this happens
  * when Java adds, removes or reorders one. Undefined for any other change, and for modules of other IDLs.
  */
 export function movedNamesWarning(oldModule: string, newModule: string): string | undefined {
-  const services = signaturesIn(newModule);
-  const lines = [...signaturesIn(oldModule)].flatMap(([service, before]) => {
-    const after = services.get(service) ?? new Map<string, string>();
-    return [...before].flatMap(([name, was]) => {
-      const is = after.get(name);
-      if (is === undefined || is === was) return [];
-      const [newName] = [...after].find(([, signature]) => signature === was) ?? [];
-      // Otherwise Java has changed the parameters of this very method.
-      if (newName === undefined && ![...before.values()].includes(is)) return [];
-      return `  ${service}.${name} now calls ${is}. ${was} ${newName === undefined ? "is gone" : `is now ${newName}`}`;
-    });
-  });
+  const services = servicesIn(newModule);
+  const lines = [...servicesIn(oldModule)].flatMap(([service, before]) =>
+    describeMoves(before, services.get(service) ?? new Map()).map((move) => `  ${service}.${move}`),
+  );
   const text =
     "These names now mean other overloads. Update their callers, and the contracts that use this module's idl:";
   return lines.length === 0 ? undefined : [text, ...lines].join("\n");
 }
 
-/** Reads the result of `embeddedFiles` from a module's text: each interface's signatures, by their names in the contract. */
-function signaturesIn(module: string): Map<string, Map<string, string>> {
-  const files = module.includes('\n  format: "java",') ? module.matchAll(/^ {4}"?([^\s"]+)"?: `\{([^`]*)`,$/gm) : [];
-  const entries = (json: string): [string, string][] =>
-    Array.from(json.matchAll(/"(.+)": "(.+)"/g), ([, name = "", signature = ""]) => [name, signature]);
-  return new Map(Array.from(files, ([, service = "", json = ""]) => [service, new Map(entries(json))]));
+function describeMoves(before: Signatures, after: Signatures): string[] {
+  return [...before].flatMap(([name, oldSignature]) => {
+    const newSignature = after.get(name);
+    if (newSignature === undefined || newSignature === oldSignature) return [];
+    const newName = nameOf(oldSignature, after);
+    if (newName !== undefined) return `${name} now calls ${newSignature}. ${oldSignature} is now ${newName}`;
+    // If neither signature is in both modules, Java has only changed this method's parameters.
+    if (nameOf(newSignature, before) === undefined) return [];
+    return `${name} now calls ${newSignature}. ${oldSignature} is gone`;
+  });
+}
+
+function nameOf(signature: string, signatures: Signatures): string | undefined {
+  return [...signatures.keys()].find((name) => signatures.get(name) === signature);
+}
+
+function servicesIn(module: string): Map<string, Signatures> {
+  const files = /\bformat: ["']java["']/.test(module) ? module.matchAll(embeddedFile) : [];
+  return new Map(Array.from(files, ([, service = "", json = ""]) => [service, signaturesIn(json)]));
+}
+
+/** Reads line by line, because a module with a merge conflict has no valid JSON, and is repaired by generating it again. */
+function signaturesIn(json: string): Signatures {
+  return new Map(Array.from(json.matchAll(/"(.+)": "(.+)"/g), ([, name = "", signature = ""]) => [name, signature]));
 }
