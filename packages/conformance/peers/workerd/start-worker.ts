@@ -13,31 +13,55 @@ export interface RunningWorker extends AsyncDisposable {
   readonly bundleBytes: number;
 }
 
-/** Bundles programs/worker.ts with Wrangler's export conditions and `conditions`, and starts it. */
-export async function startWorker(conditions: readonly string[] = []): Promise<RunningWorker> {
+/** Starts programs/worker.ts, bundled with `conditions`. */
+export function startWorker(conditions: readonly string[] = []): Promise<RunningWorker> {
+  return startWorkers(
+    [{ name: "worker", serviceBindings: { SELF: "worker" }, bindings: { SITE: "shop" } }],
+    conditions,
+  );
+}
+
+/** A Worker's part of miniflare's options. */
+export interface WorkerOptions {
+  /** Also the name of its file in programs/. */
+  readonly name: string;
+  readonly serviceBindings?: Readonly<Record<string, string>>;
+  readonly bindings?: Readonly<Record<string, string>>;
+}
+
+/** Starts Workers in one workerd, and returns the first. The others can be reached only over service bindings. */
+export async function startWorkers(
+  workers: readonly WorkerOptions[],
+  conditions: readonly string[] = [],
+): Promise<RunningWorker> {
+  const bundles = await Promise.all(workers.map(({ name }) => bundle(name, conditions)));
+  const miniflare = new Miniflare({
+    workers: workers.map((worker, i) => ({
+      ...worker,
+      modules: [{ type: "ESModule", path: `${worker.name}.js`, contents: bundles[i] }],
+      // The oldest that the manual allows.
+      compatibilityDate: "2025-09-15",
+      compatibilityFlags: ["nodejs_compat", "enable_request_signal"],
+      // Without miniflare's proxy, which compresses responses itself.
+      unsafeDirectSockets: i === 0 ? [{ host: "127.0.0.1" }] : [],
+    })),
+    // Otherwise miniflare downloads sample data.
+    cf: false,
+    host: "127.0.0.1",
+  });
+  const url = await miniflare.unsafeGetDirectURL();
+  return { url, bundleBytes: Buffer.byteLength(bundles[0] ?? ""), [Symbol.asyncDispose]: () => miniflare.dispose() };
+}
+
+/** Bundles a program with Wrangler's export conditions and `conditions`. */
+async function bundle(name: string, conditions: readonly string[]): Promise<string> {
   const { outputFiles } = await build({
-    entryPoints: [fileURLToPath(new URL("programs/worker.ts", import.meta.url))],
+    entryPoints: [fileURLToPath(new URL(`programs/${name}.ts`, import.meta.url))],
     conditions: ["pipit-source", "workerd", "worker", "browser", ...conditions],
-    external: ["node:*"],
+    external: ["node:*", "cloudflare:*"],
     format: "esm",
     bundle: true,
     write: false,
   });
-  const contents = outputFiles[0]?.text ?? "";
-  const miniflare = new Miniflare({
-    modules: [{ type: "ESModule", path: "worker.js", contents }],
-    // The oldest that the manual allows.
-    compatibilityDate: "2025-09-15",
-    compatibilityFlags: ["nodejs_compat", "enable_request_signal"],
-    name: "edge",
-    serviceBindings: { SELF: "edge" },
-    bindings: { SITE: "shop" },
-    // Otherwise miniflare downloads sample data.
-    cf: false,
-    host: "127.0.0.1",
-    // Without miniflare's proxy, which compresses responses itself.
-    unsafeDirectSockets: [{ host: "127.0.0.1" }],
-  });
-  const url = await miniflare.unsafeGetDirectURL();
-  return { url, bundleBytes: Buffer.byteLength(contents), [Symbol.asyncDispose]: () => miniflare.dispose() };
+  return outputFiles[0]?.text ?? "";
 }
