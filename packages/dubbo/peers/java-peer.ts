@@ -28,7 +28,9 @@ export class JavaPeer {
   constructor({ version = "3.3", settings = {}, env = {}, program = "Peer" }: JavaPeerOptions = {}) {
     const classPath = process.env[classPathVariables[version]] ?? "";
     // Dubbo 2 needs the rights to make classes, which Java gives no more by itself.
-    const opened = ["java.lang", "java.math", "java.util"].map((name) => `--add-opens=java.base/${name}=ALL-UNNAMED`);
+    // Before 3.3, Dubbo also needs them to serialize the fields of the JDK's exceptions.
+    const inBase = ["java.lang", "java.math", "java.nio.file", "java.util"].map((name) => `java.base/${name}`);
+    const opened = [...inBase, "java.sql/java.sql"].map((name) => `--add-opens=${name}=ALL-UNNAMED`);
     const properties = Object.entries(settings).map(([name, value]) => `-D${name}=${value}`);
     const options = [
       ...opened,

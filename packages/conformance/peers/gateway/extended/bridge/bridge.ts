@@ -3,8 +3,17 @@ import { once } from "node:events";
 import { type AddressInfo, connect, createServer as createTcpServer } from "node:net";
 import type { TestContext } from "node:test";
 import { inspect } from "node:util";
-import { createClient, type ClientOptions, createServer, forward, isRpcError, type RpcError } from "pipit";
-import { http } from "pipit/http";
+import {
+  createClient,
+  type ClientOptions,
+  createServer,
+  forward,
+  type ForwardOptions,
+  isRpcError,
+  type RpcError,
+  type Interceptor,
+} from "pipit";
+import { http, type HttpOptions } from "pipit/http";
 import { createFetchClient } from "pipit/http/client";
 import type { Untyped } from "../../../../test/recipes/support.ts";
 
@@ -28,8 +37,19 @@ export interface Bridge {
    * @param code the caller's. Default: the code that the gateway has received
    */
   assertHidden(call: () => Promise<unknown>, secret: RegExp, code?: string): Promise<void>;
+  /** The messages that the gateway's `onError` has received since the last call of this function. */
+  takeLog(): string;
+  /** Asserts that no response so far has matched any of these patterns. */
+  assertNotSent(patterns: readonly RegExp[]): void;
   /** Asserts that no response so far has contained a stack trace or the server's address. */
   assertNoTraces(): void;
+}
+
+/** How a gateway differs from the default one. */
+export interface GatewayOptions {
+  readonly forwarding?: ForwardOptions;
+  readonly http?: HttpOptions;
+  readonly interceptor?: Interceptor;
 }
 
 /** Starts a gateway that forwards these contracts, and records every byte that it sends to its callers. */
@@ -37,14 +57,16 @@ export async function startBridge(
   t: TestContext,
   contracts: readonly Untyped[],
   options: ClientOptions & { readonly target: string },
+  { forwarding = {}, http: httpOptions, interceptor }: GatewayOptions = {},
 ): Promise<Bridge> {
   const logged: unknown[] = [];
   // By default, a call waits until its deadline for a lost server to restart.
   const backend = createClient({ ...options, defaults: { waitForReady: false } });
   const gateway = createServer({ onError: (error) => void logged.push(error) });
-  for (const contract of contracts) gateway.handle(contract, forward(backend, contract) as Untyped);
+  for (const contract of contracts) gateway.handle(contract, forward(backend, contract, forwarding) as Untyped);
+  if (interceptor !== undefined) gateway.use(interceptor);
   t.after(() => Promise.all([gateway.close({ graceMs: 0 }), backend.close({ graceMs: 0 })]));
-  const { port } = await gateway.listen({ host: "127.0.0.1", transport: http() });
+  const { port } = await gateway.listen({ host: "127.0.0.1", transport: http(httpOptions) });
   const { url, responses } = await startRecorder(t, port);
   const backendPort = new RegExp(`:${options.target.split(":").at(-1)}\\b`);
 
@@ -57,6 +79,8 @@ export async function startBridge(
 
   return {
     pages: contracts.map((contract) => createFetchClient(contract, { url, timeoutMs })),
+    takeLog: () => logged.splice(0).join("\n"),
+    assertNotSent,
     assertNoTraces: () => assertNotSent([...traces, backendPort]),
     async assertHidden(call, secret, code) {
       logged.length = 0;

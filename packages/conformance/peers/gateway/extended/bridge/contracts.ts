@@ -8,13 +8,13 @@ import { run } from "../../../../../../tooling/run.ts";
 import type { Untyped } from "../../../../test/recipes/support.ts";
 
 /**
- * Runs `pipit generate` on a newer version of a peer's `.proto`, `.thrift` or `.java` file, and imports the module.
+ * Runs `pipit generate` on another version of a peer's `.proto`, `.thrift` or `.java` file, and imports the module.
  *
  * @param file relative to the repository's root
- * @param edit adds what the running peer lacks
+ * @param edit makes the file differ from the running peer
  * @param interfaces for Java, the interfaces to generate
  */
-export async function generateNewer(
+export async function generateEdited(
   file: string,
   edit: (source: string) => string,
   interfaces: readonly string[] = [],

@@ -8,9 +8,10 @@ import { freePort } from "../../../../../../tooling/free-port.ts";
 import { replaced } from "../../../../../../tooling/manual.ts";
 import { JavaPeer } from "../../../../../dubbo/peers/java-peer.ts";
 import { failureOf, startBridge } from "./bridge.ts";
-import { generateNewer } from "./contracts.ts";
+import { generateEdited } from "./contracts.ts";
+import { dubboProviders } from "./dubbo-providers.ts";
 
-const { UserService } = await generateNewer(
+const { UserService } = await generateEdited(
   "packages/dubbo/peers/java/org/acme/UserService.java",
   (source) => {
     const withMethod = replaced(source, "void touch();", "void touch(); String rename(String name);");
@@ -23,14 +24,7 @@ const Undeployed = service("org.acme.Undeployed", { touch: UserService.methods.t
 /** What the providers say about a call that does not match their interfaces. The text and the code differ between them. */
 const mismatch = /[Nn]ot found|Fail to decode|DecodeException|methodDescriptors|Server error/;
 
-const providers = [
-  { version: "3.3", scheme: "tri", protocol: "triple" },
-  { version: "3.3", scheme: "dubbo", protocol: "dubbo" },
-  { version: "3.2", scheme: "tri", protocol: "triple" },
-  { version: "2.7", scheme: "dubbo", protocol: "dubbo" },
-] as const;
-
-for (const { version, scheme, protocol } of providers) {
+for (const { version, scheme, protocol } of dubboProviders) {
   test(`a page calls Dubbo ${version} over ${scheme}://`, { timeout: 300_000 }, async (t) => {
     const java = new JavaPeer({ version });
     t.after(() => java.stop());

@@ -10,9 +10,9 @@ import { grpc } from "pipit/grpc";
 import { replaced } from "../../../../../../tooling/manual.ts";
 import { root } from "../../../../../../tooling/repository.ts";
 import { failureOf, startBridge } from "./bridge.ts";
-import { generateNewer } from "./contracts.ts";
+import { generateEdited } from "./contracts.ts";
 
-const { Greeter, HelloReply, HelloRequest, NameMissing, idl } = await generateNewer(
+const { Greeter, HelloReply, HelloRequest, NameMissing, idl } = await generateEdited(
   "packages/grpc/peers/greeter.proto",
   (source) => replaced(source, "rpc Sleep", "rpc Rename (HelloRequest) returns (HelloReply);\n  rpc Sleep"),
 );

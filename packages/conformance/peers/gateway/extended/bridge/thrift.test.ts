@@ -9,9 +9,9 @@ import { thrift } from "pipit/thrift";
 import { replaced } from "../../../../../../tooling/manual.ts";
 import { root } from "../../../../../../tooling/repository.ts";
 import { failureOf, startBridge } from "./bridge.ts";
-import { generateNewer } from "./contracts.ts";
+import { generateEdited } from "./contracts.ts";
 
-const { Peer } = await generateNewer("packages/thrift/peers/everything.thrift", (source) =>
+const { Peer } = await generateEdited("packages/thrift/peers/everything.thrift", (source) =>
   replaced(source, "void fail()", "void fail()\n  string rename(1: string name)"),
 );
 

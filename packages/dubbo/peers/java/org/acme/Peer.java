@@ -28,6 +28,7 @@ import org.apache.dubbo.rpc.service.EchoService;
  *   <li>{@code call URL} calls all of its methods, and prints what comes back
  *   <li>{@code provide-shop PROTOCOL PORT} and {@code call-shop URL} do the same for {@link Shop}
  *   <li>{@code provide-catalog PROTOCOL PORT} and {@code call-catalog URL} do the same for {@link Catalog}
+ *   <li>{@code provide-orders PROTOCOL PORT} serves {@link Orders}
  *   <li>{@code find REGISTRY [VERSION GROUP]} calls one method, as soon as there is a provider
  *   <li>{@code load REGISTRY} calls without pause and without retries, until {@code stop} prints how these calls have ended
  *   <li>{@code provide-canary REGISTRY}, {@code trace REGISTRY PROTOCOL [TAG [force]]} and {@code generic URL}: see {@link Canary}
@@ -56,6 +57,7 @@ public class Peer {
         else if (words[0].equals("call-shop")) ShopImpl.callAll(referShop(bootstrap, words[1]));
         else if (words[0].equals("provide-catalog")) provide(bootstrap, words, Catalog.class, new GuavaCatalog());
         else if (words[0].equals("call-catalog")) GuavaCatalog.call(bootstrap, words[1]);
+        else if (words[0].equals("provide-orders")) provide(bootstrap, words, Orders.class, new OrdersImpl());
         else if (words[0].equals("find")) callOne(bootstrap, words);
         else if (words[0].equals("load")) load(refer(bootstrap, null, words));
         else if (words[0].equals("provide-canary")) Canary.provide(bootstrap, registry(bootstrap, words[1]));
