@@ -38,6 +38,7 @@ const faults = {
 const tripleRefusal = /(?<!500 )Internal Server Error|Server error|not found of service/;
 
 const price = { value: "12.30" };
+const malformed = { value: "12,30" };
 const Filter = struct({ user: string });
 /** Each has one argument more than Java's `list()` and `find(int)`. */
 const withSurplus = { list: unary(Filter, string), find: unary(tuple([i32, Filter]), string) };
@@ -165,7 +166,6 @@ for (const { version, scheme, protocol } of dubboProviders) {
     );
 
     await t.test("a malformed BigDecimal is a fault or null, unless the gateway checks it", async () => {
-      const malformed = { value: "12,30" };
       if (version === "2.7") {
         // This release only logs that it cannot decode an argument.
         await orders.place(malformed);
@@ -185,6 +185,18 @@ for (const { version, scheme, protocol } of dubboProviders) {
       await place(page);
       assert.deepEqual(await orders.takeCalls(), ["place(12.30) as ann"]);
     });
+
+    await t.test(
+      "only Dubbo 2.7 takes the field after a malformed one for the attachments, as the manual warns",
+      async () => {
+        const Decimal = struct({ value: string }, { name: "java.math.BigDecimal" });
+        const Form = struct({ price: Decimal, filter: Filter }, { name: "org.acme.Form" });
+        const { page } = await start(service(name, { listWithMap: unary(Form, string) }, { idl }));
+        await Promise.allSettled([page.listWithMap({ price: malformed, filter: bob })]);
+        assert.deepEqual(await orders.takeCalls(), version === "2.7" ? ["list(null) as bob"] : []);
+        assert.match(await page.listWithMap({ price, filter: bob }), / as ann$/);
+      },
+    );
   });
 }
 
