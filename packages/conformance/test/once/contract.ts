@@ -1,0 +1,36 @@
+import { optional, service, string, struct, u32, unary } from "pipit";
+
+/** Names an order. Both users have the same carts, whose names are also their own idempotency keys. */
+export interface Cart {
+  readonly user: string;
+  readonly cart: string;
+}
+
+/** The reply, and the data of the declared error. No two runs of the handler make the same receipt. */
+export interface Receipt extends Cart {
+  readonly run: number;
+  readonly cents: number;
+}
+
+const request = struct({ user: string, cart: string });
+const receipt = struct({ run: u32, cents: u32, user: string, cart: string });
+
+function shopWith(reply: typeof receipt) {
+  return service("test.Shop", {
+    buy: unary(request, reply, { idempotency: "once", errors: { soldOut: reply } }),
+    /** Holds a concurrency slot for this many milliseconds. */
+    browse: unary(u32, u32),
+  });
+}
+
+/** The contract of the callers and gateways, and of the servers until a deployment. */
+export const Shop = shopWith(receipt);
+
+/** What a deployment can install. All these contracts are compatible. */
+export const releases = {
+  original: Shop,
+  "reordered fields": shopWith(struct({ cents: u32, run: u32, cart: string, user: string })),
+  "added field": shopWith(struct({ run: u32, cents: u32, user: string, cart: string, note: optional(string) })),
+};
+
+export type Release = keyof typeof releases;

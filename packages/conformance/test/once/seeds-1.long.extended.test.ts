@@ -1,0 +1,3 @@
+import { testExactlyOnce } from "./suite.ts";
+
+testExactlyOnce(1, 10_000);

@@ -1,0 +1,3 @@
+import { testExactlyOnce } from "./suite.ts";
+
+testExactlyOnce(10_001, 20_000);
