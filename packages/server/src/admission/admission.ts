@@ -1,5 +1,5 @@
 import type { CallSource } from "@pipit/core";
-import { mayTake } from "./fair-share.ts";
+import { mayTake } from "../limits/fair-share.ts";
 import { WaitingLane } from "./waiting-lane.ts";
 
 /*

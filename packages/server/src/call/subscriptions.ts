@@ -3,7 +3,7 @@
 // - packages/conformance/test/calls/subscriptions.test.ts
 import { type CallSource, RpcError } from "@pipit/core";
 import { untraced } from "@pipit/core/internal";
-import { mayTake } from "../admission/fair-share.ts";
+import { mayTake } from "../limits/fair-share.ts";
 import type { ServerCall } from "./server-call.ts";
 import { atWallClockTime } from "./system-time.ts";
 

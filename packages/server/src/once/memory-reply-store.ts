@@ -1,6 +1,6 @@
 import { type Clock, RpcError, systemClock } from "@pipit/core";
 import { DeadlineHeap, type HeapEntry, printWarning } from "@pipit/core/internal";
-import { mayTake } from "../admission/fair-share.ts";
+import { mayTake } from "../limits/fair-share.ts";
 import {
   isSameRequest,
   type ReplyClaim,
