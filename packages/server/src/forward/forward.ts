@@ -64,8 +64,13 @@ type Forwarders<M extends Methods, Name extends string, C> = {
   readonly [N in Name]: (input: InputOf<M[N]>, context: C) => OutputOf<M[N]>;
 };
 
+/** The result of `createClient`. */
+interface ServiceClient {
+  service(contract: Service): object;
+}
+
 /** The result of `createClient`, or of `createFetchClient`. */
-type Backend = { service(contract: Service): object } | Readonly<Record<string, (request: never) => unknown>>;
+type Backend = ServiceClient | Readonly<Record<string, (request: never) => unknown>>;
 
 const optionNames: OptionNames<ForwardOptions> = { metadata: 1, replyMetadata: 1, subscriptions: 1 };
 
@@ -94,6 +99,11 @@ export function forward<M extends Methods, Name extends string, C = Context>(
 ): Forwarders<M, Name, C>;
 export function forward<M extends Methods>(
   client: Backend,
+  contract: Service<M>,
+): Forwarders<M, keyof M & string, Context>;
+// `Parameters<typeof forward>` reads the last overload, so it keeps the signature of 1.6.
+export function forward<M extends Methods>(
+  client: ServiceClient,
   contract: Service<M>,
 ): Forwarders<M, keyof M & string, Context>;
 export function forward(backend: Backend, contract: Service, options: ForwardOptions<string, never> = {}): object {

@@ -28,6 +28,7 @@ const mockCallLog: typeof callLog = () => mockLog;
 // A wrapper may name the parameters of `forward`, and pass them on.
 type Backend = Parameters<typeof forward>[0];
 export const mockBackend: Backend = { service: () => ({}) };
+export const stubOf = (client: Backend): object => client.service(Orders);
 export const defaultOptions: ForwardOptions = { metadata: undefined, subscriptions: undefined };
 const options: ForwardOptions<"watch", Pick<Context, "attempt">> = {
   metadata: ({ attempt }) => ({ "x-user": `ada ${attempt}`, "x-absent": undefined }),
