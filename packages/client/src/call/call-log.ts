@@ -69,7 +69,7 @@ export class CallLog {
    * unrelated call, is passed through. Any other is wrapped, so that it reports whether any handler ran.
    */
   describe(thrown: RpcError, record: CallRecord): RpcError {
-    const isOneOfSeveral = this.#innerEnded > 1 && this.#innerErrors?.has(thrown) === true;
+    const isOneOfSeveral = this.#innerStarted > 1 && this.#innerErrors?.has(thrown) === true;
     if (thrown.record !== undefined && !isOneOfSeveral) return thrown;
     return describeCombined(thrown, record, this.handled, this.#innerStarted - this.#innerEnded);
   }

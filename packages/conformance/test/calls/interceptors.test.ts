@@ -203,6 +203,20 @@ holdsEverywhere((it) => {
     assert.deepEqual([plain.handled, plain.attempt, error?.handled, error?.attempt], ["maybe", 1, "maybe", 1]);
   });
 
+  it("an interceptor's unsent hedge does not hide that the first attempt is running", async (world) => {
+    const started = deferred();
+    const server = world
+      .server()
+      .handle(Probe, { plain: () => (started.resolve(), new Promise(() => undefined)) } as never);
+    const client = world.client(await world.listen(server)).use(async (request, next) => {
+      const first = next(request);
+      await started.promise;
+      return Promise.race([first, next({ ...request, signal: AbortSignal.abort() })]);
+    });
+    const error = await world.run(failure(client.call(Probe.methods.plain, { text: "" })));
+    assert.deepEqual([error.code, error.handled], ["cancelled", "maybe"]);
+  });
+
   it("the error of a call that an interceptor has sent again tells of all attempts, and whether a handler has run in any", async (world) => {
     const server = world.server().handle(Probe, {
       plain() {
