@@ -1,14 +1,15 @@
-import { type Clock, RpcError, systemClock } from "@pipit/core";
+import { type Clock, type Method, RpcError, systemClock } from "@pipit/core";
 import { DeadlineHeap, type HeapEntry, printWarning } from "@pipit/core/internal";
 import { mayTake } from "../limits/fair-share.ts";
+import { convertibleFromMethod } from "./convert-result.ts";
 import {
   isSameRequest,
   type ReplyClaim,
-  type ReplyClaimRequest,
   type ReplyStore,
   type RequestDigests,
   type StoredReply,
 } from "./reply-store.ts";
+import { calledMethod, type MethodClaimRequest } from "./store-extensions.ts";
 
 /** Options of {@link memoryReplyStore}. Callers share its limits fairly; a single caller may use 94 % of them. */
 export interface MemoryReplyStoreOptions {
@@ -55,6 +56,7 @@ interface Share {
 
 /** The reply store's entry for a call whose handler is still running, with the retries that wait for its reply. */
 interface Running extends RequestDigests {
+  readonly writer: Method | undefined;
   readonly share: Share;
   readonly weightBytes: number;
   readonly waiting: Waiting[];
@@ -63,6 +65,8 @@ interface Running extends RequestDigests {
 /** The reply store's entry for a finished call, with its reply, or {@link droppedReply} if the reply was evicted. */
 interface Finished extends RequestDigests, HeapEntry {
   readonly key: string;
+  /** The method that has encoded the reply. A store may outlive its server, and a reload may edit the contract. */
+  readonly writer: Method | undefined;
   readonly share: Share;
   /** Estimated memory of the store entry without its reply, in bytes. */
   readonly weightBytes: number;
@@ -94,7 +98,12 @@ interface Waiting {
  * process warning when it is 90 % full.
  */
 export function memoryReplyStore(options: MemoryReplyStoreOptions = {}): ReplyStore {
-  return new MemoryReplyStore(options);
+  return new MemoryReplyStore(options, convertibleFromMethod);
+}
+
+/** A server's own store. It meets only one version of each method, so its bundle needs no converter. */
+export function defaultReplyStore(clock: Clock): ReplyStore {
+  return new MemoryReplyStore({ clock }, (reply) => reply);
 }
 
 class MemoryReplyStore implements ReplyStore {
@@ -102,6 +111,7 @@ class MemoryReplyStore implements ReplyStore {
   readonly #maxEntries: number;
   readonly #maxBytes: number;
   readonly #clock: Clock;
+  readonly #convertible: typeof convertibleFromMethod;
   readonly #running = new Map<string, Running>();
   readonly #finished = new Map<string, Finished>();
   /** The reply store's entries of finished calls, ordered by expiry time, which depends on each call's deadline. */
@@ -113,7 +123,8 @@ class MemoryReplyStore implements ReplyStore {
   #bytes = 0;
   #hasWarned = false;
 
-  constructor(options: MemoryReplyStoreOptions) {
+  constructor(options: MemoryReplyStoreOptions, convertible: typeof convertibleFromMethod) {
+    this.#convertible = convertible;
     const ttlMs: unknown = options.ttlMs ?? defaultTtlMs;
     // Untyped programs pass strings from the environment, which `+` would concatenate.
     this.#ttlMs = Number(ttlMs);
@@ -126,21 +137,19 @@ class MemoryReplyStore implements ReplyStore {
     }
   }
 
-  claim(request: ReplyClaimRequest): ReplyClaim {
+  claim(request: MethodClaimRequest): ReplyClaim {
     const { owner, requestDigest, valueDigest, remainingMs } = request;
     const now = this.#clock.now();
     this.#expire(now);
     const key = JSON.stringify([request.caller, request.method, request.key]);
-    const running = this.#running.get(key);
-    if (running !== undefined) return isSameRequest(running, request) ? waitFor(running) : { type: "mismatch" };
-    const finished = this.#finished.get(key);
-    if (finished !== undefined) {
-      return isSameRequest(finished, request) ? { type: "replied", reply: finished.reply } : { type: "mismatch" };
-    }
+    const method = request[calledMethod]?.();
+    const earlier = this.#running.get(key) ?? this.#finished.get(key);
+    if (earlier !== undefined)
+      return isSameRequest(earlier, request) ? this.#replay(earlier, method) : { type: "mismatch" };
     const share = this.#shares.get(owner) ?? { owner, entries: 0, bytes: 0 };
     const weightBytes = entryOverheadBytes + 2 * key.length;
     if (!this.#makeSpace(share, weightBytes, now)) return { type: "full", retryAfterMs: this.#untilExpiry(now) };
-    const claimed: Running = { share, requestDigest, valueDigest, weightBytes, waiting: [] };
+    const claimed: Running = { writer: method, share, requestDigest, valueDigest, weightBytes, waiting: [] };
     this.#running.set(key, claimed);
     this.#charge(share, 1, weightBytes);
     return {
@@ -150,8 +159,19 @@ class MemoryReplyStore implements ReplyStore {
     };
   }
 
+  #replay(earlier: Running | Finished, reader: Method | undefined): ReplyClaim {
+    const { writer } = earlier;
+    const forReader = (reply: StoredReply): StoredReply =>
+      writer === reader || writer === undefined || reader === undefined
+        ? reply
+        : this.#convertible(reply, writer, reader);
+    return "reply" in earlier
+      ? { type: "replied", reply: forReader(earlier.reply) }
+      : { type: "running", reply: waitFor(earlier).then(forReader) };
+  }
+
   #commit(key: string, running: Running, reply: StoredReply, deadlineMs: number): void {
-    const { share, requestDigest, valueDigest, weightBytes, waiting } = running;
+    const { writer, share, requestDigest, valueDigest, weightBytes, waiting } = running;
     const now = this.#clock.now();
     const replyBytes =
       replyOverheadBytes +
@@ -160,6 +180,7 @@ class MemoryReplyStore implements ReplyStore {
     const expiresAtMs = Math.max(now + this.#ttlMs, Number.isFinite(deadlineMs) ? deadlineMs + deadlineMarginMs : 0);
     const finished: Finished = {
       key,
+      writer,
       share,
       requestDigest,
       valueDigest,
@@ -254,11 +275,11 @@ function ownCopy(reply: StoredReply): StoredReply {
   return reply.data === undefined ? reply : { ...reply, data: owned(reply.data) };
 }
 
-function waitFor({ waiting }: Running): ReplyClaim {
+function waitFor({ waiting }: Running): Promise<StoredReply> {
   // Rejects the oldest, which is the most likely to have ended already.
   if (waiting.length >= maxWaiting) {
     const text = `More than ${maxWaiting} attempts are waiting for the call with this idempotency key`;
     waiting.shift()?.reject(new RpcError("resource_exhausted", text, { retryAfterMs: waitAgainMs }));
   }
-  return { type: "running", reply: new Promise((resolve, reject) => waiting.push({ resolve, reject })) };
+  return new Promise((resolve, reject) => waiting.push({ resolve, reject }));
 }

@@ -2,7 +2,7 @@ import type { Method } from "@pipit/core";
 import type { ReplyClaimRequest, StoredReply } from "./reply-store.ts";
 
 /*
- * What the server and the database stores exchange beyond `ReplyStore`, so that only those stores import the code for
+ * What the server and Pipit's stores exchange beyond `ReplyStore`, so that only the stores import the code for
  * other versions of a contract. A symbol survives a wrapper's `{ ...request }`, but is no column in a user's own store.
  */
 

@@ -1,0 +1,54 @@
+// Tested in packages/server/src/once/database/stored-schemas.test.ts.
+import type { Codec } from "@pipit/codec";
+import { typeGraphOf } from "@pipit/codec/internal";
+import { encodeMessage, type Method, RpcError } from "@pipit/core";
+import { messageOf } from "@pipit/core/internal";
+import { convertValue } from "./convert-value.ts";
+import type { StoredReply } from "./reply-store.ts";
+import { convertBytes, type ConvertibleReply } from "./store-extensions.ts";
+
+/** Lets `reader` replay a result that another version of the method has written in this process. */
+export function convertibleFromMethod(result: StoredReply, writer: Method, reader: Method): ConvertibleReply {
+  const written = codecOf(result, writer);
+  if (written === undefined || JSON.stringify(written.schema) === JSON.stringify(codecOf(result, reader)?.schema))
+    return result;
+  return convertible(result, () => written, reader);
+}
+
+/** Adds a converter to a result, from the codec that wrote it to that of `reader`. */
+export function convertible(result: StoredReply, writerCodec: () => Codec<unknown>, reader: Method): ConvertibleReply {
+  const part = result.type === "error" && result.error !== undefined ? { error: result.error } : "response";
+  return {
+    ...result,
+    [convertBytes](bytes) {
+      try {
+        const writer = writerCodec();
+        const [from, to] = [typeGraphOf(writer), typeGraphOf(codecOf(result, reader))];
+        if (from === undefined || to === undefined) throw new Error("this version has no codec for it");
+        return encodeMessage(reader, part, convertValue(writer.decode(bytes), from.schema, to.schema));
+      } catch (cause) {
+        const text = "The call has run, but its result was stored with another version of the contract";
+        // Not `internal`, after which callers try again with a new key.
+        throw new RpcError("data_loss", `${text}: ${messageOf(cause)}`, { cause });
+      }
+    },
+  };
+}
+
+/** The codec with which a method encodes this result, if that is a {@link positionalCodec}. */
+export function codecOf(result: StoredReply, { response, errors }: Method): Codec<unknown> | undefined {
+  return positionalCodec(select<unknown>(result, response, { ...errors }));
+}
+
+/** Undefined if the message is stored as CBOR, which has the names of its fields, or by a user's own codec. */
+export function positionalCodec(type: unknown): Codec<unknown> | undefined {
+  const codec = type as Partial<Codec<unknown>> | undefined;
+  if (codec?.["~def"] === undefined || codec.schema === undefined || codec.schema === "any") return undefined;
+  return codec as Codec<unknown>;
+}
+
+/** Returns `reply` for a reply, and the entry of `errors` for a declared error. */
+export function select<T>(result: StoredReply, reply: T, errors: Readonly<Record<string, T>> = {}): T | undefined {
+  if (result.type === "reply") return reply;
+  return result.error !== undefined && Object.hasOwn(errors, result.error) ? errors[result.error] : undefined;
+}
