@@ -59,6 +59,18 @@ export interface MutationOptions<Req, Res, Err> extends TypedError<Err> {
   mutationFn: (request: Req) => Promise<Res>;
 }
 
+/** Call options whose idempotency key comes from the request. */
+type KeyedOptions<Req, Options> = Omit<Options, "idempotencyKey"> & {
+  readonly idempotencyKey: (request: Req) => string;
+};
+
+/**
+ * Accepts `T` in a call, where `Marker` defaults to `any`, which selects both branches. Mocks, wrappers and
+ * `Parameters<…>` see the constraint `0` instead, and so can pass their options to a client. With an overload, they
+ * would infer a parameter that includes `T`.
+ */
+type OnlyInCalls<Marker, T> = Marker extends 0 ? undefined : T;
+
 /** The TanStack Query options of one method. `Options` are the client's call options, which are not part of a key. */
 export interface MethodQueries<Req, Res, Err, Options> {
   /** The key of a request's query. As a filter, it matches all queries of the method that have the given fields. */
@@ -89,11 +101,10 @@ export interface MethodQueries<Req, Res, Err, Options> {
    * the request, so that every retry sends the same key, even after a reload. The mutation fails with a TypeError unless
    * that function returns a non-empty string.
    */
-  mutationOptions(
-    options?: Options | (Omit<Options, "idempotencyKey"> & { readonly idempotencyKey: (request: Req) => string }),
+  // oxlint-disable-next-line typescript/no-explicit-any -- see `OnlyInCalls`
+  mutationOptions<Marker extends 0 = any>(
+    options?: Options | OnlyInCalls<Marker, KeyedOptions<Req, Options>>,
   ): MutationOptions<Req, Res, Err>;
-  /** Options of a mutation, with only the client's call options. `Parameters<…>` sees this signature. */
-  mutationOptions(options?: Options): MutationOptions<Req, Res, Err>;
 }
 
 type Fields = Readonly<Record<string, unknown>>;

@@ -73,10 +73,14 @@ test("a key can come from the request, and must be a non-empty string", async ()
 });
 
 test("a replacement of mutationOptions may take only call options", async () => {
-  const { buy } = createQueries(Shop, { buy: async (item: string, _options?: CallOptions) => item });
+  const shop = { buy: async (item: string, _options?: CallOptions) => item };
+  const { buy } = createQueries(Shop, shop);
+  const mock = (options: Parameters<typeof buy.mutationOptions>[0]) => (item: string) => shop.buy(item, options);
   const replacements: (typeof buy)[] = [
     { ...buy, mutationOptions: (options?: CallOptions) => buy.mutationOptions(options) },
     { ...buy, mutationOptions: (options) => buy.mutationOptions({ timeoutMs: 1000, ...options }) },
+    { ...buy, mutationOptions: (options) => ({ mutationKey: [], mutationFn: (item) => shop.buy(item, options) }) },
+    { ...buy, mutationOptions: (options = {}) => ({ mutationKey: [], mutationFn: mock(options) }) },
   ];
   for (const replaced of replacements) assert.equal(await replaced.mutationOptions().mutationFn("tea"), "tea");
 });
