@@ -192,6 +192,23 @@ test("handlers that ignore their signal stay bounded, and delay a shutdown by on
   await world.run(closed);
 });
 
+test("a closed server stops waiting for handlers that ignore their signal", async (t) => {
+  async function* items() {
+    yield* channel<never>();
+  }
+  for (const graceMs of [0, 100]) {
+    const { world, server, probe } = await start(t, {}, { items });
+    subscribe(probe.items);
+    await world.until(() => server.stats().inFlight === 1);
+    await world.run(server.close({ graceMs }));
+    // The timer of a pending drain would keep the process alive.
+    const onDrained = t.mock.fn();
+    void server.drain().then(onDrained);
+    await world.pass(10);
+    assert.equal(onDrained.mock.callCount(), 1);
+  }
+});
+
 test("close waits for a subscription's finally and afterCall", async (t) => {
   const done: string[] = [];
   async function finish(step: string): Promise<void> {

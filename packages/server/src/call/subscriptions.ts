@@ -22,6 +22,7 @@ export class Subscriptions {
   readonly #countBySource = new WeakMap<CallSource, number>();
   #shutdown: RpcError | undefined;
   #onEmpty: (() => void) | undefined;
+  #isClosed = false;
 
   constructor(limit: number) {
     this.#limit = limit;
@@ -83,6 +84,13 @@ export class Subscriptions {
     const reason = (this.#shutdown = new RpcError("unavailable", "The server is shutting down"));
     // The newest first, or a queued call would start when a running one is cancelled.
     for (const call of [...this.#calls.keys()].reverse()) call.cancel(reason);
-    return this.#calls.size === 0 ? undefined : new Promise((resolve) => (this.#onEmpty = resolve));
+    if (this.#calls.size === 0 || this.#isClosed) return undefined;
+    return new Promise((resolve) => (this.#onEmpty = resolve));
+  }
+
+  /** Stops waiting for handlers once the server has closed. With a slow registry, that happens before {@link drain}. */
+  close(): void {
+    this.#isClosed = true;
+    this.#onEmpty?.();
   }
 }
