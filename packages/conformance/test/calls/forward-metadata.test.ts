@@ -147,8 +147,8 @@ test("the gateway's own code can convert reply metadata that the caller's protoc
   assert.equal(city, "Troms%C3%B8");
 });
 
-test("the gateway's own unsendable header still fails the call, if none of the backend's passes", async (t) => {
-  const forwarded = forward(await shop(t), Shop, { replyMetadata: [] });
+test("the gateway's own unsendable header still fails the call", async (t) => {
+  const forwarded = forward(await shop(t), Shop, { replyMetadata: ["etag"] });
   const gateway = createServer({ onError() {} }).handle(Shop, {
     buy(request, context) {
       context.replyMetadata.set("city", "Tromsø");
@@ -156,6 +156,23 @@ test("the gateway's own unsendable header still fails the call, if none of the b
     },
   });
   await assert.rejects((await connect(t, gateway, http())).service(Shop).buy({ text: "tea" }), { code: "internal" });
+});
+
+test("a backend's large cookie does not displace the gateway's own", async (t) => {
+  await using _ = await captureWarnings(/was dropped/);
+  const backend = createServer().handle(Shop, {
+    buy: (request, { replyMetadata }) => (replyMetadata.set("set-cookie", "cart=".padEnd(5000, "x")), request),
+  });
+  const forwarded = forward(await connect(t, backend, tcp()), Shop);
+  const session = "session=".padEnd(4000, "x");
+  const gateway = createServer({ limits: { maxMetadataBytes: 8192 } }).handle(Shop, {
+    buy: (request, context) =>
+      forwarded.buy(request, context).finally(() => context.replyMetadata.append("set-cookie", session)),
+  });
+  const { buy } = (await connect(t, gateway, http())).service(Shop);
+  let cookies: unknown;
+  await buy({ text: "tea" }, { onEnd: ({ metadata }) => (cookies = metadata?.getAll("set-cookie")) });
+  assert.deepEqual(cookies, [session]);
 });
 
 test("the gateway's CORS header replaces the backend's, which passes if the gateway sends none", async (t) => {

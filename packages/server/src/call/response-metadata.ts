@@ -40,11 +40,13 @@ export function checkedSize(what: string, metadata: Metadata, incoming: Incoming
 }
 
 /**
- * Returns a forwarded call's response headers or trailers, without those that the caller's protocol would refuse, since
- * that would fail a call that the backend has run. Warns of that once per method.
+ * Returns a forwarded call's response headers or trailers, without the backend's values that the caller's protocol
+ * would refuse, since that would fail a call that the backend has run. Warns of that once per method. The gateway's own
+ * values, such as the cookie of a logout, are never dropped.
  */
-export function sendablePart(metadata: Metadata, incoming: IncomingCall): Metadata {
+export function sendablePart(metadata: Metadata, ofBackend: Metadata, incoming: IncomingCall): Metadata {
   const { method } = incoming;
+  const isOwn = (name: string, value: string | Uint8Array): boolean => !ofBackend.getAll(name).includes(value);
   function drop(name: string, why: string): false {
     if (warning.wasEmitted(method)) return false;
     warning.emit(
@@ -57,11 +59,14 @@ export function sendablePart(metadata: Metadata, incoming: IncomingCall): Metada
   const carried = filterMetadata(
     metadata,
     (name, value) =>
-      incoming.canSendMetadata?.(name, value) !== false || drop(name, "the caller's protocol cannot carry it"),
+      incoming.canSendMetadata?.(name, value) !== false ||
+      isOwn(name, value) ||
+      drop(name, "the caller's protocol cannot carry it"),
   );
-  let freeBytes = limitOf(incoming);
-  if (carried.byteLength <= freeBytes) return carried;
+  if (carried.byteLength <= limitOf(incoming)) return carried;
+  let freeBytes = limitOf(incoming) - filterMetadata(carried, isOwn).byteLength;
   return filterMetadata(carried, (name, value) => {
+    if (isOwn(name, value)) return true;
     const { byteLength } = new Metadata().set(name, value);
     if (byteLength > freeBytes) return drop(name, "it exceeds limits.maxMetadataBytes");
     freeBytes -= byteLength;

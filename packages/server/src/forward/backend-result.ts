@@ -1,6 +1,6 @@
 /* What a gateway's caller gets of the backend's result. Tested in packages/conformance/test/calls/forward.test.ts. */
 import { completeForm, hasForms } from "@pipit/codec/internal";
-import { type CallEnd, type Code, isRpcError, type Metadata, type Method, RpcError } from "@pipit/core";
+import { type CallEnd, type Code, isRpcError, Metadata, type Method, RpcError } from "@pipit/core";
 import { isSealed } from "@pipit/core/internal";
 import { withEnumRemedy } from "../call/enum-remedy.ts";
 import { filterMetadata } from "../call/response-metadata.ts";
@@ -45,24 +45,33 @@ export function messageForCaller(decoded: unknown): unknown {
 
 /** Sends the headers of the backend's stream, unless the gateway has sent its own, as with `flushHeaders`. */
 export function passOnHeaders(call: ServerCall, headers: Metadata, passing: Passing): void {
-  if (!isSealed(call.replyMetadata)) call.sendMetadata(metadataForCaller(call, headers, passing));
+  if (!isSealed(call.replyMetadata)) call.sendMetadata(metadataForCaller(call, "headers", headers, passing));
 }
 
 /** Gives the backend's reply metadata and trailers to the caller. The trailers of an answer travel in its error. */
 export function passOnEndMetadata(call: ServerCall, { metadata, trailers, error }: CallEnd, passing: Passing): void {
   if (!call.open || (error !== undefined && !isAnswer(error))) return;
   if (metadata !== undefined && !isSealed(call.replyMetadata))
-    call.replyMetadata.setAll(metadataForCaller(call, metadata, passing));
-  if (trailers !== undefined && error === undefined) call.trailers.setAll(metadataForCaller(call, trailers, passing));
+    call.replyMetadata.setAll(metadataForCaller(call, "headers", metadata, passing));
+  if (trailers !== undefined && error === undefined)
+    call.trailers.setAll(metadataForCaller(call, "trailers", trailers, passing));
 }
 
 /**
  * Returns the headers or trailers that the option `replyMetadata` admits. What the caller's protocol refuses is dropped
  * only when it is sent, so that the gateway's own code can still read and convert it.
  */
-function metadataForCaller(call: ServerCall, received: Metadata, { replyMetadata: names }: Passing): Metadata {
+function metadataForCaller(
+  call: ServerCall,
+  part: "headers" | "trailers",
+  received: Metadata,
+  { replyMetadata: names }: Passing,
+): Metadata {
   const passed = names === undefined ? received : filterMetadata(received, (name) => names.includes(name));
-  if (passed.size > 0) call.hasBackendMetadata = true;
+  if (passed.size > 0) {
+    const ofBackend = (call.backendMetadata ??= {});
+    (ofBackend[part] ??= new Metadata()).setAll(passed);
+  }
   return passed;
 }
 
@@ -78,7 +87,7 @@ export function errorForCaller(call: ServerCall, thrown: unknown, passing: Passi
   if (isAnswer(thrown)) {
     const isForLog = hasPrivateText(passing.method, thrown);
     const text = isForLog ? call.core.toCallerError(call, thrown).message : (thrown.serverMessage ?? "");
-    const metadata = thrown.metadata && metadataForCaller(call, thrown.metadata, passing);
+    const metadata = thrown.metadata && metadataForCaller(call, "trailers", thrown.metadata, passing);
     const details = detailsForCaller(call.method, thrown);
     const declared = { error: sendableName(call.method, thrown), data: messageForCaller(thrown.data) };
     return new RpcError(code, text, { ...declared, details, metadata, handled, retryAfterMs });
