@@ -30,7 +30,8 @@ const defaultCapacity = 16;
 
 /**
  * Creates a bounded queue between one producer and one consumer. If the consumer stops early, pending and later sends
- * reject.
+ * reject. In a handler, unsubscribe in a `finally` around `yield*`: the call's `signal` does not abort if the stream
+ * fails or ends.
  *
  * @throws RangeError if `capacity` is not a non-negative integer
  */

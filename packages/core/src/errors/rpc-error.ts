@@ -16,6 +16,7 @@ export interface ErrorDetail {
 
 /** What an {@link RpcError} can carry beside its code and message. */
 export interface RpcErrorOptions {
+  /** Neither sent nor logged: `onError` does not get a handler's own `RpcError`. To log a fault, throw an `Error`. */
   readonly cause?: unknown;
   /** Name of the error in the method's contract, if this is one of the method's declared errors. */
   readonly error?: string | undefined;
@@ -124,7 +125,10 @@ export class RpcError<Name extends string | undefined = string | undefined, Data
     Object.defineProperty(this, brand, { value: true });
   }
 
-  /** Converts any thrown value: returns an `RpcError` unchanged, and wraps anything else with `code`. */
+  /**
+   * Converts any thrown value: returns an `RpcError` unchanged, and wraps anything else with `code`. Do not throw the
+   * result from a handler: the caller would get the original message, and `onError` nothing.
+   */
   static from(thrown: unknown, code: Code = Code.internal): RpcError {
     if (isRpcError(thrown)) return thrown;
     return new RpcError(code, messageOf(thrown), { cause: thrown });
@@ -204,7 +208,10 @@ export type DeclaredError<E> = { [N in keyof E & string]: RpcError<N, Infer<E[N]
 
 /** Whether `value` is an {@link RpcError}, of this or another copy of the package. */
 export function isRpcError(value: unknown): value is RpcError;
-/** Whether `value` is an error that `method` declares: then `error` is its name and `data` is typed. */
+/**
+ * Whether `value` is an error that `method` declares: then `error` is its name and `data` is typed. `data` is undefined
+ * if it was too large to send, or if the caller's schema rejected it.
+ */
 export function isRpcError<E>(value: unknown, method: { readonly errors: E }): value is DeclaredError<E>;
 export function isRpcError(value: unknown, method?: { readonly errors?: object }): boolean {
   if (!hasBrand(value)) return false;

@@ -27,6 +27,7 @@ interface RequestBase {
 
 /** The request that an interceptor gets for a call with a single request message. */
 export interface UnaryInterceptorRequest extends RequestBase {
+  /** Whether the request is a stream. Also false for a server stream: `method.kind` tells them apart. */
   readonly streaming: false;
   readonly message: unknown;
 }
@@ -79,7 +80,10 @@ export function assertInterceptor(part: "request" | "reply", given: InterceptorR
   throw new RpcError("internal", text);
 }
 
-/** Runs the rest of the call: the other interceptors, then the call itself. */
+/**
+ * Runs the rest of the call: the other interceptors, then the call itself. For a reply stream it resolves before the
+ * first item, and does not see the stream's errors. To time or count calls, use an observer.
+ */
 export type Next = (request: InterceptorRequest) => Promise<InterceptorReply>;
 
 /**
