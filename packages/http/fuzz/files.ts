@@ -31,7 +31,7 @@ export async function round(random: Random): Promise<void> {
     const options = { type: pick("", "text/plain") };
     return below(4) === 0 ? new Blob(parts, options) : new File(parts, pick("", "a.txt", '../"\n\0🐦'), options);
   });
-  const message = new TextEncoder().encode(`\x1e${JSON.stringify(files.map((_, $file) => ({ $file })))}`);
+  const message = `\x1e${JSON.stringify(files.map((_, $file) => ({ $file })))}`;
   const intact = Buffer.from(await toFilesBody(message, files, false).arrayBuffer());
   const linesBytes = intact.indexOf("\n", intact.indexOf("\n") + 1) + 1;
   let body = Buffer.from(intact);

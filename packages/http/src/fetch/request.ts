@@ -40,10 +40,12 @@ export async function encodeRequest(
   const isStream = method.kind === "server_stream";
   const files: Blob[] = [];
   const headers = new Headers();
-  let message: Uint8Array<ArrayBuffer>;
+  let text: string;
+  let blob: Blob | undefined;
   try {
     const stringify = (): string => stringifyRequest(method.request, orEmptyStruct(request, method.request));
-    message = new TextEncoder().encode(withFiles(files, stringify));
+    text = withFiles(files, stringify);
+    if (files.length > 0) blob = toFilesBody(text, files, isStream);
     // Only `Headers` has `forEach`. Next.js wraps it in a proxy, and a polyfill has its own class.
     const isHeaders = typeof (metadata as Partial<Headers> | undefined)?.forEach === "function";
     const forwarded = isHeaders && (Object.fromEntries(entriesOf(metadata as Headers)) as Record<string, string>);
@@ -58,7 +60,7 @@ export async function encodeRequest(
     throw new RpcError("invalid_argument", messageOf(cause), { cause });
   }
   let contentType = connectMediaType("json", isStream);
-  const blob = files.length > 0 ? toFilesBody(message, files, isStream) : undefined;
+  let message = new TextEncoder().encode(text);
   if (blob) contentType = filesMediaType(isStream) + typedParameter;
   else if (hasUntypedMessages(method)) [contentType, message] = toHttpRequest(message, contentType);
   assertSize("Request", blob?.size ?? message.length, settings.maxMessageBytes);

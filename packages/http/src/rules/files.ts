@@ -6,8 +6,12 @@ export function filesMediaType(isStreaming: boolean): string {
   return `application/vnd.pipit.files${isStreaming ? "-stream" : ""}`;
 }
 
-/** The body of a request with files. It only refers to them, so that a browser reads them from disk as it sends. */
-export function toFilesBody(message: Uint8Array<ArrayBuffer>, files: readonly Blob[], isStreaming: boolean): Blob {
+/**
+ * The body of a request with files. It only refers to them, so that a browser reads them from disk as it sends.
+ *
+ * @param message JSON text. React Native's `Blob` takes no bytes, so there this throws for a streaming call
+ */
+export function toFilesBody(message: string, files: readonly Blob[], isStreaming: boolean): Blob {
   const list = JSON.stringify((files as File[]).map(({ name, type, size }) => ({ name, type, size })));
   const body = new Blob([list, "\n", message, "\n", ...files]);
   return isStreaming ? new Blob([toEnvelope(0, new Uint8Array(), body.size), body]) : body;
