@@ -6,7 +6,8 @@ import { Probe } from "../support/contracts.ts";
 import { failure } from "../support/outcome.ts";
 import { protocols } from "../support/protocols.ts";
 
-for (const [name, { transport }] of Object.entries(protocols)) {
+// A native client dials once for each call instead; see docs/failover.md.
+for (const [name, { transport }] of Object.entries(protocols).filter(([name]) => name !== "native")) {
   test(`a peer that closes each connection is dialed ten times a second, and used once it serves [${name}]`, async () => {
     const clock = virtualClock();
     const network = simulatedNetwork({ clock, latencyMs: 1 });
