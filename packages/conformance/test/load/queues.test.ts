@@ -95,25 +95,30 @@ for (const [placeName, place] of Object.entries(waitingPlaces)) {
   }
 }
 
-for (const { name, cannot, make } of sampleOf(transports)) {
-  for (const cause of ["abort", "deadline"]) {
-    test(`a call behind waiting calls that share their ${cause} gets the stream [${name}]`, () =>
+for (const { name, make } of sampleOf(transports)) {
+  for (const cause of ["one signal", "derived signals", "their deadline"]) {
+    test(`after waiting calls are ended by ${cause}, only the others run, in their order [${name}]`, () =>
       runIn(make, async (world) => {
         const released = deferred();
         const limits = { maxStreams: 1 };
-        const plain = (request: { text: string }) => released.promise.then(() => request);
-        // A server that learns of no cancellation still counts the first call.
-        const server = world.server(cannot.includes("cancels") ? {} : { limits }).handle(Probe, { plain } as never);
+        const ran: string[] = [];
+        const plain = (request: { text: string }) => (ran.push(request.text), released.promise.then(() => request));
+        const server = world.server().handle(Probe, { plain } as never);
         const probe = world.client(await world.listen(server), { limits }).service(Probe);
         const controller = new AbortController();
-        const options = { timeoutMs, signal: controller.signal };
-        const ended = Promise.allSettled(["a", "b", "c"].map((text) => probe.plain({ text }, options)));
-        const last = probe.plain({ text: "last" });
+        const signalOf = () => (cause === "derived signals" ? AbortSignal.any([controller.signal]) : controller.signal);
+        // The timer ends at most 128 calls in one turn.
+        const length = cause === "their deadline" ? 140 : 3;
+        const call = () => probe.plain({ text: "ended" }, { timeoutMs, signal: signalOf() });
+        const ended = Promise.allSettled(Array.from({ length }, call));
+        const waiting = probe.plain({ text: "waiting" });
         await world.pass(20);
-        if (cause === "abort") controller.abort();
+        if (cause !== "their deadline") controller.abort();
+        const later = probe.plain({ text: "later" });
         await world.run(ended);
         released.resolve();
-        assert.deepEqual(await world.run(last), { text: "last" });
+        await world.run(Promise.all([waiting, later]));
+        assert.deepEqual(ran, ["ended", "waiting", "later"]);
       }));
   }
 }

@@ -30,7 +30,7 @@ export const waitingPlaces: Readonly<Record<string, WaitingPlace>> = {
   "a stream of the connection": {
     side: "client",
     awaits: "a running call",
-    arrange: () => ({ client: { limits: { maxStreams: 1 } }, server: { limits: { maxStreams: 1 } } }),
+    arrange: () => ({ client: { limits: { maxStreams: 1 } } }),
   },
   "a connection": {
     side: "client",
