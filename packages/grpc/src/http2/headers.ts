@@ -1,6 +1,6 @@
 import { fieldOf } from "../rules/header-fields.ts";
 import type { HeaderFields } from "./hpack-decoder.ts";
-import { connectionNames, fieldName } from "./intern.ts";
+import { connectionNames, fieldName } from "./field-names.ts";
 
 const badValue = /[\0\r\n]/;
 const colon = 0x3a;

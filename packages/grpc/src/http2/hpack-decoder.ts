@@ -2,7 +2,8 @@ import { readLatin1, viewOf } from "@pipit/codec/internal";
 import { ErrorCode, Http2Fault } from "./frames.ts";
 import { forbiddenIndex, lastStaticIndex, staticNames, staticValues } from "./hpack-static-table.ts";
 import { decodeHuffman, type TextObserver } from "./huffman.ts";
-import { intern, internName, sensitiveNames } from "./intern.ts";
+import { sensitiveNames } from "./field-names.ts";
+import { intern, internName } from "./intern.ts";
 
 /** Header fields as alternating names and values, in wire order. Each character represents one byte. */
 export type HeaderFields = readonly string[];
