@@ -28,6 +28,7 @@ export {
   deferItem,
   encodeWhole,
   type MessageFormat,
+  acceptingUndefined,
   rawMessages,
   roundTrip,
   setReader,

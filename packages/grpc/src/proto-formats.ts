@@ -4,7 +4,7 @@ import { ownsBuffer } from "@pipit/core/internal";
 import { propertyName, readableName } from "@pipit/idl/internal";
 import { matchService, type Proto } from "@pipit/protobuf";
 import { embeddedPart, embeddedProto, embedsService, messageCodec } from "@pipit/protobuf/internal";
-import type { MessageFormat } from "@pipit/connection/unstable";
+import { acceptingUndefined, type MessageFormat } from "@pipit/connection/unstable";
 import type { Reflection } from "./services/reflection.ts";
 import type { Formats, FoundMethod, Lookup, MethodFormat } from "./formats/formats.ts";
 import { messagePrefixBytes } from "./rules/envelope.ts";
@@ -133,7 +133,7 @@ export class ProtoFormats implements Formats {
           error,
           {
             type: message.name,
-            format: acceptingUndefined(declared[error], value, messageCodec(declared[error], value)),
+            format: acceptingVoid(declared[error], value, messageCodec(declared[error], value)),
           },
         ]),
       ),
@@ -145,17 +145,13 @@ export class ProtoFormats implements Formats {
 type Plan = Parameters<typeof messageCodec>[1];
 
 function messageFormat(type: unknown, plan: Plan): MessageFormat {
-  return acceptingUndefined(type, plan, withViews(type, messageCodec(type, plan)));
+  return acceptingVoid(type, plan, withViews(type, messageCodec(type, plan)));
 }
 
 /** Writes `undefined`, the value of `z.void()`, as a message without fields, such as `google.protobuf.Empty`. */
-function acceptingUndefined(type: unknown, plan: Plan, format: MessageFormat): MessageFormat {
+function acceptingVoid(type: unknown, plan: Plan, format: MessageFormat): MessageFormat {
   const isEmpty = plan.kind === "message" && plan.form === "object" && plan.members.length === 0;
-  if (!isEmpty || type === undefined || !isVoidSchema(type as object)) return format;
-  return {
-    encodeTo: (writer, value) => format.encodeTo(writer, value ?? {}),
-    decodeFrom: (reader) => format.decodeFrom(reader),
-  };
+  return isEmpty && type !== undefined && isVoidSchema(type as object) ? acceptingUndefined(format) : format;
 }
 
 /**

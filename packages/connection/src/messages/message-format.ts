@@ -14,6 +14,14 @@ export interface MessageFormat {
   readonly usesViews?: boolean;
 }
 
+/** Writes `undefined`, the value of `z.void()` or of an untyped method, as a message without fields. */
+export function acceptingUndefined(format: MessageFormat): MessageFormat {
+  return {
+    encodeTo: (writer, value) => format.encodeTo(writer, value ?? {}),
+    decodeFrom: (reader) => format.decodeFrom(reader),
+  };
+}
+
 /** The largest array that a reader may reference after decoding, so that idle connections hold little memory. */
 const maxRetainedBytes = 256 * 1024;
 const noBytes = /* @__PURE__ */ new Uint8Array(0);

@@ -1,7 +1,7 @@
 import { isVoidSchema, type MaybeChecked, withValidation } from "@pipit/codec/internal";
 import { type CallAcceptor, type Method, RpcError, type Service } from "@pipit/core";
 import { lastPart } from "@pipit/idl/internal";
-import type { MessageFormat } from "@pipit/connection/unstable";
+import { acceptingUndefined, type MessageFormat } from "@pipit/connection/unstable";
 import { StructCodec } from "../codec/struct-codec.ts";
 import type { Thrift } from "../idl/model.ts";
 import { embeddedThrift } from "../idl/parse-thrift.ts";
@@ -118,14 +118,6 @@ function isEmpty({ form, members }: StructPlan): boolean {
   const [first] = members;
   if (first === undefined) return true;
   return form === "value" && first.value.kind === "struct" && first.value.members.length === 0;
-}
-
-/** Writes `undefined`, the value of `z.void()` or of an untyped method, as an empty struct. */
-function acceptingUndefined(codec: MessageFormat): MessageFormat {
-  return {
-    encodeTo: (writer, value) => codec.encodeTo(writer, value ?? {}),
-    decodeFrom: (reader) => codec.decodeFrom(reader),
-  };
 }
 
 function refuse(mismatches: readonly string[]): void {
