@@ -5,12 +5,12 @@ import type { JsonSchema } from "./json-schema.ts";
 import {
   type ArkTypeContext,
   arkTypeName,
-  definitionName,
   inputJsonSchema,
   plainForms,
   type ValibotContext,
   type ZodContext,
 } from "./library-options.ts";
+import { inlinedLength, maxArkTypeChars, maxValibotParts, maxZodParts, partCounter } from "./shape-size.ts";
 
 /**
  * The types and constraints of a validator's input, as a JSON Schema of draft 2020-12. It has no defaults, descriptions,
@@ -104,16 +104,6 @@ const standardFormats: readonly unknown[] = [
   "binary",
 ];
 
-// A reused schema is inlined, since the generated names of definitions would make an OpenAPI document hard to read.
-// But models that embed each other then grow exponentially, so each library has a limit (docs/limits.md).
-
-/** The number of inlined schemas and enum values above which Zod uses references. */
-const maxZodParts = 5000;
-/** The number of inlined schemas and enum values above which Valibot, which can only inline, gives no shape. */
-const maxValibotParts = 20_000;
-/** The inlined JSON length above which ArkType uses references. */
-const maxArkTypeChars = 100_000;
-
 /** Describing a validator is slow, and runs the functions that compute its defaults. */
 const shapes = new WeakMap<object, Shape | undefined>();
 
@@ -152,31 +142,6 @@ function convert(validator: object, reused: "ref" | "inline"): Shape | undefined
   const schema = inputJsonSchema(validator, shapeOptions(reused));
   // The copy is plain data, which every protocol can encode.
   return schema && (JSON.parse(JSON.stringify(withoutAnnotations(schema))) as Shape);
-}
-
-/** Estimates the JSON length of a shape with a copy of the definition at each `$ref` that is not recursive. */
-function inlinedLength({ $defs = {}, ...root }: Shape): number {
-  const lengths = new Map<string, number>([["#", 0]]);
-
-  function lengthOfDefinition(pointer: string): number {
-    if (!lengths.has(pointer)) {
-      // A recursive reference finds this entry.
-      lengths.set(pointer, 0);
-      lengths.set(pointer, lengthOf($defs[decodeURIComponent(definitionName(pointer))] ?? {}));
-    }
-    return lengths.get(pointer) as number;
-  }
-
-  function lengthOf(shape: Shape): number {
-    let referencedLength = 0;
-    const text = JSON.stringify(shape, (key, value: unknown) => {
-      if (key === "$ref" && typeof value === "string") referencedLength += lengthOfDefinition(value);
-      return value;
-    });
-    return text.length + referencedLength;
-  }
-
-  return lengthOf(root);
 }
 
 /** Copies the keywords that are known to hold no annotation. */
@@ -226,16 +191,6 @@ function shapeOptions(reused: "ref" | "inline"): object {
     // Replaces the global definitions, which include schemas that no contract uses.
     definitions: {},
     overrideSchema: (context: ValibotContext) => countValibotPart(markValibot(context)),
-  };
-}
-
-/** Returns a function that passes schemas through, and throws once they and their enum values exceed `maxParts`. */
-function partCounter(maxParts: number): (schema: JsonSchema) => JsonSchema {
-  let parts = 0;
-  return (schema) => {
-    parts += 1 + ((schema as Shape).enum?.length ?? 0);
-    if (parts > maxParts) throw new RangeError(`The schema has over ${maxParts} parts`);
-    return schema;
   };
 }
 
