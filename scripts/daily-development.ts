@@ -1,5 +1,5 @@
-// `.ci/run daily [-- TARBALL]` follows docs/daily-development.md with the packed tarball, on the oldest Node that the
-// page names and on the recommended one.
+// `.ci/run daily [-- TARBALL]` follows docs/daily-development.md with the packed tarball, on the oldest Node that
+// builds Pipit, and on the recommended one.
 import assert from "node:assert/strict";
 import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -68,17 +68,12 @@ async function follow(t: TestContext, version: string): Promise<void> {
     "server.ts": codeBlock(page, "// server.ts"),
     ".env": replaced(codeBlock(page, "# .env"), "50051", port),
     "app.ts": app,
-    "app.test.ts": codeBlock(page, "// app.test.ts"),
     "subscriber.mjs": subscriber,
   });
   // The tarball replaces the slow installation from git, which `scripts/toolchains.ts` tests.
   const install = replaced(codeBlock(page, "npm install"), "git+URL#REF", `"${tarball}"`);
   await run(replaced(install, /npm install/g, "$& --prefer-offline --no-audit"));
   assert.ok((await run("npm exec --call 'node --version'")).includes(`v${version}`));
-
-  await t.test("the tests pass", async () => {
-    assert.match(await run(codeBlock(page, "npm test")), /pass 1\n. fail 0\n/);
-  });
 
   await t.test("each save restarts the server, without waiting for an open stream", async () => {
     const server = start(codeBlock(page, "npm run dev"));
@@ -107,9 +102,9 @@ async function follow(t: TestContext, version: string): Promise<void> {
     "in production, SIGTERM ends a subscription with `unavailable`, and then the process exits",
     async () => {
       const { scripts } = JSON.parse(manifest) as { scripts: { start: string } };
-      assert.equal(serve, `HOST=0.0.0.0 ${scripts.start}`);
+      assert.equal(serve, scripts.start);
       const ownPort = await freePort();
-      const server = start(`echo $$ >server.pid; PORT=${ownPort} ${replaced(serve, "0.0.0.0", "127.0.0.1 exec")}`);
+      const server = start(`echo $$ >server.pid; PORT=${ownPort} exec ${serve}`);
       await server.prints(`Listening on 127.0.0.1:${ownPort}`);
       // tsx is no longer installed.
       writeFiles(folder, { "dist/terminator.mjs": replaced(terminator, "contract.ts", "contract.js") });

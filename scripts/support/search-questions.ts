@@ -100,11 +100,7 @@ export const questions: readonly Question[] = [
     ["authentication#login-and-logout-set-a-cookie", "browser#authentication", "frameworks#sessions-and-middleware"],
   ],
   ["How do I mount it in Express?", "express", ["frameworks#express"]],
-  [
-    "How large is the browser bundle?",
-    "bundle size",
-    ["browser#bundle-size", "bundles#bundle-size", "bundles#web-pages"],
-  ],
+  ["How large is the browser bundle?", "bundle size", ["bundles#bundle-size", "bundles#web-pages"]],
   [
     "How do I move from tRPC?",
     "migrate from trpc",

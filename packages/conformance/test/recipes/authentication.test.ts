@@ -142,10 +142,9 @@ test("cookie login: a cookie is void after a restart, and after a logout also on
   await assert.rejects(whoAmI(""), { code: "unauthenticated" });
 });
 
-const Login = service("test.Login", { logIn: unary<string, void>() });
 const Inbox = service("test.Inbox", { logOut: unary<string, void>(), watchInbox: serverStream(string, string) });
 
-/** The login of docs/browser.md and the logout of docs/subscriptions.md, on one server. */
+/** A server with the logout of docs/subscriptions.md. */
 async function startInbox(t: TestContext) {
   const sessions = new Map<string, string>();
   const inboxes = new Map<string, Channel<string>>();
@@ -155,7 +154,6 @@ async function startInbox(t: TestContext) {
       const id = sessions.get(token);
       return id === undefined ? undefined : { id, token };
     },
-    publicMethods: [Login],
   });
   function createSession(user: string) {
     const token = crypto.randomUUID();
@@ -172,17 +170,16 @@ async function startInbox(t: TestContext) {
       inboxes.delete(user);
     }
   }
-  await importCode(codeBlock("docs/browser.md", "createSession"), { given: { server, Account: Login, createSession } });
   const given = { server, Account: Inbox, sessions, inboxOf, RpcError };
   await importCode(codeBlock("docs/subscriptions.md", "watchInbox"), { given });
-  return { inboxes, url: await listenForPages(t, server) };
+  return { inboxes, createSession, url: await listenForPages(t, server) };
 }
 
 for (const transport of ["fetch", "a WebSocket"]) {
   test(`logout: ends the user's open subscription over ${transport}, and nobody else's`, async (t) => {
-    const { url, inboxes } = await startInbox(t);
+    const { url, inboxes, createSession } = await startInbox(t);
     async function subscribe(user: string) {
-      const { cookie } = await post(url, "test.Login/logIn", user);
+      const cookie = `session=${createSession(user)}`;
       const { watchInbox } =
         transport === "fetch"
           ? createFetchClient(Inbox, { url, headers: { cookie } })

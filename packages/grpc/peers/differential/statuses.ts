@@ -148,7 +148,7 @@ export const pipitPeer: StatusPeer = {
   },
 };
 
-/** Starts the gateway of docs/errors.md in front of the server at `port`. */
+/** Starts a handwritten gateway in front of the server at `port`. */
 export async function serveGateway(port: number): Promise<Served> {
   const client = connectPipit(port);
   const gateway = await servePipit((request, { metadata, sendMetadata, trailers }) =>
