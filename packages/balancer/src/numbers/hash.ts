@@ -1,3 +1,5 @@
+import { warnOnce } from "../warn-once.ts";
+
 /**
  * The hash function of the hashing policies: the first 64 bits of MurmurHash3_x86_128 (Austin Appleby, public domain)
  * over a string's UTF-8 bytes. Deterministic across processes, needs no `bigint`, and is not collision-resistant.
@@ -26,6 +28,12 @@ export class Hasher {
   /** Loads a string, so that it can be hashed with several seeds. */
   load(text: string): void {
     const { length } = text;
+    if (typeof text !== "string") {
+      warnOnce(
+        "key",
+        "A hashKey or an endpoint's id is not a string. All such values hash alike, so pass String(value)",
+      );
+    }
     // At most three bytes for each UTF-16 unit, and one block of zeros.
     const neededWords = ((length * 3) >> 2) + 5;
     if (this.#words.length < neededWords) this.#words = new Int32Array(neededWords * 2);

@@ -34,7 +34,7 @@ test("random finds the only endpoint that is not excluded, whatever it draws", (
   }
 });
 
-test("weightedRandom draws once for each endpoint, and then takes the first that is not excluded", () => {
+test("weightedRandom draws once for each endpoint, and then draws among those that are not excluded", () => {
   const bed = new Testbed(weightedRandom, weighted(1, 1, 1));
   // A choice takes two draws: a column of the alias table, and a side of that column.
   const [a, c] = [
@@ -42,5 +42,6 @@ test("weightedRandom draws once for each endpoint, and then takes the first that
     [0.9, 0],
   ];
   assert.equal(bed.choose([...a, ...a, ...c], without("a")), "c");
-  assert.equal(bed.choose([...a, ...a, ...a, ...c], without("a")), "b");
+  assert.equal(bed.choose([...a, ...a, ...a, 0.6], without("a")), "b");
+  assert.equal(bed.choose([...a, ...a, ...a, 0.4], without("a")), "c");
 });

@@ -1,7 +1,7 @@
 import { AliasTable } from "../numbers/alias.ts";
 import type { Endpoint } from "../contract.ts";
 import { type BalancerOptions, createBalancer, type PolicyBalancer } from "../selection/policy-balancer.ts";
-import { type PickCriteria, type Selector, firstAdmitted } from "../selection/selector.ts";
+import { type PickCriteria, type Selector, scanByWeight } from "../selection/selector.ts";
 import type { Backend } from "../pool/backend.ts";
 
 /** Sends each call to a random endpoint, by weight. Takes constant time. */
@@ -21,11 +21,11 @@ class WeightedRandomSelector<E extends Endpoint> implements Selector<E> {
   select(criteria: PickCriteria<E>): Backend<E> | undefined {
     const backends = this.#backends;
     if (criteria.admitsAll) return backends[this.#table.draw(criteria.rng)];
-    // n draws almost always find an eligible backend. Otherwise, fall back to a linear scan.
+    // n draws usually find an eligible backend, unless the others have most of the weight.
     for (let draws = 0; draws < backends.length; draws += 1) {
       const backend = backends[this.#table.draw(criteria.rng)];
       if (backend !== undefined && criteria.admits(backend)) return backend;
     }
-    return firstAdmitted(backends, 0, criteria);
+    return scanByWeight(backends, criteria);
   }
 }

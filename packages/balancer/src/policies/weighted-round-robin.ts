@@ -3,7 +3,7 @@ import { type ReportedWeightOptions, reportedWeight } from "../pool/load.ts";
 import { assertAtLeast, type Filled, filled } from "../pool/options.ts";
 import { type BalancerOptions, createBalancer, type PolicyBalancer } from "../selection/policy-balancer.ts";
 import { Schedule, integerWeights } from "../numbers/schedule.ts";
-import { type PickCriteria, type Selector, firstAdmitted } from "../selection/selector.ts";
+import { type PickCriteria, type Selector, scanByWeight } from "../selection/selector.ts";
 import type { Backend } from "../pool/backend.ts";
 
 /** Upper bound on the picks that weighted round robin skips at random at first, so clients are not in lockstep. */
@@ -65,7 +65,7 @@ class WeightedRoundRobinSelector<E extends Endpoint> implements Selector<E> {
       if (backend !== undefined && (criteria.admitsAll || criteria.admits(backend))) return backend;
     }
     // An ineligible endpoint with a large weight may have taken all of those turns.
-    return firstAdmitted(backends, 0, criteria);
+    return scanByWeight(backends, criteria, this.#weights);
   }
 
   #reweigh(nowMs: number, settings: Filled<ReportedWeightOptions>): void {

@@ -1,3 +1,8 @@
+import { warnOnce } from "../warn-once.ts";
+
+/** The options of all policies whose names are too specific to resemble a program's own settings by chance. */
+const optionNames = ["ejection", "panicThreshold", "decayMs", "penaltyMs", "slowStart", "subset"];
+
 /** Options with every default filled in. */
 export type Filled<T> = { readonly [K in keyof T]-?: Exclude<T[K], undefined> };
 
@@ -20,4 +25,14 @@ export function assertAtLeast(name: string, value: number, min: number): void {
 /** Validates a numeric balancer option. @throws RangeError unless it is a finite number above `bound` */
 export function assertAbove(name: string, value: number, bound: number): void {
   assertOption(name, value, Number.isFinite(value) && value > bound, `a finite number above ${bound}`);
+}
+
+/** Warns of a shortened or miscased option. Other unknown names pass, since programs hand over their own settings. */
+export function warnOfMisspeltOptions(options: object): void {
+  for (const given of Object.keys(options)) {
+    const start = given.replaceAll("_", "").toLowerCase();
+    const meant = start.length < 5 ? undefined : optionNames.find((name) => name.toLowerCase().startsWith(start));
+    if (meant === undefined || (options as Record<string, unknown>)[meant] !== undefined || meant === given) continue;
+    warnOnce(meant, `The balancer ignores the option "${given}". Did you mean "${meant}"?`);
+  }
 }

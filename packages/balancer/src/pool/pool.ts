@@ -15,7 +15,8 @@ import { ErrorRates } from "./error-rates.ts";
 import { LatencyEstimator, type LatencyOptions } from "./latency.ts";
 import { LoadTracker, loopDelayMs, serverInFlight } from "./load.ts";
 import { levels, Backend } from "./backend.ts";
-import { assertOption } from "./options.ts";
+import { assertOption, warnOfMisspeltOptions } from "./options.ts";
+import { warnOnce } from "../warn-once.ts";
 
 /** Default fraction of endpoints below which ejections are ignored, since the client or network is likely at fault. */
 const defaultPanicThreshold = 0.5;
@@ -130,6 +131,7 @@ export class PoolCore<E extends Endpoint> implements Pool<E> {
   constructor(options: PoolOptions = {}) {
     const { panicThreshold = defaultPanicThreshold } = options;
     assertOption("panicThreshold", panicThreshold, panicThreshold >= 0 && panicThreshold <= 1, "0 to 1");
+    warnOfMisspeltOptions(options);
     this.#now = options.now ?? defaultNow;
     this.rng = new Rng(options.random);
     this.latency = new LatencyEstimator(options);
@@ -286,7 +288,14 @@ export class PoolCore<E extends Endpoint> implements Pool<E> {
       if (untimed === true) backend.failureStreak = 0;
       // A denial is quick, and would make the backend seem fast.
       else if (error !== "denied") this.latency.recordResponse(backend, elapsedMs, nowMs);
-    } else if (result === "cancelled" && untimed !== true) this.latency.recordLowerBound(backend, elapsedMs, nowMs);
+    } else if (result === "cancelled") {
+      if (untimed !== true) this.latency.recordLowerBound(backend, elapsedMs, nowMs);
+    } else if (result !== "refused" && typeof result === "string") {
+      warnOnce(
+        "result",
+        `The balancer ignores the result "${String(result)}". Expected "ok", "failed", "cancelled" or "refused"`,
+      );
+    }
     if (outcome.load !== undefined) this.load.record(backend, outcome.load, nowMs);
     if (nowMs >= this.dueAtMs) this.#runDue();
   }

@@ -1,5 +1,6 @@
 import type { Balancer, Endpoint, EndpointPick, PickRequest } from "../contract.ts";
 import { avalanche, Hasher } from "../numbers/hash.ts";
+import { warnOfMisspeltOptions } from "../pool/options.ts";
 import { type Pool, PoolCore, type PoolOptions } from "../pool/pool.ts";
 import { PickCriteria, type Policy, type Selector } from "./selector.ts";
 import { levels, type Backend } from "../pool/backend.ts";
@@ -260,5 +261,6 @@ function poolFor<E extends Endpoint>(options: BalancerOptions<E>): PoolCore<E> {
   if (extra !== undefined) {
     throw new TypeError(`Cannot create a balancer: ${extra} cannot be combined with pool; pass it to createPool()`);
   }
+  warnOfMisspeltOptions(options);
   return pool;
 }

@@ -40,6 +40,14 @@ export class PickCriteria<E extends Endpoint> {
     return this.slowStart === undefined || this.#passesSlowStart(backend, this.slowStart);
   }
 
+  /** The probability that {@link admits} accepts this backend, if slow start could skip any number of backends. */
+  chanceOf(backend: Backend<E>): number {
+    if (backend.level > this.level || this.exclude?.(backend.endpoint)) return 0;
+    const { slowStart } = this;
+    const ageMs = this.pool.nowMs - backend.startedAtMs;
+    return slowStart === undefined || ageMs >= slowStart.windowMs ? 1 : slowStartFactor(ageMs, slowStart);
+  }
+
   #passesSlowStart(backend: Backend<E>, settings: SlowStartSettings): boolean {
     const ageMs = this.pool.nowMs - backend.startedAtMs;
     if (ageMs >= settings.windowMs || this.slowStartSkips >= maxSlowStartSkips) return true;
@@ -86,4 +94,29 @@ export function firstAdmitted<E extends Endpoint>(
     if (backend !== undefined && criteria.admits(backend)) return backend;
   }
   return undefined;
+}
+
+/**
+ * The fallback of a weighted policy whose choices were all ineligible: draws one of the eligible backends by weight, in
+ * one pass (reservoir sampling). If only slow start skipped the choices, it returns the first admitted backend, because
+ * another draw would favor the heavy backend that was just skipped.
+ *
+ * @param weights replaces the backends' own weights
+ */
+export function scanByWeight<E extends Endpoint>(
+  backends: readonly Backend<E>[],
+  criteria: PickCriteria<E>,
+  weights?: readonly number[],
+): Backend<E> | undefined {
+  if (criteria.exclude === undefined) return firstAdmitted(backends, 0, criteria);
+  let chosen: Backend<E> | undefined;
+  let totalWeight = 0;
+  for (let at = 0; at < backends.length; at += 1) {
+    const backend = backends[at] as Backend<E>;
+    const weight = (weights?.[at] ?? backend.weight) * criteria.chanceOf(backend);
+    if (weight === 0) continue;
+    totalWeight += weight;
+    if (chosen === undefined || criteria.rng.chance(weight / totalWeight)) chosen = backend;
+  }
+  return chosen;
 }
