@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { type Context, memoryRegistry, type Metadata, type Method, RpcError, type Server, service, unary } from "pipit";
 import { z } from "zod";
+import { warningsOf } from "../../../../tooling/warnings.ts";
 import { Probe } from "../support/contracts.ts";
 import { holdsEverywhere } from "../support/suite.ts";
 import { deferred, failure } from "../support/outcome.ts";
@@ -95,6 +96,26 @@ holdsEverywhere((it) => {
       .handle(Probe, { plain: () => assert.fail() } as never);
     const client = world.client(await world.listen(server));
     assert.equal((await world.run(failure(client.call(Probe.methods.plain, { text: "" })))).code, "unavailable");
+  });
+
+  it("an authenticate that returns false admits the client, with one warning unless another hook decides", async (world) => {
+    for (const [options, expected] of [
+      [{ authenticate: () => false }, 1],
+      [{ authenticate: () => Promise.resolve(false) }, 1],
+      [{ authenticate: () => undefined }, 0],
+      [{ authenticate: () => false, authorize: () => true }, 0],
+      [{ authenticate: () => false, identify: () => "guest" }, 0],
+    ] as const) {
+      const warnings = await warningsOf(async () => {
+        const target = await world.listen(
+          world.server(options).handle(Probe, { plain: () => ({ text: "in" }) } as never),
+        );
+        for (const client of [world.client(target), world.client(target)]) {
+          assert.deepEqual(await world.run(client.call(Probe.methods.plain, { text: "" })), { text: "in" });
+        }
+      });
+      assert.equal(warnings.filter((text) => text.startsWith("authenticate returned false")).length, expected);
+    }
   });
 
   it("a connection whose authentication does not end in time is closed, as one without a preface is", async (world) => {

@@ -1,7 +1,7 @@
 // Tested in:
 // - packages/conformance/test/guarantees/authentication.test.ts
 // - packages/conformance/test/calls/access.test.ts
-import { isRpcError, type Method, RpcError } from "@pipit/core";
+import { isRpcError, type Method, RpcError, type StreamPeer } from "@pipit/core";
 import { type CallEnvironment, isThenable, methodPath, printWarning } from "@pipit/core/internal";
 import { awaitHook } from "../call/await-hook.ts";
 import type { ServerCall } from "../call/server-call.ts";
@@ -129,6 +129,26 @@ function authorizeCheck(authorize: Authorize): Check {
       );
     },
     toError: (call, thrown) => (isRpcError(thrown) ? thrown : call.core.toCallerError(call, thrown)),
+  };
+}
+
+/** Wraps `authenticate` to warn once if it returns `false`, which has to admit: released programs use it as a flag. */
+export function withWarningOnFalse(authenticate: (peer: StreamPeer) => unknown): (peer: StreamPeer) => unknown {
+  let hasWarned = false;
+  const check = (identity: unknown): void => {
+    if (identity !== false || hasWarned) return;
+    hasWarned = true;
+    printWarning(
+      "authenticate returned false, which admits the client. Throw to reject it, or return an object to admit it",
+      "PipitWarning",
+    );
+  };
+  return (peer) => {
+    const identity = authenticate(peer);
+    // Not any thenable, since a query builder would run twice. The transport handles a rejection.
+    if (identity instanceof Promise) identity.then(check, () => undefined);
+    else check(identity);
+    return identity;
   };
 }
 
