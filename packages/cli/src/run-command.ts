@@ -37,7 +37,7 @@ export async function runCommand(args: readonly string[], terminal: Terminal): P
   } catch (thrown) {
     // An invalid message in a request stream fails the call, and arrives here as the `cause` of the RpcError.
     const error = isRpcError(thrown) && thrown.cause instanceof UsageError ? thrown.cause : thrown;
-    terminal.printError(describeError(error));
+    terminal.printError(await describeError(error));
     return error instanceof UsageError ? exitCodes.usage : exitCodes.failed;
   }
 }
@@ -138,10 +138,13 @@ function serversAt(address: string | undefined): string[] | undefined {
   return [origin + pathname.replace(/\/+$/, "")];
 }
 
-function describeError(error: unknown): string {
+async function describeError(error: unknown): Promise<string> {
   const message = messageWithFlags(error);
   if (error instanceof UsageError) return `${message}\nSee "pipit help"`;
   if (!isRpcError(error)) return message;
-  const data = (error.error ?? error.data) === undefined ? "" : `\n${toJson(error.data)}`;
-  return `${error.code}: ${message}${data}`;
+  const line = `${error.code}: ${message}`;
+  if ((error.error ?? error.data) !== undefined) return `${line}\n${toJson(error.data)}`;
+  if (!error.details?.length) return line;
+  const { describeDetails } = await import("./error-details.ts");
+  return [line, ...describeDetails(error)].join("\n");
 }
