@@ -1,10 +1,10 @@
 // From a source file to its tests: by `npm test -- SOURCE`, and by the tests that its comments name.
 import assert from "node:assert/strict";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { filesUnder, root, workspaces } from "../tooling/repository.ts";
-import { filesOfTask, nearestFirst, selectTests, testFiles } from "./support/test-files.ts";
+import { filesOfTask, namedTests, nearestFirst, selectTests, testFiles } from "./support/test-files.ts";
 
 const router = "packages/http/src/server/router.ts";
 
@@ -49,14 +49,28 @@ test("every test file that a source file names exists", () => {
   const named = workspaces()
     .flatMap((workspace) => filesUnder(`${workspace}/src`))
     .filter((source) => !source.endsWith(".test.ts"))
-    .flatMap((source) => {
-      const paths =
-        readFileSync(join(root, source), "utf8").match(/\b(?:packages|apps|libs)\/[\w./-]+\.test\.ts/g) ?? [];
-      return paths.map((path) => ({ source, path }));
-    });
+    .flatMap((source) => namedTests(source).map((path) => ({ source, path })));
   assert.ok(named.some(({ source }) => source === "packages/server/src/access/access-control.ts"));
   assert.deepEqual(
     named.filter(({ path }) => !existsSync(join(root, path))),
     [],
   );
+});
+
+test("the tests that a source file names run first, but a long one only in its task", () => {
+  const source = "packages/connection/src/limits/memory-budget.ts";
+  const [first, ...rest] = selectTests([source]);
+  assert.equal(first, "packages/conformance/test/guarantees/6-progress.test.ts");
+  assert.deepEqual(rest.toSorted(), testFiles(["packages/connection/"]).toSorted());
+  assert.equal(selectTests([source], "test:long")[0], "packages/conformance/test/protocols/memory-budget.long.test.ts");
+});
+
+test("a named test with peers neither runs nor displaces the package's quick tests", () => {
+  const source = filesUnder("packages/codec/src").find((path) =>
+    namedTests(path).some((file) => file.includes("/peers/")),
+  );
+  assert.ok(source !== undefined);
+  const selected = selectTests([source]);
+  assert.ok(testFiles(["packages/codec/"]).every((file) => selected.includes(file)));
+  assert.ok(!selected.some((file) => file.includes("/peers/")));
 });
