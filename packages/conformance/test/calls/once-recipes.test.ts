@@ -1,4 +1,4 @@
-// The manual's handlers for `databaseReplyStore`, as printed, on tables in memory that have the shape of Prisma's.
+// The manual's `stepKey` handler, as printed, and its advice on audit records, on tables in memory like Prisma's.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test, type TestContext } from "node:test";
@@ -35,6 +35,10 @@ const Accounts = service("shop.Accounts", {
   open: unary(Country, struct({ accountId: u32, customerId: u32 }), { idempotency: "once", errors }),
 });
 const Shop = service("shop.Shop", { buy: unary(string, u32, { idempotency: "once" }) });
+
+interface Table {
+  create(row: { data: object }): Promise<{ id: number }>;
+}
 
 /** A database that outlasts its servers. */
 class Database {
@@ -112,7 +116,7 @@ async function setUpAccounts(t: TestContext) {
   /** Starts another server on the same database, as after a restart. */
   async function start() {
     const names = { store: database.newStore(), identify, billing, Accounts, Billing };
-    const server = run(codeBlock("docs/once-across-services.md", "stepKey(context"), names);
+    const server = run(codeBlock("docs/idempotency.md", "stepKey(context"), names);
     const accounts = await connect(t, server, Accounts);
     return (user: string, country = "Wales", signal?: AbortSignal) =>
       accounts.open({ country }, { idempotencyKey: "form-1", metadata: { user }, signal });
@@ -168,9 +172,19 @@ test("stepKey: the step's declared error is stored, so its duplicate does not re
 test("an order has one audit record after a lost commit, a retry and a duplicate, which an interceptor sees", async (t) => {
   const database = new Database();
   const logged: string[] = [];
-  const server = run(codeBlock("docs/idempotency.md", "tx.audit"), { store: database.newStore(), Shop });
-  const console = { log: (...words: string[]) => logged.push(words.join(" ")) };
-  run(codeBlock("docs/idempotency.md", "request.replay"), { server, console });
+  const store = database.newStore();
+  const server = createServer({ replyStore: store, onError() {} }).handle(Shop, {
+    async buy(item, context) {
+      const tx = store.transactionOf(context) as Record<"order" | "audit", Table>;
+      const order = await tx.order.create({ data: { item } });
+      await tx.audit.create({ data: { action: "buy", orderId: order.id } });
+      return order.id;
+    },
+  });
+  server.use((request, next) => {
+    if (request.replay) logged.push(`duplicate: ${request.method.name}`);
+    return next(request);
+  });
   const shop = await connect(t, server, Shop);
   const buy = () => shop.buy("tea", { idempotencyKey: "cart-7" });
 
