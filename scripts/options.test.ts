@@ -16,6 +16,12 @@ test("every option in the page says what it does", () => {
   assert.deepEqual(undocumented, []);
 });
 
+test("the page has gossip's timing with its defaults, but no switch for experiments", () => {
+  const page = optionsPage();
+  assert.match(page, /^\| `frozenTimeoutMs` .* Default 10,000\. \|$/m);
+  assert.doesNotMatch(page, /confirmBeforeKill/);
+});
+
 test("an option may span lines, hold a union, and link", () => {
   const source = `/** What {@link go} takes. */
 export interface GoOptions<T> extends Base {

@@ -10,6 +10,10 @@ export interface OptionSource {
   readonly name: string;
   /** An interface in the same file that this one extends, and whose options come first. */
   readonly base?: string;
+  /** The options to list, if the others are of no use in an application. */
+  readonly only?: readonly string[];
+  /** A constant in the same file that has the defaults, if the comments do not state them. */
+  readonly defaults?: string;
 }
 
 /** One row of a table. */
@@ -132,6 +136,13 @@ const sources: readonly OptionSource[] = [
     file: "packages/registry/src/instances/empty-protection.ts",
     name: "EmptyProtectionOptions",
   },
+  {
+    heading: "gossipRegistry({ timing })",
+    file: "packages/registry/src/gossip/interface/config.ts",
+    name: "GossipTiming",
+    only: ["probePeriodMs", "ackTimeoutMs", "probeTimeoutMs", "suspicionMult", "frozenTimeoutMs", "maxRecords"],
+    defaults: "defaultTiming",
+  },
   { heading: "dnsRegistry(options)", file: "packages/registry/src/dns/dns-registry.ts", name: "DnsRegistryOptions" },
   {
     heading: "kubernetesRegistry(options)",
@@ -174,6 +185,18 @@ const typesForTests = new Set(["`Clock`", "`Random`"]);
 const repeatsHeading =
   /^(?:Options of (?:`|a method)|Options shared|(?:The|Connection and) (?:\w+ )?options).*?\.(?: |$)/;
 
+/** Nested options whose summary only repeats the row of the option that takes them. */
+const describedByParent = new Set([
+  "ConnectionOptions",
+  "BackoffOptions",
+  "RetryBudgetOptions",
+  "HedgeOptions",
+  "ConcurrencyOptions",
+  "BreakerOptions",
+  "EmptyProtectionOptions",
+  "GossipTiming",
+]);
+
 const introduction = `# Options
 
 \`npm run options\` generates this page from the doc comments. Names that end in \`Ms\` are milliseconds, and in \`Bytes\` bytes.
@@ -187,12 +210,22 @@ export function optionsPage(): string {
     const { summary, rows } = readOptions(code, source.name);
     const table = [...(source.base === undefined ? [] : readOptions(code, source.base).rows), ...rows]
       .filter(({ type }) => !typesForTests.has(type))
+      .filter(({ name }) => source.only?.includes(name) ?? true)
+      .map((row) => (source.defaults === undefined ? row : withDefault(row, code, source.defaults)))
       .map(({ name, type, text }) => `| \`${name}\` | ${type} | ${withoutUnit(name, text)} |`);
     const head = `## ${source.heading.replace(/^[\w.]+\(.*\)$/, "`$&`")}\n\n\`${source.name}\`.`;
-    const lead = ` ${summary.replace(repeatsHeading, "")}`.trimEnd();
-    return `${head}${lead}\n\n| option | type | description |\n|---|---|---|\n${table.join("\n")}\n`;
+    const lead = describedByParent.has(source.name) ? "" : ` ${summary.replace(repeatsHeading, "")}`.trimEnd();
+    const rest = source.only === undefined ? "" : " The type documents further fields, which rarely need a change.";
+    return `${head}${lead}${rest}\n\n| option | type | description |\n|---|---|---|\n${table.join("\n")}\n`;
   });
   return `${introduction}\n\n${parts.join("\n")}`;
+}
+
+/** Appends the option's default, which must be a number literal in the object `constant`. */
+function withDefault(row: OptionRow, source: string, constant: string): OptionRow {
+  const value = new RegExp(`const ${constant}\\b[^}]*\\b${row.name}: ([\\d_]+),`).exec(source)?.[1];
+  if (value === undefined) throw new Error(`No number for ${row.name} in ${constant}`);
+  return { ...row, text: `${row.text} Default ${value.replaceAll("_", ",")}.` };
 }
 
 /** Removes a unit that the option's name already states. Tooltips keep it. */
@@ -207,7 +240,8 @@ export function readOptions(source: string, name: string): { summary: string; ro
   );
   const { doc = "", body } = at.exec(source)?.groups ?? {};
   if (body === undefined) throw new Error(`No interface ${name} in this source`);
-  const member = /(?<doc>^ {2}\/\*\*(?:(?!\*\/)[\s\S])*\*\/\n)?^ {2}readonly (?<name>\w+)\??:\s+(?<type>[\s\S]*?);$/gm;
+  const member =
+    /(?<doc>^ {2}\/\*\*(?:(?!\*\/)[\s\S])*\*\/\n)?^ {2}(?:readonly )?(?<name>\w+)\??:\s+(?<type>[\s\S]*?);$/gm;
   const members = [...body.matchAll(member)].filter(([text]) => !text.includes("@internal"));
   const rows = members.map(({ groups = {} }) => ({
     name: groups["name"] ?? "",
