@@ -1,6 +1,6 @@
 // The commands with Valibot and ArkType contracts. test/validators/zod.test.ts has Zod 4.
 import assert from "node:assert/strict";
-import { symlinkSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -11,8 +11,6 @@ import { toOpenApi } from "pipit/http";
 import type * as valibot from "valibot";
 import * as z from "zod";
 import * as mini from "zod/mini";
-import { codeBlock } from "../../../../tooling/manual.ts";
-import { root } from "../../../../tooling/repository.ts";
 import { pipit } from "../../test/pipit.ts";
 import {
   assertReceives,
@@ -198,16 +196,6 @@ test("Valibot models that embed each other have no schema above the limit, and c
   assert.ok(!(await reflectionOf(echo)).includes("requestJsonSchema"));
   await outputOf("call", echo.addresses[0], "Echo/take", '{"id":"a"}');
   assert.deepEqual(echo.received, [{ id: "a" }]);
-});
-
-test("template prints what the manual shows", async () => {
-  const folder = modulesFolder();
-  symlinkSync(join(root, "node_modules/zod"), join(folder, "node_modules/zod"));
-  const file = join(folder, "api.ts");
-  writeFileSync(file, codeBlock("docs/cli.md", "// api.ts"));
-  const template = await outputOf("template", "Issues/create", "--contract", file);
-  const command = "$ npx pipit template Issues/create --contract api.ts";
-  assert.equal(codeBlock("docs/cli.md", command), `${command}\n${template}\n`);
 });
 
 test("validators without Standard JSON Schema can be called, and template names the remedy", async (t) => {

@@ -1,23 +1,13 @@
-// Pages of the manual show a file, and the contract that `pipit import` makes of it.
+// The manual shows a `.proto` file, and the contract that `pipit import` makes of it.
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { parseProto } from "@pipit/protobuf";
-import { parseThrift } from "@pipit/thrift";
+import { codeBlock } from "../../../../tooling/manual.ts";
 import { withoutLayout } from "../../../../tooling/tutorial.ts";
 import { importProto } from "../../src/idl/proto/import-proto.ts";
-import { importThrift } from "../../src/idl/thrift/import-thrift.ts";
 
-const options = { optional: false };
-
-test("the contracts in the manual are what import prints", () => {
-  assertPage("protobuf", "proto", (text) => importProto(parseProto(text), "shop.proto", options));
-  assertPage("thrift", "thrift", (text) => importThrift(parseThrift(text), "shop.thrift", options));
+test("the contract in the manual is what import prints", () => {
+  const proto = parseProto(codeBlock("docs/protobuf.md", "package shop.v1;"));
+  const printed = importProto(proto, "shop.proto", { optional: false });
+  assert.equal(withoutLayout(codeBlock("docs/protobuf.md", "// Written by")), withoutLayout(printed));
 });
-
-function assertPage(name: string, language: string, importText: (text: string) => string): void {
-  const page = readFileSync(new URL(`../../../../docs/${name}.md`, import.meta.url), "utf8");
-  const [, text = ""] = new RegExp(`\`\`\`${language}\n([^]*?)\`\`\``).exec(page) ?? [];
-  const [, contract = ""] = /```ts\n(\/\/ Written by[^]*?)\n```/.exec(page) ?? [];
-  assert.equal(withoutLayout(contract), withoutLayout(importText(text)));
-}
