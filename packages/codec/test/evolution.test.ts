@@ -295,7 +295,16 @@ describe("a reader of another version", () => {
     assert.throws(() => readerOf(old.schema as never, now), { message: "readerOf takes a codec, got object" });
     assert.throws(() => readerOf(now, old).decode(new ArrayBuffer(1) as never), {
       name: "TypeError",
-      message: "decode takes a Uint8Array",
+      message: "decode takes a Uint8Array, got an ArrayBuffer: pass new Uint8Array(buffer)",
+    });
+  });
+
+  test("names the remedy for an alias that is not in an array, which plain decoding ignores", () => {
+    const now = struct({ customer: string }, { aliases: { customer: "client" as never } });
+    assert.deepEqual(now.decode(now.encode({ customer: "Ada" })), { customer: "Ada" });
+    assert.throws(() => readerOf(now, struct({ client: string })), {
+      name: "TypeError",
+      message: `A field's aliases must be an array: write aliases: {"customer":["client"]}`,
     });
   });
 

@@ -72,7 +72,9 @@ export function isBytes(value: unknown): value is Uint8Array {
 /** Throws a `TypeError` unless the argument of `decode` is a `Uint8Array`. */
 export function assertBytes(value: unknown): void {
   if (isBytes(value)) return;
-  const hint = typeof value === "string" ? ", got a string: read the data as binary, as with getBuffer in ioredis" : "";
+  let hint = "";
+  if (typeof value === "string") hint = ", got a string: read the data as binary, as with getBuffer in ioredis";
+  if (classNameOf(value).endsWith("ArrayBuffer")) hint = ", got an ArrayBuffer: pass new Uint8Array(buffer)";
   throw new TypeError(`decode takes a Uint8Array${hint}`);
 }
 

@@ -17,9 +17,15 @@ export function resolveStruct(writer: StructNode, reader: StructNode, resolution
   const readerIndexes = new Map<string, number>();
   fields.forEach(({ name }, index) => writtenNames.has(name) && readerIndexes.set(name, index));
   fields.forEach(({ name }, index) => {
-    const oldName = writtenNames.has(name)
-      ? undefined
-      : aliases.get(name)?.find((alias) => writtenNames.has(alias) && !readerIndexes.has(alias));
+    if (writtenNames.has(name)) return;
+    const oldNames = aliases.get(name) ?? [];
+    // Not checked by `struct`, because such a schema works until it has to read an earlier name.
+    if (typeof oldNames === "string") {
+      throw new TypeError(
+        `A field's aliases must be an array: write aliases: ${JSON.stringify({ [name]: [oldNames] })}`,
+      );
+    }
+    const oldName = oldNames.find((alias) => writtenNames.has(alias) && !readerIndexes.has(alias));
     if (oldName !== undefined) readerIndexes.set(oldName, index);
   });
   // Unknown fields get the index past the end.
