@@ -175,7 +175,7 @@ test("an order has one audit record after a lost commit, a retry and a duplicate
   const store = database.newStore();
   const server = createServer({ replyStore: store, onError() {} }).handle(Shop, {
     async buy(item, context) {
-      const tx = store.transactionOf(context) as Record<"order" | "audit", Table>;
+      const tx = store.transactionOf(context) as unknown as Record<"order" | "audit", Table>;
       const order = await tx.order.create({ data: { item } });
       await tx.audit.create({ data: { action: "buy", orderId: order.id } });
       return order.id;
