@@ -56,7 +56,8 @@ export function checked<X extends Types, S extends StandardSchemaV1>(codec: Code
     ...checkedDecoder(inner, schema),
     encode: (value, options) => inner.encode(value, options),
     encodeTo: (writer, value) => inner.encodeTo(writer, value),
-    is: (value): value is unknown => inner.is(value) && requireSync(runSchema(schema, value)).issues === undefined,
+    is: (value): value is unknown =>
+      inner.is(value) && requireSync(runSchema(schema, value, { canWait: false })).issues === undefined,
     get schema() {
       return inner.schema;
     },
@@ -88,7 +89,7 @@ function warnOfMissingFields(codec: Inner, schema: StandardSchemaV1): void {
 export function checkedDecoder(decoder: Decoder<unknown>, schema: StandardSchemaV1): Decoder<unknown> {
   if (typeof schema["~standard"].validate !== "function") throw new TypeError("checked() needs a Standard Schema");
   const check = (value: unknown): unknown => {
-    const result = requireSync(runSchema(schema, value));
+    const result = requireSync(runSchema(schema, value, { canWait: false }));
     if (result.issues === undefined) return result.value;
     const [issue] = result.issues;
     const text = issue?.message ?? "rejected by the validator";

@@ -106,7 +106,7 @@ function messageType(source: MessageSource | undefined): MessageType {
 }
 
 function validated(schema: StandardSchemaV1, value: unknown): unknown {
-  const result = requireSync(runSchema(schema, value));
+  const result = requireSync(runSchema(schema, value, { canWait: false }));
   if (result.issues === undefined) return result.value;
   throw new RpcError("invalid_argument", describeIssues(result.issues));
 }
