@@ -45,7 +45,7 @@ test("a row with only limits gets X̄ and R charts of five", () => {
 test("a wrong row is refused with the characteristic's name", () => {
   const wrong: readonly (readonly [row: object, words: RegExp])[] = [
     [{ unit: "mm", lower: 2, upper: 1 }, /row "width": expected lower < upper/],
-    [{ lower: 1 }, /row "width": unit: expected string, got undefined/],
+    [{ unit: 1 }, /row "width": unit: expected string/],
     [{ unit: "mm", uper: 2 }, /row "width": "uper" is none of unit, lower, upper, chart, subgroupSize, baselinePoints/],
     [{ unit: "mm", lower: "1,2" }, /row "width": lower: expected f64, got string "1,2"/],
     [{ unit: "mm", chart: "pie" }, /row "width": chart: expected one of "xbar-r", "xbar-s", "i-mr", got string "pie"/],
@@ -124,4 +124,16 @@ test("a note says whether the plan's subgroup size is the default", () => {
     return planForFile(given, measurements, "m.csv")[0]?.notes[0]?.split("subgroupSize is ")[1];
   });
   assert.deepEqual(sizes, ["5 by default", "5 by default", "5"]);
+});
+
+test("a row without a unit takes the file's unit, if it has one", () => {
+  const given = readControlPlan(plan({ width: { upper: 11, chart: "i-mr" } }));
+  const fit = (text: string) => planForFile(given, parseMeasurements(text, "m.csv"), "m.csv")[0]?.specification;
+  assert.equal(fit("width\n10.1\n10.2")?.upper, 11);
+  assert.equal(fit("width (mm)\n10.1\n10.2")?.unit, "mm");
+  assert.throws(() => fit("width\n10.1 mm\n1.2 cm"), /is in cm here, and in mm above/);
+});
+
+test("limits without a characteristic are not taken for rows with default values", () => {
+  assert.throws(() => readControlPlan(plan({ lower: 1, upper: 2 })), /row "lower": expected an object/);
 });

@@ -3,8 +3,8 @@ import { Specification } from "./contracts/index.ts";
 import { maxRangeSubgroup, maxSubgroup } from "./statistics/constants.ts";
 import { quote, readTextFile, UnusableFile } from "./text-file.ts";
 
-/** Defaults of a row in the plan: five measurements per subgroup and a baseline of 25 subgroups, after Montgomery. */
-const defaults = { chart: "xbar-r", subgroupSize: 5, baselinePoints: 25 } as const;
+/** Defaults of a row in the plan: the file's unit, five measurements per subgroup and a baseline of 25 subgroups, after Montgomery. */
+const defaults = { unit: "", chart: "xbar-r", subgroupSize: 5, baselinePoints: 25 } as const;
 
 const fields: readonly string[] = [
   "characteristic",
@@ -54,8 +54,10 @@ export function readControlPlan(path: string): ControlPlan {
 
 function readRow(path: string, characteristic: string, row: unknown): PlanRow {
   const wrong = (why: string): Error => new UnusableFile(`${path}: row ${quote(characteristic)}: ${why}`);
+  if (typeof row !== "object" || row === null || Array.isArray(row))
+    throw wrong('expected an object such as { "upper": 10.1 }');
   // A limit whose name is mistyped would be no limit.
-  const unknown = Object.keys((row as object | null) ?? {}).find((key) => !fields.includes(key));
+  const unknown = Object.keys(row).find((key) => !fields.includes(key));
   if (unknown !== undefined) throw wrong(`${quote(unknown)} is none of ${fields.slice(1).join(", ")}`);
   const specification = { ...defaults, ...(row as Specification), characteristic };
   try {
@@ -71,8 +73,8 @@ function readRow(path: string, characteristic: string, row: unknown): PlanRow {
     throw wrong(`expected a subgroupSize from 2 to ${maxPerGroup}`);
   }
   if (!(baselinePoints >= 2)) throw wrong("expected baselinePoints of at least 2");
-  if (chart === "i-mr" || Object.hasOwn(row as object, "subgroupSize")) return { ...specification, subgroupSize };
-  if (Object.hasOwn(row as object, "chart")) return { ...specification, statesOnlyChart: true };
+  if (chart === "i-mr" || Object.hasOwn(row, "subgroupSize")) return { ...specification, subgroupSize };
+  if (Object.hasOwn(row, "chart")) return { ...specification, statesOnlyChart: true };
   return { ...specification, hasDefaultSize: true };
 }
 

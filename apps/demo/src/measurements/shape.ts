@@ -50,17 +50,6 @@ export function shapeOf(lines: readonly string[], decimal: DecimalMark | undefin
   return single.header !== undefined || decimal === "," ? single : { ...shape, mayBeOneColumn: true };
 }
 
-/** Whether most rows have only spaces between their cells, and end with a number. This explains why a file is refused. */
-export function isSeparatedBySpaces(lines: readonly string[]): boolean {
-  const withDigits = lines.filter((line) => /\d/.test(line));
-  return most(withDigits, (line) => {
-    const cells = line.trim().split(/ +/);
-    if (cells.length < 2 || /[\t;|]/.test(line) || !isNumber(cells.at(-1) ?? "")) return false;
-    // In "Sample 1,5" the comma is the separator, but in "1 10,5" it is a decimal comma.
-    return !line.includes(",") || cells.every(isNumber);
-  });
-}
-
 /** Chooses the separator. Labels may contain the others, so it must be outside quotes, and yield numbers in most rows. */
 function separatedShape(lines: readonly string[], decimal: DecimalMark | undefined): Shape {
   const withDigits = lines
