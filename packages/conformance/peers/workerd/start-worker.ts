@@ -25,16 +25,24 @@ export function startWorker(conditions: readonly string[] = []): Promise<Running
 export interface WorkerOptions {
   /** Also the name of its file in programs/. */
   readonly name: string;
+  /** TypeScript that takes the place of that file. */
+  readonly source?: string;
+  readonly durableObjects?: Readonly<Record<string, { className: string; useSQLite: boolean }>>;
   readonly serviceBindings?: Readonly<Record<string, string>>;
   readonly bindings?: Readonly<Record<string, string>>;
 }
 
-/** Starts Workers in one workerd, and returns the first. The others can be reached only over service bindings. */
+/**
+ * Starts Workers in one workerd, and returns the first. The others can be reached only over service bindings.
+ *
+ * @param storage a folder in which Durable Objects outlast this workerd
+ */
 export async function startWorkers(
   workers: readonly WorkerOptions[],
   conditions: readonly string[] = [],
+  storage?: string,
 ): Promise<RunningWorker> {
-  const bundles = await Promise.all(workers.map(({ name }) => bundle(name, conditions)));
+  const bundles = await Promise.all(workers.map((worker) => bundle(worker, conditions)));
   const miniflare = new Miniflare({
     workers: workers.map((worker, i) => ({
       ...worker,
@@ -45,6 +53,7 @@ export async function startWorkers(
       // Without miniflare's proxy, which compresses responses itself.
       unsafeDirectSockets: i === 0 ? [{ host: "127.0.0.1" }] : [],
     })),
+    durableObjectsPersist: storage,
     // Otherwise miniflare downloads sample data.
     cf: false,
     host: "127.0.0.1",
@@ -54,9 +63,11 @@ export async function startWorkers(
 }
 
 /** Bundles a program with Wrangler's export conditions and `conditions`. */
-async function bundle(name: string, conditions: readonly string[]): Promise<string> {
+async function bundle({ name, source }: WorkerOptions, conditions: readonly string[]): Promise<string> {
   const { outputFiles } = await build({
-    entryPoints: [fileURLToPath(new URL(`programs/${name}.ts`, import.meta.url))],
+    ...(source === undefined
+      ? { entryPoints: [fileURLToPath(new URL(`programs/${name}.ts`, import.meta.url))] }
+      : { stdin: { contents: source, loader: "ts", resolveDir: import.meta.dirname } }),
     conditions: ["pipit-source", "workerd", "worker", "browser", ...conditions],
     external: ["node:*", "cloudflare:*"],
     format: "esm",

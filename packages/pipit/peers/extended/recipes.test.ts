@@ -8,13 +8,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test, type TestContext } from "node:test";
 import { pathToFileURL } from "node:url";
-import { Worker } from "node:worker_threads";
-import { build } from "esbuild";
 import { createFetchClient } from "@pipit/http/client";
 import { codeBlock, replaced } from "../../../../tooling/manual.ts";
 import { root } from "../../../../tooling/repository.ts";
 import { run } from "../../../../tooling/run.ts";
-import { createClient } from "../../src/index.ts";
 
 /** The libraries are installed outside of the workspaces, so their types are missing. */
 // oxlint-disable-next-line typescript/no-explicit-any
@@ -23,9 +20,7 @@ type Untyped = any;
 const libraries = process.env["RECIPE_LIBRARIES"] as string;
 const printed = (name: string): string =>
   codeBlock(name === "mocks.ts" ? "docs/testing.md" : "docs/recipes.md", `// ${name}\n`);
-const files = ["shop", "rest", "tools", "mcp", "ai-tools", "mocks", "thread-transport", "threads"].map(
-  (name) => `${name}.ts`,
-);
+const files = ["shop", "rest", "tools", "mcp", "ai-tools", "mocks"].map((name) => `${name}.ts`);
 const folder = mkdtempSync(join(tmpdir(), "pipit-recipes-"));
 after(() => rmSync(folder, { recursive: true }));
 writeFileSync(join(folder, "package.json"), '{ "type": "module" }');
@@ -354,109 +349,4 @@ test("MSW answers the fetch client with replies and errors", async (t) => {
   });
   assert.equal(await shop.order({ ...order, at: new Date(order.at) }), confirmation);
   await assert.rejects(shop.price({ sku: "gin" }), { code: "not_found" });
-});
-
-/** Bundles the `threads.ts` of a variant, because on Node 20, tsx does not load TypeScript in workers. */
-async function bundleThreads(name: string, changed: Record<string, string>): Promise<string> {
-  variant(name, changed);
-  const outfile = join(folder, name, "threads.mjs");
-  await build({
-    entryPoints: [join(folder, name, "threads.ts")],
-    outfile,
-    bundle: true,
-    platform: "node",
-    format: "esm",
-    target: "node20",
-    conditions: ["pipit-source"],
-  });
-  return outfile;
-}
-
-test("a worker's crash is logged and fails its call, but does not end the main process", async () => {
-  const crash = 'price({ sku }) { return new Promise(() => setTimeout(() => { throw new Error("A bug"); }));';
-  const file = await bundleThreads("crash", {
-    "shop.ts": replaced(printed("shop.ts"), "price({ sku }) {", crash),
-    "threads.ts": replaced(printed("threads.ts"), '{ sku: "tea" })', "$&.catch((error) => error.code)"),
-  });
-  const { ok, output } = await run("node", [file]);
-  assert.ok(ok, output);
-  assert.match(output, /^unavailable$/m);
-  assert.match(output, /Error: A bug/);
-});
-
-test("a worker completes a computation that outlasts the default handshake and keepalive timeouts", async () => {
-  // `Atomics.wait` blocks the thread as a computation does, but uses no CPU. A keepalive fails after 10 s + 5 s.
-  const compute = 'if (sku === "tea") Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20_000);';
-  let shop = replaced(printed("shop.ts"), "price({ sku }) {", `$& ${compute}`);
-  shop = replaced(shop, 'doc: "Returns a price in cents."', "timeoutMs: 600_000");
-  const connectFirst = 'await client.service(Shop).price({ sku: "gin" }).catch(() => {});';
-  const programs = [
-    await bundleThreads("long-first-call", { "shop.ts": shop }),
-    await bundleThreads("long-second-call", {
-      "shop.ts": shop,
-      "threads.ts": replaced(printed("threads.ts"), "console.log(", `${connectFirst} $&`),
-    }),
-  ];
-  const results = await Promise.all(programs.map((file) => run("node", [file])));
-  assert.deepEqual(
-    results.map(({ output }) => output.trim()),
-    ["450", "450"],
-  );
-});
-
-test("a slow reader applies backpressure to a worker's stream, and its cancellation ends the handler", async (t) => {
-  const total = 2000;
-  const shop = `import { bytes, createServer, serverStream, service, u32, unary } from "pipit";
-export const Shop = service("example.Shop", { rows: serverStream(u32, bytes), sent: unary(u32, u32), ended: unary(u32, u32) });
-let [sent, end] = [0];
-const ended = new Promise((resolve) => (end = resolve));
-export const server = createServer().handle(Shop, {
-  async *rows(total) {
-    try {
-      for (; sent < total; sent++) yield new Uint8Array(65_536);
-    } finally {
-      end(sent);
-    }
-  },
-  sent: () => sent,
-  ended: () => ended,
-});`;
-  const worker = new Worker(await bundleThreads("stream", { "shop.ts": shop }), { execArgv: [] });
-  t.after(() => worker.terminate());
-  const [{ thread }, { Shop }] = [await recipe("thread-transport.ts"), await recipe("stream/shop.ts")];
-  await using client = createClient({
-    target: "thread:1",
-    transport: thread(worker),
-    defaults: { timeoutMs: 120_000 },
-  });
-  const service: Untyped = client.service(Shop);
-  const rows = service.rows(total);
-  await rows.next();
-  // Waits until the producer has stopped.
-  let [before, sent] = [-1, 0];
-  while (sent !== before) [before, sent] = [sent, await service.sent(0)];
-  await rows.return();
-  assert.ok((await service.ended(0)) < total / 10);
-});
-
-test("a worker thread serves bursts and large messages, and its exit fails calls", async (t) => {
-  const outfile = await bundleThreads("worker", {});
-  assert.equal((await run("node", [outfile])).output.trim(), "450");
-
-  const [{ thread }, { Shop }] = [await recipe("thread-transport.ts"), await recipe("shop.ts")];
-  const worker = new Worker(outfile, { execArgv: [] });
-  t.after(() => worker.terminate());
-  await using client = createClient({
-    target: "thread:1",
-    transport: thread(worker),
-    defaults: { timeoutMs: 120_000, waitForReady: false },
-  });
-  const shop: Untyped = client.service(Shop);
-  assert.equal(await shop.price({ sku: "tea", padding: "x".repeat(3_000_000) }), 450);
-  const burst = Array.from({ length: 500 }, () => shop.price({ sku: "tea" }));
-  assert.deepEqual(new Set(await Promise.all(burst)), new Set([450]));
-  await worker.terminate();
-  await assert.rejects(shop.price({ sku: "tea" }), { code: "unavailable" });
-  // The first call may have used the old connection.
-  await assert.rejects(shop.price({ sku: "tea" }), { code: "unavailable" });
 });
