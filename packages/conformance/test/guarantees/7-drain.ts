@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { EventEmitter, on, once } from "node:events";
+import { runInNewContext } from "node:vm";
 import { type Context, drainSignal, memoryRegistry, type Server } from "pipit";
 import { Probe } from "../support/contracts.ts";
 import type { Guarantee } from "../support/suite.ts";
@@ -67,6 +68,23 @@ export const drainGuarantee: Guarantee = (it) => {
     await world.until(() => server.stats().inFlight === 1);
     const closed = server.close({ graceMs: 600_000 });
     assert.deepEqual(await world.run(call), { text: "draining: true, cancelled: false" });
+    await world.run(closed);
+  });
+
+  it("the drain signal gives unavailable although its AbortError is from another realm, as under Jest", async (world) => {
+    const errors: unknown[] = [];
+    const server = world.server({ onError: (error) => errors.push(error) }).handle(Probe, {
+      async plain(_: unknown, context: Context) {
+        const signal = drainSignal(context);
+        await once(signal, "abort");
+        const cause: unknown = signal.reason;
+        throw Object.assign(runInNewContext("new Error()") as Error, { name: "AbortError", cause });
+      },
+    } as never);
+    const call = failure(world.client(await world.listen(server)).call(Probe.methods.plain, { text: "" }));
+    await world.until(() => server.stats().inFlight === 1);
+    const closed = server.close({ graceMs: 600_000 });
+    assert.deepEqual([(await world.run(call)).code, errors], ["unavailable", []]);
     await world.run(closed);
   });
 

@@ -1,3 +1,4 @@
+import { isError } from "./is-error.ts";
 import { messageOf } from "./rpc-error.ts";
 import { printWarning } from "../runtime/system-runtime.ts";
 import { isThenable } from "../support/iteration.ts";
@@ -36,13 +37,18 @@ export function ignoreRejection(result: unknown): void {
 
 /** Emits any thrown value as a process warning. */
 export function emitWarning(thrown: unknown): void {
-  printWarning(isPrintableError(thrown) ? thrown : messageOf(thrown));
+  try {
+    printWarning(isPrintableError(thrown) ? thrown : messageOf(thrown));
+  } catch {
+    // Node refuses the errors of other realms, which under Jest are all that a program creates.
+    printWarning(messageOf(thrown));
+  }
 }
 
 /** Whether `thrown` is an Error whose properties can be read. Node prints warnings later, outside any try block. */
 export function isPrintableError(thrown: unknown): thrown is Error {
   try {
-    if (!(thrown instanceof Error)) return false;
+    if (!isError(thrown)) return false;
     const { name, message, stack, code, detail } = thrown as Error & { code?: unknown; detail?: unknown };
     [thrown, name, message, stack, code, detail].join(); // throws unless all of them convert to strings
     return true;

@@ -10,9 +10,24 @@ export type { AsyncScope };
 
 const { AsyncResource } = asyncHooks;
 
+/** Jest's `--detectOpenHandles` lists every live async resource, unless its `hasRef` returns false. */
+class KeptScope extends AsyncResource {
+  hasRef(): boolean {
+    return false;
+  }
+}
+
 /** Captures the current async context. `AsyncLocalStorage.snapshot()` is a hundred times slower in Node 20. */
 export function keepScope(): AsyncScope {
-  return new AsyncResource("PIPIT");
+  return new KeptScope("PIPIT");
+}
+
+/**
+ * Sets whether Jest lists `scope` as an open handle. A server's scope stands in for its socket, which Jest cannot trace
+ * back to a test across an `await`.
+ */
+export function markScopeOpen(scope: AsyncScope, isOpen: boolean): void {
+  Object.assign(scope, { hasRef: () => isOpen });
 }
 
 /**

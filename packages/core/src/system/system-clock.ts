@@ -31,6 +31,8 @@ function after(delayMs: number, fn: () => void, options: TimerOptions | undefine
     // Not `unref`ed even for `background`, since Bun drops such immediates. This keeps the process alive for one turn
     // at most.
     const immediate = setImmediate(fn);
+    // Jest would list it as an open handle if the tests happened to end in this turn.
+    if (options?.background === true && typeof immediate === "object") Reflect.set(immediate, "hasRef", () => false);
     return () => clearImmediate(immediate);
   }
   if (delayMs > maxTimerMs) return afterMany(delayMs, fn, options);

@@ -1,5 +1,5 @@
 import type { ClientHttp2Session, ClientHttp2Stream } from "node:http2";
-import { formatAddress, startPeerTimeout } from "@pipit/core/internal";
+import { formatAddress, isError, startPeerTimeout } from "@pipit/core/internal";
 import { sharedLookup } from "../remote/look-up.ts";
 import type { TlsSettings } from "../remote/tls.ts";
 import { FrameReader } from "../support/frame-reader.ts";
@@ -141,7 +141,7 @@ export class NacosConnection {
     const reader = new FrameReader(readLength, prefixBytes);
     return this.#session
       .request(headers)
-      .on("error", (error: Error) => this.close(error.cause instanceof Error ? error.cause : error))
+      .on("error", (error: Error) => this.close(isError(error.cause) ? error.cause : error))
       .on("data", (chunk: Buffer) => {
         if (this.#reason !== undefined) return;
         try {

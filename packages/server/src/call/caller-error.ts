@@ -1,5 +1,6 @@
 // Tested in packages/conformance/test/guarantees/9-unexpected-errors.test.ts.
 import { isRpcError, RpcError } from "@pipit/core";
+import { isError } from "@pipit/core/internal";
 import { asPassedOn, mapHandlerError } from "./handler-error.ts";
 import type { ServerCall } from "./server-call.ts";
 
@@ -35,5 +36,5 @@ function isOwnDeadline(call: ServerCall, thrown: unknown): boolean {
 /** Whether an error of a cancelled or timed-out call only repeats that fact. */
 function isAbort(call: ServerCall, thrown: unknown): boolean {
   if (isRpcError(thrown) && (thrown.code === "cancelled" || thrown.code === "deadline_exceeded")) return true;
-  return thrown instanceof Error && (thrown.name === "AbortError" || thrown.cause === call.cancelled);
+  return isError(thrown) && (thrown.name === "AbortError" || thrown.cause === call.cancelled);
 }

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { runInNewContext } from "node:vm";
 import { RpcError, service, unary } from "@pipit/core";
 import { ListeningTransport } from "../../test/support/listening-transport.ts";
 import { createServer } from "../create-server.ts";
@@ -7,12 +8,16 @@ import { createServer } from "../create-server.ts";
 const Orders = service("once.Orders", { place: unary<string, string>({ idempotency: "once" }) });
 
 test("the stored error of a cancelled handler names an id only if onError has got it", async () => {
+  const errors: Record<string, Error> = {
+    bug: new TypeError("no address"),
+    abort: new DOMException("aborted", "AbortError"),
+    abortUnderJest: Object.assign(runInNewContext("new Error()") as Error, { name: "AbortError" }),
+  };
   const ids: string[] = [];
   const server = createServer({ overloadProtection: false, onError: (_, { id }) => ids.push(id) }).handle(Orders, {
     place: (kind, { signal }) =>
       new Promise<never>((_, reject) => {
-        const error = kind === "bug" ? new TypeError("no address") : new DOMException("aborted", "AbortError");
-        signal.addEventListener("abort", () => reject(error));
+        signal.addEventListener("abort", () => reject(errors[kind] as Error));
       }),
   });
   const transport = new ListeningTransport();
@@ -24,6 +29,7 @@ test("the stored error of a cancelled handler names an id only if onError has go
     return place().error?.message;
   }
   assert.match(String(await retryOf("abort")), /cancelled or timed out$/);
+  assert.match(String(await retryOf("abortUnderJest")), /cancelled or timed out$/);
   assert.equal(ids.length, 0);
   assert.equal(await retryOf("bug"), `The handler failed, error id ${ids[0]}`);
   await server.close();

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { runInNewContext } from "node:vm";
 import { RpcError } from "@pipit/core";
 import { connectError, listenError, streamError } from "./node-error.ts";
 
@@ -25,6 +26,11 @@ test("several attempts give each cause once", () => {
     connectError("db:1", new AggregateError(errors)).message,
     "Cannot connect to db:1: connection refused (ECONNREFUSED); the network is unreachable (ENETUNREACH)",
   );
+});
+
+test("the attempts are listed although their error is from another realm, as under Jest", () => {
+  const error: unknown = runInNewContext("new AggregateError([refused])", { refused });
+  assert.equal(connectError("db:1", error).message, "Cannot connect to db:1: connection refused (ECONNREFUSED)");
 });
 
 test("an alert is explained under the names of every version of OpenSSL", () => {

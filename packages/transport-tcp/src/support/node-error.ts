@@ -1,5 +1,5 @@
 import { type Code, RpcError } from "@pipit/core";
-import { messageOf } from "@pipit/core/internal";
+import { isError, messageOf } from "@pipit/core/internal";
 
 /* Translates Node's errors into `RpcError`s. Errors are recognised by their `code`, never by their message. */
 
@@ -135,7 +135,9 @@ export function platformCode(error: unknown): string | undefined {
 
 /** Describes an error. For an AggregateError of several connection attempts, lists each distinct cause. */
 function reasonOf(error: unknown): string {
-  if (error instanceof AggregateError) return [...new Set(error.errors.map(reasonOf))].join("; ");
+  if (isError(error) && "errors" in error && Array.isArray(error.errors)) {
+    return [...new Set(error.errors.map(reasonOf))].join("; ");
+  }
   const code = platformCode(error);
   if (code === undefined) return messageOf(error);
   // OpenSSL 3.2 renamed its alerts from SSLV3 to SSL/TLS, and Node derives its codes from those names.
