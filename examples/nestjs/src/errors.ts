@@ -1,36 +1,30 @@
-import { type ArgumentsHost, Catch, HttpException, HttpStatus } from "@nestjs/common";
-import { BaseExceptionFilter } from "@nestjs/core";
-import { type Code, type Interceptor, RpcError } from "pipit";
+import { GatewayTimeoutException, HttpException, Logger, ServiceUnavailableException } from "@nestjs/common";
+import { type Interceptor, isRpcError, RpcError } from "pipit";
+import { errors } from "./contract";
 
-/** Status codes and their HTTP equivalents. Errors that are not listed become `internal`, or HTTP 502. */
-const statuses: readonly (readonly [Code, HttpStatus])[] = [
-  ["invalid_argument", HttpStatus.BAD_REQUEST],
-  ["unauthenticated", HttpStatus.UNAUTHORIZED],
-  ["permission_denied", HttpStatus.FORBIDDEN],
-  ["not_found", HttpStatus.NOT_FOUND],
-  ["aborted", HttpStatus.CONFLICT],
-  ["resource_exhausted", HttpStatus.TOO_MANY_REQUESTS],
-  ["unavailable", HttpStatus.SERVICE_UNAVAILABLE],
-  ["deadline_exceeded", HttpStatus.GATEWAY_TIMEOUT],
-];
+const logger = new Logger("Rpc");
 
-/** A server interceptor that converts the `HttpException` of a provider to an `RpcError`. */
-export const httpExceptionsToRpc: Interceptor = async (request, next) => {
+/** A server interceptor that sends the `HttpException` of a provider as the declared error `http`. */
+export const sendHttpExceptions: Interceptor = async (request, next) => {
   try {
     return await next(request);
   } catch (error) {
     if (!(error instanceof HttpException)) throw error;
-    const code = statuses.find(([, status]) => status === error.getStatus())?.[0];
-    throw code === undefined ? error : new RpcError(code, error.message);
+    const data = { status: error.getStatus(), body: JSON.stringify(error.getResponse()) };
+    throw new RpcError("failed_precondition", error.message, { error: "http", data });
   }
 };
 
-/** An exception filter that converts the `RpcError` of a failed call to an HTTP response. */
-@Catch(RpcError)
-export class RpcErrorFilter extends BaseExceptionFilter {
-  override catch(error: RpcError, host: ArgumentsHost): void {
-    const status = statuses.find(([code]) => code === error.code)?.[1] ?? HttpStatus.BAD_GATEWAY;
-    // The error's message names internal addresses, so the response has only the code.
-    super.catch(new HttpException(error.code, status), host);
+/** Throws the provider's `HttpException` again in the caller. An outage becomes 503, and a timeout 504. */
+export function rethrowAsHttpException(error: unknown): never {
+  if (!isRpcError(error)) throw error;
+  const { code, message } = error;
+  if (isRpcError(error, { errors })) {
+    throw new HttpException(JSON.parse(error.data.body) as string | object, error.data.status, { cause: error });
   }
+  // NestJS logs any other error, and answers 500.
+  if (code !== "unavailable" && code !== "resource_exhausted" && code !== "deadline_exceeded") throw error;
+  // The message names internal addresses, so it goes only to the log.
+  logger.error(message);
+  throw code === "deadline_exceeded" ? new GatewayTimeoutException() : new ServiceUnavailableException();
 }

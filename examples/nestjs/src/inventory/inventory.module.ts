@@ -1,6 +1,6 @@
 import { Module } from "@nestjs/common";
 import { InventoryService } from "./inventory.service";
-import { RpcServer } from "./rpc-server";
+import { ProductRepository } from "./product.repository";
 
-@Module({ providers: [InventoryService, RpcServer] })
+@Module({ providers: [InventoryService, ProductRepository], exports: [InventoryService] })
 export class InventoryModule {}

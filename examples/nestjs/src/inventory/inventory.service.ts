@@ -1,22 +1,22 @@
-import { ConflictException, Injectable, NotFoundException } from "@nestjs/common";
-import type { Implementation } from "pipit";
-import type { Inventory, Reservation, Stock } from "../contract";
+import { BadRequestException, Injectable, NotFoundException, UnprocessableEntityException } from "@nestjs/common";
+import type { Product, Quote, QuoteRequest } from "../contract";
+import { ProductRepository } from "./product.repository";
 
-/** An ordinary provider. Its methods are the handlers of the contract. */
+/** An ordinary provider of the monolith. After the split, its methods are the handlers of the contract. */
 @Injectable()
-export class InventoryService implements Implementation<typeof Inventory> {
-  private readonly stock = new Map([["tea", 3]]);
+export class InventoryService {
+  constructor(private readonly products: ProductRepository) {}
 
-  getStock({ sku }: { sku: string }): Stock {
-    const available = this.stock.get(sku);
-    if (available === undefined) throw new NotFoundException(`Unknown product ${sku}`);
-    return { sku, available };
+  async getProduct(sku: string): Promise<Product> {
+    const product = await this.products.find(sku);
+    if (product === undefined) throw new NotFoundException(`Unknown product ${sku}`);
+    return product;
   }
 
-  reserve({ sku, quantity }: Reservation): Stock {
-    const { available } = this.getStock({ sku });
-    if (quantity > available) throw new ConflictException(`Only ${available} left`);
-    this.stock.set(sku, available - quantity);
-    return this.getStock({ sku });
+  async quote({ sku, quantity }: QuoteRequest): Promise<Quote> {
+    if (!Number.isInteger(quantity) || quantity < 1) throw new BadRequestException("Invalid quantity");
+    const { available, cents } = await this.getProduct(sku);
+    if (quantity > available) throw new UnprocessableEntityException({ reason: "out_of_stock", available });
+    return { totalCents: quantity * cents };
   }
 }

@@ -1,9 +1,8 @@
 import { NestFactory } from "@nestjs/core";
-import { InventoryModule } from "./inventory.module";
-import { RpcServer } from "./rpc-server";
+import { RpcServer, RpcServerModule } from "./rpc-server";
 
 async function bootstrap(): Promise<void> {
-  const app = await NestFactory.createApplicationContext(InventoryModule);
+  const app = await NestFactory.createApplicationContext(RpcServerModule);
   app.enableShutdownHooks();
   console.log(`Listening on port ${app.get(RpcServer).port}`);
 }

@@ -1,23 +1,31 @@
-import { Injectable, type OnApplicationShutdown } from "@nestjs/common";
-import { type Client, createClient } from "pipit";
-import { Inventory } from "../contract";
+import { Injectable, Module, type OnApplicationShutdown } from "@nestjs/common";
+import { createClient } from "pipit";
+import { Inventory, type Product, type Quote, type QuoteRequest } from "../contract";
+import { rethrowAsHttpException } from "../errors";
+import { InventoryService } from "../inventory/inventory.service";
 
-/** The injection token of the typed inventory client. A test can override it with a plain object. */
-export const INVENTORY = Symbol("Inventory");
-export type InventoryClient = Client<typeof Inventory>;
+/** While no instance is reachable, calls fail at once instead of waiting for a restart. */
+const callOptions = { waitForReady: false };
 
-/** Owns the connections to the inventory service. */
+/** Has the public methods of `InventoryService`, and balances their calls among its instances. */
 @Injectable()
-export class InventoryConnection implements OnApplicationShutdown {
-  readonly client = createClient({ target: `127.0.0.1:${process.env.INVENTORY_PORT ?? 50051}` });
+class InventoryClient implements Pick<InventoryService, keyof InventoryService>, OnApplicationShutdown {
+  private readonly client = createClient({ target: (process.env.INVENTORY ?? "127.0.0.1:50051").split(",") });
+  private readonly inventory = this.client.service(Inventory);
+
+  getProduct(sku: string): Promise<Product> {
+    return this.inventory.getProduct(sku, callOptions).catch(rethrowAsHttpException);
+  }
+
+  quote(request: QuoteRequest): Promise<Quote> {
+    return this.inventory.quote(request, callOptions).catch(rethrowAsHttpException);
+  }
 
   async onApplicationShutdown(): Promise<void> {
     await this.client.close();
   }
 }
 
-export const inventoryProvider = {
-  provide: INVENTORY,
-  inject: [InventoryConnection],
-  useFactory: ({ client }: InventoryConnection): InventoryClient => client.service(Inventory),
-};
+/** Replaces `InventoryModule`: whatever injects `InventoryService` gets the client. */
+@Module({ providers: [{ provide: InventoryService, useClass: InventoryClient }], exports: [InventoryService] })
+export class InventoryClientModule {}

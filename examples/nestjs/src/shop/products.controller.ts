@@ -1,18 +1,18 @@
-import { Controller, Get, Inject, Param, Post } from "@nestjs/common";
-import type { Stock } from "../contract";
-import { INVENTORY, type InventoryClient } from "./inventory-client";
+import { Controller, Get, Param, ParseIntPipe, Query } from "@nestjs/common";
+import type { Product, Quote } from "../contract";
+import { InventoryService } from "../inventory/inventory.service";
 
 @Controller("products")
 export class ProductsController {
-  constructor(@Inject(INVENTORY) private readonly inventory: InventoryClient) {}
+  constructor(private readonly inventory: InventoryService) {}
 
   @Get(":sku")
-  get(@Param("sku") sku: string): Promise<Stock> {
-    return this.inventory.getStock({ sku });
+  get(@Param("sku") sku: string): Promise<Product> {
+    return this.inventory.getProduct(sku);
   }
 
-  @Post(":sku/orders")
-  order(@Param("sku") sku: string): Promise<Stock> {
-    return this.inventory.reserve({ sku, quantity: 1 });
+  @Get(":sku/quote")
+  quote(@Param("sku") sku: string, @Query("quantity", ParseIntPipe) quantity: number): Promise<Quote> {
+    return this.inventory.quote({ sku, quantity });
   }
 }
