@@ -17,7 +17,7 @@ test("the stored error of a cancelled handler names an id only if onError has go
   const server = createServer({ overloadProtection: false, onError: (_, { id }) => ids.push(id) }).handle(Orders, {
     place: (kind, { signal }) =>
       new Promise<never>((_, reject) => {
-        signal.addEventListener("abort", () => reject(errors[kind] as Error));
+        signal.addEventListener("abort", () => reject(errors[kind] ?? assert.fail(kind)));
       }),
   });
   const transport = new ListeningTransport();
