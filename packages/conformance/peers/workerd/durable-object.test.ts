@@ -24,10 +24,18 @@ export class ShopObject {
     ctx.storage.sql.exec("CREATE TABLE IF NOT EXISTS orders (item, user)");
     const store = durableStore(ctx.storage);
     const insert = (tx, item, user) => tx.exec("INSERT INTO orders VALUES (?, ?)", item, user);
-    const server = createServer({ replyStore: store, identify: ({ metadata }) => metadata.text("user"), onError() {} });
+    // workerd delays new requests during a transaction, but not a call that waits for a promise.
+    const [waiting, woken] = [Promise.withResolvers(), Promise.withResolvers()];
+    const server = createServer({ replyStore: store, identify, onError() {} });
+    async function identify({ metadata }) {
+      if (metadata.text("user") === "waker") await waiting.promise;
+      if (metadata.text("user") === "sleeper") await (waiting.resolve(), woken.promise);
+      return metadata.text("user");
+    }
     server.handle(Shop, {
       async buy(item, context) {
         insert(store.transactionOf(context), item, context.user);
+        woken.resolve();
         await scheduler.wait(context.metadata.text("ending") === "cancel" ? 2000 : 20);
         if (item === "bug") throw new Error("A bug");
         if (item === "gone") throw new RpcError("not_found", crypto.randomUUID().slice(0, 8));
@@ -115,6 +123,12 @@ test("a rollback undoes only its own call's writes", async () => {
   );
   const buyers = await Promise.all(["bug", "jam", "pot"].map((item) => call(worker, "buyers", item)));
   assert.deepEqual(buyers, ["", users.join(), users.join()]);
+});
+
+test("a write that begins during another call's transaction outlasts its rollback", async () => {
+  await using worker = await start();
+  await Promise.all([call(worker, "note", "lid", "sleeper"), call(worker, "buy", "bug", "waker")]);
+  assert.equal(await call(worker, "buyers", "lid"), "sleeper");
 });
 
 test("a retry after a cancellation, or after the object's crash, orders once", async () => {
