@@ -2,6 +2,7 @@ import type { Infer } from "@pipit/codec";
 import type { CallRecord } from "./call-record.ts";
 import { describeValue } from "../support/check-options.ts";
 import { Code, isCode } from "./code.ts";
+import { isError } from "./is-error.ts";
 import type { Metadata } from "./metadata.ts";
 
 /** Whether the handler ran: `"no"` for certain, `"yes"` for certain, or `"maybe"`. */
@@ -172,7 +173,7 @@ Object.defineProperty(RpcError, "name", { value: "RpcError", configurable: true 
 /** The message of an error, or the text of any other thrown value. Never throws, even if the value's getters do. */
 export function messageOf(thrown: unknown): string {
   try {
-    return String(thrown instanceof Error ? (thrown.message as unknown) : thrown);
+    return String(isError(thrown) ? (thrown.message as unknown) : thrown);
   } catch {
     return describeValue(thrown);
   }
