@@ -10,6 +10,7 @@ import { type RunningWorker, startWorkers } from "./start-worker.ts";
 const contract = `import { service, string, unary } from "pipit";
 const Shop = service("example.Shop", {
   buy: unary(string, string, { idempotency: "once", timeoutMs: 120_000 }),
+  repeat: unary(string, string, { idempotency: "once", timeoutMs: 120_000 }),
   note: unary(string, string, { timeoutMs: 120_000 }),
   buyers: unary(string, string, { timeoutMs: 120_000 }),
 });`;
@@ -42,6 +43,7 @@ export class ShopObject {
         if (context.metadata.text("ending") === "crash") ctx.abort();
         return crypto.randomUUID().slice(0, 8);
       },
+      repeat: (encoded) => decodeURIComponent(encoded).repeat(40),
       note: (item, { user }) => store.transaction(async (tx) => (insert(tx, item, user), item)),
       buyers: (item) =>
         store.transaction(async (tx) => [...tx.exec("SELECT user FROM orders WHERE item = ? ORDER BY 1", item).raw()].join()),
@@ -144,4 +146,12 @@ test("a retry after a cancellation, or after the object's crash, orders once", a
 test("a binding's fetch fails unless it is wrapped", async () => {
   await using worker = await start(replaced(printedClient, /fetch: .*/, "fetch: env.SHOP.fetch"));
   assert.match(await call(worker, "buyers", "tea"), /Illegal invocation/);
+});
+
+test("long and non-ASCII text is stored and replayed", async () => {
+  await using worker = await start();
+  for (const encoded of ["a", "é", "茶"].map(encodeURIComponent)) {
+    const text = decodeURIComponent(encoded).repeat(40);
+    assert.deepEqual([await call(worker, "repeat", encoded), await call(worker, "repeat", encoded)], [text, text]);
+  }
 });
