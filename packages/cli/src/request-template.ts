@@ -1,4 +1,5 @@
-import type { Schema } from "@pipit/codec";
+import type { LeafType, Schema } from "@pipit/codec";
+import type { SafeIntegerType } from "@pipit/codec/internal";
 import type { Method } from "@pipit/core";
 import { fieldsOf } from "@pipit/idl/internal";
 import { schemaOf, schemasById } from "./messages/schemas.ts";
@@ -100,7 +101,7 @@ class Template {
 }
 
 /** Sample values of primitive types. Other numeric types use 0. */
-const leafValues: Readonly<Record<string, unknown>> = {
+const leafValues: Readonly<Partial<Record<LeafType, unknown>>> = {
   bool: false,
   string: "",
   bytes: "",
@@ -110,7 +111,7 @@ const leafValues: Readonly<Record<string, unknown>> = {
   date: "1970-01-01T00:00:00.000Z",
   uuid: "00000000-0000-0000-0000-000000000000",
   any: {},
-};
+} satisfies Record<Exclude<LeafType, SafeIntegerType | "f32" | "f64">, unknown>;
 
 function listOf(item: unknown): readonly unknown[] {
   return item === undefined ? [] : [item];

@@ -1,4 +1,6 @@
 /** The IDL-independent part of `pipit import` and `generate`: it writes a module with types and contracts. */
+import type { LeafType } from "@pipit/codec";
+import type { SafeIntegerType } from "@pipit/codec/internal";
 import { choicesOf, fallbackOf, readableChoices } from "@pipit/idl/internal";
 import { bracket, commented, format, type SourceText, surround } from "../text/source-text.ts";
 import type { Numbered } from "./names.ts";
@@ -313,6 +315,9 @@ function templateOf(text: string): string {
   return `\`${escaped.replaceAll(/(?![\n\t])[\p{Cc}\p{Cs}]/gu, (char) => JSON.stringify(char).slice(1, -1))}\``;
 }
 
+/** The leaf types that have a zero value other than the number 0. */
+type LeafWithOwnZero = Exclude<LeafType, SafeIntegerType | "f32" | "f64" | "date" | "uuid" | "any">;
+
 /** Returns the TypeScript source of a primitive or collection type's zero value, for the `default` option. */
 export function zeroOf(type: string): string {
   const zeros: Readonly<Record<string, string>> = {
@@ -328,7 +333,7 @@ export function zeroOf(type: string): string {
     record: "() => ({})",
     map: "() => new Map()",
     set: "() => new Set()",
-  };
+  } satisfies Record<LeafWithOwnZero, string> & Record<string, string>;
   return zeros[type] ?? "0";
 }
 

@@ -5,6 +5,7 @@
  * of strings and byte strings are not charged, because the encoded size bounds them.
  */
 import { fail } from "./fault.ts";
+import type { LeafType, SafeIntegerType } from "./leaf-type.ts";
 
 /** The machine words that decoding the current message may still allocate. Negative once over the memory limit. */
 export const decodedSize: { wordsLeft: number } = { wordsLeft: Infinity };
@@ -28,6 +29,9 @@ export function grownArrayWords(length: number): number {
   return length === 0 ? 4 : objectWords + Math.max(length, 17);
 }
 
+/** The scalar types that have a fixed charge. The decoders of `bytes` and `any` charge for their own values. */
+type BoxedType = Exclude<LeafType, SafeIntegerType | "bool" | "bytes" | "any"> | "int64" | "uint64";
+
 const boxed: Readonly<Record<string, number>> = {
   string: 3,
   uuid: 7,
@@ -39,7 +43,7 @@ const boxed: Readonly<Record<string, number>> = {
   int64: 3,
   uint64: 3,
   int64String: 5,
-};
+} satisfies Record<BoxedType, number>;
 
 /** Estimates the heap size, in machine words, of a decoded scalar of this type. 0 if it needs no heap object. */
 export function boxedWords(type: string): number {

@@ -1,33 +1,8 @@
+import type { LeafType, SafeIntegerType } from "../bytes/leaf-type.ts";
 import type { Def } from "./node.ts";
 import type { Declaration } from "./types.ts";
 
-/** The types without children. The schema of a leaf type is just its name. */
-export type LeafType =
-  | "bool"
-  | "u8"
-  | "u16"
-  | "u32"
-  | "u64"
-  | "i8"
-  | "i16"
-  | "i32"
-  | "i64"
-  | "uint"
-  | "int"
-  | "f32"
-  | "f64"
-  | "string"
-  | "bytes"
-  | "date"
-  | "uuid"
-  | "any"
-  | keyof LaterLeafTypes;
-
-/** Leaf types that are left out of the published union, so that an exhaustive `switch` over it keeps compiling. */
-interface LaterLeafTypes {
-  /** @internal Has the bytes of `string`. */
-  readonly int64String: true;
-}
+export type { LeafType, SafeIntegerType };
 
 /** One field in the schema of a struct. */
 export interface FieldSchema {

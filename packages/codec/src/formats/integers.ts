@@ -1,4 +1,5 @@
 import { expected, expectedNumber, fail } from "../bytes/fault.ts";
+import type { SafeIntegerType } from "../engine/schema.ts";
 import { parseInt64 } from "../engine/values.ts";
 import { toBigint, toNumber } from "./varint.ts";
 
@@ -6,25 +7,9 @@ import { toBigint, toNumber } from "./varint.ts";
  * The scalar types that a field can have in a TypeScript service contract. `integer` is for 64-bit fields that only an
  * IDL file describes: it decodes to a number, or to a bigint above 2^53.
  */
-export type ScalarType =
-  | "bool"
-  | "string"
-  | "uuid"
-  | "bytes"
-  | "f32"
-  | "f64"
-  | "u8"
-  | "u16"
-  | "u32"
-  | "i8"
-  | "i16"
-  | "i32"
-  | "uint"
-  | "int"
-  | "u64"
-  | "i64"
-  | "integer"
-  | keyof LaterScalarTypes;
+export type ScalarType = "bool" | "string" | "uuid" | "bytes" | "f32" | "f64" | IntegerType;
+
+type IntegerType = SafeIntegerType | "u64" | "i64" | "integer" | keyof LaterScalarTypes;
 
 /** Scalar types that are left out of the published union, so that an exhaustive `switch` over it keeps compiling. */
 interface LaterScalarTypes {
@@ -60,16 +45,16 @@ export const contractRanges: Readonly<Partial<Record<ScalarType, Range>>> = {
   uint64: u64,
   int64String: [i64[0], u64[1]],
   integer: [-(2n ** 63n), 2n ** 64n - 1n],
-};
+} satisfies Record<IntegerType, Range>;
 
 /** Whether integers of this type are converted through bigints. `int64String` then formats them as strings. */
 export function isBigintType(type: ScalarType): boolean {
   return type === "u64" || type === "i64" || type.includes("int64");
 }
 
-/** Returns the source of a condition that is true if `v` is not an integer in the range of `type`. Not for bigints. */
+/** Returns the source of a condition that is true if `v` is no value of `type`, which must be a `SafeIntegerType`. */
 export function isOutside(type: ScalarType, v: string): string {
-  switch (type) {
+  switch (type as SafeIntegerType) {
     case "u8":
       return `(${v}&255)!==${v}`;
     case "u16":
@@ -84,7 +69,7 @@ export function isOutside(type: ScalarType, v: string): string {
       return `(${v}|0)!==${v}`;
     case "uint":
       return `${v}>>>0!==${v}&&(!Number.isSafeInteger(${v})||${v}<0)`;
-    default:
+    case "int":
       return `(${v}|0)!==${v}&&!Number.isSafeInteger(${v})`;
   }
 }

@@ -5,6 +5,7 @@ import { assertOptions } from "../engine/assert-options.ts";
 import { childDef, fieldDef, membersOf, type OptionalDef } from "../engine/children.ts";
 import { makeCodec, makeField } from "../engine/codec.ts";
 import { converted } from "../engine/converted.ts";
+import type { LeafType } from "../engine/schema.ts";
 import type { ChildCodec, Codec, OptionalField } from "../engine/types.ts";
 import { keyChecker, unknownKey } from "../engine/unknown-keys.ts";
 import { parseInt64, toMs } from "../engine/values.ts";
@@ -64,11 +65,22 @@ function emptyBytes(): Readonly<Uint8Array> {
   return (sharedEmptyBytes ??= Object.freeze(new Uint8Array()));
 }
 
+/** `int64String` declares its own zero value, and the other excluded types have none. */
+type LeafWithZero = Exclude<LeafType, "int64String" | "date" | "uuid" | "any">;
+
 /** The zero value of each kind of type, or a function that creates it. */
 function zeroOf(kind: string): unknown {
-  if (/^(?:[uif](?:8|16|32)|f64|u?int)$/.test(kind)) return 0;
+  const numbers = { u8: 0, u16: 0, u32: 0, i8: 0, i16: 0, i32: 0, uint: 0, int: 0, f32: 0, f64: 0 };
+  const leaves: Record<LeafWithZero, unknown> = {
+    ...numbers,
+    bool: false,
+    string: "",
+    bytes: emptyBytes,
+    i64: 0n,
+    u64: 0n,
+  };
   const containers = { array: () => [], record: () => ({}), map: () => new Map(), set: () => new Set() };
-  return { bool: false, nullable: null, string: "", bytes: emptyBytes, i64: 0n, u64: 0n, ...containers }[kind];
+  return { nullable: null, ...leaves, ...containers }[kind];
 }
 
 /**

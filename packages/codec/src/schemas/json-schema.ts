@@ -1,11 +1,11 @@
-import { type Schema, schemaOf } from "../engine/schema.ts";
+import { type LeafType, type Schema, schemaOf } from "../engine/schema.ts";
 import type { Declaration } from "../engine/types.ts";
 
 /** A JSON Schema (draft 2020-12). */
 export type JsonSchema = { readonly [key: string]: unknown };
 
 /** The JSON Schema of each primitive type, by type name. */
-export const leafJsonSchemas: Readonly<Record<string, JsonSchema>> = /* @__PURE__ */ (() => {
+export const leafJsonSchemas: Readonly<Record<LeafType, JsonSchema>> = /* @__PURE__ */ (() => {
   const type = "string";
   const integer = (minimum: number, maximum: number): JsonSchema => ({ type: "integer", minimum, maximum });
   const number = { type: "number" };
@@ -49,7 +49,7 @@ export function toJsonSchema(codec: { readonly "~def": Declaration }): JsonSchem
 
 /** The JSON Schema of a type. Types with an `id` are put into `definitions`. */
 function convert(schema: Schema, definitions: Record<string, unknown>): JsonSchema {
-  if (typeof schema === "string") return leafJsonSchemas[schema] as JsonSchema;
+  if (typeof schema === "string") return leafJsonSchemas[schema];
   if (schema.type === "ref") return { $ref: `#/$defs/${schema.id}` };
   const converted = compositeJsonSchema(schema, (child) => convert(child, definitions));
   if (schema.id === undefined) return converted;
@@ -76,9 +76,7 @@ export function compositeJsonSchema(
     case "tuple":
       return fixedList(schema.of.map((child) => convertChild(child)));
     case "enumeration":
-      return schema.numbers === undefined
-        ? { enum: schema.of }
-        : { anyOf: [{ enum: schema.of }, leafJsonSchemas["i32"]] };
+      return schema.numbers === undefined ? { enum: schema.of } : { anyOf: [{ enum: schema.of }, leafJsonSchemas.i32] };
     case "typedArray":
       return { type: "string", contentEncoding: "base64", description: schema.of };
     case "union":

@@ -15,6 +15,7 @@ import { optional } from "../kinds/optional.ts";
 import { structDef } from "../kinds/struct.ts";
 import { tuple } from "../kinds/tuple.ts";
 import { elementBytes, typedArray } from "../kinds/typed-array.ts";
+import type { LeafType } from "../engine/schema.ts";
 import type { AnyCodec, Declaration } from "../engine/types.ts";
 import type { implicit } from "../kinds/message.ts";
 import type { openEnumeration } from "../kinds/open-enumeration.ts";
@@ -71,7 +72,7 @@ function distinct<M extends Member<Def>>(members: readonly M[]): readonly M[] {
  * @param leaves the types without children, by name
  * @throws CodecError `schema` when the schema is invalid or exceeds the limits
  */
-export function parseSchema(schema: unknown, leaves: Readonly<Record<string, AnyCodec>>, types?: ValueTypes): Def {
+export function parseSchema(schema: unknown, leaves: Readonly<Record<LeafType, AnyCodec>>, types?: ValueTypes): Def {
   /** The codecs parsed so far by their schema `id`, to resolve `ref` entries. */
   const codecs = new Map<unknown, AnyCodec>();
   let nodeCount = 0;
@@ -91,7 +92,7 @@ export function parseSchema(schema: unknown, leaves: Readonly<Record<string, Any
     if (depth > maxSchemaDepth) failSchema(`schema nested deeper than ${maxSchemaDepth}`);
     if (typeof value === "string") {
       asText("");
-      return Object.hasOwn(leaves, value) ? (leaves[value] as AnyCodec) : failSchema("unknown type in schema");
+      return Object.hasOwn(leaves, value) ? leaves[value as LeafType] : failSchema("unknown type in schema");
     }
     const raw = Object(value) as Raw;
     const { id } = raw;

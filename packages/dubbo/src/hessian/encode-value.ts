@@ -21,7 +21,7 @@ import {
   withSegment,
 } from "@pipit/codec/internal";
 import { ClassDefinition, type HessianWriter } from "./hessian-writer.ts";
-import { integers } from "./integers.ts";
+import { integers, type IntegerType } from "./integers.ts";
 import { arrayTypes, beginEnumSet, classOf, isTextClass, writeTextClass } from "./java-classes.ts";
 import type { JavaObject } from "./java-values.ts";
 import { decodeUnknown, nullKey, origins, ParsedWriter } from "./lossless.ts";
@@ -87,8 +87,8 @@ export class ValueEncoder {
     }
   }
 
-  #integer(type: LeafType, value: unknown): void {
-    const { min, max, big } = integers[type] as { min: number; max: number; big?: true };
+  #integer(type: IntegerType, value: unknown): void {
+    const { min, max, big } = integers[type];
     if (big === true) {
       if (this.#graph.acceptsNumbers && Number.isSafeInteger(value))
         return this.#integer(type, BigInt(value as number));

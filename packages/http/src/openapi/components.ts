@@ -1,4 +1,4 @@
-import type { FieldSchema, JsonSchema, Schema } from "@pipit/codec";
+import type { FieldSchema, JsonSchema, LeafType, Schema } from "@pipit/codec";
 import {
   childrenOf,
   compositeJsonSchema,
@@ -7,6 +7,7 @@ import {
   jsonConverter,
   leafJsonSchemas,
   libraryOptions,
+  type SafeIntegerType,
   type TypeGraph,
   typeGraphOf,
   unknownKey,
@@ -15,15 +16,17 @@ import { forGenerators, withUniqueClassName } from "./for-generators.ts";
 
 type Composite = Exclude<Schema, string | { readonly type: "ref" }>;
 
+type WithoutAdditions = SafeIntegerType | "bool" | "f64" | "string" | "date" | "uuid" | "any";
+
 /** What OpenAPI's tools need beyond `toJsonSchema`. */
-const leafAdditions: Readonly<Record<string, JsonSchema>> = {
+const leafAdditions: Readonly<Partial<Record<LeafType, JsonSchema>>> = {
   // A larger number would become an infinity, which is no JSON number.
   f32: { format: "float", minimum: -3.4028235e38, maximum: 3.4028235e38 },
   u64: { format: "uint64", examples: ["0"] },
   i64: { format: "int64", examples: ["0"] },
   int64String: { examples: ["0"] },
   bytes: { format: "byte" },
-};
+} satisfies Record<Exclude<LeafType, WithoutAdditions>, JsonSchema>;
 
 /** Collects the `components.schemas` of one document: the types that have a name, are reused, or are recursive. */
 export class Components {

@@ -2,20 +2,23 @@
 import type { FieldSchema, LeafType, Schema } from "@pipit/codec";
 import { copyBytes, isBigintType, type ScalarType, type TypedArrayName, unknownKey } from "@pipit/codec/internal";
 
+/** The matchers of Protobuf and Thrift each list the IDL types that these contract types match. */
+type NonInteger = "bool" | "f32" | "f64" | "string" | "bytes" | "date" | "uuid" | "any";
+
 /** The contract types that match any integer type of an IDL. Ranges are checked per value. */
-export const integerTypes: readonly ScalarType[] = [
-  "u8",
-  "u16",
-  "u32",
-  "uint",
-  "u64",
-  "i8",
-  "i16",
-  "i32",
-  "int",
-  "i64",
-  "int64String",
-];
+export const integerTypes: readonly ScalarType[] = /* @__PURE__ */ Object.keys({
+  u8: true,
+  u16: true,
+  u32: true,
+  uint: true,
+  u64: true,
+  i8: true,
+  i16: true,
+  i32: true,
+  int: true,
+  i64: true,
+  int64String: true,
+} satisfies Record<Exclude<LeafType, NonInteger>, true>) as ScalarType[];
 
 /** The contract type of the elements of each typed array. */
 export const typedArrayItems: Readonly<Record<TypedArrayName, ScalarType & LeafType>> = {

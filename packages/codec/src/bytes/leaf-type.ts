@@ -1,0 +1,35 @@
+/**
+ * The names of the scalar types. Key each table of them by `LeafType`, and `Exclude` the types that need no entry, so
+ * that the compiler reports the table when a type is added.
+ */
+
+/** The types without children. The schema of a leaf type is just its name. */
+export type LeafType =
+  | "bool"
+  | "u8"
+  | "u16"
+  | "u32"
+  | "u64"
+  | "i8"
+  | "i16"
+  | "i32"
+  | "i64"
+  | "uint"
+  | "int"
+  | "f32"
+  | "f64"
+  | "string"
+  | "bytes"
+  | "date"
+  | "uuid"
+  | "any"
+  | keyof LaterLeafTypes;
+
+/** Leaf types that are left out of the published union, so that an exhaustive `switch` over it keeps compiling. */
+interface LaterLeafTypes {
+  /** @internal Has the bytes of `string`. */
+  readonly int64String: true;
+}
+
+/** The integer types whose values are always JavaScript numbers. */
+export type SafeIntegerType = "u8" | "u16" | "u32" | "i8" | "i16" | "i32" | "uint" | "int";
