@@ -9,7 +9,8 @@ import { toBigint, toNumber } from "./varint.ts";
  */
 export type ScalarType = "bool" | "string" | "uuid" | "bytes" | "f32" | "f64" | IntegerType;
 
-type IntegerType = SafeIntegerType | "u64" | "i64" | "integer" | keyof LaterScalarTypes;
+/** The scalar types that have an entry in `contractRanges`. */
+export type IntegerType = SafeIntegerType | "u64" | "i64" | "integer" | keyof LaterScalarTypes;
 
 /** Scalar types that are left out of the published union, so that an exhaustive `switch` over it keeps compiling. */
 interface LaterScalarTypes {
