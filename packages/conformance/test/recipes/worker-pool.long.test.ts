@@ -123,6 +123,12 @@ test("a cancellation ends the job's thread, and a job's exception does not end i
   assert.equal(await jobs.run("tea"), "TEA");
 });
 
+test("a job that is too large fails, and does not wait for a free server", async (t) => {
+  const jobs = await (await startPool(t, 1)).connect();
+  const error = await failure(jobs.run("x".repeat(5_000_000), AbortSignal.timeout(60_000)));
+  assert.equal(error.code, "resource_exhausted");
+});
+
 test("a job moves to another server during a restart", async (t) => {
   const pool = await startPool(t, 2);
   const jobs = await pool.connect();
