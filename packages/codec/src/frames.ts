@@ -32,6 +32,8 @@ interface WebStream {
  * Returns a new array with the length of `message`, as an unsigned 32-bit big-endian integer, and then its bytes.
  * {@link decodeFrames} reads a message of over 4 MiB only with a higher `maxMessageBytes`.
  *
+ * Records that you append after an incomplete frame are lost, so use a database if writers share a file or can crash.
+ *
  * @throws TypeError unless `message` is a `Uint8Array`, such as a `Buffer`
  * @throws RangeError if `message` has 4 GiB or more
  */

@@ -24,7 +24,12 @@ import {
 export interface HttpOptions extends HttpHandlerOptions, ConnectClientOptions {
   /** TLS options. `true` uses the defaults, for servers whose certificate Node trusts. Default: no TLS. */
   readonly tls?: Omit<TlsOptions, "alpn"> | true | undefined;
-  /** Server: also serves clients that use `webSocket()`, with all kinds of call. Default false. */
+  /**
+   * Server: also serves clients that use `webSocket()`, with all kinds of call. Default false.
+   *
+   * @remarks On a WebSocket, trust only the headers that your proxy always sets, because a call can add others, which
+   * the proxy cannot strip.
+   */
   readonly webSocket?: boolean | undefined;
 }
 
@@ -33,6 +38,9 @@ const optionNames: OptionNames<HttpOptions> = { ...handlerOptionNames, ...client
 /**
  * Creates a transport that serves the Connect protocol and gRPC-Web over HTTP/1.1 and HTTP/2, for curl and browsers.
  * JSON needs only the contract. It can share a port with the other transports. As a client, it speaks Connect.
+ *
+ * Unless the server authenticates its callers, as with `identify`, anyone who reaches the port can call the exposed
+ * services: by default all except `Health`, `Reflection` and `Admin`.
  *
  * @example
  * await server.listen({ port: 8080, transport: [tcp(), http({ origins: ["https://app.example"] })] });

@@ -26,6 +26,9 @@ export interface MemoryLink extends Transport {
 /**
  * Connects clients and servers within one process: all of Pipit but the sockets, for your own tests.
  *
+ * For server components, use `createLocalClient` instead, because handlers here run in the async context of the
+ * server's creator, where `cookies()` may return another user's cookies.
+ *
  * @example
  * ```ts
  * const link = memory();

@@ -30,6 +30,9 @@ const optionNames: OptionNames<UdpOptions> = { keys: 1, maxDatagramBytes: 1, max
 /**
  * Creates a transport for unary and one-way calls whose request and reply each fit in one UDP datagram.
  *
+ * A call can run twice if its address leads to several servers, as behind a UDP load balancer, or after a server's
+ * restart if its clock was set back, or if, without `keys`, a client's clock is more than 2 s ahead.
+ *
  * @example const client = createClient({ target: "127.0.0.1:7000", transport: udp() });
  * @throws TypeError or RangeError for an unknown or invalid option
  */

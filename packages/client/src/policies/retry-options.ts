@@ -29,7 +29,12 @@ export interface RetryOptions {
    * `false` for handlers that block the event loop: calls are then retried only when keepalive closes the connection.
    */
   readonly onSilence?: boolean | undefined;
-  /** Set if all servers share one `ReplyStore`, so any can deduplicate a retry of a `once` call. Default false. */
+  /**
+   * Set if all servers share one `ReplyStore`, so any can deduplicate a retry of a `once` call. Default false.
+   *
+   * Do not set it while any server keeps its replies in memory, even a single server, because a call could then run
+   * twice.
+   */
   readonly sharedReplyStore?: boolean | undefined;
 }
 

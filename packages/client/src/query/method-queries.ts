@@ -100,6 +100,10 @@ export interface MethodQueries<Req, Res, Err, Options> {
    * Options of a mutation, whose variables are the request. For a `once` method, let `idempotencyKey` read the key from
    * the request, so that every retry sends the same key, even after a reload. The mutation fails with a TypeError unless
    * that function returns a non-empty string.
+   *
+   * A retry can repeat the write if there is no `idempotencyKey`, or, after a restart or on another server, if the
+   * servers have no reply store in your database. Save the key with its data, such as a cart, because a key that lives
+   * only in the page is lost in a reload.
    */
   // oxlint-disable-next-line typescript/no-explicit-any -- see `OnlyInCalls`
   mutationOptions<Marker extends 0 = any>(

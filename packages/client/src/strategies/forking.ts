@@ -19,6 +19,9 @@ export interface ForkingOptions extends CallOptions {
  * Calls several endpoints at once and takes the first answer; the others are cancelled. This gives the lowest latency
  * for twice the load; hedging does nearly as well for a twentieth more load. Only for `safe` and `idempotent` methods.
  *
+ * A late attempt of an `idempotent` call can overwrite a newer value, so send a version with each write if their order
+ * matters.
+ *
  * @throws TypeError for a method that must not be sent twice; the first error when no endpoint answers
  */
 export async function forking<Q, S, E>(

@@ -31,6 +31,9 @@ export interface MessageCodec<F>
  * the optional property `$unknown`, and sent again. Encoding rejects a property that it does not declare,
  * unless another message of the same name does.
  *
+ * A gateway that does not use `forward` must remove `$unknown` at every depth, or a caller can overwrite a field that
+ * you have checked, and read fields that your contract leaves out.
+ *
  * @example
  * const Order = message({ id: implicit(int64), note: optional(string) });
  */

@@ -25,12 +25,19 @@ export interface CallOptions {
   readonly timeoutMs?: number | undefined;
   /** Cancels the call: it rejects with `cancelled` and `cause: signal.reason`. */
   readonly signal?: AbortSignal | undefined;
-  /** Request metadata (headers) sent with the call. Names are case-insensitive. See `limits.maxMetadataBytes`. */
+  /**
+   * Request metadata (headers) sent with the call. Names are case-insensitive. See `limits.maxMetadataBytes`.
+   *
+   * Unlike a client's `credentials`, a token in the metadata is also sent without TLS.
+   */
   readonly metadata?: MetadataInit | undefined;
   /**
    * Key of a `once` call. A later call with the same key gets the stored reply or error, if it reaches the same server
    * or the servers share a reply store. At most 256 bytes; over gRPC, Latin-1 without line breaks. Default: 128 random
    * bits.
+   *
+   * @remarks Save the key with the work that it identifies, such as a cart or a job, and send it with every try,
+   * because a new key after a reload or restart repeats the write.
    */
   readonly idempotencyKey?: string | undefined;
   /** Routing key for hash-based load balancing: equal keys go to the same endpoint, calls without a key to any. */

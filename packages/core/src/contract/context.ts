@@ -67,9 +67,22 @@ export interface Context<E = {}> extends CallContext {
   readonly authority?: string | undefined;
   /** Number of this attempt, from 1. */
   readonly attempt: number;
-  /** The idempotency key that identifies retries of the same call, for methods with `idempotency: "once"`. */
+  /**
+   * The idempotency key that identifies retries of the same call, for methods with `idempotency: "once"`.
+   *
+   * In a gateway, use `forward` instead of passing this key on, because two users with the same key would share one
+   * write and its reply.
+   */
   readonly idempotencyKey: string | undefined;
-  /** The reply store's database transaction for a `once` call, if any. Its writes commit atomically with the reply. */
+  /**
+   * The reply store's database transaction for a `once` call, if any. Its writes commit atomically with the reply.
+   *
+   * - Write only through this transaction, because a retry repeats the writes through your ORM's own client.
+   * - Await each query before you start the next, and let a failed query fail the call, or only some writes may be
+   *   saved, or the caller may get a reply for unsaved writes.
+   * - Charge a card or send an email only after the commit, because a rollback cannot undo that, and a retry does it
+   *   again.
+   */
   readonly transaction: unknown;
   /** Makes a declared error to throw: `throw context.error("notFound", { id })`. */
   error<N extends keyof E & string>(

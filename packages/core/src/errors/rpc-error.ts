@@ -104,7 +104,13 @@ export class RpcError<Name extends string | undefined = string | undefined, Data
   declare readonly attempt: number | undefined;
   /** How long the call took, in milliseconds. */
   declare readonly elapsedMs: number | undefined;
-  /** Whether the handler ran. The call is retried only if this is `"no"` or the method's idempotency allows it. */
+  /**
+   * Whether the handler ran. The call is retried only if this is `"no"` or the method's idempotency allows it.
+   *
+   * A failed call may have run, or may still run, so repeat a write only if this is `"no"`, or if its method is
+   * `idempotent`, or `once` with the same `idempotencyKey` and a database reply store. `"no"` says nothing about
+   * earlier calls with that key.
+   */
   declare readonly handled: Handled | undefined;
   /** The call's history: its attempts, waits and retry decisions. */
   declare readonly record: CallRecord | undefined;

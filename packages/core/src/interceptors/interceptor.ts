@@ -29,6 +29,12 @@ interface RequestBase {
 export interface UnaryInterceptorRequest extends RequestBase {
   /** Whether the request is a stream. Also false for a server stream: `method.kind` tells them apart. */
   readonly streaming: false;
+  /**
+   * The request message.
+   *
+   * On a server, the message of a duplicate `once` call (`replay`) may be unvalidated, so an access check must also
+   * work without the schema's defaults and conversions.
+   */
   readonly message: unknown;
 }
 
@@ -89,6 +95,10 @@ export type Next = (request: InterceptorRequest) => Promise<InterceptorReply>;
 /**
  * Middleware around the calls of a client or server. The first interceptor given to `use` is outermost; on a client it
  * wraps the whole call, retries included. `X` extends the request on a server with `identify`: `{ user: Account }`.
+ *
+ * On a server, do not turn a `once` handler's error into a reply, or call `next` again, because a database reply store
+ * would save the failed handler's writes. If a client's interceptor calls `next` again, pass an `idempotencyKey` to
+ * each `once` call, or the call can run twice.
  *
  * @example
  * ```ts

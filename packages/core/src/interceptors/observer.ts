@@ -90,6 +90,8 @@ export interface ServerCallWatch {
    * Called when the call was answered, rejected or cancelled. A cancelled handler may still be running. `code` is
    * absent on success. Runs in any async context, except that a mounted server keeps that of the call's request.
    *
+   * Log single fields of `call`, because it also has the `user`, and `metadata` with tokens and cookies.
+   *
    * @param error the error with which the server answered, including its `cause`, which the caller does not get. Absent
    *   on success, and if a cancellation or the deadline interrupted the call.
    */

@@ -20,7 +20,10 @@ export interface PeerCertificate {
   readonly commonName: string;
   /** Subject alternative names, each `DNS:…`, `URI:…` or `IP:…`. */
   readonly subjectAltNames: readonly string[];
-  /** SHA-256 fingerprint, lower-case hex. */
+  /**
+   * SHA-256 fingerprint, lower-case hex without colons. The form that OpenSSL prints never matches, so in a revocation
+   * list it revokes nobody.
+   */
   readonly fingerprint256: string;
 }
 

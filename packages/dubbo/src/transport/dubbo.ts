@@ -50,6 +50,13 @@ const optionNames: OptionNames<DubboOptions> = {
  * Creates an Apache Dubbo transport, for calling and serving Java services. A contract has the name of the Java
  * interface, and a tuple request has one argument per element.
  *
+ * - An entity's `toJSON` is never called, so leave secrets out of the schema, or mask them in the handler.
+ * - An `undefined` property of a Zod message arrives as `null`, which clears a `.nullish()` field in a partial update,
+ *   so omit the key.
+ * - Validate untrusted text before you send it to Dubbo 2.7 as a `BigDecimal` or a similar class, because an argument
+ *   that it cannot decode becomes `null`, and can let a caller act as another user.
+ * - Dubbo 2.6 consumers mistake an undeclared error for a connection failure, and retry the call.
+ *
  * @example
  * const Users = service("org.acme.UserService", { findUser: unary(tuple([i32, string]), User) });
  * const client = createClient({ target: "127.0.0.1:50051", transport: dubbo() });

@@ -35,6 +35,9 @@ const optionNames: OptionNames<FetchClientOptions> = {
  * and JSON. Calls fail with an `RpcError`. A stream starts when it is first read. The client repeats a call only if a
  * Pipit server refused it because it is shutting down, and at most twice.
  *
+ * After a network failure or a timeout the call may have run, so repeat a write only if its method is `once`, with its
+ * replies in your database, and every try has the same `idempotencyKey`.
+ *
  * @example
  * const shop = createFetchClient(Shop, { url: "/rpc" });
  * const { total } = await shop.price({ sku: "a" });

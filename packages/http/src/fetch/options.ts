@@ -21,7 +21,17 @@ export interface FetchClientOptions {
    * Declares that all servers behind `url` keep the replies of `once` calls in one database, so that `forward` may pass
    * its caller's retries on. The fetch client itself retries no more than without it. Default: not declared.
    */
-  readonly retry?: { readonly sharedReplyStore?: boolean | undefined } | undefined;
+  readonly retry?:
+    | {
+        /**
+         * Whether all servers share one reply store. Default false.
+         *
+         * Do not set it while any server keeps its replies in memory, even a single server, because a call could
+         * then run twice.
+         */
+        readonly sharedReplyStore?: boolean | undefined;
+      }
+    | undefined;
 }
 
 /** Options of one call of a fetch client. A stream has no default timeout. */

@@ -15,7 +15,11 @@ export interface HttpHandlerOptions {
   readonly proto?: ProtoSource | readonly ProtoSource[] | undefined;
   /** Folders to search for imports, like protoc's `-I`, before each file's folder and its parents. Default: none. */
   readonly includePaths?: readonly string[] | undefined;
-  /** Server: the services that can be called over HTTP. Default: all, except `Health`, `Reflection` and `Admin`. */
+  /**
+   * Server: the services that can be called over HTTP. Default: all, except `Health`, `Reflection` and `Admin`.
+   *
+   * The list does not limit other transports: `tcp()` or `grpc()` on the same port still serves every service.
+   */
   readonly services?: readonly Service[] | undefined;
   /**
    * Server: other origins whose pages may call, with cookies, such as `https://app.example` (CORS). `"*"` admits every
@@ -33,6 +37,9 @@ export interface HttpHandlerOptions {
   /**
    * Server: the addresses or networks, such as `10.0.0.0/8`, of proxies whose `X-Forwarded-For`, `-Proto` and `-Host`
    * are believed. A fetch handler or Unix socket sees no address, and believes its peer if any is listed. Default: none.
+   *
+   * @remarks Let the proxy set all three headers, or a caller can choose their values. With a fetch handler or a Unix
+   * socket, let only the proxy reach the server.
    */
   readonly trustedProxies?: readonly string[] | undefined;
   /** Server: lets callers choose the routing tag of their call, and so of its nested calls. Default false. */

@@ -30,7 +30,12 @@ import { Http2Connection } from "./http2-connection.ts";
 
 /** The client options of every protocol on HTTP. */
 export interface HttpClientOptions {
-  /** Client: the HTTP version. `"2"` uses ALPN with TLS, and prior knowledge without. Default `"1.1"`. */
+  /**
+   * Client: the HTTP version. `"2"` uses ALPN with TLS, and prior knowledge without. Default `"1.1"`.
+   *
+   * @remarks Send request streams with `"2"`, because over HTTP/1.1 proxies such as Traefik and Caddy can drop items,
+   * and the handler then completes with a shorter stream.
+   */
   readonly httpVersion?: "1.1" | "2" | undefined;
   /** Client: names the application in the `user-agent` header. `"shop/1.2"` is sent as `shop/1.2 pipit`. */
   readonly userAgent?: string | undefined;

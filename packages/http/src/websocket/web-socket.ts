@@ -22,6 +22,8 @@ interface Host extends WebSocketOptions {
  * `ws://` or `wss://` URL or, in a page, a path such as `/rpc`. The server needs `http({ webSocket: true })`.
  * In Node, an open WebSocket keeps the process alive until the client is closed.
  *
+ * Create a new client after a login or logout, because every call carries the cookies of the handshake.
+ *
  * @throws TypeError for an unknown option, or if there is no WebSocket class
  */
 export function webSocket(options: WebSocketOptions = {}): Transport {

@@ -47,7 +47,7 @@ export interface GossipRegistryOptions {
   readonly cluster?: string | undefined;
   /**
    * Encryption keys (AES-256-GCM), 32 random bytes each. The first key encrypts; all keys decrypt. Default: no
-   * encryption, which is safe only if every machine in the network is trusted.
+   * encryption, so anyone who reaches the gossip port can register a server, and receive your calls.
    */
   readonly keys?: readonly Uint8Array[] | undefined;
   /** If false, this process only watches: it needs `seeds`, cannot register, and is not probed. Default true. */

@@ -46,6 +46,8 @@ const defaultLeaveTimeoutMs = 1_000;
  *
  * The sockets open on first use and keep the process alive until `close`.
  *
+ * Always set `keys`, or anyone who reaches the gossip port can register a server, and receive your calls.
+ *
  * @example
  * const registry = gossipRegistry({ seeds: ["10.0.0.1:7946"], host: "10.0.0.2" });
  * await registry.register({ id: "a", service: "greeter", host: "10.0.0.2", port: 50051 });

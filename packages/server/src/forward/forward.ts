@@ -26,6 +26,9 @@ export interface ForwardOptions<Name extends string = string, C = Context> {
   /**
    * Returns the metadata for the backend, such as the user's id. Values that are `undefined` are left out. It must not
    * return a promise, or text that starts or ends with a space. Default: no metadata, not even that of the caller.
+   *
+   * @remarks Do not return all of `context.metadata`, because the caller could then set any header that the backend
+   * trusts. Let only the gateway reach the backend, because anyone else could send these headers too.
    */
   readonly metadata?:
     | ((context: C) => Metadata | Readonly<Record<string, string | Uint8Array | undefined>>)
@@ -82,6 +85,14 @@ const optionNames: OptionNames<ForwardOptions> = { metadata: 1, replyMetadata: 1
  * caller gets the backend's replies, reply metadata and answers such as `not_found`. The text of a fault goes only to
  * `onError`. Fields that the contract does not declare, which a `message` keeps in `$unknown`, pass in neither direction.
  * To check or change the requests of all methods, use an interceptor.
+ *
+ * - The gateway exposes every method of `contract`, including those added later, so pass a smaller contract to both
+ *   `handle` and `forward` to expose only some.
+ * - Put no secrets into the text or details of answers such as `not_found`, validation issues or declared errors,
+ *   because they reach the caller.
+ * - Without the option `replyMetadata`, all of the backend's headers and trailers reach the caller.
+ * - For `once` methods, give the gateway `identify`, or two users with the same key can share one write, and a retry
+ *   through another proxy can run again.
  *
  * @example
  * ```ts

@@ -96,6 +96,9 @@ interface Waiting {
  * A {@link ReplyStore} in the memory of one process, so clients retry a `once` call only on the same process. Keys are
  * never evicted early: new calls are rejected if the store is full or the caller exceeds its fair share. Emits one
  * process warning when it is 90 % full.
+ *
+ * The same key runs again on a second server, after a restart, or after `ttlMs` (ten minutes by default), so use
+ * `databaseReplyStore` in production.
  */
 export function memoryReplyStore(options: MemoryReplyStoreOptions = {}): ReplyStore {
   return new MemoryReplyStore(options, convertibleFromMethod);

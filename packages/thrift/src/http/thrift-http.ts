@@ -44,6 +44,9 @@ const optionNames: OptionNames<ThriftHttpOptions> = {
  * Creates a transport that carries each Thrift call as an HTTP POST, like `THttpClient` and `THttpServer`. Headers are
  * metadata. To serve Connect on the same port, or inside another server, pass it to `http` or `httpHandler` as `thrift`.
  *
+ * As with `thrift()`, a mask in `toJSON` hides nothing, `null` cannot clear a `.nullish()` field, and a validator's
+ * field is sent only if it has the camelCase name of a field in the file.
+ *
  * @example const client = createClient({ target: "https://shop.example/thrift", transport: thriftHttp({ idl }) });
  * @throws TypeError for an invalid option; the errors of `thrift()` for a `.thrift` file
  */

@@ -38,6 +38,11 @@ const optionNames: OptionNames<ThriftOptions> = { idl: 1, protocol: 1, framed: 1
  * Creates an Apache Thrift transport that encodes structs as the `.thrift` files describe them. Contracts need no
  * changes: their names and types are matched with the files.
  *
+ * - An entity's `toJSON` is never called, so leave secrets out of the schema, or mask them in the handler.
+ * - With a validator such as Zod, spell fields in camelCase, because a field in another spelling is never sent, and
+ *   neither is a field that the file lacks.
+ * - `null` in a `.nullish()` field arrives as absent, so it cannot clear a value.
+ *
  * @example const client = createClient({ target: "127.0.0.1:9090", transport: thrift({ idl: "shop.thrift" }) });
  * @throws Error if a file does not exist; SyntaxError with line and column if a file cannot be parsed
  */

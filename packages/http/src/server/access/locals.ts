@@ -26,6 +26,9 @@ type NoValue = undefined | null | false | "";
  * and then the further arguments of `node`, `fetch` or `upgrade`. It may be asynchronous. It fails closed: a falsy
  * result rejects the call or WebSocket as `unauthenticated`, and a thrown `RpcError` rejects it with that error.
  *
+ * On a WebSocket, a user that you keep in the locals stays signed in after a logout, so look the session up in
+ * `identify`.
+ *
  * @example
  * ```ts
  * const session = createLocals((request: express.Request) => request.session);

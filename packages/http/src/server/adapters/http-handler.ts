@@ -26,6 +26,9 @@ export interface HttpHandler<A extends unknown[] = []> {
   /**
    * For the `upgrade` event of node:http. Serves `webSocket()` clients, and leaves others to any other listener. The
    * framework's middleware does not run for this event, so check the login in `locals` or `identify`.
+   *
+   * On a WebSocket, trust only the headers that your proxy always sets, because a call can add others, which the proxy
+   * cannot strip.
    */
   readonly upgrade: (request: IncomingMessage, socket: Duplex, head: Uint8Array, ...args: A) => void;
 }
@@ -47,6 +50,9 @@ const optionNames: OptionNames<MountOptions> = { ...handlerOptionNames, locals: 
 /**
  * Serves a server's services inside another HTTP server, with Connect and gRPC-Web. Opens no port. At shutdown, let
  * the application stop listening, and then `await server.close()`, which lets running calls end.
+ *
+ * Unless the server authenticates its callers, as with `identify`, anyone who reaches the handler can call the exposed
+ * services: by default all except `Health`, `Reflection` and `Admin`.
  *
  * @example
  * ```ts

@@ -8,6 +8,8 @@ export interface DatabaseReplyStoreOptions<Transaction> {
    * Calls `run` with a new transaction, and returns its result after the commit. Rolls back if `run` rejects. The
    * result of `run` includes its argument, so that TypeScript infers the type of the transaction.
    *
+   * Never reuse a connection whose rollback has failed, because the next call would commit the failed call's writes.
+   *
    * @param timeoutMs how long the transaction may need, for a library that would end it earlier, as Prisma does
    */
   transaction(
@@ -25,7 +27,11 @@ export interface DatabaseReplyStoreOptions<Transaction> {
   update(transaction: Transaction, id: string, reply: Pick<ReplyRow, "error" | "body">): Awaitable<unknown>;
   /** Deletes the rows with `expires < now`. Runs in the background, at the first call and then once in 1,000 calls. */
   prune(transaction: Transaction, now: Date): Awaitable<unknown>;
-  /** How long a reply is kept, in milliseconds, and always past the call's deadline. Default 86,400,000: a day. */
+  /**
+   * How long a reply is kept, in milliseconds, and always past the call's deadline. Default 86,400,000: a day.
+   *
+   * After that time the same key runs again, so set it well above the time for which a caller may retry.
+   */
   readonly ttlMs?: number | undefined;
 }
 
