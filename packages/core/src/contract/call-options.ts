@@ -38,6 +38,8 @@ export interface CallOptions {
    *
    * @remarks Save the key with the work that it identifies, such as a cart or a job, and send it with every try,
    * because a new key after a reload or restart repeats the write.
+   *
+   * Keep the key after the reply too, or the second click of a double click can get a new key.
    */
   readonly idempotencyKey?: string | undefined;
   /** Routing key for hash-based load balancing: equal keys go to the same endpoint, calls without a key to any. */
