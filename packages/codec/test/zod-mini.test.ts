@@ -23,6 +23,7 @@ const cases: Readonly<Record<string, readonly [create: () => z.ZodMiniType, valu
     "ab",
   ],
   "a union's only match": [() => z.union([upper(), z.number()]), "a"],
+  "unions of one member": [() => z.union([z.union([z.object({ name: upper() })])]), { name: "a" }],
   "a union with a plain match": [user, { id: 1, email: "a" }],
   "a union of zod": [() => z.optional(classic.union([upper(), z.string()])), "a"],
   "the field beside a union": [() => post(), { title: "a", author: { id: 1, email: "a" } }],
