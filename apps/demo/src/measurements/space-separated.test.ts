@@ -71,6 +71,10 @@ test("a row whose spaces do not show its columns is named, with the cause", () =
   }
 });
 
+test("a sign with a space after it is not dropped as a label", () => {
+  assert.throws(() => read("Measured value/- 0.1/+ 0.2/- 0.3"), /line 2: value "- 0.1"/);
+});
+
 test("--value says whether a space separates columns or thousands", () => {
   const table = "Lot weight/17 500/18 499";
   assert.throws(() => read(table), /say which with --value "weight" or --value "Lot weight"$/);

@@ -49,7 +49,8 @@ function plainLine(line: string): string {
 }
 
 function isSpacedRow(line: string): boolean {
-  const words = wordsOf(line);
+  // The sign in "- 0.1" is no column.
+  const words = wordsOf(line.replace(/^[-+−<>] /, ""));
   return words.length > 1 && !words.some(hasSeparator) && hasNumber(line);
 }
 
