@@ -1,6 +1,7 @@
 import { cleanCell } from "./cells.ts";
 import { isNumber, isUnit } from "./numbers.ts";
 import { hasFraction, most } from "./shape.ts";
+import { namesStatistic } from "./summary-rows.ts";
 
 /** A cell with its quotes, and its position in the line. */
 interface Field {
@@ -71,7 +72,10 @@ export class SpaceLayout {
   /** A line's cell for each column, or undefined if its spaces do not show them. */
   cellsOf(line: string, index: number): string[] | undefined {
     if (index === this.headerIndex) return this.#headings.map(({ text }) => text);
-    const fields = fieldsOf(line, this.#joins).slice(this.#hasRowNames ? 1 : 0);
+    const fields = fieldsOf(line, this.#joins);
+    const rowName = this.#hasRowNames ? fields.shift()?.text : undefined;
+    // Without its name, a row such as "Mean" would be read as a sample.
+    if (rowName !== undefined && namesStatistic(rowName.replaceAll('"', ""))) return this.#headings.map(() => rowName);
     if (fields.length === this.width) return fields.map(({ text }) => text);
     if (fields.length > this.width || index < this.headerIndex) return undefined;
     if (this.#isAligned) return cellsBelow(this.#headings, fields);
