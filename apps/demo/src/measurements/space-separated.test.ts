@@ -52,6 +52,11 @@ const tables: Readonly<Record<string, readonly [spaces: string, commas: string, 
   "numbered readings of three digits": ["No value/1 500.1/2 499.8/3 500.2", "No,value/1,500.1/2,499.8/3,500.2"],
   "thousands in one column": ["Total length/1 999.5/2 001.5", "Total length/1999.5/2001.5"],
   "units in one column": ["Measured value/10.1 mm/10.2 mm", "value (mm)/10.1/10.2"],
+  "more titles than readings": ["Part 4711/Line 2/Order 17/Shift 1/value/10.1/10.2/10.3", "////value/10.1/10.2/10.3"],
+  "more titles than rows": [
+    "Part 4711/Line 2/Order 17/Shift 1/lot;value/a;10.1/b;10.2/c;10.3",
+    "////lot,value/a,10.1/b,10.2/c,10.3",
+  ],
   "spaces only in labels": ["Lot No,value/Lot 1,5/Lot 2,6", 'lot,value/"Lot 1",5/"Lot 2",6'],
 };
 

@@ -15,6 +15,8 @@ export function spacesToTabs(text: string, path: string, choice: ColumnChoice): 
   const lines = firstLines(text).map(plainLine);
   const withDigits = lines.map((line) => line.trim()).filter((line) => /\d/.test(line));
   if (!most(withDigits, isSpacedRow)) return text;
+  // Titles such as "Order 17" may outnumber the rows of a short table.
+  if (withDigits.slice(-3).every(isRowOfOtherTable)) return text;
   const layout = SpaceLayout.of(lines);
   const header = lines[layout.headerIndex];
   if (wordsOf(header ?? "").some(hasSeparator) && most(withDigits, (line) => line.includes(","))) return text;
@@ -52,6 +54,12 @@ function isSpacedRow(line: string): boolean {
   // The sign in "- 0.1" is no column.
   const words = wordsOf(line.replace(/^[-+−<>] /, ""));
   return words.length > 1 && !words.some(hasSeparator) && hasNumber(line);
+}
+
+/** Whether a line has another separator, or is a single reading such as "10.5 mm". */
+function isRowOfOtherTable(line: string): boolean {
+  const words = wordsOf(line);
+  return words.some(hasSeparator) || (isNumber(line) && words.filter(isNumber).length === 1);
 }
 
 /** Whether a word has another separator, outside quotes and not as a decimal comma. */
