@@ -86,7 +86,11 @@ test("a sign with a space after it is not dropped as a label", () => {
 
 test("--value says whether a space separates columns or thousands", () => {
   const table = "Lot weight/17 500/18 499";
-  assert.throws(() => read(table), /say which with --value "weight" or --value "Lot weight"$/);
+  assert.equal(read(table).rows[0]?.value, 17_500);
+  assert.match(
+    parseMeasurements(table.replaceAll("/", "\n"), "m.txt").warnings.join(),
+    /say which with --value "weight" or --value "Lot weight"$/,
+  );
   const first = (name: string) => read(table, { value: [name] }).rows[0]?.value;
   assert.deepEqual([first("weight"), first("Lot weight")], [500, 17_500]);
 });

@@ -6,12 +6,14 @@ import { most, shapeOf } from "./shape.ts";
 import { hasNumber, isBlank, SpaceLayout, wordsOf } from "./space-layout.ts";
 import { firstLines } from "./table.ts";
 
+type Warn = (warning: string) => void;
+
 /**
  * Puts tabs between the columns of a table that is separated by spaces, line for line. Returns any other text unchanged.
  *
  * @throws UnusableFile if the spaces do not show which column a number is in
  */
-export function spacesToTabs(text: string, path: string, choice: ColumnChoice): string {
+export function spacesToTabs(text: string, path: string, choice: ColumnChoice, warn: Warn): string {
   const lines = firstLines(text).map(plainLine);
   const withDigits = lines.map((line) => line.trim()).filter((line) => /\d/.test(line));
   if (!most(withDigits, isSpacedRow)) return text;
@@ -25,7 +27,7 @@ export function spacesToTabs(text: string, path: string, choice: ColumnChoice): 
   // Unless a header shows otherwise, the comma in "Sample 1,5" is the separator. In "1 10,5" it is a decimal comma.
   const hasCommas = most(withDigits, (line) => line.includes(",") && !wordsOf(line).every(isNumber));
   if (hasCommas && (header === undefined || layout.fittingRows === 0)) return text;
-  if (most(withDigits, isNumber) && isOneColumn(lines, layout, path, choice)) return text;
+  if (most(withDigits, isNumber) && isOneColumn(lines, layout, path, choice, warn)) return text;
 
   return text
     .split("\n")
@@ -76,10 +78,15 @@ function withDoubledQuotes(cell: string): string {
 
 /**
  * Whether lines such as "10.5 mm" or "1 074" are one number each. They are, unless the divided header names a column of readings.
- *
- * @throws UnusableFile if both interpretations are plausible
+ * If both interpretations are plausible, they are one number, with a warning.
  */
-function isOneColumn(lines: readonly string[], layout: SpaceLayout, path: string, choice: ColumnChoice): boolean {
+function isOneColumn(
+  lines: readonly string[],
+  layout: SpaceLayout,
+  path: string,
+  choice: ColumnChoice,
+  warn: Warn,
+): boolean {
   const rows = lines.map((line, index) => layout.cellsOf(line, index) ?? []);
   const headings = rows[layout.headerIndex];
   const shape = shapeOf(
@@ -93,8 +100,9 @@ function isOneColumn(lines: readonly string[], layout: SpaceLayout, path: string
   if (/"| {2}/.test(header) || (countsRows && shape.counters.includes(0))) return false;
   if (readHeader(headings, choice, shape).problem !== undefined) return true;
   if (choice.value !== undefined) return false;
-  throw new UnusableFile(
-    `${path} may have columns that are separated by spaces, or one column with spaces between thousands: ` +
+  warn(
+    `${path} is read as one column with spaces between thousands, but the spaces may separate columns: ` +
       `say which with --value ${quote(headings.at(-1) ?? "")} or --value ${quote(header)}`,
   );
+  return true;
 }
