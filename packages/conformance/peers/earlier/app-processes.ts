@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after } from "node:test";
@@ -29,6 +29,7 @@ export function copyApps(release: EarlierRelease): string {
   // The apps' tests import it since 1.6.
   const sample = "tooling/sample.ts";
   if (existsSync(join(sources[release], sample))) cpSync(join(sources[release], sample), join(folder, sample));
+  writeFileSync(join(folder, "package.json"), JSON.stringify({ type: "module" }));
   mkdirSync(join(folder, "node_modules"));
   symlinkSync(join(folder, nodes), join(folder, "node_modules/nodes"));
   return folder;
