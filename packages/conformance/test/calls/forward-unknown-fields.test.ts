@@ -29,6 +29,7 @@ import {
 import { dubbo } from "pipit/dubbo";
 import { grpc } from "pipit/grpc";
 import { http } from "pipit/http";
+import { createFetchClient } from "pipit/http/client";
 import { parseProto } from "pipit/protobuf";
 import { parseThrift, thrift } from "pipit/thrift";
 import * as z from "zod";
@@ -173,6 +174,27 @@ for (const [name, ofBackend, ofGateway] of [
     assert.deepEqual([error, data, details], [undefined, undefined, [otherDetail]]);
   });
 }
+
+test("a page does not learn the name of an error that the method does not declare", async (t) => {
+  const server = createServer().handle(Public, {
+    get() {
+      throw new RpcError("permission_denied", "No", { error: "fraudSuspected" });
+    },
+  });
+  const { port } = await server.listen({ transport: http() });
+  t.after(() => server.close({ graceMs: 0 }));
+  let headers = "";
+  const { get } = createFetchClient(Public, {
+    url: `http://127.0.0.1:${port}`,
+    async fetch(url, init) {
+      const response = await fetch(url, init);
+      headers = [...response.headers].join();
+      return response;
+    },
+  });
+  await assert.rejects(get({ tenant: "" }), { code: "permission_denied" });
+  assert.doesNotMatch(headers, /fraud/);
+});
 
 test("a declared error's detail is removed although it was not decoded, but validation issues are not", async (t) => {
   const errors = { noAccess: Why, badRequest: Why };

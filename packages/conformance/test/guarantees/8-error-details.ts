@@ -53,6 +53,23 @@ export const errorDetailsGuarantee: Guarantee = (it) => {
     );
   });
 
+  it("an error keeps its code if its option `error` names no declared error", {
+    needs: ["error details"],
+  }, async (world) => {
+    const server = world.server().handle(Probe, {
+      plain({ text }: { text: string }) {
+        // An easy slip for `cause` in JavaScript.
+        const error = text === "" ? new Error("Unexpected token") : text;
+        throw new RpcError("invalid_argument", "Bad JSON", { error: error as string });
+      },
+    } as never);
+    const client = world.client(await world.listen(server));
+    for (const text of ["", "fraudSuspected"]) {
+      const { code, error } = await world.run(failure(client.call(Probe.methods.plain, { text })));
+      assert.deepEqual([code, error], ["invalid_argument", undefined]);
+    }
+  });
+
   it("the record has each attempt, its endpoint, and why this was chosen", async (world) => {
     const down = (): never => {
       throw new RpcError("unavailable", "down");

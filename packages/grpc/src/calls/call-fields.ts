@@ -195,11 +195,15 @@ export function failureFields(
   if (handled !== undefined) fields.push(PipitHeader.handled, handled);
   if (handled === "refused" || handled === "no") fields.push(...proxyRetryFields(request));
   if (isPipitClient && error.raisedBy === "nested call") fields.push(PipitHeader.nestedFailure, "1");
-  if (isPipitClient && error.error !== undefined) fields.push(field.declared, error.error.replaceAll(/\W/g, ""));
   const { retryAfterMs } = error;
   if (retryAfterMs !== undefined)
     fields.push(pushbackHeader, String(retryAfterMs < neverRetryMs ? Math.ceil(retryAfterMs) : -1));
   return fields;
+}
+
+/** The trailer that names a declared error to a Pipit client. A name that the method does not declare is never sent. */
+export function declaredFields({ error }: RpcError, declared: ReadonlyMap<string, unknown>): readonly string[] {
+  return error !== undefined && declared.has(error) ? [field.declared, error.replaceAll(/\W/g, "")] : noFields;
 }
 
 /** The parsed trailers of a call, other than its status. */
