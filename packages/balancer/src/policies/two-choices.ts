@@ -1,6 +1,6 @@
 import { AliasTable } from "../numbers/alias.ts";
 import type { Endpoint } from "../contract.ts";
-import { type PickCriteria, type Selector, firstAdmitted } from "../selection/selector.ts";
+import { type PickCriteria, type Selector, firstAdmitted, scanByWeight } from "../selection/selector.ts";
 import type { Backend } from "../pool/backend.ts";
 
 /** How often power of two choices redraws its second candidate if weighted sampling returns the first one again. */
@@ -40,6 +40,7 @@ export class TwoChoicesSelector<E extends Endpoint> implements Selector<E> {
       const backend = this.#better(criteria);
       if (backend !== undefined && criteria.admits(backend)) return backend;
     }
+    if (this.#table !== undefined && criteria.exclude !== undefined) return scanByWeight(backends, criteria);
     return firstAdmitted(backends, criteria.rng.below(backends.length), criteria);
   }
 

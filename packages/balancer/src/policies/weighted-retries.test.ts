@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { weightedRandom, weightedRoundRobin } from "@pipit/balancer";
+import { leastRequest, peakEwma, weightedRandom, weightedRoundRobin } from "@pipit/balancer";
 import { seeded, take, tally, weighted, without } from "../../test/support/fixtures.ts";
 
 function assertShare(ids: readonly string[], id: string, expected: number): void {
@@ -30,5 +30,13 @@ for (const policy of [weightedRandom, weightedRoundRobin]) {
     balancer.update(weighted(1));
     balancer.update(weighted(1, 900));
     assertShare(take(balancer, 2_000), "a", 0.9 ** 2);
+  });
+}
+
+for (const policy of [leastRequest, peakEwma]) {
+  test(`${policy.name} gives a canary no more than its share of the heaviest endpoint's retries`, () => {
+    const balancer = policy({ random: seeded(4) });
+    balancer.update(weighted(1_000, 1, 9));
+    assertShare(take(balancer, 2_000, without("a")), "b", 0.1);
   });
 }
