@@ -23,6 +23,7 @@ test("a failed send() rejects, but is no unhandled rejection if it is not awaite
 test("a signal fails the channel, also if it has aborted already, and keeps no listener of an ended channel", async () => {
   const controller = new AbortController();
   const { signal } = controller;
+  channel({ signal: null as never }).close();
   channel({ signal }).close();
   assert.deepEqual(getEventListeners(signal, "abort"), []);
   const waiting = channel({ signal })[Symbol.asyncIterator]().next();

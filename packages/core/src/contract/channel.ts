@@ -38,7 +38,7 @@ const defaultCapacity = 16;
 export function channel<T>(options: ChannelOptions = {}): Channel<T> {
   const capacity = checkedInteger("capacity", options.capacity ?? defaultCapacity, 0);
   const newest = options.newest === undefined ? Infinity : checkedNewest(options.newest);
-  return new BoundedChannel<T>(newest === Infinity ? capacity : Infinity, newest, options.signal);
+  return new BoundedChannel<T>(newest === Infinity ? capacity : Infinity, newest, options.signal ?? undefined);
 }
 
 interface Waiter {
