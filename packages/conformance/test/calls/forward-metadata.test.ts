@@ -175,6 +175,33 @@ test("a backend's large cookie does not displace the gateway's own", async (t) =
   assert.deepEqual(cookies, [session]);
 });
 
+test("with an error, a backend's unsendable header does not displace the gateway's own", async (t) => {
+  const forwarded = forward(await shop(t), Shop);
+  const gateway = createServer().handle(Shop, {
+    buy: (request, context) =>
+      forwarded.buy(request, context).finally(() => context.replyMetadata.append("set-cookie", "session=")),
+  });
+  const { buy } = (await connect(t, gateway, http())).service(Shop);
+  let cookies: unknown;
+  const onEnd = ({ metadata, error }: CallEnd) => (cookies = (metadata ?? error?.metadata)?.getAll("set-cookie"));
+  await assert.rejects(buy({ text: "" }, { onEnd }), { code: "not_found" });
+  assert.deepEqual(cookies, ["session="]);
+});
+
+test("a backend's Retry-After reaches the page once", async (t) => {
+  const backend = createServer().handle(Shop, {
+    buy() {
+      throw new RpcError("resource_exhausted", "Busy", { retryAfterMs: 9000 });
+    },
+  });
+  const gateway = createServer().handle(Shop, forward(await connect(t, backend, http(), { retries: false }), Shop));
+  const { port } = await gateway.listen({ transport: http() });
+  t.after(() => gateway.close({ graceMs: 0 }));
+  const init = { method: "POST", headers: { "content-type": "application/json" }, body: '{"text":"a"}' };
+  const { headers } = await fetch(`http://127.0.0.1:${port}/test.Shop/buy`, init);
+  assert.equal(headers.get("retry-after"), "9");
+});
+
 test("the gateway's CORS header replaces the backend's, which passes if the gateway sends none", async (t) => {
   const replyMetadata = ["access-control-allow-origin"];
   const gateway = createServer().handle(Shop, forward(await shop(t), Shop, { replyMetadata }));

@@ -3,12 +3,21 @@ import { eachValue, isSealed, methodPath, warningPerMethod } from "@pipit/core/i
 
 const warning = /* @__PURE__ */ warningPerMethod();
 
-/** Sends the response headers of a failing call, unless they are empty, were sent already, or cannot be sent. */
-export function sendBeforeError(metadata: Metadata | undefined, incoming: IncomingCall): void {
+/**
+ * Sends the response headers of a failing call, unless they are empty, were sent already, or cannot be sent.
+ *
+ * @param ofBackend those of a forwarded call's backend. See {@link sendablePart}
+ */
+export function sendBeforeError(
+  metadata: Metadata | undefined,
+  ofBackend: Metadata | undefined,
+  incoming: IncomingCall,
+): void {
   if (metadata === undefined || metadata.size === 0 || isSealed(metadata)) return;
   try {
+    const sendable = ofBackend === undefined ? metadata : sendablePart(metadata, ofBackend, incoming, false);
     // They are not sealed, since the handler of a cancelled call may still be running and set some.
-    incoming.sendMetadata(checkedSize("Reply metadata", metadata, incoming));
+    incoming.sendMetadata(checkedSize("Reply metadata", sendable, incoming));
   } catch {
     // The error must still reach the caller.
   }
@@ -41,14 +50,16 @@ export function checkedSize(what: string, metadata: Metadata, incoming: Incoming
 
 /**
  * Returns a forwarded call's response headers or trailers, without the backend's values that the caller's protocol
- * would refuse, since that would fail a call that the backend has run. Warns of that once per method. The gateway's own
- * values, such as the cookie of a logout, are never dropped.
+ * would refuse, since that would fail a call that the backend has run. The gateway's own values, such as the cookie
+ * of a logout, are never dropped.
+ *
+ * @param warns whether to warn of a dropped value, once per method
  */
-export function sendablePart(metadata: Metadata, ofBackend: Metadata, incoming: IncomingCall): Metadata {
+export function sendablePart(metadata: Metadata, ofBackend: Metadata, incoming: IncomingCall, warns = true): Metadata {
   const { method } = incoming;
   const isOwn = (name: string, value: string | Uint8Array): boolean => !ofBackend.getAll(name).includes(value);
   function drop(name: string, why: string): false {
-    if (warning.wasEmitted(method)) return false;
+    if (!warns || warning.wasEmitted(method)) return false;
     warning.emit(
       method,
       `The reply metadata "${name}" of ${methodPath(method)} was dropped, because ${why}. ` +

@@ -38,6 +38,8 @@ export function respondWithError(exchange: Exchange, failure: Failure, fields: s
   const { code, httpStatus = httpStatusOf(code), retryAfterMs } = failure;
   // Longer waits mean that the call must not be retried.
   if (retryAfterMs !== undefined && retryAfterMs < 2 ** 31) {
+    // A second value, such as that of a gateway's backend, would make the header invalid.
+    for (let i = fields.length - 2; i >= 0; i -= 2) if (fields[i] === "retry-after") fields.splice(i, 2);
     fields.push("retry-after", String(Math.ceil(retryAfterMs / 1000)));
   }
   fields.push("content-type", "application/json");
