@@ -57,6 +57,13 @@ const tables: Readonly<Record<string, readonly [spaces: string, commas: string, 
     "Part 4711/Line 2/Order 17/Shift 1/lot;value/a;10.1/b;10.2/c;10.3",
     "////lot,value/a,10.1/b,10.2/c,10.3",
   ],
+  "more titles than readings with thousands": [
+    "Part 4711/Line 2/Order 17/Shift 1/value/17 500/18 499/17 400",
+    "////value/17500/18499/17400",
+  ],
+  "thousands that begin with 1, 2 and 3": ["Lot weight/1 200/1 800/2 500/3 100", "Lot weight/1200/1800/2500/3100"],
+  "one reading above a footer": ["Lot weight/17 500/Checked by 7", "Lot weight/17500/Checked by 7"],
+  "numbered readings around 100": ["No value/1 99.5/2 99.7/3 100.1/4 100.2", "No,value/1,99.5/2,99.7/3,100.1/4,100.2"],
   "spaces only in labels": ["Lot No,value/Lot 1,5/Lot 2,6", 'lot,value/"Lot 1",5/"Lot 2",6'],
 };
 

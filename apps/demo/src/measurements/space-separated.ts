@@ -47,6 +47,21 @@ export function spacesToTabs(text: string, path: string, choice: ColumnChoice, w
     .join("\n");
 }
 
+/**
+ * Whether the spaces of a text separate columns, even if some lines are also one number with thousands, as "3 100.2" is.
+ * Either the rows are numbered, or several rows of numbers cannot be one number.
+ */
+export function showsColumns(text: string): boolean {
+  const rows = firstLines(text)
+    .map(plainLine)
+    .filter((line) => isSpacedRow(line) && wordsOf(line).every(isNumber));
+  return countsFromOne(rows) || rows.filter((line) => !isNumber(line.trim())).length > 1;
+}
+
+function countsFromOne(rows: readonly string[]): boolean {
+  return ["1", "2", "3"].every((number, at) => wordsOf(rows[at] ?? "")[0] === number);
+}
+
 /** Without the colors of a terminal, and the no-break spaces that align a table in an email. Those between thousands stay. */
 function plainLine(line: string): string {
   return stripVTControlCharacters(line).replace(/(?<!\d)\u00a0|\u00a0(?!\d{3})/g, " ");
@@ -95,9 +110,9 @@ function isOneColumn(
   );
   if (headings === undefined || shape.numeric.length < layout.width) return true;
   const header = (lines[layout.headerIndex] as string).trim();
-  const countsRows = ["1", "2", "3"].every((number) => lines.some((line) => wordsOf(line)[0] === number));
+  const countsRows = countsFromOne(lines.slice(layout.headerIndex + 1).filter(hasNumber));
   if (layout.width === 1) return !countsRows || layout.fittingRows === 0;
-  if (/"| {2}/.test(header) || (countsRows && shape.counters.includes(0))) return false;
+  if (header.includes('"') || (countsRows && shape.counters.includes(0))) return false;
   if (readHeader(headings, choice, shape).problem !== undefined) return true;
   if (choice.value !== undefined) return false;
   warn(
