@@ -8,6 +8,8 @@ const aliveMs = 60_000;
  * socket that would do so, and their promises must settle.
  */
 export class WaitLimit {
+  /** For each queue that is held, the number of free streams that its calls will get at the end of this turn. */
+  readonly holds: Map<object, () => number> = new Map();
   readonly #clock: Clock;
   readonly #max: number;
   #size = 0;
@@ -22,9 +24,12 @@ export class WaitLimit {
     return this.#size;
   }
 
-  /** Whether the maximum number of calls is already waiting for an endpoint or a connection. */
+  /** Whether the maximum number of calls is already waiting. Held calls for which a stream is free do not count. */
   get full(): boolean {
-    return this.#size >= this.#max;
+    let waiting = this.#size;
+    if (waiting < this.#max) return false;
+    for (const freedStreams of this.holds.values()) waiting -= freedStreams();
+    return waiting >= this.#max;
   }
 
   /** Counts a call that begins to wait. */

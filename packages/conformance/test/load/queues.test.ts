@@ -179,3 +179,36 @@ async function unusedAddress(world: World): Promise<string> {
   await world.run(earlier.close());
   return address;
 }
+
+for (const { name, make } of sampleOf(transports)) {
+  for (const aborted of [["running"], ["waiting"], ["running", "waiting"]]) {
+    test(`at maxWaitingCalls, each aborted call makes way for one in the same turn: ${aborted.join()} [${name}]`, () =>
+      runIn(make, async (world) => {
+        const released = deferred();
+        const plain = (request: { text: string }) => released.promise.then(() => request);
+        const address = await world.listen(world.server().handle(Probe, { plain } as never));
+        const client = world.client(address, { limits: { maxStreams: 1 }, connection: { maxWaitingCalls: 2 } });
+        const controller = new AbortController();
+        const call = (text: string) =>
+          client
+            .service(Probe)
+            .plain({ text }, aborted.includes(text) ? { signal: controller.signal } : {})
+            .then(
+              () => "ok",
+              (error: RpcError) => error.code,
+            );
+        const earlier = [call("running")];
+        await world.pass(20);
+        earlier.push(call("waiting"), call("last"));
+        await world.pass(20);
+        controller.abort();
+        const later = [...aborted.map(() => call("replacement")), call("surplus")];
+        await world.pass(20);
+        later.push(call("surplus in a later turn"));
+        released.resolve();
+        await world.run(Promise.all(earlier));
+        const expected = [...aborted.map(() => "ok"), "resource_exhausted", "resource_exhausted"];
+        assert.deepEqual(await world.run(Promise.all(later)), expected);
+      }));
+  }
+}
