@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { test } from "node:test";
-import { type CallOptions, RpcError, service, unary } from "@pipit/core";
-import { takeKeyOffer } from "@pipit/core/internal";
+import { mock, test } from "node:test";
+import { type CallOptions, type Method, RpcError, service, unary } from "@pipit/core";
+import { callHasRun, takeKeyOffer, withKeyOffer } from "@pipit/core/internal";
 import { createQueries } from "./create-queries.ts";
 
 const Shop = service("test.Shop", { buy: unary<string, string>({ idempotency: "once" }) });
@@ -9,11 +9,16 @@ const lost = new RpcError("unavailable", "lost", { handled: "maybe" });
 const unsent = new RpcError("unavailable", "offline", { handled: "no" });
 const answered = new RpcError("unavailable", "busy", { handled: "yes", serverMessage: "busy" });
 
+/** Takes the offered key, as a client does. */
+function takeKey(item: string, method: Method = Shop.methods.buy): string | undefined {
+  return takeKeyOffer(withKeyOffer(method, item, undefined))?.key;
+}
+
 /** Runs one mutation, whose attempts fail with `errors`. Returns for each attempt the first one that had its key. */
 async function keysAfter(...errors: Error[]): Promise<number[]> {
   const keys: unknown[] = [];
-  const buy = async (_item: string, options?: CallOptions): Promise<string> => {
-    throw errors[keys.push(takeKeyOffer(options)?.key) - 1] ?? lost;
+  const buy = async (item: string): Promise<string> => {
+    throw errors[keys.push(takeKey(item)) - 1] ?? lost;
   };
   const context = { client: {} };
   for (let i = 0; i <= errors.length; i++) {
@@ -33,16 +38,18 @@ test("a retry keeps its key until the server has answered", async () => {
 
 test("a retry keeps its key if only the reply is unreadable or gone", async () => {
   const unreadable = new RpcError("internal", "not JSON", { handled: "yes" });
-  const gone = new RpcError("data_loss", "gone", { handled: "yes", serverMessage: "gone" });
+  const gone = new RpcError("data_loss", "gone", { handled: "yes", serverMessage: `${callHasRun}, but…` });
+  assert.deepEqual(await keysAfter(gone), [0, 0]);
   assert.deepEqual(await keysAfter(unreadable, gone), [0, 0, 0]);
 });
 
 test("another request or other metadata gets a new key, and only one call of a wrapper gets it", async () => {
   const keys: unknown[] = [];
   const { buy } = createQueries(Shop, {
-    async buy(_: string, options?: CallOptions): Promise<string> {
-      keys.push(takeKeyOffer(options)?.key);
-      assert.equal(takeKeyOffer(options), undefined);
+    async buy(item: string, _options?: CallOptions): Promise<string> {
+      assert.deepEqual([takeKey("gift"), takeKey(item, { ...Shop.methods.buy, name: "log" })], [undefined, undefined]);
+      keys.push(takeKey(item));
+      assert.equal(takeKey(item), undefined);
       throw lost;
     },
   });
@@ -75,12 +82,28 @@ test("a key can come from the request, and must be a non-empty string", async ()
 test("a replacement of mutationOptions may take only call options", async () => {
   const shop = { buy: async (item: string, _options?: CallOptions) => item };
   const { buy } = createQueries(Shop, shop);
-  const mock = (options: Parameters<typeof buy.mutationOptions>[0]) => (item: string) => shop.buy(item, options);
+  const replace = (options: Parameters<typeof buy.mutationOptions>[0]) => (item: string) => shop.buy(item, options);
   const replacements: (typeof buy)[] = [
     { ...buy, mutationOptions: (options?: CallOptions) => buy.mutationOptions(options) },
     { ...buy, mutationOptions: (options) => buy.mutationOptions({ timeoutMs: 1000, ...options }) },
     { ...buy, mutationOptions: (options) => ({ mutationKey: [], mutationFn: (item) => shop.buy(item, options) }) },
-    { ...buy, mutationOptions: (options = {}) => ({ mutationKey: [], mutationFn: mock(options) }) },
+    { ...buy, mutationOptions: (options = {}) => ({ mutationKey: [], mutationFn: replace(options) }) },
   ];
   for (const replaced of replacements) assert.equal(await replaced.mutationOptions().mutationFn("tea"), "tea");
+});
+
+test("a mocked client gets exactly the options of the mutation", async () => {
+  for (const options of [undefined, { timeoutMs: 1000 }]) {
+    const buy = mock.fn(async (item: string, _options?: CallOptions) => item);
+    const { mutationFn } = createQueries(Shop, { buy }).buy.mutationOptions(options);
+    await Reflect.apply(mutationFn, undefined, ["tea", { client: {} }]);
+    assert.deepEqual(buy.mock.calls[0]?.arguments, ["tea", options]);
+    assert.equal(takeKey("tea"), undefined);
+  }
+});
+
+test("a handler's own data_loss is an answer, unless an earlier attempt may have run", async () => {
+  const corrupt = new RpcError("data_loss", "corrupt", { handled: "yes", serverMessage: "corrupt" });
+  assert.deepEqual(await keysAfter(corrupt), [0, 1]);
+  assert.deepEqual(await keysAfter(lost, corrupt), [0, 0, 0]);
 });

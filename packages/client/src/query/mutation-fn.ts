@@ -1,5 +1,5 @@
 import type { MetadataInit, Method } from "@pipit/core";
-import { describeValue, fallbackKey, syncResult } from "@pipit/core/internal";
+import { describeValue, offeringKey, syncResult } from "@pipit/core/internal";
 import { metadataText } from "../support/metadata-text.ts";
 import { MutationKey } from "./mutation-key.ts";
 
@@ -27,9 +27,9 @@ export function mutationFn(
     const last = openAttempts.get(context);
     openAttempts.delete(context);
     const isRetry = last?.method === method && Object.is(last.request, request) && last.metadata === metadata;
-    const offer = new MutationKey(isRetry ? last.key : undefined);
+    const offer = new MutationKey(method, request, isRetry ? last.key : undefined);
     try {
-      return await call(request, { ...options, [fallbackKey]: offer });
+      return await offeringKey(offer, () => call(request, options));
     } catch (error) {
       if (!offer.hasFailed) offer.onFailed(error);
       if (offer.isOpen) openAttempts.set(context, { method, request, metadata, key: offer.key });

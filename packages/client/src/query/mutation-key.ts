@@ -1,9 +1,11 @@
 // Tested in packages/client/src/query/mutation-fn.test.ts.
-import { isRpcError, systemRandom } from "@pipit/core";
-import { type KeyOffer, toHex } from "@pipit/core/internal";
+import { isRpcError, type Method, systemRandom } from "@pipit/core";
+import { callHasRun, type KeyOffer, toHex } from "@pipit/core/internal";
 
 /** The automatic idempotency key of one attempt of a mutation. It is replaced when a server has answered. */
 export class MutationKey implements KeyOffer {
+  readonly method: Method;
+  readonly request: unknown;
   key: string;
   isOpen: boolean;
   isTaken = false;
@@ -11,7 +13,9 @@ export class MutationKey implements KeyOffer {
   hasFailed = false;
 
   /** @param openKey the key of the previous attempt, if its result is unknown */
-  constructor(openKey: string | undefined) {
+  constructor(method: Method, request: unknown, openKey: string | undefined) {
+    this.method = method;
+    this.request = request;
     this.key = openKey ?? createKey();
     this.isOpen = openKey !== undefined;
   }
@@ -33,6 +37,8 @@ function isOpenAfter(error: unknown, wasOpen: boolean): boolean {
   if (!isRpcError(error) || error.handled === "no") return wasOpen;
   // A server also reports the timeout of a handler that is still running. Only a second timeout may be a stored error.
   if (error.code === "deadline_exceeded" && !wasOpen) return true;
-  // An unreadable reply has no server message, and `data_loss` means that only the reply is gone.
-  return error.handled !== "yes" || error.serverMessage === undefined || error.code === "data_loss";
+  // An unreadable reply has no server message.
+  if (error.handled !== "yes" || error.serverMessage === undefined) return true;
+  // The call has run, and only its stored reply is unusable. A gateway passes on that code, but not the message.
+  return error.code === "data_loss" && (wasOpen || error.serverMessage.startsWith(callHasRun));
 }

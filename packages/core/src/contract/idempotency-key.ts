@@ -1,6 +1,7 @@
 import { RpcError } from "../errors/rpc-error.ts";
 import { describeValue } from "../support/check-options.ts";
 import type { CallOptions } from "./call-options.ts";
+import type { Method } from "./contract.ts";
 
 /** Longest idempotency key on any protocol, in bytes of UTF-8. */
 const maxKeyBytes = 256;
@@ -22,24 +23,53 @@ export function assertIdempotencyKey(key: string): void {
   if (length > maxKeyBytes) throw invalid(`Idempotency key of ${length} bytes: at most ${maxKeyBytes} are allowed`);
 }
 
-/** Names a call option that supplies a `once` call's key, unless the program sets one in a default or a wrapper. */
-export const fallbackKey: unique symbol = /* @__PURE__ */ Symbol.for("pipit.key.1") as never;
+/** How the message of a `data_loss` begins if a `once` call has run, and only its stored reply is unusable. */
+export const callHasRun = "The call has run";
 
-/** The value of the option {@link fallbackKey}. */
+/** Names the current {@link KeyOffer} on the global object, for all copies of Pipit, and then in a call's options. */
+const fallbackKey: unique symbol = /* @__PURE__ */ Symbol.for("pipit.key.1") as never;
+
+type WithOffer = { [fallbackKey]?: KeyOffer | undefined };
+
+/** The key for a `once` call with this method and request, unless the program sets one in a default or a wrapper. */
 export interface KeyOffer {
+  readonly method: Method;
+  readonly request: unknown;
   readonly key: string;
   /** Whether an attempt with this key may have run, although the caller has not seen its result. */
   readonly isOpen: boolean;
-  /** A wrapper of the client may pass its options to several calls. Only the first gets the key. */
+  /** A wrapper of the client may make several calls. Only the first gets the key. */
   isTaken: boolean;
   /** Reports the error of an attempt with this key, before an interceptor can replace it. Updates `key` and `isOpen`. */
   onFailed(error: unknown): void;
 }
 
-/** Takes the key that {@link fallbackKey} offers, if nobody has. */
-export function takeKeyOffer(
-  options: (CallOptions & { readonly [fallbackKey]?: KeyOffer }) | undefined,
-): KeyOffer | undefined {
+/** Offers a key to the call that `start` makes synchronously. It is no argument, because a mocked client would see that. */
+export function offeringKey<T>(offer: KeyOffer, start: () => T): T {
+  const globals = globalThis as WithOffer;
+  const outer = globals[fallbackKey];
+  globals[fallbackKey] = offer;
+  try {
+    return start();
+  } finally {
+    globals[fallbackKey] = outer;
+  }
+}
+
+/** Adds the key that {@link offeringKey} offers to the options of a call that begins now, if it is meant for that call. */
+export function withKeyOffer<Options extends CallOptions | undefined>(
+  method: Method,
+  request: unknown,
+  options: Options,
+): Options {
+  if (method.idempotency !== "once") return options;
+  const offer = (globalThis as WithOffer)[fallbackKey];
+  const isSameMethod = offer?.method.name === method.name && offer.method.service === method.service;
+  return isSameMethod && Object.is(offer.request, request) ? { ...options, [fallbackKey]: offer } : options;
+}
+
+/** Takes the key that {@link withKeyOffer} has added, if nobody has. */
+export function takeKeyOffer(options: (CallOptions & WithOffer) | undefined): KeyOffer | undefined {
   const offer = options?.[fallbackKey];
   if (offer === undefined || offer.isTaken) return undefined;
   offer.isTaken = true;

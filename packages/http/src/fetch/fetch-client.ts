@@ -7,6 +7,7 @@ import {
   type FetchBackend,
   fetchBackendKey,
   type OptionNames,
+  withKeyOffer,
 } from "@pipit/core/internal";
 import { FetchCall } from "./fetch-call.ts";
 import type { FetchCallOptions, FetchClientOptions, FetchSettings } from "./options.ts";
@@ -68,7 +69,7 @@ function callerOf(method: Method, settings: FetchSettings): (request: unknown, o
   return (request, options = {}) => {
     if (method.kind === "client_stream" || method.kind === "bidi")
       throw new TypeError(`fetch cannot stream the requests of ${method.name}: use createClient with webSocket()`);
-    const call = new FetchCall(method, settings, options);
+    const call = new FetchCall(method, settings, withKeyOffer(method, request, options));
     const replies = call.run(request);
     if (method.kind !== "server_stream") return replies.next().then(({ value }) => value);
     // A generator's `return` waits for a pending `next`, which may take forever.

@@ -2,7 +2,7 @@
 import type { Codec } from "@pipit/codec";
 import { typeGraphOf } from "@pipit/codec/internal";
 import { encodeMessage, type Method, RpcError } from "@pipit/core";
-import { messageOf } from "@pipit/core/internal";
+import { callHasRun, messageOf } from "@pipit/core/internal";
 import { convertValue } from "./convert-value.ts";
 import type { StoredReply } from "./reply-store.ts";
 import { convertBytes, type ConvertibleReply } from "./store-extensions.ts";
@@ -27,7 +27,7 @@ export function convertible(result: StoredReply, writerCodec: () => Codec<unknow
         if (from === undefined || to === undefined) throw new Error("this version has no codec for it");
         return encodeMessage(reader, part, convertValue(writer.decode(bytes), from.schema, to.schema));
       } catch (cause) {
-        const text = "The call has run, but its result was stored with another version of the contract";
+        const text = `${callHasRun}, but its result was stored with another version of the contract`;
         // Not `internal`, after which callers try again with a new key.
         throw new RpcError("data_loss", `${text}: ${messageOf(cause)}`, { cause });
       }

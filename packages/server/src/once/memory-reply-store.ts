@@ -1,5 +1,5 @@
 import { type Clock, type Method, RpcError, systemClock } from "@pipit/core";
-import { DeadlineHeap, type HeapEntry, printWarning } from "@pipit/core/internal";
+import { callHasRun, DeadlineHeap, type HeapEntry, printWarning } from "@pipit/core/internal";
 import { mayTake } from "../limits/fair-share.ts";
 import { convertibleFromMethod } from "./convert-result.ts";
 import {
@@ -83,7 +83,7 @@ interface Unread extends HeapEntry {
 const droppedReply: StoredReply = {
   type: "error",
   code: "data_loss",
-  message: "The call has run, but its reply was evicted from the reply store",
+  message: `${callHasRun}, but its reply was evicted from the reply store`,
 };
 
 /** A retry that waits for the reply of the original attempt, which is still running. */
