@@ -32,11 +32,16 @@ for (const [name, text, isHidden] of [
   ["java.io.IOException", "/srv/key.pem", true],
   ["java.sql.SQLException", "jdbc:mysql://db", true],
   ["java.lang.Exception", "Failed: java.sql.SQLException: jdbc:mysql://db", true],
-  ["java.lang.RuntimeException", "orm.DataAccessException: bad SQL", true],
+  ["java.lang.RuntimeException", "org.springframework.jdbc.BadSqlGrammarException: SELECT", true],
+  ["java.lang.RuntimeException", "org.postgresql.util.PSQLException: db.internal refused", true],
+  ["java.lang.RuntimeException", "io.netty.channel.ChannelException: db.internal is closed", true],
   ["javax.net.ssl.SSLException", "No name matching db.internal", true],
   ["java.rmi.RemoteException", "Connection refused to host: 10.0.0.7", true],
-  ["java.lang.RuntimeException", "java.lang.Exception: jdbc:mysql://db", true],
-  ["java.lang.RuntimeException", "pool.Pool$InitializationException: jdbc:mysql://db", true],
+  ["java.lang.RuntimeException", "java.lang.Exception: java.nio.file.NoSuchFileException: /srv/key.pem", true],
+  ["java.lang.RuntimeException", "java.lang.Exception: Sold out", false],
+  ["java.lang.RuntimeException", "java.lang.IllegalStateException: Already paid", false],
+  ["java.lang.Exception", "io.shop.Orders$SoldOutException: No tea", false],
+  ["java.lang.Exception", "net.shop.RatioException: Too high", false],
   ["java.lang.Exception", "Not paid.Error 7", false],
   ["java.lang.Exception", "Sold out", false],
   ["java.lang.IllegalArgumentException", "The price must be positive", false],
@@ -56,7 +61,7 @@ for (const [name, text, isHidden] of [
   });
 }
 
-test("the text of a plain Exception is only logged if it repeats that of any cause", async (t) => {
+test("the text of a plain Exception is only logged if it repeats that of an I/O, network or SQL cause", async (t) => {
   const errors = { failed: struct({}, { name: "java.lang.Exception" }) };
   const Java = service("test.Java", { run: unary(string, string, { errors }) });
   const provider = createServer().handle(Java, {
@@ -64,8 +69,9 @@ test("the text of a plain Exception is only logged if it repeats that of any cau
   });
   const backend = await connect(t, provider, dubbo());
   // Pipit's providers send no cause, so this adds it as the transport does for Java's.
-  const cause = new Error("java.sql.SQLException: jdbc:mysql://db", {
-    cause: new Error("java.net.UnknownHostException: db.internal"),
+  const root = new Error("java.net.UnknownHostException: db.internal");
+  const cause = new Error("shop.SoldOutException: No tea", {
+    cause: new Error("java.sql.SQLException: jdbc:mysql://db", { cause: root }),
   });
   backend.use((request, next) =>
     next(request).catch((error: RpcError) => Promise.reject(Object.assign(error, { cause }))),
@@ -74,7 +80,7 @@ test("the text of a plain Exception is only logged if it repeats that of any cau
   const { run } = (await connect(t, gateway, tcp())).service(Java);
   assert.doesNotMatch((await failure(run("Failed: jdbc:mysql://db"))).message, /jdbc/);
   assert.doesNotMatch((await failure(run("Failed: db.internal"))).message, /db\.internal/);
-  assert.equal((await failure(run("Could not save"))).serverMessage, "Could not save");
+  for (const text of ["Could not save", "Failed: No tea"]) assert.equal((await failure(run(text))).serverMessage, text);
 });
 
 for (const [origin, idl, front] of [

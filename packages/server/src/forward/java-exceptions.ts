@@ -8,8 +8,11 @@ const ioException = /^javax?\.(?:io|net|nio|rmi|sql)\./;
 /** These exceptions carry both answers, such as "Sold out", and the faults that they wrap. */
 const plainException = /^java\.lang\.(?:Exception|RuntimeException|Throwable)$/;
 
+/** Libraries have such exceptions too, such as `PSQLException`. Only the name shows that, since a reply has no superclass. */
+const libraryIoException = /^io\.netty\.|\.jdbc\.|(?:SQL\w*|IO)Exception$/;
+
 /** Java's `toString` starts with the class, and so does the text of the exception that Dubbo wraps around an unknown one. */
-const className = /(?:\w\.[A-Z][\w$]*|java\.lang\.)(?:Exception|Error|Throwable)\b/;
+const javaName = /[\w$]+(?:\.[\w$]+)*/g;
 
 /** Whether a declared error is a Java exception whose text describes a fault, and was not written for the caller. */
 export function hasPrivateText({ errors }: Method, { error, serverMessage = "", cause }: RpcError): boolean {
@@ -17,12 +20,20 @@ export function hasPrivateText({ errors }: Method, { error, serverMessage = "", 
   const schema = typeGraphOf((errors as Readonly<Record<string, unknown>>)[error])?.schema;
   const name = typeof schema === "object" && schema.type === "struct" ? (schema.name ?? "") : "";
   if (!plainException.test(name)) return ioException.test(name);
-  return className.test(serverMessage) || quotesCause(serverMessage, cause);
+  return namesIoException(serverMessage) || quotesIoCause(serverMessage, cause);
 }
 
-/** Whether a text repeats that of any exception in a chain of causes. The Dubbo transport describes each as "class: text". */
-function quotesCause(text: string, cause: unknown): boolean {
+function namesIoException(text: string): boolean {
+  return (text.match(javaName) ?? []).some((name) => /(?:Exception|Error)$/.test(name) && isIoException(name));
+}
+
+/** Whether a text repeats that of an I/O exception in a chain of causes. The Dubbo transport describes each as "class: text". */
+function quotesIoCause(text: string, cause: unknown): boolean {
   if (!(cause instanceof Error)) return false;
-  const ofCause = cause.message.replace(/^[^ ]*: /, "");
-  return (ofCause !== "" && text.includes(ofCause)) || quotesCause(text, cause.cause);
+  const [, name = "", ofCause = ""] = /^([^ ]*): (.+)/s.exec(cause.message) ?? [];
+  return (isIoException(name) && text.includes(ofCause)) || quotesIoCause(text, cause.cause);
+}
+
+function isIoException(name: string): boolean {
+  return ioException.test(name) || libraryIoException.test(name);
 }
