@@ -4,6 +4,7 @@
  */
 import { isoText } from "./iso-text.ts";
 import { graphOf, type JsonCodec } from "./json-codec.ts";
+import { plainKindOf } from "./plain-kind.ts";
 import { jsonVariants, keepsUndefined, typedMark } from "./typed-json.ts";
 
 type Members = Record<string, unknown>;
@@ -46,14 +47,13 @@ export function plainText(value: unknown, isTyped: boolean): string | undefined 
 function convertDates(value: unknown, isTyped: boolean, depthLeft: number): unknown {
   if (typeof value === "string" || typeof value === "boolean" || value === null) return value;
   if (typeof value !== "object") return Number.isFinite(value) ? value : undefined;
-  const prototype: unknown = Object.getPrototypeOf(value);
-  if (prototype === Date.prototype) {
+  const kind = plainKindOf(value);
+  if (kind === "date") {
     const $date = isoText(Date.prototype.getTime.call(value));
     return isTyped ? { $date } : $date;
   }
-  if (depthLeft === 0 || typeof (value as Members)["toJSON"] === "function") return undefined;
-  if (prototype === Array.prototype) return convertItems(value as unknown[], isTyped, depthLeft - 1);
-  if (prototype !== Object.prototype || Symbol.toStringTag in value) return undefined;
+  if (kind === undefined || depthLeft === 0) return undefined;
+  if (kind === "array") return convertItems(value as unknown[], isTyped, depthLeft - 1);
   return convertMembers(value as Members, isTyped, depthLeft - 1);
 }
 

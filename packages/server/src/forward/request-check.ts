@@ -2,7 +2,7 @@
 import { classNameOf, type Validation } from "@pipit/codec/internal";
 import type { Method } from "@pipit/core";
 import { asReceived, describeIssues, messageOf, methodPath } from "@pipit/core/internal";
-import { isPlainData } from "../validation/members.ts";
+import { isObjectOrArrayLiteral } from "../validation/members.ts";
 import { validatorsOf } from "../validation/method-validators.ts";
 import { isObject, isPlainObject, isSameValue } from "../validation/same-value.ts";
 import { withoutUnknownFields } from "./unknown-fields.ts";
@@ -77,7 +77,7 @@ function mapLeaves(value: unknown, convert: (leaf: unknown) => unknown): unknown
 
 /** Returns the name of a field that `sent` has at any depth, and `received` lacks. */
 function droppedField(sent: unknown, received: unknown): string | undefined {
-  if (!isObject(sent) || !isPlainData(received)) return undefined;
+  if (!isObject(sent) || !isObjectOrArrayLiteral(received)) return undefined;
   for (const [key, value] of Object.entries(sent)) {
     if (value === undefined) continue;
     const dropped = key in received ? droppedField(value, received[key]) : key;

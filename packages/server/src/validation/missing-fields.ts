@@ -1,7 +1,7 @@
 import type { StandardIssue } from "@pipit/codec";
 import { issuePath } from "@pipit/codec/internal";
 import type { EntityCopy } from "./entity-copy.ts";
-import { isPlainData } from "./members.ts";
+import { isObjectOrArrayLiteral } from "./members.ts";
 import { isObject, isPlainObject } from "./same-value.ts";
 
 /** A field that a validation issue names, and that the encoded message lacks. */
@@ -61,7 +61,7 @@ function causesOf(issue: Issue, root: EntityCopy, base: readonly PropertyKey[]):
  */
 function isFromRefinement(issue: Issue): boolean {
   // A discriminated union also reports the whole object, and always requires its discriminator.
-  return isPlainData(issue.input) && issue.code !== "invalid_union" && isPlainObject(issue);
+  return isObjectOrArrayLiteral(issue.input) && issue.code !== "invalid_union" && isPlainObject(issue);
 }
 
 /** @param members the missing fields of each member of a union */

@@ -2,7 +2,7 @@
  * A parent's `toJSON` usually turns a nested entity into plain data, but may also put something else in its place. Only
  * a comparison of the result with the original shows which.
  */
-import { attempt, encodedMember, entityMember, isPlainData } from "./members.ts";
+import { attempt, encodedMember, entityMember, isObjectOrArrayLiteral } from "./members.ts";
 import { contentOf, type Fields, isObject, isSameValue } from "./same-value.ts";
 import { hasFields } from "./sendable-part.ts";
 import { dataOf } from "./to-json.ts";
@@ -52,7 +52,7 @@ type Visited = Map<unknown, unknown>;
 function isPartOf(form: unknown, original: unknown, visited: Visited = new Map()): boolean {
   if (form === original || form === undefined) return true;
   const [data, originalData] = [dataOf(form), dataOf(original)];
-  if (!isPlainData(data) || !isObject(originalData)) return isSameValue(data, originalData);
+  if (!isObjectOrArrayLiteral(data) || !isObject(originalData)) return isSameValue(data, originalData);
   if (Array.isArray(data) && data.length !== (originalData as Fields)["length"]) return false;
   if (visited.get(form) === original) return true;
   visited.set(form, original);
@@ -65,7 +65,7 @@ function sharesValue(form: unknown, original: unknown, visited: Visited = new Ma
   if (form === undefined || form === null) return false;
   if (form === original) return true;
   const [data, originalData] = [dataOf(form), dataOf(original)];
-  if (!isPlainData(data) || !isObject(originalData)) return isSameValue(data, originalData);
+  if (!isObjectOrArrayLiteral(data) || !isObject(originalData)) return isSameValue(data, originalData);
   if (visited.get(form) === original) return false;
   visited.set(form, original);
   const memberOf = (key: string): unknown => originalMember(original, originalData, key);

@@ -1,0 +1,20 @@
+/**
+ * The kind of an object that JSON writes by its content alone, or undefined for any other object.
+ *
+ * Two fast paths build on this, and each adds its own conditions. `plainText` writes JSON, so it declines keys that
+ * look like tags and numbers that are not finite. The server's `copySelection` copies for any encoding, so it declines
+ * -0 and fields that are `undefined`.
+ */
+export function plainKindOf(value: object): "date" | "array" | "object" | undefined {
+  const prototype: unknown = Object.getPrototypeOf(value);
+  if (prototype === Date.prototype) return "date";
+  if (hasToJson(value)) return undefined;
+  if (prototype === Array.prototype) return "array";
+  // The JSON codec refuses an object that has a tag.
+  return prototype === Object.prototype && !(Symbol.toStringTag in value) ? "object" : undefined;
+}
+
+/** Whether an object has a `toJSON` method, its own or an inherited one. */
+export function hasToJson(value: object): boolean {
+  return typeof (value as { toJSON?: unknown }).toJSON === "function";
+}
