@@ -68,8 +68,11 @@ export async function startKubelet({ api, command, cwd }: KubeletOptions): Promi
       started.run(command, cwd).catch(unlessStopped);
     }
   };
+  // Without a resource version, a watch waits for the API server's cache to reach etcd's latest revision. With etcd 3.4, only a change
+  // of a pod advances that cache, so the watch would fail unless the first pod came within 3 s.
   void (async () => {
-    for await (const { type, object } of api.watch<Pod>(`${podsPath}?watch=1`, stopped.signal)) {
+    for await (const { type, object } of api.watch<Pod>(`${podsPath}?watch=1&resourceVersion=0`, stopped.signal)) {
+      if (type === "ERROR") throw new Error(`The watch of the pods has failed: ${JSON.stringify(object)}`);
       if (type !== "DELETED") see(object);
     }
   })();

@@ -24,6 +24,8 @@ before(async () => {
   cluster = await startCluster();
   const command = [process.execPath, "image.mjs"];
   kubelet = await startKubelet({ api: cluster.api, command, cwd: folder });
+  // On a busy machine, the first pod comes this late.
+  await sleep(4_000);
   await cluster.kubectl("apply", "-f", join(folder, "quotes.yaml"), "-f", join(folder, "clients.yaml"));
   await cluster.kubectl("rollout", "status", "deployment/quotes");
 });
