@@ -1,28 +1,28 @@
 // Tested in packages/server/src/once/database/stored-schemas.test.ts.
-import type { Codec } from "@pipit/codec";
+import { type Codec, codecFromSchema } from "@pipit/codec";
 import { typeGraphOf } from "@pipit/codec/internal";
 import { encodeMessage, type Method, RpcError } from "@pipit/core";
 import { callHasRun, messageOf } from "@pipit/core/internal";
+import { type CompactSchema, compactSchema, expandSchema } from "./compact-schema.ts";
 import { convertValue } from "./convert-value.ts";
 import type { StoredReply } from "./reply-store.ts";
 import { convertBytes, type ConvertibleReply } from "./store-extensions.ts";
 
 /** Lets `reader` replay a result that another version of the method has written in this process. */
 export function convertibleFromMethod(result: StoredReply, writer: Method, reader: Method): ConvertibleReply {
-  const written = codecOf(result, writer);
-  if (written === undefined || JSON.stringify(written.schema) === JSON.stringify(codecOf(result, reader)?.schema))
-    return result;
-  return convertible(result, () => written, reader);
+  return convertible(result, schemaOf(codecOf(result, writer)), reader);
 }
 
-/** Adds a converter to a result, from the codec that wrote it to that of `reader`. */
-export function convertible(result: StoredReply, writerCodec: () => Codec<unknown>, reader: Method): ConvertibleReply {
+/** Adds a converter to a result, if the schema that has written it is known, and differs from that of `reader`. */
+export function convertible(result: StoredReply, written: CompactSchema | undefined, reader: Method): ConvertibleReply {
+  if (written === undefined || JSON.stringify(written) === JSON.stringify(schemaOf(codecOf(result, reader))))
+    return result;
   const part = result.type === "error" && result.error !== undefined ? { error: result.error } : "response";
   return {
     ...result,
     [convertBytes](bytes) {
       try {
-        const writer = writerCodec();
+        const writer = codecFromSchema(expandSchema(written));
         const [from, to] = [typeGraphOf(writer), typeGraphOf(codecOf(result, reader))];
         if (from === undefined || to === undefined) throw new Error("this version has no codec for it");
         return encodeMessage(reader, part, convertValue(writer.decode(bytes), from.schema, to.schema));
@@ -35,13 +35,19 @@ export function convertible(result: StoredReply, writerCodec: () => Codec<unknow
   };
 }
 
+/** The schema of a message's type, if that is a {@link positionalCodec}. */
+export function schemaOf(type: unknown): CompactSchema | undefined {
+  const codec = positionalCodec(type);
+  return codec && compactSchema(codec.schema);
+}
+
 /** The codec with which a method encodes this result, if that is a {@link positionalCodec}. */
-export function codecOf(result: StoredReply, { response, errors }: Method): Codec<unknown> | undefined {
+function codecOf(result: StoredReply, { response, errors }: Method): Codec<unknown> | undefined {
   return positionalCodec(select<unknown>(result, response, { ...errors }));
 }
 
 /** Undefined if the message is stored as CBOR, which has the names of its fields, or by a user's own codec. */
-export function positionalCodec(type: unknown): Codec<unknown> | undefined {
+function positionalCodec(type: unknown): Codec<unknown> | undefined {
   const codec = type as Partial<Codec<unknown>> | undefined;
   if (codec?.["~def"] === undefined || codec.schema === undefined || codec.schema === "any") return undefined;
   return codec as Codec<unknown>;

@@ -8,8 +8,9 @@ import { RpcError, service, unary } from "@pipit/core";
 import { ListeningTransport } from "../../../test/support/listening-transport.ts";
 import { ModelDatabase } from "../../../test/support/model-database.ts";
 import { createServer } from "../../create-server.ts";
+import { compactSchema } from "../compact-schema.ts";
+import { memoryReplyStore } from "../memory-reply-store.ts";
 import type { ReplyStore, StoredReply } from "../reply-store.ts";
-import { compactSchema } from "./compact-schema.ts";
 import { databaseReplyStore } from "./database-reply-store.ts";
 import type { ReplyRow } from "./reply-row.ts";
 
@@ -99,7 +100,8 @@ test("reordered fields keep their values within every kind of schema", async () 
     $unknown: Uint8Array.of(8, 1),
   };
   const unchanged = await replay(everyKind(Order), everyKind(Order), value);
-  assert.deepEqual(await replay(everyKind(Order), everyKind(Reordered), value), unchanged);
+  for (const store of [openStore(), memoryReplyStore()])
+    assert.deepEqual(await replay(everyKind(Order), everyKind(Reordered), value, store), unchanged);
 });
 
 test("a schema without aliases is stored in the codec's canonical form", () => {
@@ -127,7 +129,8 @@ for (const [change, writer, reader, value, expected] of [
   ["the rollback of a wider number", c.nullable(c.u64), c.u32, 7n, 7],
 ] as const) {
   test(`a retry gets its reply after ${change}`, async () => {
-    assert.deepEqual(await replay(writer, reader, value), expected);
+    for (const store of [openStore(), memoryReplyStore()])
+      assert.deepEqual(await replay(writer, reader, value, store), expected);
   });
 }
 

@@ -1,9 +1,8 @@
-import { codecFromSchema } from "@pipit/codec";
 import type { Method } from "@pipit/core";
-import { codecOf, convertible, positionalCodec, select } from "../convert-result.ts";
+import type { CompactSchema } from "../compact-schema.ts";
+import { convertible, schemaOf, select } from "../convert-result.ts";
 import type { StoredReply } from "../reply-store.ts";
 import { calledMethod, type ConvertibleReply, type MethodClaimRequest } from "../store-extensions.ts";
-import { type CompactSchema, compactSchema, expandSchema } from "./compact-schema.ts";
 
 /** The schemas that wrote a row's result (docs/idempotency.md, "Row format"). A codec's bytes have no field names. */
 export interface StoredSchemas {
@@ -42,11 +41,6 @@ function describeResults({ response, errors }: Method): string | undefined {
   return schemas === undefined ? undefined : asciiJson(schemas);
 }
 
-function schemaOf(type: unknown): CompactSchema | undefined {
-  const codec = positionalCodec(type);
-  return codec && compactSchema(codec.schema);
-}
-
 /** JSON that survives a column in Latin-1, whatever the names of fields and values. */
 function asciiJson(value: unknown): string {
   const escape = (unit: string): string => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`;
@@ -60,8 +54,5 @@ export function withConverter(
   request: MethodClaimRequest,
 ): ConvertibleReply {
   const method = request[calledMethod]?.();
-  const written = select(result, schemas?.reply, schemas?.errors);
-  if (method === undefined || written === undefined) return result;
-  if (JSON.stringify(written) === JSON.stringify(schemaOf(codecOf(result, method)))) return result;
-  return convertible(result, () => codecFromSchema(expandSchema(written)), method);
+  return method === undefined ? result : convertible(result, select(result, schemas?.reply, schemas?.errors), method);
 }
