@@ -1,6 +1,6 @@
 // Tested in packages/conformance/test/calls/interceptor-keys.test.ts.
 import { type CallOptions, encodeMessage, type InterceptorReply, isRpcError, type Method } from "@pipit/core";
-import { idempotencyKeyOf, type KeyOffer, orEmptyStruct, takeKeyOffer } from "@pipit/core/internal";
+import { type KeyOffer, orEmptyStruct, takeKeyOffer } from "@pipit/core/internal";
 import type { ClientCall } from "../call/client-call.ts";
 import { changed } from "../support/changed.ts";
 import { metadataText } from "../support/metadata-text.ts";
@@ -9,7 +9,7 @@ type Send = (request: unknown, options: CallOptions) => Promise<InterceptorReply
 
 /** The key for the next attempt that has this request and metadata. Other metadata may mean another write. */
 interface KeptKey {
-  /** Encoded, because an interceptor may copy the request, or change it in place. */
+  /** As it was when the attempt failed. Encoded, because an interceptor may then copy it, or change it in place. */
   readonly request: Uint8Array;
   readonly metadata: string;
   readonly key: string;
@@ -23,7 +23,7 @@ interface KeptKey {
  */
 export function keepingLostKey(call: ClientCall, send: Send): Send {
   const { method, core } = call.plan;
-  if (method.idempotency !== "once" || idempotencyKeyOf(call.options ?? {}) !== undefined) return send;
+  if (method.idempotency !== "once" || (call.options?.idempotencyKey ?? undefined) !== undefined) return send;
   const keptKeys: KeptKey[] = [];
   return (request, options) => {
     const metadata = metadataText(options.metadata);

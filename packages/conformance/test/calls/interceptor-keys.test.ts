@@ -12,7 +12,7 @@ import { outcome } from "../support/outcome.ts";
 const Shop = service("test.Shop", { buy: unary(string, string, { idempotency: "once" }) });
 
 /** A client whose attempts fail as `fates` says, and are answered after that. */
-async function failingShop(t: TestContext, fates: readonly ("lost" | "answered")[], interceptor: Interceptor) {
+async function failingShop(t: TestContext, fates: readonly ("lost" | "answered")[], interceptor?: Interceptor) {
   const keys: unknown[] = [];
   const server = createServer((request, response) => {
     if (fates[keys.push(request.headers["pipit-key"]) - 1] === "lost") return void request.socket.destroy();
@@ -22,11 +22,11 @@ async function failingShop(t: TestContext, fates: readonly ("lost" | "answered")
   }).listen(0, "127.0.0.1");
   await once(server, "listening");
   const target = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const client = createClient({ target, transport: http(), retries: false }).use(interceptor);
+  const client = createClient({ target, transport: http(), retries: false });
   t.after(() => client.close().then(() => server.close()));
   /** For each attempt, the index of the first attempt that had its key. */
   const firstUses = (): number[] => keys.map((key) => keys.indexOf(key));
-  return { shop: client.service(Shop), keys, firstUses };
+  return { shop: (interceptor === undefined ? client : client.use(interceptor)).service(Shop), keys, firstUses };
 }
 
 const retryOnce: Interceptor = async (request, next) => {
@@ -60,6 +60,21 @@ test("an interceptor's retry keeps the caller's own key after an answer", async 
   const { shop, keys } = await failingShop(t, [], retryOnce);
   await assert.rejects(shop.buy("a", { idempotencyKey: "own" }), { code: "aborted" });
   assert.deepEqual(keys, ["own", "own"]);
+});
+
+test("behind an interceptor, an invalid key rejects the call and does not throw", async (t) => {
+  const { shop } = await failingShop(t, [], retryOnce);
+  await assert.rejects(shop.buy("a", { idempotencyKey: {} as string }), /Option idempotencyKey/);
+});
+
+test("a mutation keeps the key that its options inherit", async (t) => {
+  const { shop, keys } = await failingShop(t, []);
+  const options = Object.create({ idempotencyKey: "order-1" }) as object;
+  const mutate: (request: string, context: object) => unknown = createQueries(Shop, shop).buy.mutationOptions(
+    options,
+  ).mutationFn;
+  await outcome(Promise.resolve(mutate("a", { client: {} })));
+  assert.deepEqual(keys, ["order-1"]);
 });
 
 test("a mutation's retry takes the key of an interceptor's lost retry", async (t) => {

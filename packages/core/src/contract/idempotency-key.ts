@@ -63,6 +63,8 @@ export function withKeyOffer<Options extends CallOptions | undefined>(
   options: Options,
 ): Options {
   if (method.idempotency !== "once") return options;
+  // A copy would lose what the options inherit, which may be the program's own key.
+  if (options !== undefined && options !== null && Object.getPrototypeOf(options) !== Object.prototype) return options;
   const offer = (globalThis as WithOffer)[fallbackKey];
   const isSameMethod = offer?.method.name === method.name && offer.method.service === method.service;
   return isSameMethod && Object.is(offer.request, request) ? { ...options, [fallbackKey]: offer } : options;
