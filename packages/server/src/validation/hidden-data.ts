@@ -24,8 +24,10 @@ export function findHiddenField(sent: unknown, output: unknown): string | undefi
     if (visited.has(value) || isConversion(value, result)) return undefined;
     visited.add(value);
     const results: Fields = isObject(result) ? contentOf(result) : {};
-    for (const [key, member] of Object.entries(contentOf(value))) {
-      const hidden = search(member, results[key], isPlainObject(value) ? key : field);
+    const members = contentOf(value);
+    const hasNames = isPlainObject(value);
+    for (const key of Object.keys(members)) {
+      const hidden = search(members[key], results[key], hasNames ? key : field);
       if (hidden !== undefined) return hidden;
     }
     return undefined;
@@ -34,7 +36,7 @@ export function findHiddenField(sent: unknown, output: unknown): string | undefi
 }
 
 function isRemovedOrShortened(value: unknown, result: unknown): boolean {
-  if (value === undefined || value === null || comparable(value) === "") return false;
+  if (value === undefined || value === null || value === result || comparable(value) === "") return false;
   if (result === undefined) return true;
   return typeof value === "string" && typeof result === "string" && result.length < value.trim().length;
 }

@@ -1,17 +1,27 @@
+import { setOwn } from "@pipit/codec/internal";
 import { contentOf, type Fields, isObject, isOpaque, isPlainObject } from "./same-value.ts";
 
-/** A node in the tree of a reply message: one value, its children, and which of its fields a validator has read. */
-export interface Part {
+/** A node in the tree of a reply message: one value, its children, and whether a validator has read it. */
+export class Part {
   /** This value of the reply message as the handler returned it, before any encoding or validation. */
   readonly sent: unknown;
   /** This value of the reply as the client would decode it, in proxies that record which fields a validator reads. */
-  readonly view: unknown;
-  /** If this message value is an object: its fields by name, each with a record of what the validator read. */
-  readonly fields?: ReadonlyMap<string, Part>;
+  view: unknown;
+  /** If this message value is an object: its fields by name. */
+  fields: ReadonlyMap<string, Part> | undefined;
   /** If this value of the reply is an array or `Set`: its elements. For a `Map`: alternating keys and values. */
-  readonly items?: readonly Part[];
-  /** If this value of the reply message is an object: the property names that the schema's validator looked up. */
-  readonly read?: ReadonlySet<string | symbol>;
+  items: readonly Part[] | undefined;
+  /** If this value is an object: whether the validator looked up any name in it. */
+  isOpened = false;
+  /** If this value is a field: whether the validator looked it up. */
+  isRead = false;
+  /** If this value is a field: whether {@link withoutDropped} leaves it out. */
+  isDropped = false;
+
+  constructor(sent: unknown, view: unknown) {
+    this.sent = sent;
+    this.view = view;
+  }
 }
 
 /** A message that records which fields a validator reads. Standard Schema has no way to list the fields of a schema. */
@@ -28,46 +38,53 @@ export class TrackedMessage {
 
   #track(sent: unknown, received: unknown): Part {
     this.size++;
-    if (isPlainObject(received)) return this.#trackObject(sent, received);
-    const isMap = received instanceof Map;
-    if (!isMap && !Array.isArray(received) && !(received instanceof Set)) return { sent, view: received };
-    const sentItems = itemsOf(sent, received);
-    const items = (contentOf(received) as unknown as unknown[]).map((item, i) => this.#track(sentItems[i], item));
-    return { sent, view: collect(received, items, ({ view }) => view), items };
+    const part = new Part(sent, received);
+    if (isPlainObject(received)) this.#trackObject(part, received);
+    else if (Array.isArray(received) || received instanceof Map || received instanceof Set) {
+      const sentItems = itemsOf(sent, received);
+      part.items = (contentOf(received) as unknown as unknown[]).map((item, i) => this.#track(sentItems[i], item));
+      part.view = collect(received, part.items, ({ view }) => view);
+    }
+    return part;
   }
 
-  #trackObject(sent: unknown, received: Fields): Part {
-    const source = isSentAsFields(sent) ? sent : received;
+  #trackObject(part: Part, received: Fields): void {
+    const source = isSentAsFields(part.sent) ? part.sent : received;
     const fields = new Map<string, Part>();
-    const read = new Set<string | symbol>();
-    const entries = Object.entries(received).map(([key, value]): [string, unknown] => {
+    const views = { ...received };
+    for (const key of Object.keys(received)) {
       // Protobuf adds the fields that the handler left out.
-      if (!(key in source)) return [key, value];
-      const part = this.#track(source[key], value);
-      fields.set(key, part);
-      return [key, part.view];
-    });
+      if (!(key in source)) continue;
+      const field = this.#track(source[key], received[key]);
+      fields.set(key, field);
+      // The property is the copy's own, so even `__proto__` can be assigned.
+      if (isObject(field.view)) views[key] = field.view;
+    }
+    const lookUp = (key: string | symbol): void => {
+      part.isOpened = true;
+      if (typeof key !== "string") return;
+      const field = fields.get(key);
+      if (field !== undefined) field.isRead = true;
+      if (!(key in views)) this.missing.add(key);
+    };
     // A field that the format ignores or renames has no counterpart that could be tracked.
     for (const key of Object.keys(source)) {
       if (fields.has(key)) continue;
-      fields.set(key, { sent: source[key], view: undefined });
-      read.add(key);
+      const field = new Part(source[key], undefined);
+      field.isRead = part.isOpened = true;
+      fields.set(key, field);
     }
-    const lookUp = (target: object, key: string | symbol): void => {
-      read.add(key);
-      if (typeof key === "string" && !(key in target)) this.missing.add(key);
-    };
-    const view = new Proxy(Object.fromEntries(entries), {
-      get: (target, key) => (lookUp(target, key), Reflect.get(target, key)),
-      has: (target, key) => (lookUp(target, key), Reflect.has(target, key)),
-      getOwnPropertyDescriptor: (target, key) => (lookUp(target, key), Reflect.getOwnPropertyDescriptor(target, key)),
-      ownKeys(target) {
-        const keys = Reflect.ownKeys(target);
-        for (const key of keys) read.add(key);
+    part.fields = fields;
+    part.view = new Proxy(views, {
+      get: (_, key) => (lookUp(key), views[key as string]),
+      has: (_, key) => (lookUp(key), key in views),
+      getOwnPropertyDescriptor: (_, key) => (lookUp(key), Reflect.getOwnPropertyDescriptor(views, key)),
+      ownKeys() {
+        const keys = Reflect.ownKeys(views);
+        keys.forEach(lookUp);
         return keys;
       },
     });
-    return { sent, view, fields, read };
   }
 }
 
@@ -81,26 +98,25 @@ export function readAll(output: unknown, seen: Set<object> = new Set()): boolean
   if (!isObject(output) || ArrayBuffer.isView(output) || seen.has(output)) return false;
   seen.add(output);
   let hasOpaque = false;
-  for (const value of Object.values(contentOf(output))) if (readAll(value, seen)) hasOpaque = true;
+  const content = contentOf(output);
+  for (const key of Object.keys(content)) if (readAll(content[key], seen)) hasOpaque = true;
   return hasOpaque;
 }
 
-/** Returns a reply value as the handler gave it, minus the `dropped` fields. Copies only the objects that change. */
-export function without(part: Part, dropped: ReadonlySet<Part>): unknown {
-  const { sent, view, fields, items } = part;
+/** Returns a reply value as the handler gave it, minus the dropped fields. Copies only the objects that change. */
+export function withoutDropped({ sent, view, fields, items }: Part): unknown {
+  if (fields === undefined && items === undefined) return sent;
   let isChanged = false;
   const copy = (child: Part): unknown => {
-    const value = without(child, dropped);
+    const value = withoutDropped(child);
     if (!Object.is(value, child.sent)) isChanged = true;
     return value;
   };
-  let result = sent;
-  if (items !== undefined) result = collect(view, items, copy);
-  else if (fields !== undefined) {
-    const kept = [...fields].filter(([, field]) => !dropped.has(field));
-    isChanged = kept.length < fields.size;
-    result = Object.fromEntries(kept.map(([key, field]) => [key, copy(field)]));
-  }
+  const result = items === undefined ? {} : collect(view, items, copy);
+  fields?.forEach((field, key) => {
+    if (field.isDropped) isChanged = true;
+    else setOwn(result as Fields, key, copy(field));
+  });
   return isChanged ? result : sent;
 }
 
