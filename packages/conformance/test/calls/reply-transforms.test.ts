@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { createServer, serverStream, service, unary } from "pipit";
+import { createServer, type ReplyStore, serverStream, service, unary } from "pipit";
 import { createLocalClient, httpHandler } from "pipit/http";
 import * as v from "valibot";
 import { z } from "zod";
@@ -96,4 +96,23 @@ test("the warning names the method and the field, and the reply stays as it was"
     assert.deepEqual([await client.get(), warnings.length], [user, 1]);
   });
   assert.match(warnings.join(), /transforms.Account\/get removes or shortens the field "hash"/);
+});
+
+test("a once reply is stripped again only if the program can have changed it during the commit", async () => {
+  let checks = 0;
+  const Name = z.object({ name: z.string() }).refine(() => ++checks > 0);
+  const users = (reply: Untyped) =>
+    service("transforms.Users", { get: unary(z.void(), reply), save: unary(z.void(), reply, { idempotency: "once" }) });
+  async function call(method: "get" | "save", reply: object, replyStore?: ReplyStore) {
+    await using server = createServer({ replyStore }).handle(users(Name), { get: () => reply, save: () => reply });
+    checks = 0;
+    const received: unknown = await createLocalClient(users(z.any()), httpHandler(server))[method]();
+    return { received, checks };
+  }
+  assert.deepEqual(await call("save", user), await call("get", user));
+
+  const cached = { name: "Ada" };
+  const commit = () => Promise.resolve().then(() => void Object.assign(cached, { hash: secret }));
+  const { received } = await call("save", cached, { claim: () => ({ type: "claimed", commit }) });
+  assert.deepEqual([received, cached], [{ name: "Ada" }, user]);
 });

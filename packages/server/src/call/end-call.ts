@@ -5,11 +5,15 @@ import type { ServerCall } from "./server-call.ts";
 
 /* The `end…` functions end a call for its caller, and then free its concurrency slot. */
 
-/** Ends a call with its single reply, or a one-way call without a reply. */
-export function endWithReply(call: ServerCall, value: unknown): void {
+/**
+ * Ends a call with its single reply, or a one-way call without a reply.
+ *
+ * @param isStripped whether `value` is a result of {@link replyToSend}, which nothing can have changed since
+ */
+export function endWithReply(call: ServerCall, value: unknown, isStripped = false): void {
   try {
     if (call.method.kind === "oneway") call.end();
-    else if (call.open) call.reply(replyToSend(call, value));
+    else if (call.open) call.reply(isStripped ? value : replyToSend(call, value));
   } catch (error) {
     failUnsent(call, error);
   }

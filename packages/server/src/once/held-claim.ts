@@ -33,13 +33,18 @@ export function holdClaim(call: ServerCall, name: Claim["name"], claim: NewClaim
   function reply(value: unknown): void {
     const send = (): void => endWithReply(call, value);
     if (earlyRelease !== undefined) return release(send);
+    let stripped: unknown;
     let bytes: Uint8Array;
     try {
-      bytes = encodeMessage(call.method, "response", messageToStore(call, "response", replyToSend(call, value)));
+      stripped = replyToSend(call, value);
+      bytes = encodeMessage(call.method, "response", messageToStore(call, "response", stripped));
     } catch (error) {
       return fail(new RpcError("internal", reportUnsent(call, error).message));
     }
-    commit({ type: "reply", bytes }, send);
+    // While an asynchronous store commits, the program may add fields to its reply, so that is stripped again.
+    let isUnchanged = true;
+    commit({ type: "reply", bytes }, () => (isUnchanged ? endWithReply(call, stripped, true) : send()));
+    isUnchanged = false;
   }
 
   function fail(error: RpcError, thrown: unknown = error): void {
