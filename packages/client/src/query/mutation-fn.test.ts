@@ -10,8 +10,8 @@ const unsent = new RpcError("unavailable", "offline", { handled: "no" });
 const answered = new RpcError("unavailable", "busy", { handled: "yes", serverMessage: "busy" });
 
 /** Takes the offered key, as a client does. */
-function takeKey(item: string, method: Method = Shop.methods.buy): string | undefined {
-  return takeKeyOffer(withKeyOffer(method, item, undefined))?.key;
+function takeKey(item: string, method: Method = Shop.methods.buy, options?: CallOptions): string | undefined {
+  return takeKeyOffer(withKeyOffer(method, item, options))?.key;
 }
 
 /** Runs one mutation, whose attempts fail with `errors`. Returns for each attempt the first one that had its key. */
@@ -46,9 +46,9 @@ test("a retry keeps its key if only the reply is unreadable or gone", async () =
 test("another request or other metadata gets a new key, and only one call of a wrapper gets it", async () => {
   const keys: unknown[] = [];
   const { buy } = createQueries(Shop, {
-    async buy(item: string, _options?: CallOptions): Promise<string> {
+    async buy(item: string, options?: CallOptions): Promise<string> {
       assert.deepEqual([takeKey("gift"), takeKey(item, { ...Shop.methods.buy, name: "log" })], [undefined, undefined]);
-      keys.push(takeKey(item));
+      keys.push(takeKey(item, Shop.methods.buy, options));
       assert.equal(takeKey(item), undefined);
       throw lost;
     },
@@ -66,6 +66,23 @@ test("another request or other metadata gets a new key, and only one call of a w
   assert.deepEqual(
     keys.map((key) => keys.indexOf(key)),
     [0, 0, 2, 3],
+  );
+});
+
+test("a wrapper's call for another tenant does not get the key of the first tenant's call", async () => {
+  const keys: unknown[] = [];
+  const { mutationFn } = createQueries(Shop, {
+    async buy(item: string): Promise<string> {
+      keys.push(takeKey(item, Shop.methods.buy, { metadata: { tenant: keys.length === 0 ? "a" : "b" } }));
+      throw lost;
+    },
+  }).buy.mutationOptions();
+  const context = { client: {} };
+  for (let i = 0; i < 3; i++)
+    await assert.rejects(Reflect.apply(mutationFn, undefined, ["tea", context]) as Promise<string>, lost);
+  assert.deepEqual(
+    keys.map((key) => keys.indexOf(key)),
+    [0, 1, 1],
   );
 });
 
@@ -106,4 +123,12 @@ test("a handler's own data_loss is an answer, unless an earlier attempt may have
   const corrupt = new RpcError("data_loss", "corrupt", { handled: "yes", serverMessage: "corrupt" });
   assert.deepEqual(await keysAfter(corrupt), [0, 1]);
   assert.deepEqual(await keysAfter(lost, corrupt), [0, 0, 0]);
+});
+
+test("a mutation runs without its automatic key if the global object is frozen", async (t) => {
+  const name = Symbol.for("pipit.key.1");
+  Object.defineProperty(globalThis, name, { value: undefined, writable: false, configurable: true });
+  t.after(() => Reflect.deleteProperty(globalThis, name));
+  const { mutationFn } = createQueries(Shop, { buy: async (item: string) => item }).buy.mutationOptions();
+  assert.equal(await Reflect.apply(mutationFn, undefined, ["tea", { client: {} }]), "tea");
 });

@@ -1,38 +1,29 @@
-import type { MetadataInit, Method } from "@pipit/core";
+import type { Method } from "@pipit/core";
 import { describeValue, offeringKey, syncResult } from "@pipit/core/internal";
-import { metadataText } from "../support/metadata-text.ts";
 import { MutationKey } from "./mutation-key.ts";
 
 type Call = (request: unknown, options?: object) => Promise<unknown>;
 
-/** An attempt that may have run, and whose result the caller has not seen. */
-interface OpenAttempt {
-  readonly method: Method;
-  readonly request: unknown;
-  readonly metadata: string;
-  readonly key: string;
-}
-
-/** By mutation context. Not per `mutationFn`, since each render replaces the function of a running mutation. */
-const openAttempts = new WeakMap<object, OpenAttempt>();
+/**
+ * The attempts that may have run, and whose result the caller has not seen, by mutation context. Not per `mutationFn`,
+ * since each render replaces the function of a running mutation.
+ */
+const openAttempts = new WeakMap<object, MutationKey>();
 
 /** Returns the function of a mutation. For a `once` method, a retry keeps its key until the server has answered. */
 export function mutationFn(
   method: Method,
   call: Call,
-  options: { readonly idempotencyKey?: unknown; readonly metadata?: MetadataInit } | undefined,
+  options: { readonly idempotencyKey?: unknown } | undefined,
 ): (request: unknown) => Promise<unknown> {
   async function callWithAutomaticKey(request: unknown, context: object): Promise<unknown> {
-    const metadata = metadataText(options?.metadata);
-    const last = openAttempts.get(context);
+    const offer = new MutationKey(method, request, openAttempts.get(context));
     openAttempts.delete(context);
-    const isRetry = last?.method === method && Object.is(last.request, request) && last.metadata === metadata;
-    const offer = new MutationKey(method, request, isRetry ? last.key : undefined);
     try {
       return await offeringKey(offer, () => call(request, options));
     } catch (error) {
       if (!offer.hasFailed) offer.onFailed(error);
-      if (offer.isOpen) openAttempts.set(context, { method, request, metadata, key: offer.key });
+      if (offer.isOpen) openAttempts.set(context, offer);
       throw error;
     }
   }

@@ -1,6 +1,7 @@
 // Tested in packages/client/src/query/mutation-fn.test.ts.
-import { isRpcError, type Method, systemRandom } from "@pipit/core";
+import { isRpcError, type MetadataInit, type Method, systemRandom } from "@pipit/core";
 import { callHasRun, type KeyOffer, toHex } from "@pipit/core/internal";
+import { metadataText } from "../support/metadata-text.ts";
 
 /** The automatic idempotency key of one attempt of a mutation. It is replaced when a server has answered. */
 export class MutationKey implements KeyOffer {
@@ -11,13 +12,26 @@ export class MutationKey implements KeyOffer {
   isTaken = false;
   /** Whether {@link onFailed} has been called. */
   hasFailed = false;
+  /** The metadata of the last call that has had the key. A wrapper of the client may add some, such as a tenant. */
+  #metadata: string | undefined;
 
-  /** @param openKey the key of the previous attempt, if its result is unknown */
-  constructor(method: Method, request: unknown, openKey: string | undefined) {
+  /** @param last the mutation's previous attempt, if its result is unknown */
+  constructor(method: Method, request: unknown, last: MutationKey | undefined) {
     this.method = method;
     this.request = request;
-    this.key = openKey ?? createKey();
-    this.isOpen = openKey !== undefined;
+    const isRetry = last?.method === method && Object.is(last.request, request);
+    this.key = isRetry ? last.key : createKey();
+    this.isOpen = isRetry;
+    this.#metadata = isRetry ? last.#metadata : undefined;
+  }
+
+  onTaken(metadata: MetadataInit | undefined): void {
+    const text = metadataText(metadata);
+    if (text === this.#metadata) return;
+    // Other metadata may mean another write.
+    this.#metadata = text;
+    this.key = createKey();
+    this.isOpen = false;
   }
 
   onFailed(error: unknown): void {

@@ -1,3 +1,4 @@
+import type { MetadataInit } from "../errors/metadata.ts";
 import { RpcError } from "../errors/rpc-error.ts";
 import { describeValue } from "../support/check-options.ts";
 import type { CallOptions } from "./call-options.ts";
@@ -40,19 +41,21 @@ export interface KeyOffer {
   readonly isOpen: boolean;
   /** A wrapper of the client may make several calls. Only the first gets the key. */
   isTaken: boolean;
+  /** Reports the metadata of the call that takes the key. With other metadata than before, `key` is replaced. */
+  onTaken(metadata: MetadataInit | undefined): void;
   /** Reports the error of an attempt with this key, before an interceptor can replace it. Updates `key` and `isOpen`. */
   onFailed(error: unknown): void;
 }
 
 /** Offers a key to the call that `start` makes synchronously. It is no argument, because a mocked client would see that. */
 export function offeringKey<T>(offer: KeyOffer, start: () => T): T {
-  const globals = globalThis as WithOffer;
-  const outer = globals[fallbackKey];
-  globals[fallbackKey] = offer;
+  const outer = (globalThis as WithOffer)[fallbackKey];
+  // An assignment would throw if the global object is frozen. The call then makes its own key.
+  Reflect.set(globalThis, fallbackKey, offer);
   try {
     return start();
   } finally {
-    globals[fallbackKey] = outer;
+    Reflect.set(globalThis, fallbackKey, outer);
   }
 }
 
@@ -75,6 +78,7 @@ export function takeKeyOffer(options: (CallOptions & WithOffer) | undefined): Ke
   const offer = options?.[fallbackKey];
   if (offer === undefined || offer.isTaken) return undefined;
   offer.isTaken = true;
+  offer.onTaken(options?.metadata);
   return offer;
 }
 
