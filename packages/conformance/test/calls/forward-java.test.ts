@@ -35,6 +35,7 @@ for (const [name, text, isHidden] of [
   ["java.lang.RuntimeException", "org.springframework.jdbc.BadSqlGrammarException: SELECT", true],
   ["java.lang.RuntimeException", "org.postgresql.util.PSQLException: db.internal refused", true],
   ["java.lang.RuntimeException", "io.netty.channel.ChannelException: db.internal is closed", true],
+  ["java.lang.Exception", "Not saved.java.net.UnknownHostException: db.internal", true],
   ["javax.net.ssl.SSLException", "No name matching db.internal", true],
   ["java.rmi.RemoteException", "Connection refused to host: 10.0.0.7", true],
   ["java.lang.RuntimeException", "java.lang.Exception: java.nio.file.NoSuchFileException: /srv/key.pem", true],
@@ -80,6 +81,7 @@ test("the text of a plain Exception is only logged if it repeats that of an I/O,
   const { run } = (await connect(t, gateway, tcp())).service(Java);
   assert.doesNotMatch((await failure(run("Failed: jdbc:mysql://db"))).message, /jdbc/);
   assert.doesNotMatch((await failure(run("Failed: db.internal"))).message, /db\.internal/);
+  assert.doesNotMatch((await failure(run("shop.SoldOutException: SELECT"))).message, /SELECT/);
   for (const text of ["Could not save", "Failed: No tea"]) assert.equal((await failure(run(text))).serverMessage, text);
 });
 

@@ -3,7 +3,7 @@ import { typeGraphOf } from "@pipit/codec/internal";
 import type { Method, RpcError } from "@pipit/core";
 
 /** The text of these exceptions holds paths, addresses and SQL. */
-const ioException = /^javax?\.(?:io|net|nio|rmi|sql)\./;
+const ioException = /\bjavax?\.(?:io|net|nio|rmi|sql)\./;
 
 /** These exceptions carry both answers, such as "Sold out", and the faults that they wrap. */
 const plainException = /^java\.lang\.(?:Exception|RuntimeException|Throwable)$/;
@@ -27,11 +27,17 @@ function namesIoException(text: string): boolean {
   return (text.match(javaName) ?? []).some((name) => /(?:Exception|Error)$/.test(name) && isIoException(name));
 }
 
-/** Whether a text repeats that of an I/O exception in a chain of causes. The Dubbo transport describes each as "class: text". */
-function quotesIoCause(text: string, cause: unknown): boolean {
+/**
+ * Whether a text repeats that of an I/O exception in a chain of causes, or names a library's exception that wraps one,
+ * as Hibernate's do. The Dubbo transport describes each cause as "class: text".
+ *
+ * @param namesWrapper whether the text names an exception that wraps `cause`
+ */
+function quotesIoCause(text: string, cause: unknown, namesWrapper = false): boolean {
   if (!(cause instanceof Error)) return false;
-  const [, name = "", ofCause = ""] = /^([^ ]*): (.+)/s.exec(cause.message) ?? [];
-  return (isIoException(name) && text.includes(ofCause)) || quotesIoCause(text, cause.cause);
+  const [, name = "", ofCause = ""] = /^([^ :]*)(?:: (.+))?/s.exec(cause.message) ?? [];
+  if (isIoException(name) && (namesWrapper || (ofCause !== "" && text.includes(ofCause)))) return true;
+  return quotesIoCause(text, cause.cause, namesWrapper || (name !== "" && text.includes(name)));
 }
 
 function isIoException(name: string): boolean {
