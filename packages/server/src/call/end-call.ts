@@ -8,7 +8,7 @@ import type { ServerCall } from "./server-call.ts";
 /**
  * Ends a call with its single reply, or a one-way call without a reply.
  *
- * @param isStripped whether `value` is a result of {@link replyToSend}, which nothing can have changed since
+ * @param isStripped whether `value` is a result of {@link replyToSend} from this same turn, so that it needs no second check
  */
 export function endWithReply(call: ServerCall, value: unknown, isStripped = false): void {
   try {
