@@ -101,3 +101,15 @@ test("--value says whether a space separates columns or thousands", () => {
   const first = (name: string) => read(table, { value: [name] }).rows[0]?.value;
   assert.deepEqual([first("weight"), first("Lot weight")], [500, 17_500]);
 });
+
+test("quoted headings, or several short readings, show that a space separates columns", () => {
+  for (const [table, values] of [
+    ['"sample" "value"/1 100.2/1 100.4/2 100.1/2 100.3', [100.2, 100.4, 100.1, 100.3]],
+    ["sample value/1 100.2/1 99.8/2 100.3/2 99.9", [100.2, 99.8, 100.3, 99.9]],
+  ] as const) {
+    assert.deepEqual(
+      read(table).rows.map(({ value }) => value),
+      values,
+    );
+  }
+});
