@@ -4,11 +4,11 @@ import { fileURLToPath } from "node:url";
 import { run } from "../../../../tooling/run.ts";
 import type { Addresses } from "./cli-server.ts";
 import { Releases } from "./releases.ts";
-import { type Release, releasesSince } from "./sources.ts";
+import { peersSince, type Release } from "./sources.ts";
 
 /* The commands of earlier releases work with today's servers, and today's commands with their servers. */
 
-const earlier = releasesSince("0f752de4");
+const earlier = peersSince("0f752de4");
 /** The releases whose reflection describes no validators. */
 const withoutJsonSchemas: readonly string[] = ["0f752de4", "d9203413"];
 const programs = ["cli-server.ts", "cli-contracts.ts"].map((name) => fileURLToPath(new URL(name, import.meta.url)));

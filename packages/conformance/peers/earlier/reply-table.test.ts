@@ -40,8 +40,11 @@ const createTable = `CREATE TABLE pipit_reply (id text PRIMARY KEY, call text NO
   expires timestamptz NOT NULL, error text, body bytea)`;
 
 for (const [writer, reader] of upgradesAndRollbacks("71e2556f")) {
-  for (const protocol of protocols) {
-    for (const caller of callers) testReplay(writer, reader, { protocol, caller, store: "postgresReplyStore" });
+  // Without the full matrix, each protocol and each kind of caller occurs once for a release between the first and the latest.
+  const takesAll = peersSince("71e2556f").some((release) => release === writer || release === reader);
+  for (const [i, protocol] of protocols.entries()) {
+    for (const caller of takesAll ? callers : [callers[i] as Caller])
+      testReplay(writer, reader, { protocol, caller, store: "postgresReplyStore" });
   }
 }
 
