@@ -95,6 +95,19 @@ test("calls that fail with another code are never retried", () => {
     assert.equal(judge({ code, handled: "no" }, "safe", { untried: true }), "no");
 });
 
+test("a server's delay makes no other code than resource_exhausted retryable", () => {
+  assert.equal(judge({ code: "internal", handled: "yes", retryAfterMs: 5 }, "safe"), "no");
+});
+
+test("a call that was refused as cancelled or too late does not go to another server", () => {
+  for (const code of ["cancelled", "deadline_exceeded"] as const)
+    assert.equal(judge({ code, handled: "no", refused: true }, "none", { untried: true }), "no");
+});
+
+test("a call that has not run is retried for a code that retry.codes lists", () => {
+  assert.equal(judge({ code: "aborted", handled: "no" }, "none", { codes: ["aborted"] }), "again");
+});
+
 test("no retry is lost or doubled when a call tree shares its retries", () => {
   for (let left = 0; left <= 10; left++) {
     assert.ok(budgetForServer(left) + budgetForNestedCall(left) === left);

@@ -13,7 +13,7 @@ export class ScriptedConnection implements ClientConnection {
   readonly address: string;
   readonly options: ConnectOptions;
   readonly calls: OutgoingCall[] = [];
-  readonly server = undefined;
+  server: ClientConnection["server"] = undefined;
   state: ClientConnection["state"] = "connecting";
   available = true;
   openCalls = 0;

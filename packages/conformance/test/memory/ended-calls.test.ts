@@ -78,6 +78,18 @@ holdsEverywhere(
       await tracker.assertCollected();
     });
 
+    it("calls that their credentials function cancels are released", async (world) => {
+      const tracker = new Tracker();
+      let caller = new AbortController();
+      const credentials = { metadata: () => (caller.abort(), {}), allowPlaintext: true };
+      const probe = world.client(await serve(world, echo), { credentials }).service(Probe);
+      for (let i = 0; i < callCount; i++) {
+        caller = new AbortController();
+        await world.run(failure(probe.plain(request, tracker.add({ signal: caller.signal }))));
+      }
+      await tracker.assertCollected();
+    });
+
     it("streams with a shared signal are released once their buffered replies are read", async (world) => {
       const tracker = new Tracker();
       const probe = world.client(await serve(world, echo)).service(Probe);
