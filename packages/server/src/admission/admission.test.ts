@@ -234,3 +234,12 @@ test("a call does not wait for the whole queue of another connection", () => {
   end(greedy);
   assert.deepEqual([modest.running, admission.queued], [1, 898]);
 });
+
+test("a reserved slot counts for its connection until it is freed", () => {
+  const { admission } = rig();
+  const source = { running: 0 };
+  assert.ok(admission.tryReserve(source, 1));
+  assert.equal(source.running, 1);
+  admission.free(source, true);
+  assert.deepEqual([source.running, admission.running], [0, 0]);
+});
