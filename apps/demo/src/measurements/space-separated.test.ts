@@ -102,14 +102,21 @@ test("--value says whether a space separates columns or thousands", () => {
   assert.deepEqual([first("weight"), first("Lot weight")], [500, 17_500]);
 });
 
-test("quoted headings, or several short readings, show that a space separates columns", () => {
-  for (const [table, values] of [
-    ['"sample" "value"/1 100.2/1 100.4/2 100.1/2 100.3', [100.2, 100.4, 100.1, 100.3]],
-    ["sample value/1 100.2/1 99.8/2 100.3/2 99.9", [100.2, 99.8, 100.3, 99.9]],
-  ] as const) {
-    assert.deepEqual(
-      read(table).rows.map(({ value }) => value),
-      values,
-    );
-  }
+test("quoted headings show that a space separates columns", () => {
+  const { rows } = read('"sample" "value"/1 100.2/1 100.4/2 100.1/2 100.3');
+  assert.deepEqual(
+    rows.map(({ value }) => value),
+    [100.2, 100.4, 100.1, 100.3],
+  );
+});
+
+test("two stray lines do not turn a column with thousands into a table", () => {
+  const { rows, badLines } = read("Lot weight/1 200/2 500/1 30/3 100/2 90/2 900/1 800");
+  assert.deepEqual(
+    [rows.map(({ value }) => value), badLines],
+    [
+      [1200, 2500, 3100, 2900, 1800],
+      [4, 6],
+    ],
+  );
 });

@@ -53,18 +53,9 @@ export function spacesToTabs(text: string, path: string, choice: ColumnChoice, w
  */
 export function showsColumns(text: string): boolean {
   const lines = firstLines(text).map(plainLine);
-  const rows = lines.filter(isRowOfNumbers);
+  const rows = lines.filter((line) => isSpacedRow(line) && wordsOf(line).every(isNumber));
   const hasQuotedHeadings = rows.length > 0 && lines.some((line) => /^\s*"[^"]*" +"/.test(line));
-  return hasQuotedHeadings || countsFromOne(rows) || hasRowsOfSeveralNumbers(rows);
-}
-
-function isRowOfNumbers(line: string): boolean {
-  return isSpacedRow(line) && wordsOf(line).every(isNumber);
-}
-
-/** Whether several lines are rows of numbers that cannot be one number with thousands, such as "1 99.5". */
-function hasRowsOfSeveralNumbers(lines: readonly string[]): boolean {
-  return lines.filter((line) => isRowOfNumbers(line) && !isNumber(line.trim())).length > 1;
+  return hasQuotedHeadings || countsFromOne(rows) || rows.filter((line) => !isNumber(line.trim())).length > 1;
 }
 
 function countsFromOne(rows: readonly string[]): boolean {
@@ -123,7 +114,7 @@ function isOneColumn(
   if (layout.width === 1) return !countsRows || layout.fittingRows === 0;
   if (header.includes('"') || (countsRows && shape.counters.includes(0))) return false;
   if (readHeader(headings, choice, shape).problem !== undefined) return true;
-  if (choice.value !== undefined || hasRowsOfSeveralNumbers(lines)) return false;
+  if (choice.value !== undefined) return false;
   warn(
     `${path} is read as one column with spaces between thousands, but the spaces may separate columns: ` +
       `say which with --value ${quote(headings.at(-1) ?? "")} or --value ${quote(header)}`,
