@@ -37,7 +37,7 @@ function quotesIoCause(text: string, cause: unknown, namesWrapper = false): bool
   if (!(cause instanceof Error)) return false;
   const [, name = "", ofCause = ""] = /^([^ :]*)(?:: (.+))?/s.exec(cause.message) ?? [];
   if (isIoException(name) && (namesWrapper || (ofCause !== "" && text.includes(ofCause)))) return true;
-  return quotesIoCause(text, cause.cause, namesWrapper || (name !== "" && text.includes(name)));
+  return quotesIoCause(text, cause.cause, namesWrapper || (name.includes(".") && text.includes(name)));
 }
 
 function isIoException(name: string): boolean {
