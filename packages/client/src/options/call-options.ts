@@ -6,6 +6,7 @@ import {
   describeValue,
   eachValue,
   emitWarning,
+  fallbackKey,
   lowerCaseName,
   type OptionNames,
 } from "@pipit/core/internal";
@@ -119,6 +120,7 @@ export function mergeOptions(under: CallOptions | undefined, over: CallOptions |
   if (under === undefined || over === undefined) return over ?? under;
   const merged: Record<string, unknown> = { ...under };
   for (const [name, value] of Object.entries(over)) if (value !== undefined) merged[name] = value;
+  if (fallbackKey in over) Object.assign(merged, { [fallbackKey]: over[fallbackKey] });
   if (under.metadata !== undefined && over.metadata !== undefined) {
     merged["metadata"] = mergeMetadata(under.metadata, over.metadata);
   }

@@ -118,6 +118,7 @@ export function methodQueries(
   method: Method,
   methodKey: QueryKey,
   call: (request: unknown, options?: object) => Promise<unknown>,
+  acceptsKeyOffers: () => boolean,
 ): MethodQueries<Fields, unknown, unknown, object> {
   // `queryKey()` must be the exact key of `queryOptions()`, for `getQueryData` and `setQueryData`.
   const noRequest = JSON.stringify(requestKey(orEmptyStruct(undefined, method.request)));
@@ -154,7 +155,7 @@ export function methodQueries(
     },
     mutationOptions: (options) => ({
       mutationKey: [...methodKey],
-      mutationFn: mutationFn(method, call, options),
+      mutationFn: mutationFn(method, call, acceptsKeyOffers, options),
     }),
   };
 }

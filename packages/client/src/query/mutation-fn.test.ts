@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { mock, test } from "node:test";
-import { type CallOptions, type Method, RpcError, service, unary } from "@pipit/core";
-import { callHasRun, takeKeyOffer, withKeyOffer } from "@pipit/core/internal";
+import { type CallOptions, RpcError, service, unary } from "@pipit/core";
+import { acceptingKeyOffers, callHasRun, takeKeyOffer } from "@pipit/core/internal";
 import { createQueries } from "./create-queries.ts";
 
 const Shop = service("test.Shop", { buy: unary<string, string>({ idempotency: "once" }) });
@@ -9,17 +9,12 @@ const lost = new RpcError("unavailable", "lost", { handled: "maybe" });
 const unsent = new RpcError("unavailable", "offline", { handled: "no" });
 const answered = new RpcError("unavailable", "busy", { handled: "yes", serverMessage: "busy" });
 
-/** Takes the offered key, as a client does. */
-function takeKey(item: string, method: Method = Shop.methods.buy, options?: CallOptions): string | undefined {
-  return takeKeyOffer(withKeyOffer(method, item, options))?.key;
-}
-
 /** Runs one mutation, whose attempts fail with `errors`. Returns for each attempt the first one that had its key. */
 async function keysAfter(...errors: Error[]): Promise<number[]> {
   const keys: unknown[] = [];
-  const buy = async (item: string): Promise<string> => {
-    throw errors[keys.push(takeKey(item)) - 1] ?? lost;
-  };
+  const buy = acceptingKeyOffers(async (_item: string, options?: CallOptions): Promise<string> => {
+    throw errors[keys.push(takeKeyOffer(options)?.key) - 1] ?? lost;
+  });
   const context = { client: {} };
   for (let i = 0; i <= errors.length; i++) {
     const { mutationFn } = createQueries(Shop, { buy }).buy.mutationOptions();
@@ -31,7 +26,7 @@ async function keysAfter(...errors: Error[]): Promise<number[]> {
 test("a retry keeps its key until the server has answered", async () => {
   assert.deepEqual(await keysAfter(lost, unsent, lost), [0, 0, 0, 0]);
   assert.deepEqual(await keysAfter(lost, answered, unsent), [0, 0, 2, 3]);
-  assert.deepEqual(await keysAfter(new Error("A wrapper's own")), [0, 1]);
+  assert.deepEqual(await keysAfter(new Error("An interceptor's own")), [0, 1]);
   const late = new RpcError("deadline_exceeded", "late", { handled: "yes", serverMessage: "late" });
   assert.deepEqual(await keysAfter(late, late), [0, 0, 2]);
 });
@@ -43,15 +38,14 @@ test("a retry keeps its key if only the reply is unreadable or gone", async () =
   assert.deepEqual(await keysAfter(unreadable, gone), [0, 0, 0]);
 });
 
-test("another request or other metadata gets a new key, and only one call of a wrapper gets it", async () => {
+test("another request or other metadata gets a new key, and only one call gets it", async () => {
   const keys: unknown[] = [];
   const { buy } = createQueries(Shop, {
-    async buy(item: string, options?: CallOptions): Promise<string> {
-      assert.deepEqual([takeKey("gift"), takeKey(item, { ...Shop.methods.buy, name: "log" })], [undefined, undefined]);
-      keys.push(takeKey(item, Shop.methods.buy, options));
-      assert.equal(takeKey(item), undefined);
+    buy: acceptingKeyOffers(async (_: string, options?: CallOptions): Promise<string> => {
+      keys.push(takeKeyOffer(options)?.key);
+      assert.equal(takeKeyOffer(options), undefined);
       throw lost;
-    },
+    }),
   });
   const context = { client: {} };
   for (const [item, region] of [
@@ -66,23 +60,6 @@ test("another request or other metadata gets a new key, and only one call of a w
   assert.deepEqual(
     keys.map((key) => keys.indexOf(key)),
     [0, 0, 2, 3],
-  );
-});
-
-test("a wrapper's call for another tenant does not get the key of the first tenant's call", async () => {
-  const keys: unknown[] = [];
-  const { mutationFn } = createQueries(Shop, {
-    async buy(item: string): Promise<string> {
-      keys.push(takeKey(item, Shop.methods.buy, { metadata: { tenant: keys.length === 0 ? "a" : "b" } }));
-      throw lost;
-    },
-  }).buy.mutationOptions();
-  const context = { client: {} };
-  for (let i = 0; i < 3; i++)
-    await assert.rejects(Reflect.apply(mutationFn, undefined, ["tea", context]) as Promise<string>, lost);
-  assert.deepEqual(
-    keys.map((key) => keys.indexOf(key)),
-    [0, 1, 1],
   );
 });
 
@@ -109,13 +86,14 @@ test("a replacement of mutationOptions may take only call options", async () => 
   for (const replaced of replacements) assert.equal(await replaced.mutationOptions().mutationFn("tea"), "tea");
 });
 
-test("a mocked client gets exactly the options of the mutation", async () => {
+test("a mock, a spy or a wrapper of the client gets exactly the options of the mutation", async () => {
+  const own = acceptingKeyOffers(async (item: string, _options?: CallOptions) => item);
   for (const options of [undefined, { timeoutMs: 1000 }]) {
-    const buy = mock.fn(async (item: string, _options?: CallOptions) => item);
-    const { mutationFn } = createQueries(Shop, { buy }).buy.mutationOptions(options);
-    await Reflect.apply(mutationFn, undefined, ["tea", { client: {} }]);
-    assert.deepEqual(buy.mock.calls[0]?.arguments, ["tea", options]);
-    assert.equal(takeKey("tea"), undefined);
+    for (const buy of [mock.fn(own), mock.fn((item: string, given?: CallOptions) => own(item, given))]) {
+      const { mutationFn } = createQueries(Shop, { buy }).buy.mutationOptions(options);
+      await Reflect.apply(mutationFn, undefined, ["tea", { client: {} }]);
+      assert.deepEqual(buy.mock.calls[0]?.arguments, ["tea", options]);
+    }
   }
 });
 
@@ -123,12 +101,4 @@ test("a handler's own data_loss is an answer, unless an earlier attempt may have
   const corrupt = new RpcError("data_loss", "corrupt", { handled: "yes", serverMessage: "corrupt" });
   assert.deepEqual(await keysAfter(corrupt), [0, 1]);
   assert.deepEqual(await keysAfter(lost, corrupt), [0, 0, 0]);
-});
-
-test("a mutation runs without its automatic key if the global object is frozen", async (t) => {
-  const name = Symbol.for("pipit.key.1");
-  Object.defineProperty(globalThis, name, { value: undefined, writable: false, configurable: true });
-  t.after(() => Reflect.deleteProperty(globalThis, name));
-  const { mutationFn } = createQueries(Shop, { buy: async (item: string) => item }).buy.mutationOptions();
-  assert.equal(await Reflect.apply(mutationFn, undefined, ["tea", { client: {} }]), "tea");
 });

@@ -1,29 +1,43 @@
-import type { Method } from "@pipit/core";
-import { describeValue, offeringKey, syncResult } from "@pipit/core/internal";
+import type { MetadataInit, Method } from "@pipit/core";
+import { describeValue, fallbackKey, syncResult } from "@pipit/core/internal";
+import { metadataText } from "../support/metadata-text.ts";
 import { MutationKey } from "./mutation-key.ts";
 
 type Call = (request: unknown, options?: object) => Promise<unknown>;
 
-/**
- * The attempts that may have run, and whose result the caller has not seen, by mutation context. Not per `mutationFn`,
- * since each render replaces the function of a running mutation.
- */
-const openAttempts = new WeakMap<object, MutationKey>();
+/** An attempt that may have run, and whose result the caller has not seen. */
+interface OpenAttempt {
+  readonly method: Method;
+  readonly request: unknown;
+  readonly metadata: string;
+  readonly key: string;
+}
 
-/** Returns the function of a mutation. For a `once` method, a retry keeps its key until the server has answered. */
+/** By mutation context. Not per `mutationFn`, since each render replaces the function of a running mutation. */
+const openAttempts = new WeakMap<object, OpenAttempt>();
+
+/**
+ * Returns the function of a mutation. For a `once` method, a retry keeps its key until the server has answered.
+ *
+ * @param acceptsKeyOffers whether `call` now reaches a Pipit client's own function of a `once` method
+ */
 export function mutationFn(
   method: Method,
   call: Call,
-  options: { readonly idempotencyKey?: unknown } | undefined,
+  acceptsKeyOffers: () => boolean,
+  options: { readonly idempotencyKey?: unknown; readonly metadata?: MetadataInit } | undefined,
 ): (request: unknown) => Promise<unknown> {
   async function callWithAutomaticKey(request: unknown, context: object): Promise<unknown> {
-    const offer = new MutationKey(method, request, openAttempts.get(context));
+    const metadata = metadataText(options?.metadata);
+    const last = openAttempts.get(context);
     openAttempts.delete(context);
+    const isRetry = last?.method === method && Object.is(last.request, request) && last.metadata === metadata;
+    const offer = new MutationKey(isRetry ? last.key : undefined);
     try {
-      return await offeringKey(offer, () => call(request, options));
+      return await call(request, { ...options, [fallbackKey]: offer });
     } catch (error) {
       if (!offer.hasFailed) offer.onFailed(error);
-      if (offer.isOpen) openAttempts.set(context, offer);
+      if (offer.isOpen) openAttempts.set(context, { method, request, metadata, key: offer.key });
       throw error;
     }
   }
@@ -31,7 +45,7 @@ export function mutationFn(
   return async (request, context?: unknown) => {
     const own = options?.idempotencyKey;
     if (typeof own === "function") return call(request, { ...options, idempotencyKey: checkedKey(own(request)) });
-    const isAutomatic = method.idempotency === "once" && isMutationContext(context);
+    const isAutomatic = acceptsKeyOffers() && isMutationContext(context) && canCopy(options);
     return isAutomatic ? callWithAutomaticKey(request, context) : call(request, options);
   };
 }
@@ -39,6 +53,11 @@ export function mutationFn(
 /** Since 5.89, TanStack Query passes the same context object to all attempts of a mutation. */
 function isMutationContext(context: unknown): context is object {
   return typeof context === "object" && context !== null && "client" in context;
+}
+
+/** A copy would lose what the options inherit, which may be the program's own key. */
+function canCopy(options: object | undefined): boolean {
+  return Object.getPrototypeOf(options ?? {}) === Object.prototype;
 }
 
 /** Without this check, a request that lacks its key would silently lose its protection. */

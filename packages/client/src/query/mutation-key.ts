@@ -1,37 +1,19 @@
 // Tested in packages/client/src/query/mutation-fn.test.ts.
-import { isRpcError, type MetadataInit, type Method, systemRandom } from "@pipit/core";
+import { isRpcError, systemRandom } from "@pipit/core";
 import { callHasRun, type KeyOffer, toHex } from "@pipit/core/internal";
-import { metadataText } from "../support/metadata-text.ts";
 
 /** The automatic idempotency key of one attempt of a mutation. It is replaced when a server has answered. */
 export class MutationKey implements KeyOffer {
-  readonly method: Method;
-  readonly request: unknown;
   key: string;
   isOpen: boolean;
   isTaken = false;
   /** Whether {@link onFailed} has been called. */
   hasFailed = false;
-  /** The metadata of the last call that has had the key. A wrapper of the client may add some, such as a tenant. */
-  #metadata: string | undefined;
 
-  /** @param last the mutation's previous attempt, if its result is unknown */
-  constructor(method: Method, request: unknown, last: MutationKey | undefined) {
-    this.method = method;
-    this.request = request;
-    const isRetry = last?.method === method && Object.is(last.request, request);
-    this.key = isRetry ? last.key : createKey();
-    this.isOpen = isRetry;
-    this.#metadata = isRetry ? last.#metadata : undefined;
-  }
-
-  onTaken(metadata: MetadataInit | undefined): void {
-    const text = metadataText(metadata);
-    if (text === this.#metadata) return;
-    // Other metadata may mean another write.
-    this.#metadata = text;
-    this.key = createKey();
-    this.isOpen = false;
+  /** @param openKey the key of the previous attempt, if its result is unknown */
+  constructor(openKey: string | undefined) {
+    this.key = openKey ?? createKey();
+    this.isOpen = openKey !== undefined;
   }
 
   onFailed(error: unknown): void {
@@ -47,7 +29,7 @@ function createKey(): string {
 
 /** A server's own error closes a key: the error may be stored, and every retry with that key would get it again. */
 function isOpenAfter(error: unknown, wasOpen: boolean): boolean {
-  // A refusal says nothing about earlier attempts. A wrapper's own error may replace a stored error.
+  // A refusal says nothing about earlier attempts. An interceptor's own error may replace a stored error.
   if (!isRpcError(error) || error.handled === "no") return wasOpen;
   // A server also reports the timeout of a handler that is still running. Only a second timeout may be a stored error.
   if (error.code === "deadline_exceeded" && !wasOpen) return true;

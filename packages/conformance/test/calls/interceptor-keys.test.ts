@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { type TestContext, test } from "node:test";
-import { createClient, type Interceptor, service, string, unary } from "pipit";
+import { callLog, createClient, type Interceptor, service, string, unary } from "pipit";
 import { createQueries } from "pipit/client/query";
 import { http } from "pipit/http";
 import { outcome } from "../support/outcome.ts";
@@ -75,6 +75,18 @@ test("a mutation keeps the key that its options inherit", async (t) => {
   ).mutationFn;
   await outcome(Promise.resolve(mutate("a", { client: {} })));
   assert.deepEqual(keys, ["order-1"]);
+});
+
+test("a mutation's retry keeps its key through callLog, but not through the program's own wrapper", async (t) => {
+  t.mock.method(console, "log", () => undefined);
+  const { shop, firstUses } = await failingShop(t, ["lost", "lost", "lost", "lost"]);
+  const wrapper: typeof shop = { buy: (item, options) => shop.buy(item, options) };
+  for (const client of [callLog().wrap(shop), wrapper]) {
+    const { mutationFn } = createQueries(Shop, client).buy.mutationOptions();
+    const context = { client: {} };
+    for (let i = 0; i < 2; i++) await outcome(Reflect.apply(mutationFn, undefined, ["a", context]) as Promise<string>);
+  }
+  assert.deepEqual(firstUses(), [0, 0, 2, 3]);
 });
 
 test("a mutation's retry takes the key of an interceptor's lost retry", async (t) => {

@@ -1,4 +1,5 @@
 import { type CallOptions, type Interceptor, type PipitClient, RpcError } from "pipit";
+import { acceptingKeyOffers } from "@pipit/core/internal";
 import { createQueries } from "pipit/client/query";
 import { type Cart, type Receipt, Shop } from "./contract.ts";
 import type { Environment } from "./environment.ts";
@@ -64,10 +65,10 @@ export class Customer {
     const shop = this.#client.service(Shop);
     if (caller !== "mutation")
       return shop.buy(this.#request, hasOwnKey ? { ...options, idempotencyKey: cart } : options);
-    // The call's id is added behind the helper, which takes other metadata for another order.
+    // The call's id is added behind the helper, which takes other metadata for another order, and offers a wrapper no key.
     const { buy } = createQueries(Shop, {
       ...shop,
-      buy: (request: Cart, given?: CallOptions) => shop.buy(request, { ...given, ...options }),
+      buy: acceptingKeyOffers((request: Cart, given?: CallOptions) => shop.buy(request, { ...given, ...options })),
     });
     const mutation: { mutationFn(request: Cart, context: object): Promise<Receipt> } = hasOwnKey
       ? buy.mutationOptions({ idempotencyKey: (request) => request.cart })

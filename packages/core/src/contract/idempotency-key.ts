@@ -1,8 +1,6 @@
-import type { MetadataInit } from "../errors/metadata.ts";
 import { RpcError } from "../errors/rpc-error.ts";
 import { describeValue } from "../support/check-options.ts";
 import type { CallOptions } from "./call-options.ts";
-import type { Method } from "./contract.ts";
 
 /** Longest idempotency key on any protocol, in bytes of UTF-8. */
 const maxKeyBytes = 256;
@@ -27,58 +25,41 @@ export function assertIdempotencyKey(key: string): void {
 /** How the message of a `data_loss` begins if a `once` call has run, and only its stored reply is unusable. */
 export const callHasRun = "The call has run";
 
-/** Names the current {@link KeyOffer} on the global object, for all copies of Pipit, and then in a call's options. */
-const fallbackKey: unique symbol = /* @__PURE__ */ Symbol.for("pipit.key.1") as never;
+/** Names a call option that supplies a `once` call's key, unless the program sets one. */
+export const fallbackKey: unique symbol = /* @__PURE__ */ Symbol.for("pipit.key.1") as never;
 
-type WithOffer = { [fallbackKey]?: KeyOffer | undefined };
-
-/** The key for a `once` call with this method and request, unless the program sets one in a default or a wrapper. */
+/** The value of the option {@link fallbackKey}. */
 export interface KeyOffer {
-  readonly method: Method;
-  readonly request: unknown;
   readonly key: string;
   /** Whether an attempt with this key may have run, although the caller has not seen its result. */
   readonly isOpen: boolean;
-  /** A wrapper of the client may make several calls. Only the first gets the key. */
+  /** Interceptors may make several calls with the same options. Only the first gets the key. */
   isTaken: boolean;
-  /** Reports the metadata of the call that takes the key. With other metadata than before, `key` is replaced. */
-  onTaken(metadata: MetadataInit | undefined): void;
   /** Reports the error of an attempt with this key, before an interceptor can replace it. Updates `key` and `isOpen`. */
   onFailed(error: unknown): void;
 }
 
-/** Offers a key to the call that `start` makes synchronously. It is no argument, because a mocked client would see that. */
-export function offeringKey<T>(offer: KeyOffer, start: () => T): T {
-  const outer = (globalThis as WithOffer)[fallbackKey];
-  // An assignment would throw if the global object is frozen. The call then makes its own key.
-  Reflect.set(globalThis, fallbackKey, offer);
-  try {
-    return start();
-  } finally {
-    Reflect.set(globalThis, fallbackKey, outer);
-  }
+/** Marks the function of a `once` method as a client's own, which understands the option {@link fallbackKey}. */
+export function acceptingKeyOffers<Call extends object>(call: Call): Call {
+  // The mark is the function itself, because a spy may copy or proxy the properties of its original.
+  return Object.defineProperty(call, fallbackKey, { value: call });
 }
 
-/** Adds the key that {@link offeringKey} offers to the options of a call that begins now, if it is meant for that call. */
-export function withKeyOffer<Options extends CallOptions | undefined>(
-  method: Method,
-  request: unknown,
-  options: Options,
-): Options {
-  if (method.idempotency !== "once") return options;
-  // A copy would lose what the options inherit, which may be the program's own key.
-  if (options !== undefined && options !== null && Object.getPrototypeOf(options) !== Object.prototype) return options;
-  const offer = (globalThis as WithOffer)[fallbackKey];
-  const isSameMethod = offer?.method.name === method.name && offer.method.service === method.service;
-  return isSameMethod && Object.is(offer.request, request) ? { ...options, [fallbackKey]: offer } : options;
+/**
+ * Whether a function may get the option {@link fallbackKey}. A mock must not see it, and a wrapper could pass it to
+ * another write.
+ */
+export function acceptsKeyOffers(call: unknown): boolean {
+  return typeof call === "function" && Reflect.get(call, fallbackKey) === call;
 }
 
-/** Takes the key that {@link withKeyOffer} has added, if nobody has. */
-export function takeKeyOffer(options: (CallOptions & WithOffer) | undefined): KeyOffer | undefined {
+/** Takes the key that {@link fallbackKey} offers, if nobody has. */
+export function takeKeyOffer(
+  options: (CallOptions & { readonly [fallbackKey]?: KeyOffer }) | undefined,
+): KeyOffer | undefined {
   const offer = options?.[fallbackKey];
   if (offer === undefined || offer.isTaken) return undefined;
   offer.isTaken = true;
-  offer.onTaken(options?.metadata);
   return offer;
 }
 

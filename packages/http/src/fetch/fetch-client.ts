@@ -1,5 +1,6 @@
 import type { CallOptions, Client, Method, Service } from "@pipit/core";
 import {
+  acceptingKeyOffers,
   assertContract,
   checkedInteger,
   checkedPositive,
@@ -7,7 +8,6 @@ import {
   type FetchBackend,
   fetchBackendKey,
   type OptionNames,
-  withKeyOffer,
 } from "@pipit/core/internal";
 import { FetchCall } from "./fetch-call.ts";
 import type { FetchCallOptions, FetchClientOptions, FetchSettings } from "./options.ts";
@@ -57,7 +57,10 @@ export function createFetchClient<S extends Service>(contract: S, options: Fetch
     timeoutMs: checkedPositive("timeoutMs", timeoutMs),
     maxMessageBytes: checkedInteger("maxMessageBytes", maxMessageBytes, 1),
   };
-  const methods = Object.entries(contract.methods).map(([name, method]) => [name, callerOf(method, settings)]);
+  const methods = Object.entries(contract.methods).map(([name, method]) => {
+    const call = callerOf(method, settings);
+    return [name, method.idempotency === "once" ? acceptingKeyOffers(call) : call];
+  });
   const backend: FetchBackend = {
     callerOf: (method) => callerOf(method, { ...settings, hidesErrorPages: true }),
     sharesReplyStore: retry.sharedReplyStore === true,
@@ -69,7 +72,7 @@ function callerOf(method: Method, settings: FetchSettings): (request: unknown, o
   return (request, options = {}) => {
     if (method.kind === "client_stream" || method.kind === "bidi")
       throw new TypeError(`fetch cannot stream the requests of ${method.name}: use createClient with webSocket()`);
-    const call = new FetchCall(method, settings, withKeyOffer(method, request, options));
+    const call = new FetchCall(method, settings, options);
     const replies = call.run(request);
     if (method.kind !== "server_stream") return replies.next().then(({ value }) => value);
     // A generator's `return` waits for a pending `next`, which may take forever.
