@@ -153,7 +153,8 @@ export function failureAttachments(
   to.set(Attachment.code, code);
   if (handled !== undefined) to.set(PipitHeader.handled, handled);
   if (isPipitClient && failure.raisedBy === "nested call") to.set(PipitHeader.nestedFailure, "1");
-  if (error !== undefined) to.set(Attachment.error, error);
+  // A JavaScript handler may pass a caught error here, instead of as `cause`.
+  if (typeof error === "string") to.set(Attachment.error, error);
   const details = isPipitClient ? encodeDetails(detailsOf(failure)) : undefined;
   if (details !== undefined) to.set(Attachment.details, details);
   // Clients ignore a value of more than nine digits, and would retry at once.
