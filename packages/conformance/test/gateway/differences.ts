@@ -113,7 +113,10 @@ export const gatewayDifferences: readonly GatewayDifference[] = [
         test: `the last of five services gets at most eight attempts if ${condition}`,
         failsWith: /\d+ attempts/,
       })),
-      { test: "a more critical call replaces another one in a full queue, and runs first", failsWith: /\+ +'done'/ },
+      {
+        test: "a more critical call replaces another one in a full queue, and runs first",
+        failsWith: /- +'resource_exhausted'/,
+      },
       { test: "nested calls carry tracestate and the random flag with the trace", failsWith: /'undefined undefined'/ },
       { test: "the tag travels through untagged servers, apart from metadata", failsWith: /'undefined mine'/ },
       { test: "a malformed tag from a peer counts as absent", failsWith: /- +'valid'/ },
@@ -329,6 +332,10 @@ export const gatewayDifferences: readonly GatewayDifference[] = [
     reason: "The backend does not shut down with its gateway.",
     guarantees: [
       { test: "a handler learns that the server drains, and still replies", failsWith: /deadline/i },
+      {
+        test: "the drain signal gives unavailable although its AbortError is from another realm, as under Jest",
+        failsWith: /\+ +'deadline_exceeded'/,
+      },
       {
         test: "an endless stream ends by its drain signal, when its caller leaves or the server drains",
         failsWith: /- +'The server is shutting down'/,
