@@ -12,7 +12,7 @@ import { root } from "../../tooling/repository.ts";
 
 /** A process that runs this long counts as hung. Generous, because the machine may be busy. */
 const processTimeoutMs = 900_000;
-/** The same for files of `test:extended`, some of which need eight minutes of CPU time. */
+/** The same for files of `test:extended`, some of which need ten minutes of CPU time, such as the apps of all releases. */
 const extendedTimeoutMs = 3_600_000;
 /**
  * Test files of one workspace share a process, because loading the packages takes longer than most files need. A file
@@ -96,7 +96,8 @@ async function runBatch(
   const markers = paths.length > 1 ? paths : [];
   using entry = entryOf(paths);
   const patterns = name === undefined ? {} : { testNamePatterns: [name] };
-  const timeout = paths.some((path) => path.includes(".extended.")) ? extendedTimeoutMs : processTimeoutMs;
+  const isExtended = process.env["RELEASE_MATRIX"] === "full" || paths.some((path) => path.includes(".extended."));
+  const timeout = isExtended ? extendedTimeoutMs : processTimeoutMs;
   for await (const { type, data } of run({ files: [entry.path], timeout, ...patterns })) {
     if (type === "test:stdout" || type === "test:stderr") process.stderr.write(data.message);
     if (type === "test:diagnostic" && data.nesting === 0) {
