@@ -66,6 +66,8 @@ for (const release of earlier) {
       await old.stop();
       const { names, instances } = (await today.ask("1")) as View;
       assert.deepEqual([names, instances.length], [["today"], 1]);
+      // ZooKeeper accepts only 60 connections from one address.
+      await today.kill();
     });
   }
 
@@ -85,6 +87,7 @@ for (const release of earlier) {
         { names: ["old"], ...oldView },
         { names: ["old"], tag: "canary", weight: 3 },
       ]);
+      await Promise.all([old.kill(), canary.kill()]);
     });
   }
 }
