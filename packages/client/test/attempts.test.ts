@@ -1,7 +1,7 @@
 // Events at the edges of an attempt neither repeat nor lose its call.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type CallFailure, RpcError, service, unary } from "@pipit/protocol";
+import { type CallFailure, clientStream, RpcError, service, unary } from "@pipit/protocol";
 import { memoryRegistry } from "@pipit/registry";
 import { broadcast } from "../src/index.ts";
 import { countingBalancer } from "./support/counting-balancer.ts";
@@ -230,4 +230,74 @@ test("a broadcast does not wait for an endpoint that has left the registry", asy
     results.map((result) => !result.ok && result.error.code),
     ["unavailable"],
   );
+});
+
+test("the balancer gets the outcome of an attempt that is cancelled or times out", async () => {
+  const { balancer, openPicks } = countingBalancer();
+  const { clock, client } = scriptedClient({ balancer });
+  const caller = new AbortController();
+  const ended = [{ signal: caller.signal }, {}].map((options) => client.call(add, "a", options).catch(codeOf));
+  clock.at(10, () => caller.abort());
+  assert.deepEqual([await clock.runUntil(Promise.all(ended)), openPicks()], [["cancelled", "deadline_exceeded"], 0]);
+});
+
+test("a resent stream carries the requests that its refused attempt had taken", async () => {
+  const { upload } = service("client.Uploads", { upload: clientStream<string, string>() }).methods;
+  const { clock, transport, client, failAttempts } = scriptedClient({ retry });
+  void client.call(upload, ["a"]);
+  await clock.advance(1);
+  transport.last.calls[0]?.onAccepted();
+  await clock.advance(1);
+  const sentRequests = [Uint8Array.of(1)];
+  failAttempts({ handled: "no", refused: true, sentRequests });
+  await clock.advance(20);
+  assert.deepEqual(transport.last.calls[0]?.sentRequests, sentRequests);
+});
+
+test("a call waits for the successor of a server that has just left the registry", async () => {
+  const registry = memoryRegistry();
+  const lease = await registry.register({ service: Store.name, id: "a", host: "host", port: 1 });
+  const { clock, transport, client } = scriptedClient({ target: { registry } });
+  void client.call(add, "first");
+  await clock.advance(1);
+  transport.last.answer("b");
+  await lease.release();
+  await clock.advance(1);
+  const ended = client.call(add, "a").catch(codeOf);
+  await clock.advance(10);
+  await registry.register({ service: Store.name, id: "b", host: "host", port: 2 });
+  await clock.advance(10);
+  transport.last.answer("c");
+  assert.equal(await clock.runUntil(ended), "c");
+});
+
+test("a request that cannot be encoded does not wait for a connection", async () => {
+  const { clock, transport, client } = scriptedClient();
+  transport.onConnect = (connection) => void (connection.available = false);
+  Object.assign(transport, { encodeRequest: () => assert.fail("Cannot encode") });
+  await assert.rejects(clock.runUntil(client.call(add, "a")), { code: "internal", message: /Cannot encode/ });
+});
+
+test("only the first retry after a stalled connection is free of the retry budget", async () => {
+  const { clock, client, failAttempts } = scriptedClient({ retry });
+  const ended = client.call(get, "a").catch((error: RpcError) => error.attempt);
+  for (let i = 0; i < 6; i++) await clock.advance(20).then(() => failAttempts({ isConnectionLost: true }));
+  // The first attempt, the free retry, and the three of the budget.
+  assert.equal(await clock.runUntil(ended), 5);
+});
+
+test("an attempt that no handler saw gets back the retries that it passed to its server", async () => {
+  const { clock, client, failAttempts } = scriptedClient({ retry });
+  const ended = client.call(get, "a").catch((error: RpcError) => error.attempt);
+  for (let i = 0; i < 4; i++) await clock.advance(20).then(() => failAttempts({ handled: "no", retriesReturned: 0 }));
+  assert.equal(await clock.runUntil(ended), 4);
+});
+
+test("a call with waitForReady is not resent after a rejection that is not temporary", async () => {
+  const { clock, client, failAttempts } = scriptedClient();
+  const ended = client.call(add, "a", { waitForReady: true }).catch(codeOf);
+  await clock.advance(1);
+  failAttempts({ error: new RpcError("permission_denied", "No"), handled: "no" });
+  assert.equal(client.stats().inFlight, 0);
+  assert.equal(await clock.runUntil(ended), "permission_denied");
 });

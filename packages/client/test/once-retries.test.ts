@@ -122,3 +122,14 @@ for (const streamRefused of [false, true]) {
     assert.equal(await clock.runUntil(ended), "paid");
   });
 }
+
+test("a once call that has not run moves to another process", async () => {
+  const { clock, ended, open, first } = await sentCall({ target: ["host:1", "host:2"] });
+  const error = new RpcError("unavailable", "Draining");
+  first.calls.pop()?.onFailure({ error, handled: "no", refused: true, retriesReturned: 0 });
+  await clock.advance(20);
+  open()
+    .find(({ address }) => address !== first.address)
+    ?.answer("paid");
+  assert.equal(await clock.runUntil(ended), "paid");
+});
