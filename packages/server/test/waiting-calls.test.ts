@@ -156,3 +156,18 @@ test("a call that a transport passes in for a method without a handler is refuse
   const { ended, error } = transport.call(service("server.Other", { run: unary<string, string>() }).methods.run, "");
   assert.deepEqual([ended, error?.code], ["refuse", "unimplemented"]);
 });
+
+test("a refused call and an answered one both release the memory of their requests", async (t) => {
+  const { clock, transport, finish } = await jobServer(t, { maxConcurrentCalls: 1, maxQueuedCalls: 0 });
+  let heldBytes = 0;
+  const memory = {
+    startCall: (bytes: number) => void (heldBytes += bytes),
+    endCall: (bytes: number) => void (heldBytes -= bytes),
+  };
+  const large = { requestSize: 10_000, source: { running: 0, memory } };
+  transport.call(run, "running", large);
+  assert.deepEqual([transport.call(run, "refused", large).ended, heldBytes], ["refuse", large.requestSize]);
+  finish();
+  await clock.advance(1);
+  assert.equal(heldBytes, 0);
+});
