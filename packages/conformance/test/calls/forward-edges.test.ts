@@ -171,6 +171,39 @@ holdsEverywhere(
         assert.deepEqual([request, signal?.aborted], [sent, true]);
       });
     }
+
+    for (const code of ["unknown", "unimplemented", "unavailable", "deadline_exceeded", "data_loss"] as const) {
+      it(`the text of a backend's ${code} does not reach the caller`, async (world) => {
+        const error = await forwardedError(world, new RpcError(code, "db.internal is down"));
+        assert.equal(error.code, code);
+        assert.doesNotMatch(error.message, /db\.internal/);
+      });
+    }
+
+    for (const code of ["invalid_argument", "resource_exhausted"] as const) {
+      it(`the text of a backend's ${code} does not reach the caller if no handler has run`, async (world) => {
+        const identify = () => Promise.reject(new RpcError(code, "db.internal is down"));
+        const backend = world.server({ identify }).handle(Shop, { look: never, buy: never });
+        const client = world.client(await world.listen(backend), { retry: { sharedReplyStore: true } });
+        const gateway = world.server().handle(Shop, forward(client, Shop));
+        const error = await world.run(failure(world.client(await world.listen(gateway)).call(Shop.methods.look, "")));
+        assert.equal(error.code, code);
+        assert.doesNotMatch(error.message, /db\.internal/);
+      });
+    }
+
+    it("a request can be forwarded after its call has ended, also over fetch", async (world) => {
+      const Names = service("test.Names", { echo: unary(string, string) });
+      const handler = httpHandler(world.server().handle(Names, { echo: (name) => name }));
+      const backend = createFetchClient(Names, {
+        url: "http://unused.invalid",
+        fetch: (url, init) => handler.fetch(new Request(url, init)),
+      });
+      const called = deferred<Context>();
+      const gateway = world.server().handle(Names, { echo: (_, context) => (called.resolve(context), "") });
+      await world.run(world.client(await world.listen(gateway)).call(Names.methods.echo, ""));
+      assert.equal(await forward(backend, Names).echo("late", await called.promise), "late");
+    });
   },
   { memory: worlds["memory"] ?? assert.fail() },
 );

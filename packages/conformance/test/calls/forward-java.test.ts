@@ -34,6 +34,7 @@ for (const [name, text, isHidden] of [
   ["java.lang.Exception", "Failed: java.sql.SQLException: jdbc:mysql://db", true],
   ["java.lang.RuntimeException", "org.springframework.jdbc.BadSqlGrammarException: SELECT", true],
   ["java.lang.RuntimeException", "org.postgresql.util.PSQLException: db.internal refused", true],
+  ["java.lang.RuntimeException", "org.hibernate.exception.SQLGrammarException: SELECT", true],
   ["java.lang.RuntimeException", "io.netty.channel.ChannelException: db.internal is closed", true],
   ["java.lang.Exception", "Not saved.java.net.UnknownHostException: db.internal", true],
   ["javax.net.ssl.SSLException", "No name matching db.internal", true],
@@ -70,7 +71,8 @@ test("the text of a plain Exception is only logged if it repeats that of an I/O,
   });
   const backend = await connect(t, provider, dubbo());
   // Pipit's providers send no cause, so this adds it as the transport does for Java's.
-  const root = new Error("java.net.UnknownHostException: db.internal");
+  const withoutText = new Error("shop.StoreException", { cause: new Error("java.io.EOFException") });
+  const root = new Error("java.net.UnknownHostException: db.internal", { cause: withoutText });
   const cause = new Error("shop.SoldOutException: No tea", {
     cause: new Error("java.sql.SQLException: jdbc:mysql://db", { cause: root }),
   });
@@ -82,6 +84,7 @@ test("the text of a plain Exception is only logged if it repeats that of an I/O,
   assert.doesNotMatch((await failure(run("Failed: jdbc:mysql://db"))).message, /jdbc/);
   assert.doesNotMatch((await failure(run("Failed: db.internal"))).message, /db\.internal/);
   assert.doesNotMatch((await failure(run("shop.SoldOutException: SELECT"))).message, /SELECT/);
+  assert.doesNotMatch((await failure(run("shop.StoreException: SELECT"))).message, /SELECT/);
   for (const text of ["Could not save", "Failed: No tea"]) assert.equal((await failure(run(text))).serverMessage, text);
 });
 
