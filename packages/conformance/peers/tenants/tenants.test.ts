@@ -217,7 +217,8 @@ async function startChat(t: TestContext, port = 0) {
   const { answer }: Untyped = connect(t, address).service(recipe.Chat);
   /** Reads the first word of an answer, and returns the stream. */
   async function ask(user: string, question: string, signal?: AbortSignal): Promise<Untyped> {
-    const words = answer(question, { ...bearer(user), signal });
+    // After a restart, a call may join a connection attempt that began before the new server listened.
+    const words = answer(question, { ...bearer(user), signal, waitForReady: true });
     await words.next();
     return words;
   }
