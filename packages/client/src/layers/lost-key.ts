@@ -1,9 +1,11 @@
 // Tested in packages/conformance/test/calls/interceptor-keys.test.ts.
-import { type CallOptions, encodeMessage, type InterceptorReply, isRpcError, type Method } from "@pipit/core";
-import { type KeyOffer, orEmptyStruct, takeKeyOffer } from "@pipit/core/internal";
+import { type CallOptions, type InterceptorReply, isRpcError, type Method } from "@pipit/core";
+import { type KeyOffer, takeKeyOffer } from "@pipit/core/internal";
 import type { ClientCall } from "../call/client-call.ts";
 import { changed } from "../support/changed.ts";
 import { metadataText } from "../support/metadata-text.ts";
+import { requestSnapshot } from "../support/request-snapshot.ts";
+import { sameBytes } from "../support/same-bytes.ts";
 
 type Send = (request: unknown, options: CallOptions) => Promise<InterceptorReply>;
 
@@ -27,14 +29,14 @@ export function keepingLostKey(call: ClientCall, send: Send): Send {
   const keptKeys: KeptKey[] = [];
   return (request, options) => {
     const metadata = metadataText(options.metadata);
-    const kept = keptKeys.length === 0 ? undefined : take(keptKeys, encode(method, request), metadata);
+    const kept = keptKeys.length === 0 ? undefined : take(keptKeys, requestSnapshot(method, request), metadata);
     const offer = kept?.offer ?? takeKeyOffer(call.options);
-    const key = kept?.key ?? offer?.key ?? core.createKey();
+    const key = kept?.key ?? offer?.keyFor(requestSnapshot(method, request)) ?? core.createKey();
     return send(request, changed(options, { idempotencyKey: key })).catch((error: unknown) => {
       offer?.onFailed(error);
       // Once a mutation has a new key, the repetition must use it, or the mutation's own retry would not know the key.
       const isKept = offer?.isOpen === false || isUnanswered(error, kept !== undefined || offer !== undefined);
-      const bytes = isKept ? encode(method, request) : undefined;
+      const bytes = isKept ? requestSnapshot(method, request) : undefined;
       if (bytes !== undefined) keptKeys.push({ request: bytes, metadata, key: offer?.key ?? key, offer });
       throw error;
     });
@@ -50,20 +52,6 @@ function isUnanswered(error: unknown, wasUnanswered: boolean): boolean {
 
 /** Removes and returns the key that was kept for an attempt. */
 function take(keptKeys: KeptKey[], request: Uint8Array | undefined, metadata: string): KeptKey | undefined {
-  const index = keptKeys.findIndex(
-    (kept) =>
-      kept.metadata === metadata &&
-      kept.request.length === request?.length &&
-      kept.request.every((byte, at) => byte === request[at]),
-  );
+  const index = keptKeys.findIndex((kept) => kept.metadata === metadata && sameBytes(kept.request, request));
   return index === -1 ? undefined : keptKeys.splice(index, 1)[0];
-}
-
-/** Returns undefined for an invalid request, which the call itself rejects. */
-function encode(method: Method, request: unknown): Uint8Array | undefined {
-  try {
-    return encodeMessage(method, "request", orEmptyStruct(request, method.request));
-  } catch {
-    return undefined;
-  }
 }

@@ -10,7 +10,7 @@ interface OpenAttempt {
   readonly method: Method;
   readonly request: unknown;
   readonly metadata: string;
-  readonly key: string;
+  readonly offer: MutationKey;
 }
 
 /** By mutation context. Not per `mutationFn`, since each render replaces the function of a running mutation. */
@@ -32,12 +32,12 @@ export function mutationFn(
     const last = openAttempts.get(context);
     openAttempts.delete(context);
     const isRetry = last?.method === method && Object.is(last.request, request) && last.metadata === metadata;
-    const offer = new MutationKey(isRetry ? last.key : undefined);
+    const offer = new MutationKey(isRetry ? last.offer : undefined);
     try {
       return await call(request, { ...options, [fallbackKey]: offer });
     } catch (error) {
       if (!offer.hasFailed) offer.onFailed(error);
-      if (offer.isOpen) openAttempts.set(context, { method, request, metadata, key: offer.key });
+      if (offer.isOpen) openAttempts.set(context, { method, request, metadata, offer });
       throw error;
     }
   }

@@ -1,6 +1,7 @@
 // Tested in packages/client/src/query/mutation-fn.test.ts.
 import { isRpcError, systemRandom } from "@pipit/core";
 import { callHasRun, type KeyOffer, toHex } from "@pipit/core/internal";
+import { sameBytes } from "../support/same-bytes.ts";
 
 /** The automatic idempotency key of one attempt of a mutation. It is replaced when a server has answered. */
 export class MutationKey implements KeyOffer {
@@ -9,11 +10,24 @@ export class MutationKey implements KeyOffer {
   isTaken = false;
   /** Whether {@link onFailed} has been called. */
   hasFailed = false;
+  /** The encoded request of the last attempt that was sent. */
+  #request: Uint8Array | undefined;
 
-  /** @param openKey the key of the previous attempt, if its result is unknown */
-  constructor(openKey: string | undefined) {
-    this.key = openKey ?? createKey();
-    this.isOpen = openKey !== undefined;
+  /** @param open the key of the previous attempt, if its result is unknown */
+  constructor(open: MutationKey | undefined) {
+    this.key = open?.key ?? createKey();
+    this.isOpen = open !== undefined;
+    this.#request = open === undefined ? undefined : open.#request;
+  }
+
+  keyFor(request: Uint8Array | undefined): string {
+    if (request === undefined) return this.key;
+    if (this.#request !== undefined && !sameBytes(this.#request, request)) {
+      this.key = createKey();
+      this.isOpen = false;
+    }
+    this.#request = request;
+    return this.key;
   }
 
   onFailed(error: unknown): void {

@@ -4,12 +4,16 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { type TestContext, test } from "node:test";
-import { callLog, createClient, type Interceptor, service, string, unary } from "pipit";
+import { callLog, createClient, type Interceptor, service, string, struct, u32, unary } from "pipit";
 import { createQueries } from "pipit/client/query";
 import { http } from "pipit/http";
+import { createFetchClient } from "pipit/http/client";
 import { outcome } from "../support/outcome.ts";
 
-const Shop = service("test.Shop", { buy: unary(string, string, { idempotency: "once" }) });
+const Shop = service("test.Shop", {
+  buy: unary(string, string, { idempotency: "once" }),
+  restock: unary(struct({ count: u32 }), string, { idempotency: "once" }),
+});
 
 /** A client whose attempts fail as `fates` says, and are answered after that. */
 async function failingShop(t: TestContext, fates: readonly ("lost" | "answered")[], interceptor?: Interceptor) {
@@ -26,7 +30,8 @@ async function failingShop(t: TestContext, fates: readonly ("lost" | "answered")
   t.after(() => client.close().then(() => server.close()));
   /** For each attempt, the index of the first attempt that had its key. */
   const firstUses = (): number[] => keys.map((key) => keys.indexOf(key));
-  return { shop: (interceptor === undefined ? client : client.use(interceptor)).service(Shop), keys, firstUses };
+  const shop = (interceptor === undefined ? client : client.use(interceptor)).service(Shop);
+  return { shop, fetchShop: createFetchClient(Shop, { url: target }), keys, firstUses };
 }
 
 const retryOnce: Interceptor = async (request, next) => {
@@ -80,7 +85,7 @@ test("a mutation keeps the key that its options inherit", async (t) => {
 test("a mutation's retry keeps its key through callLog, but not through the program's own wrapper", async (t) => {
   t.mock.method(console, "log", () => undefined);
   const { shop, firstUses } = await failingShop(t, ["lost", "lost", "lost", "lost"]);
-  const wrapper: typeof shop = { buy: (item, options) => shop.buy(item, options) };
+  const wrapper: typeof shop = { ...shop, buy: (item, options) => shop.buy(item, options) };
   for (const client of [callLog().wrap(shop), wrapper]) {
     const { mutationFn } = createQueries(Shop, client).buy.mutationOptions();
     const context = { client: {} };
@@ -97,3 +102,29 @@ test("a mutation's retry takes the key of an interceptor's lost retry", async (t
     await assert.rejects(Reflect.apply(mutationFn, undefined, ["a", context]) as Promise<string>);
   assert.deepEqual(firstUses(), [0, 1, 1, 1, 4, 5]);
 });
+
+test("a mutation's retry gets a new key only if an interceptor changes its request", async (t) => {
+  const stamps = ["a", "b", "b", undefined, "b", undefined, "c"];
+  const { shop, firstUses } = await failingShop(t, Array(5).fill("lost"), async (request, next) => {
+    const message = stamps.shift();
+    if (message === undefined) throw new Error("No token");
+    request.metadata.set("x-request-id", `${stamps.length}`);
+    return next({ ...request, streaming: false, message });
+  });
+  const { mutationFn } = createQueries(Shop, shop).buy.mutationOptions();
+  const context = { client: {} };
+  while (stamps.length > 0)
+    await assert.rejects(Reflect.apply(mutationFn, undefined, ["", context]) as Promise<string>);
+  assert.deepEqual(firstUses(), [0, 1, 1, 1, 4]);
+});
+
+for (const client of ["shop", "fetchShop"] as const) {
+  test(`a mutation's retry gets a new key if its request was changed in place [${client}]`, async (t) => {
+    const failing = await failingShop(t, Array(4).fill("lost"));
+    const { mutationFn } = createQueries(Shop, failing[client]).restock.mutationOptions();
+    const [request, context] = [{ count: 0 }, { client: {} }];
+    for (request.count of [1, 1, 2, 2])
+      await outcome(Reflect.apply(mutationFn, undefined, [request, context]) as Promise<string>);
+    assert.deepEqual(failing.firstUses(), [0, 0, 2, 2]);
+  });
+}

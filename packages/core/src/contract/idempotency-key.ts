@@ -35,6 +35,13 @@ export interface KeyOffer {
   readonly isOpen: boolean;
   /** Interceptors may make several calls with the same options. Only the first gets the key. */
   isTaken: boolean;
+  /**
+   * Returns the key for the request as it is sent, after all interceptors. If that differs from the request that `key`
+   * was sent with, the key is replaced, because the server would refuse it.
+   *
+   * @param request the encoded request, or undefined if it cannot be encoded
+   */
+  keyFor(request: Uint8Array | undefined): string;
   /** Reports the error of an attempt with this key, before an interceptor can replace it. Updates `key` and `isOpen`. */
   onFailed(error: unknown): void;
 }

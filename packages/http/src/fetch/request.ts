@@ -40,11 +40,12 @@ export async function encodeRequest(
   const isStream = method.kind === "server_stream";
   const files: Blob[] = [];
   const headers = new Headers();
-  let text: string;
+  let message: Uint8Array<ArrayBuffer>;
   let blob: Blob | undefined;
   try {
     const stringify = (): string => stringifyRequest(method.request, orEmptyStruct(request, method.request));
-    text = withFiles(files, stringify);
+    const text = withFiles(files, stringify);
+    message = new TextEncoder().encode(text);
     if (files.length > 0) blob = toFilesBody(text, files, isStream);
     // Only `Headers` has `forEach`. Next.js wraps it in a proxy, and a polyfill has its own class.
     const isHeaders = typeof (metadata as Partial<Headers> | undefined)?.forEach === "function";
@@ -52,7 +53,7 @@ export async function encodeRequest(
     appendMetadata(headers, new Metadata(forwarded || metadata));
     if (method.idempotency === "once") {
       // Browsers resend a request if a reused connection fails, so every call needs a key.
-      const key = idempotencyKeyOf(options) ?? takeKeyOffer(options)?.key ?? toHex(systemRandom.bytes(16));
+      const key = idempotencyKeyOf(options) ?? takeKeyOffer(options)?.keyFor(message) ?? toHex(systemRandom.bytes(16));
       assertIdempotencyKey(key);
       headers.set(PipitHeader.idempotencyKey, key);
     }
@@ -60,7 +61,6 @@ export async function encodeRequest(
     throw new RpcError("invalid_argument", messageOf(cause), { cause });
   }
   let contentType = connectMediaType("json", isStream);
-  let message = new TextEncoder().encode(text);
   if (blob) contentType = filesMediaType(isStream) + typedParameter;
   else if (hasUntypedMessages(method)) [contentType, message] = toHttpRequest(message, contentType);
   assertSize("Request", blob?.size ?? message.length, settings.maxMessageBytes);
