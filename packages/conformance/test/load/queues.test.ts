@@ -1,7 +1,7 @@
 // Fills each place where calls wait, on each protocol, and ends all of its calls at once, in each way.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type CallOptions, type Code, type PipitClient, RpcError, type Server } from "pipit";
+import { type CallOptions, type ClientOptions, type Code, type PipitClient, RpcError, type Server } from "pipit";
 import { sampleOf } from "../../../../tooling/sample.ts";
 import { Probe } from "../support/contracts.ts";
 import { deferred } from "../support/outcome.ts";
@@ -211,4 +211,44 @@ for (const { name, make } of sampleOf(transports)) {
         assert.deepEqual(await world.run(Promise.all(later)), expected);
       }));
   }
+}
+
+for (const { name, make } of sampleOf(transports.filter(({ cannot }) => !cannot.includes("metadata")))) {
+  /** Makes calls for one stream, and aborts the first. `onFetch` is awaited whenever a call then fetches credentials. */
+  async function abortFirst(world: World, options: Partial<ClientOptions>, onFetch: () => unknown): Promise<string[]> {
+    const released = deferred();
+    const ran: string[] = [];
+    const plain = (request: { text: string }) => (ran.push(request.text), released.promise.then(() => request));
+    const address = await world.listen(world.server().handle(Probe, { plain } as never));
+    const first = new AbortController();
+    async function metadata() {
+      if (first.signal.aborted) await onFetch();
+      return { token: "secret" };
+    }
+    const credentials = { allowPlaintext: true, metadata };
+    const probe = world.client(address, { limits: { maxStreams: 1 }, credentials, ...options }).service(Probe);
+    const call = (at: number) => probe.plain({ text: `${at}` }, at === 0 ? { signal: first.signal } : {});
+    const calls = Promise.allSettled([0, 1, 2, 3].map(call));
+    await world.pass(20);
+    first.abort();
+    await world.pass(20);
+    const ranBeforeRelease = [...ran];
+    released.resolve();
+    await world.run(calls);
+    return ranBeforeRelease;
+  }
+
+  test(`a call whose credentials hang does not keep an aborted call's stream from the next [${name}]`, () =>
+    runIn(make, async (world) => {
+      let fetchCount = 0;
+      const ran = await abortFirst(world, {}, () => fetchCount++ === 0 && deferred().promise);
+      assert.deepEqual(ran, ["0", "2"]);
+    }));
+
+  test(`behind a concurrency limit, each waiting call fetches its credentials once [${name}]`, () =>
+    runIn(make, async (world) => {
+      let fetchCount = 0;
+      const ran = await abortFirst(world, { concurrency: { max: 1, maxQueued: 3 } }, () => fetchCount++);
+      assert.deepEqual([ran, fetchCount], [["0", "1"], 3]);
+    }));
 }
