@@ -1,3 +1,4 @@
+// Runs in its own process: it replaces the system's clock, which would also get the timers of other files.
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { RpcError } from "@pipit/core";
