@@ -147,7 +147,7 @@ test("a missing file, an empty file, a wrong plan and a wrong option end with on
     [["--csv", "/nowhere/m.csv"], /^Reading \S+ …\nCannot read \/nowhere\/m\.csv: there is no such file\n$/],
     [["--csv", file("empty.csv", "")], /^Reading \S+ …\n\S+empty\.csv is empty: expected the header .*\n$/],
     [
-      ["--csv", csv, "--plan", file("plan.json", '{"width":{}}')],
+      ["--csv", csv, "--plan", file("plan.json", '{"width":{"unit":5}}')],
       /^Reading \S+ …\n\S+plan\.json: row "width": unit: expected string.*\n$/,
     ],
     [
