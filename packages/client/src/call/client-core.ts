@@ -192,7 +192,13 @@ export class ClientCore {
    * `undefined` if interceptors may still change the request, or if encoding fails, which the call reports later.
    */
   encodeEarly(method: Method, request: unknown): Uint8Array | undefined {
-    if (method.kind !== "unary" || this.interceptors.length > 0) return undefined;
+    return method.kind === "unary" && this.interceptors.length === 0
+      ? this.tryEncodeRequest(method, request)
+      : undefined;
+  }
+
+  /** Encodes a request. Returns `undefined` if that fails, which the call reports when it is sent. */
+  tryEncodeRequest(method: Method, request: unknown): Uint8Array | undefined {
     try {
       return this.encodeRequest(method, request);
     } catch {

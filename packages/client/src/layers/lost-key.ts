@@ -1,17 +1,16 @@
 // Tested in packages/conformance/test/calls/interceptor-keys.test.ts.
-import { type CallOptions, type InterceptorReply, isRpcError, type Method } from "@pipit/core";
-import { type KeyOffer, takeKeyOffer } from "@pipit/core/internal";
+import { type CallOptions, type InterceptorReply, isRpcError } from "@pipit/core";
+import { fallbackKey, type KeyOffer, takeKeyOffer } from "@pipit/core/internal";
 import type { ClientCall } from "../call/client-call.ts";
 import { changed } from "../support/changed.ts";
 import { metadataText } from "../support/metadata-text.ts";
-import { requestSnapshot } from "../support/request-snapshot.ts";
-import { sameBytes } from "../support/same-bytes.ts";
+import { sameItems } from "../support/same-items.ts";
 
 type Send = (request: unknown, options: CallOptions) => Promise<InterceptorReply>;
 
 /** The key for the next attempt that has this request and metadata. Other metadata may mean another write. */
 interface KeptKey {
-  /** As it was when the attempt failed. Encoded, because an interceptor may then copy it, or change it in place. */
+  /** As it was sent. An interceptor may since have copied the request, or changed it in place. */
   readonly request: Uint8Array;
   readonly metadata: string;
   readonly key: string;
@@ -24,23 +23,52 @@ interface KeptKey {
  * answer or a cancellation, the key is new: the server may have stored an error under the old one.
  */
 export function keepingLostKey(call: ClientCall, send: Send): Send {
-  const { method, core } = call.plan;
-  if (method.idempotency !== "once" || (call.options?.idempotencyKey ?? undefined) !== undefined) return send;
+  if (call.plan.method.idempotency !== "once" || (call.options?.idempotencyKey ?? undefined) !== undefined) return send;
   const keptKeys: KeptKey[] = [];
   return (request, options) => {
-    const metadata = metadataText(options.metadata);
-    const kept = keptKeys.length === 0 ? undefined : take(keptKeys, requestSnapshot(method, request), metadata);
-    const offer = kept?.offer ?? takeKeyOffer(call.options);
-    const key = kept?.key ?? offer?.keyFor(requestSnapshot(method, request)) ?? core.createKey();
-    return send(request, changed(options, { idempotencyKey: key })).catch((error: unknown) => {
-      offer?.onFailed(error);
-      // Once a mutation has a new key, the repetition must use it, or the mutation's own retry would not know the key.
-      const isKept = offer?.isOpen === false || isUnanswered(error, kept !== undefined || offer !== undefined);
-      const bytes = isKept ? requestSnapshot(method, request) : undefined;
-      if (bytes !== undefined) keptKeys.push({ request: bytes, metadata, key: offer?.key ?? key, offer });
+    const attempt = new AttemptKey(call, metadataText(options.metadata), keptKeys);
+    return send(request, changed(options, { [fallbackKey]: attempt })).catch((error: unknown) => {
+      attempt.onFailed(error);
       throw error;
     });
   };
+}
+
+/** The key of one `next()`: a kept one, a mutation's, or a new one. */
+class AttemptKey implements KeyOffer {
+  key = "";
+  isOpen = false;
+  isTaken = false;
+  readonly #call: ClientCall;
+  readonly #metadata: string;
+  readonly #keptKeys: KeptKey[];
+  #request: Uint8Array | undefined;
+  #offer: KeyOffer | undefined;
+
+  constructor(call: ClientCall, metadata: string, keptKeys: KeptKey[]) {
+    this.#call = call;
+    this.#metadata = metadata;
+    this.#keptKeys = keptKeys;
+  }
+
+  keyFor(request: Uint8Array | undefined): string {
+    const kept = take(this.#keptKeys, request, this.#metadata);
+    this.#request = request;
+    this.#offer = kept?.offer ?? takeKeyOffer(this.#call.options);
+    this.isOpen = kept !== undefined || this.#offer !== undefined;
+    this.key = kept?.key ?? this.#offer?.keyFor(request) ?? this.#call.plan.core.createKey();
+    return this.key;
+  }
+
+  onFailed(error: unknown): void {
+    const [request, offer] = [this.#request, this.#offer];
+    offer?.onFailed(error);
+    this.key = offer?.key ?? this.key;
+    this.isOpen = isUnanswered(error, this.isOpen);
+    // Once a mutation has a new key, the repetition must use it, or the mutation's own retry would not know the key.
+    if (request !== undefined && (this.isOpen || offer?.isOpen === false))
+      this.#keptKeys.push({ request, metadata: this.#metadata, key: this.key, offer });
+  }
 }
 
 /** Whether a key's connection was lost, and no answer has come since. A refusal says nothing about earlier attempts. */
@@ -52,6 +80,6 @@ function isUnanswered(error: unknown, wasUnanswered: boolean): boolean {
 
 /** Removes and returns the key that was kept for an attempt. */
 function take(keptKeys: KeptKey[], request: Uint8Array | undefined, metadata: string): KeptKey | undefined {
-  const index = keptKeys.findIndex((kept) => kept.metadata === metadata && sameBytes(kept.request, request));
+  const index = keptKeys.findIndex((kept) => kept.metadata === metadata && sameItems(kept.request, request));
   return index === -1 ? undefined : keptKeys.splice(index, 1)[0];
 }

@@ -1,7 +1,7 @@
 // Tested in packages/client/src/query/mutation-fn.test.ts.
 import { isRpcError, systemRandom } from "@pipit/core";
 import { callHasRun, type KeyOffer, toHex } from "@pipit/core/internal";
-import { sameBytes } from "../support/same-bytes.ts";
+import { sameItems } from "../support/same-items.ts";
 
 /** The automatic idempotency key of one attempt of a mutation. It is replaced when a server has answered. */
 export class MutationKey implements KeyOffer {
@@ -10,23 +10,24 @@ export class MutationKey implements KeyOffer {
   isTaken = false;
   /** Whether {@link onFailed} has been called. */
   hasFailed = false;
-  /** The encoded request of the last attempt that was sent. */
-  #request: Uint8Array | undefined;
+  /** What the last attempt sent. Files cannot change, so they are compared by identity. */
+  #sent: { readonly request: Uint8Array; readonly files: readonly object[] } | undefined;
 
   /** @param open the key of the previous attempt, if its result is unknown */
   constructor(open: MutationKey | undefined) {
     this.key = open?.key ?? createKey();
     this.isOpen = open !== undefined;
-    this.#request = open === undefined ? undefined : open.#request;
+    this.#sent = open === undefined ? undefined : open.#sent;
   }
 
-  keyFor(request: Uint8Array | undefined): string {
+  keyFor(request: Uint8Array | undefined, files: readonly object[] = []): string {
     if (request === undefined) return this.key;
-    if (this.#request !== undefined && !sameBytes(this.#request, request)) {
+    const last = this.#sent;
+    this.#sent = { request, files };
+    if (last !== undefined && !(sameItems(last.request, request) && sameItems(last.files, files))) {
       this.key = createKey();
       this.isOpen = false;
     }
-    this.#request = request;
     return this.key;
   }
 

@@ -4,7 +4,17 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { type TestContext, test } from "node:test";
-import { callLog, createClient, type Interceptor, service, string, struct, u32, unary } from "pipit";
+import {
+  callLog,
+  type ClientOptions,
+  createClient,
+  type Interceptor,
+  service,
+  string,
+  struct,
+  u32,
+  unary,
+} from "pipit";
 import { createQueries } from "pipit/client/query";
 import { http } from "pipit/http";
 import { createFetchClient } from "pipit/http/client";
@@ -12,11 +22,17 @@ import { outcome } from "../support/outcome.ts";
 
 const Shop = service("test.Shop", {
   buy: unary(string, string, { idempotency: "once" }),
+  attach: unary<{ photo: Blob }, string>({ idempotency: "once" }),
   restock: unary(struct({ count: u32 }), string, { idempotency: "once" }),
 });
 
 /** A client whose attempts fail as `fates` says, and are answered after that. */
-async function failingShop(t: TestContext, fates: readonly ("lost" | "answered")[], interceptor?: Interceptor) {
+async function failingShop(
+  t: TestContext,
+  fates: readonly ("lost" | "answered")[],
+  interceptor?: Interceptor,
+  options?: Partial<ClientOptions>,
+) {
   const keys: unknown[] = [];
   const server = createServer((request, response) => {
     if (fates[keys.push(request.headers["pipit-key"]) - 1] === "lost") return void request.socket.destroy();
@@ -26,7 +42,7 @@ async function failingShop(t: TestContext, fates: readonly ("lost" | "answered")
   }).listen(0, "127.0.0.1");
   await once(server, "listening");
   const target = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const client = createClient({ target, transport: http(), retries: false });
+  const client = createClient({ target, transport: http(), retries: false, ...options });
   t.after(() => client.close().then(() => server.close()));
   /** For each attempt, the index of the first attempt that had its key. */
   const firstUses = (): number[] => keys.map((key) => keys.indexOf(key));
@@ -128,3 +144,47 @@ for (const client of ["shop", "fetchShop"] as const) {
     assert.deepEqual(failing.firstUses(), [0, 0, 2, 2]);
   });
 }
+
+test("a mutation's retry gets a new key if a file was replaced", async (t) => {
+  const { fetchShop, firstUses } = await failingShop(t, Array(4).fill("lost"));
+  const { mutationFn } = createQueries(Shop, fetchShop).attach.mutationOptions();
+  const [first, second] = [new Blob(["a"]), new Blob(["b"])];
+  const [request, context] = [{ photo: first }, { client: {} }];
+  for (request.photo of [first, first, second, second])
+    await outcome(Reflect.apply(mutationFn, undefined, [request, context]) as Promise<string>);
+  assert.deepEqual(firstUses(), [0, 0, 2, 2]);
+});
+
+test("a mutation's retry gets a new key if its request was changed while it waited for a slot", async (t) => {
+  const { shop, firstUses } = await failingShop(t, Array(3).fill("lost"), undefined, { concurrency: { max: 1 } });
+  const { mutationFn } = createQueries(Shop, shop).restock.mutationOptions();
+  const [request, context] = [{ count: 1 }, { client: {} }];
+  const mutate = () => outcome(Reflect.apply(mutationFn, undefined, [request, context]) as Promise<string>);
+  const calls = [outcome(shop.buy("a")), mutate()];
+  request.count++;
+  await Promise.all(calls);
+  await mutate();
+  assert.deepEqual(firstUses(), [0, 1, 2]);
+});
+
+test("an interceptor's retry gets a new key if the caller has changed the request meanwhile", async (t) => {
+  const { shop, firstUses } = await failingShop(t, ["lost"], retryOnce);
+  const request = { count: 1 };
+  const call = outcome(shop.restock(request));
+  request.count++;
+  await call;
+  assert.deepEqual(firstUses(), [0, 1]);
+});
+
+test("choosing a key does not encode the request again", async (t) => {
+  for (const interceptor of [undefined, ((request, next) => next(request)) satisfies Interceptor]) {
+    const { shop } = await failingShop(t, ["lost"], interceptor);
+    const count = t.mock.fn(() => 1);
+    const request = Object.defineProperty({}, "count", { get: count, enumerable: true });
+    await outcome(shop.restock(request as { count: number }, { idempotencyKey: "own" }));
+    const readsPerCall = count.mock.callCount();
+    const { mutationFn } = createQueries(Shop, shop).restock.mutationOptions();
+    await outcome(Reflect.apply(mutationFn, undefined, [request, { client: {} }]) as Promise<string>);
+    assert.equal(count.mock.callCount(), 2 * readsPerCall);
+  }
+});

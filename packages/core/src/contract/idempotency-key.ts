@@ -40,8 +40,9 @@ export interface KeyOffer {
    * was sent with, the key is replaced, because the server would refuse it.
    *
    * @param request the encoded request, or undefined if it cannot be encoded
+   * @param files the files that are sent beside it
    */
-  keyFor(request: Uint8Array | undefined): string;
+  keyFor(request: Uint8Array | undefined, files?: readonly object[]): string;
   /** Reports the error of an attempt with this key, before an interceptor can replace it. Updates `key` and `isOpen`. */
   onFailed(error: unknown): void;
 }

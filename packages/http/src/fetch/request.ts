@@ -53,7 +53,8 @@ export async function encodeRequest(
     appendMetadata(headers, new Metadata(forwarded || metadata));
     if (method.idempotency === "once") {
       // Browsers resend a request if a reused connection fails, so every call needs a key.
-      const key = idempotencyKeyOf(options) ?? takeKeyOffer(options)?.keyFor(message) ?? toHex(systemRandom.bytes(16));
+      const key =
+        idempotencyKeyOf(options) ?? takeKeyOffer(options)?.keyFor(message, files) ?? toHex(systemRandom.bytes(16));
       assertIdempotencyKey(key);
       headers.set(PipitHeader.idempotencyKey, key);
     }
