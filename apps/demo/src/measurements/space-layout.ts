@@ -76,6 +76,8 @@ export class SpaceLayout {
     const rowName = this.#hasRowNames ? fields.shift()?.text : undefined;
     // Without its name, a row such as "Mean" would be read as a sample.
     if (rowName !== undefined && namesStatistic(rowName.replaceAll('"', ""))) return this.#headings.map(() => rowName);
+    // A line such as "10 503.4" has a reading, although this layout makes it only a row name.
+    if (rowName !== undefined && fields.length === 0 && wordsOf(rowName).length > 1) return undefined;
     if (fields.length === this.width) return fields.map(({ text }) => text);
     if (fields.length > this.width || index < this.headerIndex) return undefined;
     if (this.#isAligned) return cellsBelow(this.#headings, fields);

@@ -120,3 +120,23 @@ test("two stray lines do not turn a column with thousands into a table", () => {
     ],
   );
 });
+
+test("the warning about an ambiguous space names all columns with readings", () => {
+  const table = "x1 x2 x3\n501 502 499\n500 498 503";
+  assert.match(parseMeasurements(table, "m.txt").warnings.join(), /--value "x1,x2,x3" or --value "x1 x2 x3"$/);
+  const { rows } = read(table, { value: ["x1", "x2", "x3"] });
+  assert.deepEqual(
+    rows.map(({ value }) => value),
+    [501, 502, 499, 500, 498, 503],
+  );
+});
+
+test("the widest row names of a printed table are not taken for thousands", () => {
+  for (const length of [9, 10, 12, 100, 120]) {
+    const readings = Array.from({ length }, (_, at) => 500.5 + (at % 7));
+    const width = String(length).length;
+    const lines = readings.map((reading, at) => `${String(at + 1).padEnd(width)} ${reading}`);
+    const { rows, badLines } = read([`${" ".repeat(width)} value`, ...lines].join("/"));
+    assert.deepEqual([rows.map(({ value }) => value), badLines], [readings, []]);
+  }
+});

@@ -113,11 +113,13 @@ function isOneColumn(
   const countsRows = countsFromOne(lines.slice(layout.headerIndex + 1).filter(hasNumber));
   if (layout.width === 1) return !countsRows || layout.fittingRows === 0;
   if (header.includes('"') || (countsRows && shape.counters.includes(0))) return false;
-  if (readHeader(headings, choice, shape).problem !== undefined) return true;
+  const divided = readHeader(headings, choice, shape);
+  if (divided.problem !== undefined) return true;
   if (choice.value !== undefined) return false;
+  const valueColumns = divided.cells.value.map((index) => headings[index]).join(",");
   warn(
     `${path} is read as one column with spaces between thousands, but the spaces may separate columns: ` +
-      `say which with --value ${quote(headings.at(-1) ?? "")} or --value ${quote(header)}`,
+      `say which with --value ${quote(valueColumns)} or --value ${quote(header)}`,
   );
   return true;
 }
