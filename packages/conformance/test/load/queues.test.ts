@@ -248,7 +248,11 @@ for (const { name, make } of sampleOf(transports.filter(({ cannot }) => !cannot.
   test(`behind a concurrency limit, each waiting call fetches its credentials once [${name}]`, () =>
     runIn(make, async (world) => {
       let fetchCount = 0;
-      const ran = await abortFirst(world, { concurrency: { max: 1, maxQueued: 3 } }, () => fetchCount++);
+      const ran = await abortFirst(
+        world,
+        { concurrency: { max: 1, maxQueued: 3, maxWaitMs: 5000 } },
+        () => fetchCount++,
+      );
       assert.deepEqual([ran, fetchCount], [["0", "1"], 3]);
     }));
 }
