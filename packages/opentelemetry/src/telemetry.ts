@@ -105,12 +105,11 @@ function observerOf(tracer: Tracer, instruments: LazyInstruments, parentDecides:
       const caller = context.active();
       // The call may already have waited for a concurrency slot, or timed out waiting.
       const { elapsedMs } = call;
+      const startedMs = nowMs() - elapsedMs;
       const forwarded = parentDecides ? forwardUnsampled(caller) : undefined;
       if (forwarded !== undefined)
-        return new ClientRecorder(instruments, names, undefined, forwarded, caller, nowMs() - elapsedMs);
+        return new ClientRecorder(instruments, names, undefined, forwarded, caller, startedMs);
       const span = startSpan(tracer, names, caller, elapsedMs);
-      // Read after the span has started, since the events of attempts are placed by this time.
-      const startedMs = nowMs() - elapsedMs;
       return new ClientRecorder(instruments, names, span, inject(caller, span), caller, startedMs);
     },
     serverCall(call) {
