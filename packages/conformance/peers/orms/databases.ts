@@ -21,6 +21,8 @@ export interface Database {
   query(sql: string): Promise<Rows>;
   /** Makes every query of the store fail until `during` has ended. */
   whileDown(during: () => Promise<void>): Promise<void>;
+  /** Keeps a read transaction open until `during` has ended. Only for SQLite, where a reader can block a commit. */
+  whileReading?(during: () => Promise<void>): Promise<void>;
   /** Closes the connections of all clients. */
   cutConnections(): Promise<void>;
   stop(): Promise<void>;
@@ -148,6 +150,16 @@ async function openSqlite(): Promise<Database> {
         await during();
       } finally {
         await query("ALTER TABLE hidden RENAME TO pipit_reply");
+      }
+    },
+    async whileReading(during) {
+      const connection = new Sqlite(file);
+      connection.exec("PRAGMA busy_timeout = 30000; BEGIN; SELECT count(*) FROM orders");
+      try {
+        await during();
+      } finally {
+        connection.exec("ROLLBACK");
+        connection.close();
       }
     },
     cutConnections: () => Promise.reject(new Error("SQLite has no connections to cut")),
