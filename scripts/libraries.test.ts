@@ -1,4 +1,5 @@
 // The installer of the recipes' libraries, with an npm that records its arguments and installs version 9.0.0 of everything.
+// Runs in its own process: it changes `PATH` and `TMPDIR`.
 import assert from "node:assert/strict";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

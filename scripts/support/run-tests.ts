@@ -3,12 +3,13 @@
 // share a process.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
-import { join, relative, resolve } from "node:path";
+import { dirname, join, relative, resolve } from "node:path";
 import { run } from "node:test";
 import { pathToFileURL } from "node:url";
 import { inspect } from "node:util";
 import { inParallel } from "./in-parallel.ts";
 import { root } from "../../tooling/repository.ts";
+import { isSample } from "../../tooling/sample.ts";
 
 /** A process that runs this long counts as hung. Generous, because the machine may be busy. */
 const processTimeoutMs = 900_000;
@@ -41,6 +42,7 @@ export interface RunTestsOptions {
 /** Returns whether all tests passed and every file had at least one. Paths are relative to the root. */
 export async function runTests(files: readonly string[], { name, repeat }: RunTestsOptions): Promise<boolean> {
   process.chdir(root);
+  process.execArgv.push(...optionsForSpeed()); // node:test passes them to its processes
   const counts = new Map<string, number>();
   const batches = name === undefined ? batchesOf(files) : files.map((file) => [file]);
   let done = 0;
@@ -66,11 +68,19 @@ export async function runTests(files: readonly string[], { name, repeat }: RunTe
   return missing.length === 0 && !reports.some(({ failed }) => failed);
 }
 
+/** Options for Node 20, whose test processes start slowly. Later versions need neither, and reject the second. */
+function optionsForSpeed(): string[] {
+  if (!process.version.startsWith("v20.")) return [];
+  const hooks = `--import=${new URL("quick-imports.ts", import.meta.url).href}`;
+  // Most of a sample's code runs too briefly to repay V8's optimizer. Starting that later saves a tenth of the CPU time.
+  return isSample ? [hooks, "--interrupt-budget=500000"] : [hooks];
+}
+
 function batchesOf(files: readonly string[]): string[][] {
   const batches: string[][] = [];
   const open = new Map<string, string[]>();
   for (const file of files) {
-    const workspace = canShareProcess(file) ? file.split("/", 2).join("/") : file;
+    const workspace = canShareProcess(file) ? dirname(file).split("/", 2).join("/") : file;
     const batch = open.get(workspace) ?? [];
     if (batch.length === 0) batches.push(batch);
     open.set(workspace, batch.push(file) < maxFilesPerProcess ? batch : []);
