@@ -5,12 +5,13 @@ import * as z from "zod";
 import { round } from "../fuzz/json.ts";
 import * as c from "../src/index.ts";
 import { decodedSize, fromBase64, jsonCodec, toBase64 } from "../src/internal.ts";
+import { sampleSize } from "../../../tooling/sample.ts";
 
 const read = (source: unknown, text: string): unknown => jsonCodec(source).parse(text);
 const write = (source: unknown, value: unknown): string => jsonCodec(source).stringify(value);
 
 test("values of random schemas survive JSON, and damaged JSON gives a valid value or a CodecError", () => {
-  for (let seed = 1; seed <= 150; seed++) round(seededRandom(seed));
+  for (let seed = 1; seed <= sampleSize(150); seed++) round(seededRandom(seed));
 });
 
 test("each type has the documented form", () => {

@@ -7,6 +7,7 @@ import { seededRandom } from "../../codec/fuzz/support/random.ts";
 import { randomMessage } from "../fuzz/support/random-message.ts";
 import { MessageCodec } from "../src/codec/message-codec.ts";
 import type { MemberPlan, MessagePlan, ValuePlan } from "../src/match/plan.ts";
+import { sampleSize } from "../../../tooling/sample.ts";
 
 const string = { kind: "scalar", wire: "string", type: "string" } as const;
 const u32: ValuePlan = { kind: "scalar", wire: "uint32", type: "u32" };
@@ -30,11 +31,11 @@ function bytes(text: string): Uint8Array {
 }
 
 test("any value of any message comes back, from other writers' forms too, and hostile bytes are read or refused, the same in both ways", () => {
-  for (let seed = 1; seed <= 10; seed++) round(seededRandom(seed));
+  for (let seed = 1; seed <= sampleSize(10); seed++) round(seededRandom(seed));
 });
 
 test("the same holds for files of all syntaxes, and for messages of another version", () => {
-  for (let seed = 1; seed <= 10; seed++) roundOfFiles(seededRandom(seed));
+  for (let seed = 1; seed <= sampleSize(10); seed++) roundOfFiles(seededRandom(seed));
 });
 
 test("a type is compiled once it is used often, with the same bytes and values before and after", () => {

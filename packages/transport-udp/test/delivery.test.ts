@@ -48,7 +48,7 @@ for (const keys of [undefined, keyring(1)]) {
   });
 
   test(`no call runs twice while the server crashes and old datagrams come back, ${label}`, async () => {
-    for (const seed of [4, 5, 6]) {
+    for (const seed of sampleOf([4, 5, 6])) {
       const { serve, crash, connect, run, runs, clock, sockets } = scene(seed, badNetwork, { keyring: keys });
       let server = await serve();
       const { write, report } = connect();

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import type { Specification } from "../contracts/index.ts";
 import { seededRandom } from "../gateway/seeded-random.ts";
 import { addMeasurement, emptyChart } from "./chart.ts";
+import { sampleSize } from "../../../../tooling/sample.ts";
 
 const charts = [
   { chart: "i-mr", subgroupSize: 1 },
@@ -33,7 +34,7 @@ for (const kind of charts) {
 
   test(`${kind.chart}: the alarms depend neither on the unit of the readings nor on their origin`, () => {
     let alarmCount = 0;
-    for (let seed = 1; seed <= 60; seed++) {
+    for (let seed = 1; seed <= sampleSize(60); seed++) {
       const random = seededRandom(seed);
       // A coarse gauge gives many equal means.
       const steps = Array.from({ length: 50 * kind.subgroupSize }, () => Math.floor(random.uniform() * 4) - 2);

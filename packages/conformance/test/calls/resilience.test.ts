@@ -1,4 +1,3 @@
-// Runs in its own process: it listens for process warnings.
 import assert from "node:assert/strict";
 import { broadcast, type EndpointResult, failback, failfast, failover, failsafe, forking } from "@pipit/client";
 import type { LoadReport, Outcome } from "@pipit/balancer";

@@ -25,6 +25,7 @@ import {
 } from "../../../protocol/test/support/raw-peer.ts";
 import { RecordedCall } from "../../../protocol/test/support/recorded-call.ts";
 import { wirePair } from "../../../protocol/test/support/wire-pair.ts";
+import { sampleSize } from "../../../../tooling/sample.ts";
 
 /*
  * A hostile server against a real client. Every call must end with an error that says what was wrong, the client must never store more than
@@ -385,7 +386,7 @@ test("a late reply to a cancelled call is ignored, also for the next call in the
 });
 
 test("random frames never make the session throw, and no call stays open after the connection has closed", async () => {
-  for (let seed = 1; seed <= 200; seed++) {
+  for (let seed = 1; seed <= sampleSize(200); seed++) {
     const random = seededRandom(seed);
     const world = await scene((["echo", "items", "chat"] as const)[seed % 3] ?? "echo");
     world.server.send(serverPreface);

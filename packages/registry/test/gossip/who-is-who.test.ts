@@ -2,9 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { cluster, seedsOf } from "./cluster.ts";
 import { type SimNode, World } from "./world.ts";
+import { sampleSize } from "../../../../tooling/sample.ts";
 
 test("of two owners of one id that announce one address, the one that is reached there stays, and the other says so", () => {
-  for (let seed = 1; seed <= 10; seed++) {
+  for (let seed = 1; seed <= sampleSize(10); seed++) {
     const { world, members, seen } = cluster(5, { seed });
     const seeds = seedsOf(members);
     const isFirst = seed % 2;
@@ -26,7 +27,7 @@ test("of two owners of one id that announce one address, the one that is reached
 });
 
 test("of three owners of one id and generation that join through different members, one stays", () => {
-  for (let seed = 1; seed <= 10; seed++) {
+  for (let seed = 1; seed <= sampleSize(10); seed++) {
     const { world, members, seen } = cluster(9, { seed });
     const triplets = [1, 2, 3].map((i) =>
       world.add("triplet", `10.9.0.${i}:1`, { generation: 7, seeds: [members[i]?.address ?? ""] }),
@@ -42,7 +43,7 @@ test("of three owners of one id and generation that join through different membe
 
 test("a process that gets the address of a dead member, and belongs to another cluster, stays a stranger", () => {
   for (const afterMs of [0, 100, 60_000]) {
-    for (let seed = 1; seed <= 10; seed++) {
+    for (let seed = 1; seed <= sampleSize(10); seed++) {
       const { world, members, seen } = cluster(4, { seed });
       const [lost] = members as [SimNode];
       for (const { core } of members) core.setSeeds([]);
@@ -76,7 +77,7 @@ test("a process that gets the address of a dead member, and belongs to another c
 });
 
 test("an observer does not follow a process of another cluster that gets the address of the last member", () => {
-  for (let seed = 1; seed <= 10; seed++) {
+  for (let seed = 1; seed <= sampleSize(10); seed++) {
     const world = new World({ seed });
     const member = world.add("member", "10.0.0.1:1");
     const observer = world.add("observer", "10.0.0.2:1", { member: false, seeds: ["10.0.0.3:1"] });
