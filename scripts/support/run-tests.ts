@@ -71,7 +71,7 @@ export async function runTests(files: readonly string[], { name, repeat }: RunTe
 /** Options for Node 20, whose test processes start slowly. Later versions need neither, and reject the second. */
 function optionsForSpeed(): string[] {
   if (!process.version.startsWith("v20.")) return [];
-  const hooks = `--import=${new URL("quick-imports.ts", import.meta.url).href}`;
+  const hooks = `--import=${new URL("./quick-imports.mjs", import.meta.url).href}`;
   // Most of a sample's code runs too briefly to repay V8's optimizer. Starting that later saves a tenth of the CPU time.
   return isSample ? [hooks, "--interrupt-budget=500000"] : [hooks];
 }
