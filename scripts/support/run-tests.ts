@@ -9,7 +9,6 @@ import { pathToFileURL } from "node:url";
 import { inspect } from "node:util";
 import { inParallel } from "./in-parallel.ts";
 import { root } from "../../tooling/repository.ts";
-import { isSample } from "../../tooling/sample.ts";
 
 /** A process that runs this long counts as hung. Generous, because the machine may be busy. */
 const processTimeoutMs = 900_000;
@@ -42,7 +41,9 @@ export interface RunTestsOptions {
 /** Returns whether all tests passed and every file had at least one. Paths are relative to the root. */
 export async function runTests(files: readonly string[], { name, repeat }: RunTestsOptions): Promise<boolean> {
   process.chdir(root);
-  process.execArgv.push(...optionsForSpeed()); // node:test passes them to its processes
+  // node:test passes these options to its processes. Later versions of Node start quickly without the hooks.
+  if (process.version.startsWith("v20."))
+    process.execArgv.push(`--import=${new URL("./quick-imports.mjs", import.meta.url).href}`);
   const counts = new Map<string, number>();
   const batches = name === undefined ? batchesOf(files) : files.map((file) => [file]);
   let done = 0;
@@ -66,14 +67,6 @@ export async function runTests(files: readonly string[], { name, repeat }: RunTe
   console.log(`# files ${files.length - empty.length}`);
   for (const [what, count] of counts) console.log(`# ${what} ${count}`);
   return missing.length === 0 && !reports.some(({ failed }) => failed);
-}
-
-/** Options for Node 20, whose test processes start slowly. Later versions need neither, and reject the second. */
-function optionsForSpeed(): string[] {
-  if (!process.version.startsWith("v20.")) return [];
-  const hooks = `--import=${new URL("./quick-imports.mjs", import.meta.url).href}`;
-  // Most of a sample's code runs too briefly to repay V8's optimizer. Starting that later saves a tenth of the CPU time.
-  return isSample ? [hooks, "--interrupt-budget=500000"] : [hooks];
 }
 
 function batchesOf(files: readonly string[]): string[][] {
