@@ -56,11 +56,9 @@ function headlineOf({ rows }: Results): string {
     (ratios["Pipit"] as number) / (ratios[system] as number);
   const busy = rows.find(({ name }) => name === "a-meta") as ResultRow;
   const [tonic, grpcJs] = ["tonic", "grpc-js"].map((system) => Math.round(shareOf(busy, system) * 100));
-  const shares = rows.filter(({ ratios }) => "tonic" in ratios).map((row) => shareOf(row, "tonic"));
-  const wins = shares.filter((share) => share < 1).length;
   return `
-With 1,000 calls in flight, Pipit takes ${tonic} % of the CPU time of Rust's tonic, and ${grpcJs} % of grpc-js's. It beats tonic in ${wins} of
-${shares.length} workloads, and at worst takes ${format(Math.max(...shares))} times as much ([all results, and the method](docs/benchmarks.md)).
+With 1,000 calls in flight, Pipit takes ${tonic} % of the CPU time of Rust's tonic, and ${grpcJs} % of grpc-js's
+([all results, and the method](docs/benchmarks.md)).
 
 `;
 }
