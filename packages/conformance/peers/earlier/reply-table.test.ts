@@ -84,7 +84,7 @@ for (const store of ["postgresReplyStore", "databaseReplyStore"] as const) {
 
     test(`${store}: retries get their first result in a rolling upgrade from ${release}, and its rollback`, async () => {
       await assertRollout(store, createTable, [[old], [old, upgraded], [upgraded], [upgraded, old], [old]]);
-      assert.deepEqual(await callLengths(), [4, 5]);
+      assert.deepEqual(await callLengths(), releasesSince("3e1b1361").includes(release) ? [5] : [4, 5]);
     });
 
     test(`${store}: a narrow table of ${release} keeps working, without schemas`, async () => {

@@ -17,6 +17,7 @@ export const commits = {
   d9203413: "d92034133f5c460b5ff84eee8c90c34c33bdbf9e",
   // With digits alone, this key would be an array index, which Object.keys lists first.
   "963290841c": "963290841ce87102143a6bcb35ba43c15fdd888c",
+  "3e1b1361": "3e1b1361ba3a0f12557b0771e98083b002541328",
 } as const;
 
 export type EarlierRelease = keyof typeof commits;

@@ -7,6 +7,7 @@ export const versions = {
   "1.4": "0f752de4",
   "1.5": "d9203413",
   "1.6": "963290841c",
+  "1.7": "3e1b1361",
   today: "today",
 } as const;
 
@@ -216,20 +217,20 @@ const corrections: readonly Difference[] = [
     reason: "forward passed on the text of a proxy's JSON error page, which may be confidential",
     programs: ["a JSON error page behind a gateway"],
     observations: ["the caller reads the page"],
-    since: { "1.6": true, today: false },
+    since: { "1.6": true, "1.7": false },
   },
   {
     reason: "A backend's reply metadata that the caller's protocol cannot carry failed a call that had run",
     programs: ["forwarded calls"],
     over: json,
     observations: ["with Chinese reply metadata"],
-    since: { "1.6": "internal", today: "ok" },
+    since: { "1.6": "internal", "1.7": "ok" },
   },
   {
     reason: "A backend's CORS header was added to the gateway's, so that browsers refused the reply",
     programs: ["a CORS header behind a gateway"],
     observations: ["only the gateway's origin is allowed"],
-    since: { "1.6": false, today: true },
+    since: { "1.6": false, "1.7": true },
   },
 ];
 
