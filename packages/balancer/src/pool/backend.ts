@@ -51,6 +51,8 @@ export class Backend<E extends Endpoint> implements EndpointPick<E> {
   key = "";
   zone = "";
   state: EndpointState = "up";
+  /** The number of the pool's latest update that listed this backend. */
+  listedIn = 0;
   /** When the backend went from idle to having a call in flight. Tracked only until its latency is known. */
   triedAtMs = 0;
   /** Latency of the most recent response. */

@@ -124,7 +124,8 @@ export class PoolCore<E extends Endpoint> implements Pool<E> {
   /** Whether the user has set the ejection time, which then outlasts a total outage. */
   readonly #hasFixedEjections: boolean;
   readonly #panicThreshold: number;
-  #byId = new Map<string, Backend<E>>();
+  readonly #byId = new Map<string, Backend<E>>();
+  #updateCount = 0;
   #sweepAtMs: number = Number.POSITIVE_INFINITY;
   readonly #errorRates = new ErrorRates();
 
@@ -147,53 +148,67 @@ export class PoolCore<E extends Endpoint> implements Pool<E> {
   }
 
   update(endpoints: readonly E[]): void {
-    const before = this.#byId;
-    const after = this.#match(endpoints);
+    const before = this.backends;
+    const { backends, added } = this.#match(endpoints);
     // Nothing throws from here on, so an update is applied whole or not at all.
     const nowMs = this.readClock();
     if (this.#isSweeping && this.#sweepAtMs === Number.POSITIVE_INFINITY) {
       this.#sweepAtMs = nowMs + this.#ejectionSettings.intervalMs;
     }
-    const backends: Backend<E>[] = [];
-    let membershipChanged = before.size !== after.size;
+    let membershipChanged = before.length !== backends.length;
     let statesChanged = false;
+    let index = 0;
     for (const endpoint of endpoints) {
-      const backend = after.get(endpoint.id);
-      if (backend === undefined) continue;
-      const isNew = backend !== before.get(endpoint.id);
-      // No slow start after the first update: then the client is new, not the endpoints.
-      if (isNew && before.size > 0) this.#beginSlowStart(backend, nowMs);
-      membershipChanged ||= isNew || backend !== this.backends[backends.length] || isReconfigured(backend, endpoint);
+      const backend = backends[index] as Backend<E>;
+      membershipChanged ||= backend !== before[index] || isReconfigured(backend, endpoint);
       statesChanged ||= backend.state !== stateOf(endpoint);
       configure(backend, endpoint);
-      backends.push(backend);
+      index += 1;
     }
-    for (const [id, backend] of before) if (after.get(id) !== backend) backend.level = levels.unusable;
+    if (backends.length - added.size < before.length) this.#dropUnlisted();
+    for (const [id, backend] of added) {
+      this.#byId.set(id, backend);
+      // No slow start after the first update: then the client is new, not the endpoints.
+      if (before.length > 0) this.#beginSlowStart(backend, nowMs);
+    }
     // Copy the array to drop the spare capacity that `push` reserves.
     this.backends = backends.slice();
-    this.#byId = after;
     if (membershipChanged) this.membership += 1;
     if (membershipChanged || statesChanged) this.#setLevels();
     else if (nowMs >= this.dueAtMs) this.#runDue();
   }
 
   /**
-   * Maps each endpoint id to its existing backend, or to a new backend if the endpoint is new or restarted.
+   * Maps each endpoint to its existing backend, or to one in `added` if the endpoint is new or restarted.
    *
    * @throws RangeError for a duplicate id or an invalid weight
    */
-  #match(endpoints: readonly E[]): Map<string, Backend<E>> {
-    const matched = new Map<string, Backend<E>>();
+  #match(endpoints: readonly E[]): { backends: Backend<E>[]; added: Map<string, Backend<E>> } {
+    const update = ++this.#updateCount;
+    const backends: Backend<E>[] = [];
+    const added = new Map<string, Backend<E>>();
     for (const endpoint of endpoints) {
       assertWeight(endpoint);
-      if (matched.has(endpoint.id)) {
+      let backend = added.get(endpoint.id) ?? this.#byId.get(endpoint.id);
+      if (backend?.listedIn === update) {
         throw new RangeError(`Cannot update endpoints: id "${endpoint.id}" appears twice, expected unique ids`);
       }
-      const existing = this.#byId.get(endpoint.id);
-      const stays = existing !== undefined && existing.endpoint.generation === endpoint.generation;
-      matched.set(endpoint.id, stays ? existing : new Backend(this, endpoint));
+      if (backend === undefined || backend.endpoint.generation !== endpoint.generation) {
+        backend = new Backend(this, endpoint);
+        added.set(endpoint.id, backend);
+      }
+      backend.listedIn = update;
+      backends.push(backend);
     }
-    return matched;
+    return { backends, added };
+  }
+
+  #dropUnlisted(): void {
+    for (const [id, backend] of this.#byId) {
+      if (backend.listedIn === this.#updateCount) continue;
+      backend.level = levels.unusable;
+      this.#byId.delete(id);
+    }
   }
 
   eject(id: string, forMs?: number, reason: EjectionReason = "manual"): boolean {

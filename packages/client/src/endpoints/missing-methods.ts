@@ -18,10 +18,11 @@ export class MissingMethods {
 
   /** Whether the server recently rejected any method as unimplemented. Removes expired entries. */
   get any(): boolean {
+    if (this.#untilMs === undefined) return false;
     const nowMs = this.#clock.now();
-    for (const [name, endMs] of this.#untilMs ?? []) {
+    for (const [name, endMs] of this.#untilMs) {
       if (nowMs < endMs) return true;
-      this.#untilMs?.delete(name);
+      this.#untilMs.delete(name);
     }
     return false;
   }

@@ -8,12 +8,13 @@ import type {
   PolicyBalancer,
 } from "@pipit/balancer";
 import { type Clock, type Method, type Registry, RpcError, streamsInput, streamsOutput } from "@pipit/core";
-import { callListener, getOrInsert, isPrintableError, syncResult, warn } from "@pipit/core/internal";
+import { callListener, isPrintableError, syncResult, warn } from "@pipit/core/internal";
 import { debug } from "#debug";
 import type { AttemptReport } from "./attempt-report.ts";
 import type { Breaker } from "./breaker.ts";
 import { EjectionTrials } from "./ejection-trials.ts";
 import type { EndpointChannel } from "./endpoint-channel.ts";
+import { type EndpointChange, HeldEndpoints } from "./held-endpoints.ts";
 import { restartMs } from "./reconnects.ts";
 import { TotalOutage } from "./total-outage.ts";
 import type { WaitLimit } from "./wait-limit.ts";
@@ -86,10 +87,9 @@ export class Route implements WaitQueue {
   readonly #breaker: Breaker | undefined;
   readonly #trials: EjectionTrials | undefined;
   #endpoints: readonly RouteEndpoint[] = [];
-  /** The ids of the endpoints, by channel. Several endpoints may have the same address. */
-  #ids = new Map<EndpointChannel, string[]>();
+  readonly #held = new HeldEndpoints();
   /** The channels of this route that are failing. */
-  #failing = new Set<EndpointChannel>();
+  readonly #failing = new Set<EndpointChannel>();
   readonly #outage = new TotalOutage();
   #resolved = false;
   /** Suffix of the "No endpoints" error message that explains why there are none. Empty if no reason is known. */
@@ -150,24 +150,26 @@ export class Route implements WaitQueue {
   update(resolved: readonly ResolvedEndpoint[], whyNone = ""): void {
     const { balancer, openChannel, closeChannel } = this.#options;
     const before = this.#endpoints;
-    // With the spread first, V8 would give each endpoint its own hidden class, and every read would miss its cache.
-    const endpoints = resolved.map((endpoint) => ({ channel: openChannel(endpoint), ...endpoint }));
+    const change = this.#held.compare(resolved, openChannel);
+    // A custom balancer may write to the endpoints, so each update has its own copies.
+    const endpoints = change.held.map(({ endpoint }) => ({ ...endpoint }));
     try {
       balancer.update(endpoints);
     } catch (error) {
       // For example a duplicate id. The previous endpoints stay in use.
       this.#lastThrown = error;
-      for (const { channel } of endpoints) closeChannel(channel);
+      for (const { channel } of change.added) closeChannel(channel);
       throw error;
     }
-    this.#setEndpoints(endpoints);
+    this.#setEndpoints(endpoints, change);
     this.#whyNone = whyNone;
     if (endpoints.length === 0 && before.some(({ channel }) => channel.hasServed)) {
       this.#emptiedAtMs = this.#options.clock.now();
     }
-    this.#breaker?.update(endpoints.filter(isInRotation).length, idsThatStay(before, endpoints));
-    if (this.#resolved && this.#failing.size > 0) resetBackoffOfNew(before, endpoints);
-    for (const { channel } of before) closeChannel(channel);
+    const failed = before.filter(({ id }) => this.#breaker?.hasFailures(id));
+    this.#breaker?.update(endpoints.filter(isInRotation).length, idsThatStay(failed, endpoints));
+    if (this.#resolved && this.#failing.size > 0) resetBackoffOfNew(change.removed, change.added);
+    for (const { channel } of change.removed) closeChannel(channel);
     const first = !this.#resolved;
     this.#resolved = true;
     this.#resumeIfUsable(this.#failing);
@@ -194,23 +196,23 @@ export class Route implements WaitQueue {
 
   /** Returns the ids of the endpoints that use a channel. */
   idsOf(channel: EndpointChannel): readonly string[] {
-    return this.#ids.get(channel) ?? [];
+    return this.#held.idsOf(channel);
   }
 
   /** Records that a channel has begun or ceased to fail or to lack methods. Ignores the channels of other routes. */
   onChange(channel: EndpointChannel): void {
-    if (!this.#ids.has(channel)) return;
+    if (!this.#held.has(channel)) return;
     this.#hasMissingMethods ||= channel.isLacking;
     if (channel.failing) this.#failing.add(channel);
     else this.#failing.delete(channel);
-    if (this.#failing.size === this.#ids.size) this.#outage.begin(this.#failing);
+    if (this.#failing.size === this.#held.channelCount) this.#outage.begin(this.#failing);
     else if (!channel.failing) this.#noteReachable(channel);
     this.#resumeIfUsable(channel.failing ? [channel] : this.#failing);
   }
 
   /** Reports an attempt's result to the circuit breaker. Returns whether the breaker opened. */
   record(attempt: AttemptReport): boolean {
-    if (attempt.result === "ok" && this.#failing.size < this.#ids.size) {
+    if (attempt.result === "ok" && this.#failing.size < this.#held.channelCount) {
       this.#outage.noteAnswer(this.#failing, attempt.nowMs);
     }
     const breaker = this.#breaker;
@@ -320,20 +322,20 @@ export class Route implements WaitQueue {
 
   /** Shuts down a service's load balancing: fails the calls that wait for an endpoint, and releases its channels. */
   close(error: RpcError): void {
-    const channels = this.#endpoints.map(({ channel }) => channel);
-    this.#setEndpoints([]);
+    const change = this.#held.compare([], this.#options.openChannel);
+    this.#setEndpoints([], change);
     callListener(() => this.#options.balancer.update([]));
     this.#waiters.giveUp(error);
-    for (const channel of channels) this.#options.closeChannel(channel);
+    for (const { channel } of change.removed) this.#options.closeChannel(channel);
   }
 
-  #setEndpoints(endpoints: readonly RouteEndpoint[]): void {
+  #setEndpoints(endpoints: readonly RouteEndpoint[], change: EndpointChange): void {
     this.#endpoints = endpoints;
-    this.#ids = new Map();
-    for (const { id, channel } of endpoints) getOrInsert(this.#ids, channel, () => []).push(id);
-    this.#failing = new Set(endpoints.filter(isFailing).map(({ channel }) => channel));
+    this.#held.apply(change);
+    for (const { channel } of change.removed) if (!this.#held.has(channel)) this.#failing.delete(channel);
+    for (const { channel } of change.added) if (channel.failing) this.#failing.add(channel);
     this.#outage.retain(this.#failing);
-    this.#hasMissingMethods = endpoints.some(hasMissingMethods);
+    this.#hasMissingMethods ||= change.added.some(hasMissingMethods);
   }
 
   /** A server is no outlier for being the first to leave or the last to return in a total outage. */
@@ -350,7 +352,7 @@ export class Route implements WaitQueue {
 
   /** If any endpoint is usable, resumes the calls that wait for one, or for a stalled server among `failing`. */
   #resumeIfUsable(failing: Iterable<EndpointChannel>): void {
-    if (this.#failing.size === this.#ids.size) return;
+    if (this.#failing.size === this.#held.channelCount) return;
     this.#waiters.resume();
     for (const channel of failing) channel.failOver();
   }
@@ -417,8 +419,10 @@ export class Route implements WaitQueue {
 
 /** Returns the ids of the endpoints that are in both lists and whose server process has not restarted in between. */
 function idsThatStay(before: readonly RouteEndpoint[], after: readonly RouteEndpoint[]): Set<string> {
+  if (before.length === 0) return new Set();
   const lives = new Map(before.map(({ id, generation }) => [id, generation]));
-  return new Set(after.flatMap(({ id, generation }) => (lives.has(id) && lives.get(id) === generation ? [id] : [])));
+  const staying = after.filter(({ id, generation }) => lives.has(id) && lives.get(id) === generation);
+  return new Set(staying.map(({ id }) => id));
 }
 
 /** An instance that has registered, restarted or become ready must not inherit the backoff of its address. */
