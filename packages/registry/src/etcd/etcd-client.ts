@@ -24,6 +24,7 @@ export const etcdCodes = {
   notFound: 5,
   permissionDenied: 7,
   failedPrecondition: 9,
+  outOfRange: 11,
   unauthenticated: 16,
 };
 

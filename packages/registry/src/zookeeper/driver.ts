@@ -58,6 +58,6 @@ async function watch(
         else list.put(name, node.data);
       }),
     );
-    list.notify();
+    list.notifier.notify();
   }
 }
