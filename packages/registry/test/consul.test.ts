@@ -8,6 +8,9 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Registry } from "@pipit/core";
 import { consulRegistry, type ConsulRegistryOptions } from "../src/consul/index.ts";
 import { listServices } from "../src/remote/remote-registry.ts";
+import type { Clock } from "../src/system/clock.ts";
+import { systemClock } from "../src/system/system-clock.ts";
+import { untilListed } from "./remote/reader-suite.ts";
 
 const timeout = 120_000;
 
@@ -94,3 +97,18 @@ test("a polled service keeps its instances if only the agent's cache is empty", 
   while (!hasPolledTwice()) await sleep(10);
   assert.equal((await registry.list("orders")).instances.length, 1);
 });
+
+for (const maxBlockingQueries of [0, 1]) {
+  test(`an unchanged list is parsed once, with ${maxBlockingQueries} blocking queries`, { timeout }, async (t) => {
+    const listOf = (ID: string): string =>
+      JSON.stringify([{ Node: { Node: "n", Address: "127.0.0.1" }, Service: { ID, Address: "", Port: 1 } }]);
+    const ids = ["a", "a", "a"];
+    // Skips the pauses between reads, but not the timeouts.
+    const clock: Clock = { ...systemClock, after: (ms, run) => systemClock.after(ms <= 1_000 ? 1 : timeout, run) };
+    const options = { maxBlockingQueries, clock, emptyProtection: { share: 1 } };
+    const registry = await connect(t, (_, response) => response.end(listOf(ids.pop() ?? "b")), options);
+    const parse = t.mock.method(JSON, "parse");
+    await untilListed(registry, "n/b up");
+    assert.equal(parse.mock.calls.filter(({ arguments: [text] }) => text === listOf("a")).length, 1);
+  });
+}

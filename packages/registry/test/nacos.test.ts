@@ -34,6 +34,19 @@ describe("with a fake Nacos", () => {
     return () => nacosRegistry({ ...address, nacosGroup, onEvent });
   });
 
+  test("a change does not parse the metadata of the other instances again", { timeout }, async (t) => {
+    const connect = (): Registry => nacosRegistry({ ...address, namespace: "unchanged" });
+    const [writer, reader] = [connect(), connect()];
+    t.after(() => Promise.all([writer.close(), reader.close()]));
+    await writer.register({ ...registration("a"), port: 1 });
+    await untilListed(reader, "a up");
+    const parse = t.mock.method(JSON, "parse");
+    await writer.register({ ...registration("b"), port: 2 });
+    await untilListed(reader, "a up, b up");
+    const parsedIds = parse.mock.calls.flatMap(({ arguments: [text] }) => /^\[\{\},"(\w)"/.exec(text)?.[1] ?? []);
+    assert.deepEqual(parsedIds, ["b"]);
+  });
+
   test("an idle connection does not keep the process alive", { timeout }, () =>
     assertExits("@pipit/registry/nacos", "nacosRegistry", address),
   );

@@ -21,6 +21,8 @@ export interface ConsulClientOptions {
 export interface IndexedList<T> {
   readonly result: T[];
   readonly index: number;
+  /** The JSON of `result`. */
+  readonly text: string;
 }
 
 interface BlockingQuery {
@@ -68,21 +70,31 @@ export class ConsulClient {
     return listOf(await this.#send({ method: "GET", path: `${path}?index=0&stale`, signal }, this.#reads));
   }
 
-  /** Reads a list from the agent's cache, which the agent keeps current. Repeating it puts no load on the servers. */
-  async poll<T>(path: string, signal: AbortSignal): Promise<IndexedList<T>> {
+  /**
+   * Reads a list from the agent's cache, which the agent keeps current. Repeating it puts no load on the servers.
+   *
+   * @param last the previous list, whose `result` is returned again if nothing has changed
+   */
+  async poll<T>(path: string, signal: AbortSignal, last?: IndexedList<T>): Promise<IndexedList<T>> {
     const request = { method: "GET", path: `${path}?stale&cached`, signal, isBackground: true } as const;
-    return listOf(await this.#send(request, this.#reads));
+    return listOf(await this.#send(request, this.#reads), last);
   }
 
   /**
    * Runs a blocking query for a list, which returns once its index differs from `index`, or after `waitMs`. It needs a
    * leader, and a connection of its own.
+   *
+   * @param last as in {@link poll}
    */
-  async query<T>(path: string, { index, waitMs, signal }: BlockingQuery): Promise<IndexedList<T>> {
+  async query<T>(
+    path: string,
+    { index, waitMs, signal }: BlockingQuery,
+    last?: IndexedList<T>,
+  ): Promise<IndexedList<T>> {
     // Consul adds up to a sixteenth as jitter.
     const blocking = index === 0 ? {} : { waitMs: Math.ceil(waitMs + waitMs / 16), isBackground: true };
     const query = `index=${index}&wait=${waitMs}ms`;
-    return listOf(await this.#send({ method: "GET", path: `${path}?${query}`, signal, ...blocking }));
+    return listOf(await this.#send({ method: "GET", path: `${path}?${query}`, signal, ...blocking }), last);
   }
 
   close(): void {
@@ -98,13 +110,13 @@ export class ConsulClient {
 }
 
 /** @throws RegistryRefusal if the list is empty because of ACLs, which Consul reports since 1.11 */
-function listOf<T>(response: HttpResponse): IndexedList<T> {
+function listOf<T>(response: HttpResponse, last?: IndexedList<T>): IndexedList<T> {
   const { text, headers } = checked(response);
-  const result = JSON.parse(text) as T[];
+  const result = text === last?.text ? last.result : (JSON.parse(text) as T[]);
   if (result.length === 0 && headers["x-consul-results-filtered-by-acls"] === "true") {
     throw new RegistryRefusal("ACLs hide all instances: the token needs service:read and node:read");
   }
-  return { result, index: Number(headers["x-consul-index"]) };
+  return { result, index: Number(headers["x-consul-index"]), text };
 }
 
 /** Older agents report an unknown service or check with the status 500, so only the text identifies it. */

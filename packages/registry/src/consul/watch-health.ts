@@ -35,22 +35,21 @@ export function watchHealth(options: WatchHealthOptions): RegistryDriver["watch"
     const path = healthPath(nameOf(service));
     const report = healthReporter(service, requiredTags, listener);
     let index = 0;
-    /** Whether the last list may have had instances. */
-    let hadInstances = true;
+    let last: IndexedList<ServiceHealth> | undefined;
     const read = async (): Promise<IndexedList<ServiceHealth>> => {
       if (!answered.has(listener)) return client.list(path, signal);
-      if (blocking.has(listener)) return client.query(path, { index, waitMs, signal });
-      const cached = await client.poll<ServiceHealth>(path, signal);
+      if (blocking.has(listener)) return client.query(path, { index, waitMs, signal }, last);
+      const cached = await client.poll(path, signal, last);
       // A restarted agent's cache may be wrongly empty: https://github.com/hashicorp/consul/issues/21548
-      return cached.result.length === 0 && hadInstances ? client.list(path, signal) : cached;
+      return cached.result.length === 0 && last?.result.length !== 0 ? client.list(path, signal) : cached;
     };
     try {
       while (!signal.aborted) {
         if (blocking.size < maxBlockingQueries) blocking.add(listener);
         const answer = await read();
         answered.add(listener);
-        hadInstances = answer.result.length > 0;
-        report(answer.result);
+        if (answer.text !== last?.text) report(answer.result);
+        last = answer;
         // An index that went backwards, as after restoring a snapshot, must be reset. The index 0 never blocks.
         index = answer.index < index ? 0 : answer.index || 1;
         await new Promise<void>((resolve) => clock.after(blocking.has(listener) ? pauseMs : pollMs, resolve));

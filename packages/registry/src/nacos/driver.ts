@@ -4,7 +4,7 @@ import { entryName } from "../remote/entry-format.ts";
 import { decodeMetadata, encodeMetadata, fieldIn, recordsFor } from "../remote/entry-metadata.ts";
 import { RecordList } from "../remote/record-list.ts";
 import type { Clock } from "../system/clock.ts";
-import { maxMetadataChars, withCurrentMetadata, withRevision } from "./metadata-revisions.ts";
+import { maxMetadataChars, newestFirst, withCurrentMetadata, withRevision } from "./metadata-revisions.ts";
 import { addressOf, type NacosInstance, type NacosPublisher } from "./naming.ts";
 import type { OpenedNacos } from "./open-client.ts";
 import { Removals } from "./removals.ts";
@@ -21,13 +21,16 @@ export function nacosDriver(opened: OpenedNacos, nameOf: (service: string) => st
     services: () => naming.services(),
     async readUnder(name, listener) {
       const parse = (found: NacosInstance): RemoteEntry => entryOf(found, fieldIn(found.metadata, "service") ?? name);
-      return new RecordList(listener, addressOf, parse).parse(withCurrentMetadata(await naming.list(name), name));
+      const revised = (await naming.list(name)).map((found) => withCurrentMetadata(found, name));
+      return new RecordList(listener, addressOf, parse).parse(newestFirst(revised));
     },
     watch(service, listener, signal) {
+      const revised = new RecordList(listener, addressOf, (found) => withCurrentMetadata(found, service));
       const list = new RecordList(listener, addressOf, (found: NacosInstance) => entryOf(found, service));
       const removals = new Removals();
       const onInstances = (all: readonly NacosInstance[]): void => {
-        const entries = list.parse(recordsFor(service, withCurrentMetadata(all, service), ({ metadata }) => metadata));
+        const records = recordsFor(service, newestFirst(revised.parse(all)), ({ metadata }) => metadata);
+        const entries = list.parse(records, (record) => record);
         listener.onEntries(entries, removals.next(entries));
       };
       return naming.watch(nameOf(service), onInstances, signal);

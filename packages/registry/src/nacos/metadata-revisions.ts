@@ -18,6 +18,12 @@ export const maxMetadataChars = 1_024;
 
 type Metadata = NacosInstance["metadata"];
 
+/** An instance with its current metadata, and the revision of that. */
+export interface RevisedInstance {
+  readonly revision: number;
+  readonly instance: NacosInstance;
+}
+
 interface Copy {
   readonly revision: number;
   readonly metadata: Metadata;
@@ -39,19 +45,20 @@ export function withRevision(metadata: Metadata, revision: number): Metadata | u
 /**
  * Replaces outdated values that the console has saved with the registered ones. Values that an operator has edited stay.
  *
- * Services with the same name and address get each other's saved copies. The copies of `service` are then preferred,
- * and the instance with the newest copy comes first.
+ * Services with the same name and address get each other's saved copies. The copies of `service` are then preferred.
  */
-export function withCurrentMetadata(instances: readonly NacosInstance[], service: string): NacosInstance[] {
-  const restored = instances.map((instance) => {
-    const copies = copiesIn(instance.metadata ?? {});
-    const ofProcess = copies.filter(({ metadata }) => hasSameOwner(metadata, copies[0]?.metadata));
-    const current = ofProcess.find(({ metadata }) => fieldIn(metadata, "service") === service) ?? copies[0];
-    if (current === undefined) return { revision: 0, instance };
-    const metadata = merge(instance.metadata, current.metadata, copies);
-    return { revision: current.revision, instance: { ...instance, metadata } };
-  });
-  return restored.sort((a, b) => b.revision - a.revision).map(({ instance }) => instance);
+export function withCurrentMetadata(instance: NacosInstance, service: string): RevisedInstance {
+  const copies = copiesIn(instance.metadata ?? {});
+  const ofProcess = copies.filter(({ metadata }) => hasSameOwner(metadata, copies[0]?.metadata));
+  const current = ofProcess.find(({ metadata }) => fieldIn(metadata, "service") === service) ?? copies[0];
+  if (current === undefined) return { revision: 0, instance };
+  const metadata = merge(instance.metadata, current.metadata, copies);
+  return { revision: current.revision, instance: { ...instance, metadata } };
+}
+
+/** Sorts instances so that, of those that share saved copies, the one with the newest copy comes first. */
+export function newestFirst(revised: RevisedInstance[]): NacosInstance[] {
+  return revised.sort((a, b) => b.revision - a.revision).map(({ instance }) => instance);
 }
 
 function merge(listed: Metadata, current: Metadata, copies: readonly Copy[]): Metadata {

@@ -5,8 +5,8 @@ export class RecordList<R, T> {
   readonly #listener: Pick<WatchListener, "onIgnored">;
   readonly #nameOf: (record: R) => string;
   readonly #parse: (record: R) => T | undefined;
-  /** The results for the previous list, by the JSON of their records. */
-  #known = new Map<string, T | undefined>();
+  /** The results for the previous list, by the keys of their records. */
+  #known = new Map<unknown, T | undefined>();
 
   /** @param parse returns undefined to skip a record. If it throws, the listener is notified too. */
   constructor(
@@ -19,10 +19,11 @@ export class RecordList<R, T> {
     this.#parse = parse;
   }
 
-  parse(records: readonly R[]): T[] {
-    const known = new Map<string, T | undefined>();
+  /** @param keyOf returns the same value for a record as long as it is unchanged */
+  parse(records: readonly R[], keyOf: (record: R) => unknown = JSON.stringify): T[] {
+    const known = new Map<unknown, T | undefined>();
     for (const record of records) {
-      const key = JSON.stringify(record);
+      const key = keyOf(record);
       try {
         known.set(key, this.#known.has(key) ? this.#known.get(key) : this.#parse(record));
       } catch (error) {
