@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { Resolver } from "node:dns/promises";
 import { test } from "node:test";
 import type { Registry, Snapshot } from "@pipit/core";
+import { warningsOf } from "../../../../tooling/warnings.ts";
 import { type FakeClock, fakeClock, settled } from "../../test/fake-clock.ts";
 import { type FakeResolver, fakeResolver } from "../../test/fake-resolver.ts";
 import { registrySuite, suiteService, take } from "../../test/registry-suite.ts";
@@ -342,6 +343,29 @@ test("addresses beyond the limit are left out, and reported", async () => {
   resolver.v4.set("h", ["10.0.0.3", "10.0.0.1", "10.0.0.2"]);
   assert.deepEqual(show(await registry.list("h:80")), ["10.0.0.1:80", "10.0.0.2:80"]);
   assert.deepEqual(events, [{ type: "tooManyInstances", service: "h:80", found: 3, limit: 2 }]);
+});
+
+test("a name that outgrows the default limit causes a warning, though its list stays the same", async () => {
+  const { registry, resolver, clock } = open({ onEvent: undefined });
+  const hosts = Array.from({ length: 1_000 }, (_, index) => `10.0.${index >> 8}.${index & 255}`);
+  resolver.v4.set("h", hosts);
+  await watch(registry, "h:80");
+  resolver.v4.set("h", [...hosts, "10.9.0.1"]);
+  assert.deepEqual(await warningsOf(() => clock.advance(20_000)), [
+    "Using only 1000 of the 1001 instances of h:80 in DNS: raise maxInstances",
+  ]);
+  await registry.close();
+});
+
+test("an unchanged address is the same object in the next list", async () => {
+  const { registry, resolver, clock } = open();
+  resolver.v4.set("h", ["10.0.0.1"]);
+  const iterator = await watch(registry, "h:80");
+  const [before] = (await registry.list("h:80")).instances;
+  resolver.v4.set("h", ["10.0.0.1", "10.0.0.2"]);
+  await clock.advance(10_000);
+  assert.equal((await take(iterator)).instances[0], before);
+  await registry.close();
 });
 
 test("a service without a DNS name is refused at once", () => {

@@ -39,6 +39,7 @@ interface Lost<T> {
  */
 export class EmptyProtection<T> {
   readonly #live = new Map<string, Live<T>>();
+  /** The failed instances, in the order of their failures. */
   readonly #lost = new Map<string, Lost<T>>();
   readonly #windowMs: number;
   readonly #share: number;
@@ -88,7 +89,8 @@ export class EmptyProtection<T> {
     const keepMs = before ? this.#holdMs : this.#windowMs;
     const count = this.#lost.size;
     for (const [id, { failedAtMs }] of this.#lost) {
-      if (nowMs - failedAtMs >= keepMs) this.#lost.delete(id);
+      if (nowMs - failedAtMs < keepMs) break;
+      this.#lost.delete(id);
     }
     const lostCount = this.#lost.size;
     this.#isProtecting = lostCount > this.#share * (this.#liveCount + lostCount);
@@ -99,11 +101,18 @@ export class EmptyProtection<T> {
   /** The time at which the next failed instance expires and `expire` must be called; `undefined` if there is none. */
   get nextExpiryMs(): number | undefined {
     const keepMs = this.#isProtecting ? this.#holdMs : this.#windowMs;
-    let firstMs: number | undefined;
-    for (const { failedAtMs } of this.#lost.values()) {
-      if (firstMs === undefined || failedAtMs < firstMs) firstMs = failedAtMs;
-    }
-    return firstMs === undefined ? undefined : firstMs + keepMs;
+    const [first] = this.#lost.values();
+    return first && first.failedAtMs + keepMs;
+  }
+
+  /** Returns the instance with this id, unless it has failed. */
+  get(id: string): T | undefined {
+    return this.#live.get(id)?.value;
+  }
+
+  /** Whether the instance with this id is live or stale. */
+  has(id: string): boolean {
+    return this.#live.has(id) || (this.#isProtecting && this.#lost.has(id));
   }
 
   /** Yields the service's instances that have not failed, including draining instances. */

@@ -53,11 +53,11 @@ export class SnapshotHub {
     return this.#closed;
   }
 
-  /** Sends a service's new instance list to its watchers, unless unchanged. Sorts and freezes `instances` in place. */
-  publish(service: string, instances: InstanceView[]): void {
+  /** Sends a service's new instance list to its watchers, unless unchanged. */
+  publish(service: string, unsorted: readonly InstanceView[]): void {
     if (this.#closed) return;
     let topic = this.#topics.get(service);
-    instances.sort((a, b) => (a.id < b.id ? -1 : a.id > b.id ? 1 : 0));
+    const instances = sortedById(unsorted, topic?.snapshot?.instances ?? []);
     if (topic?.snapshot !== undefined && isSame(topic.snapshot.instances, instances)) return;
     const snapshot = createSnapshot(++this.#revision, instances);
     if (topic === undefined) {
@@ -243,6 +243,13 @@ class Watcher implements AsyncIterator<Snapshot, undefined> {
 }
 
 const done: IteratorResult<never, undefined> = { done: true, value: undefined };
+
+/** Starts from the order of the previous snapshot, since a list that is almost sorted takes one pass to sort. */
+function sortedById(instances: readonly InstanceView[], previous: readonly InstanceView[]): InstanceView[] {
+  const added = new Set(instances);
+  const kept = previous.filter((instance) => added.delete(instance));
+  return kept.concat([...added]).sort((a, b) => (a.id > b.id ? 1 : a.id < b.id ? -1 : 0));
+}
 
 function createSnapshot(revision: number, instances: InstanceView[]): Snapshot {
   return Object.freeze({ revision, instances: Object.freeze(instances) });

@@ -40,3 +40,11 @@ removalSuite("setServing in memoryRegistry", (t) => {
   const registry = memoryRegistry();
   return leaseScene(t, () => registry);
 });
+
+test("an unchanged instance is the same object in the next list", async () => {
+  const registry = memoryRegistry();
+  await registry.register(registration("a"));
+  const [before] = (await registry.list(suiteService)).instances;
+  await registry.register(registration("b"));
+  assert.equal((await registry.list(suiteService)).instances[0], before);
+});

@@ -1,7 +1,14 @@
 import type { Lease, Registration, Registry, Snapshot, WatchOptions } from "@pipit/core";
 import { getOrInsert } from "@pipit/core/internal";
-import { createInstance, withState } from "../instances/instance.ts";
-import { assertNewer, createLease, type LeaseEntry, type LeasePort, lostLeaseError } from "../instances/lease.ts";
+import { createInstance } from "../instances/instance.ts";
+import {
+  assertNewer,
+  createLease,
+  type LeaseEntry,
+  type LeasePort,
+  lostLeaseError,
+  viewOf,
+} from "../instances/lease.ts";
 import { SnapshotHub } from "../instances/snapshot-hub.ts";
 
 /** Default limit on instances in an in-memory registry, far above the needs of a single process. */
@@ -119,10 +126,6 @@ class MemoryRegistry implements Registry {
 
   #publish(service: string): void {
     if (!this.#unpublished.delete(service)) return;
-    const views = [];
-    for (const { instance, draining } of this.#services.get(service)?.values() ?? []) {
-      views.push(withState(instance, draining ? "draining" : "up"));
-    }
-    this.#hub.publish(service, views);
+    this.#hub.publish(service, [...(this.#services.get(service)?.values() ?? [])].map(viewOf));
   }
 }

@@ -23,6 +23,8 @@ export class InstanceCache {
   /** Ids of instances that are absent from the server's list but kept for now, after an outage or a mass removal. */
   readonly #missing = new Set<string>();
   readonly #staleViews = new WeakMap<InstanceView, InstanceView>();
+  /** The server's previous list, by id. The live instances are these and the missing ones. */
+  #listed = new Map<string, InstanceView>();
   /** Ids of the instances that the previous list reported as unready or terminating. */
   #leaving: ReadonlySet<string> = new Set();
   #settledAtMs = 0;
@@ -47,30 +49,25 @@ export class InstanceCache {
     if (this.#isInterrupted) this.#settledAtMs = nowMs + this.#settleMs;
     this.#isInterrupted = false;
     this.expire(nowMs);
-    const known = new Map(Array.from(this.#protection.live(), ([id, view]) => [id, view]));
-    const knownCount = known.size;
+    const knownCount = this.#listed.size + this.#missing.size;
+    const absent = this.#listed;
+    this.#listed = new Map();
     for (const view of instances) {
-      const before = known.get(view.id);
-      known.delete(view.id);
-      this.#missing.delete(view.id);
-      // Keep the existing object if nothing changed, since watchers compare by identity.
-      if (before !== view && JSON.stringify(before) !== JSON.stringify(view))
-        this.#protection.put(view.id, view, view.state === "draining", nowMs);
+      if (absent.get(view.id) !== view) this.#put(view, nowMs);
+      absent.delete(view.id);
+      this.#listed.set(view.id, view);
     }
-    const listed = new Set(instances.map(({ id }) => id));
     for (const id of [...this.#leaving, ...leaving]) {
-      if (listed.has(id)) continue;
-      known.delete(id);
+      if (this.#listed.has(id)) continue;
+      absent.delete(id);
       this.#missing.delete(id);
       this.#protection.leave(id, nowMs);
     }
     this.#leaving = leaving;
-    const vanished = Array.from(known.values()).filter(
-      ({ id, state }) => state !== "draining" && !this.#missing.has(id),
-    );
+    const vanished = [...absent.values()].filter(({ state }) => state !== "draining");
     const isMassRemoval = this.#protection.isEnabled && vanished.length > knownCount / 2;
     if (isMassRemoval) this.#settledAtMs = Math.max(this.#settledAtMs, nowMs + this.#settleMs);
-    for (const [id, { state }] of known) {
+    for (const [id, { state }] of absent) {
       if (state !== "draining" && nowMs < this.#settledAtMs) this.#missing.add(id);
       else this.#protection.fail(id, nowMs);
     }
@@ -94,8 +91,23 @@ export class InstanceCache {
 
   /** Returns the service's cached instances, stale ones included, unordered. Unchanged ones are the same objects. */
   views(): InstanceView[] {
-    const live = Array.from(this.#protection.live(), ([, view]) => view);
-    return live.concat(Array.from(this.#protection.stale(), ([, view]) => this.#staleView(view)));
+    const views: InstanceView[] = [];
+    for (const [, view] of this.#protection.live()) views.push(view);
+    for (const [, view] of this.#protection.stale()) views.push(this.#staleView(view));
+    return views;
+  }
+
+  /** Whether {@link views} has an instance with this id. */
+  has(id: string): boolean {
+    return this.#protection.has(id);
+  }
+
+  #put(view: InstanceView, nowMs: number): void {
+    this.#missing.delete(view.id);
+    const before = this.#protection.get(view.id);
+    // Keep the existing object if nothing changed, since watchers compare by identity.
+    if (before !== undefined && JSON.stringify(before) === JSON.stringify(view)) return;
+    this.#protection.put(view.id, view, view.state === "draining", nowMs);
   }
 
   #staleView(view: InstanceView): InstanceView {

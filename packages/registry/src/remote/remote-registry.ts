@@ -12,8 +12,16 @@ import { describeValue, getOrInsert, messageOf } from "@pipit/core/internal";
 import { withDebugLog } from "../support/debug-log.ts";
 import { guardListener } from "../support/user-function.ts";
 import type { Clock } from "../system/clock.ts";
-import { assertReachable, createInstance, withState } from "../instances/instance.ts";
-import { assertNewer, createLease, type LeaseEntry, type LeasePort, lostLeaseError } from "../instances/lease.ts";
+import { assertReachable, createInstance } from "../instances/instance.ts";
+import {
+  assertNewer,
+  createLease,
+  type LeaseEntry,
+  type LeasePort,
+  lostLeaseError,
+  viewOf,
+} from "../instances/lease.ts";
+import { limitWarning } from "../instances/limit-warning.ts";
 import { SnapshotHub } from "../instances/snapshot-hub.ts";
 import { systemClock } from "../system/system-clock.ts";
 import { holdProcess } from "../system/system-hold.ts";
@@ -74,7 +82,6 @@ class RemoteRegistry implements Registry {
   readonly #lingering = new Map<string, () => void>();
   /** Locally registered instances, by service and id. */
   readonly #own = new Map<string, LeaseEntry>();
-  readonly #views = new WeakMap<LeaseEntry["instance"], InstanceView>();
   readonly #reconciler: EntryReconciler | undefined;
   /** Random id stored in this registry's entries, so it can skip them in the server's lists and use its local state. */
   readonly #owner: string;
@@ -89,7 +96,7 @@ class RemoteRegistry implements Registry {
     this.#options = options;
     this.#clock = options.clock ?? systemClock;
     this.#random = options.random ?? systemRandom;
-    this.#onEvent = withDebugLog(driver.server, guardListener(options.onEvent) ?? warnOnce(driver.server));
+    this.#onEvent = withDebugLog(driver.server, guardListener(options.onEvent) ?? warnOnce(driver.server, options));
     this.#owner = `${this.#random.u32().toString(36)}${this.#random.u32().toString(36)}`;
     this.#hub = new SnapshotHub({
       maxWatchers: options.maxWatchers,
@@ -174,8 +181,8 @@ class RemoteRegistry implements Registry {
   }
 
   #report(instanceId: string): void {
-    for (const [service, { instances }] of this.#watchers) {
-      if (instances?.some(({ id }) => id === instanceId) === true) this.#driver.onUnreachable?.(service);
+    for (const [service, watcher] of this.#watchers) {
+      if (watcher.has(instanceId)) this.#driver.onUnreachable?.(service);
     }
   }
 
@@ -233,23 +240,13 @@ class RemoteRegistry implements Registry {
   #publish(service: string): void {
     const others = this.#watchers.get(service)?.instances;
     if (others === undefined) return;
+    const own = [...this.#own.values()].filter(({ instance }) => instance.service === service);
+    if (own.length === 0) return this.#hub.publish(service, others);
     const merged = new Map(others.map((view) => [view.id, view]));
-    for (const entry of this.#own.values()) {
-      const { id, generation, service: ownService } = entry.instance;
-      if (ownService !== service || (merged.get(id)?.generation ?? -1) > generation) continue;
-      merged.set(id, this.#viewOf(entry));
+    for (const view of own.map(viewOf)) {
+      if ((merged.get(view.id)?.generation ?? -1) <= view.generation) merged.set(view.id, view);
     }
     this.#hub.publish(service, [...merged.values()]);
-  }
-
-  #viewOf({ instance, draining }: LeaseEntry): InstanceView {
-    const state = draining ? "draining" : "up";
-    let view = this.#views.get(instance);
-    if (view?.state !== state) {
-      view = withState(instance, state);
-      this.#views.set(instance, view);
-    }
-    return view;
   }
 
   async #change(entry: LeaseEntry, next: Readonly<LeaseEntry>, action: string): Promise<void> {
@@ -295,12 +292,14 @@ function serverKeyOf(instance: LeaseEntry["instance"]): string {
 
 /**
  * The default `onEvent`. Warns once per outage rather than per service, and for the first ignored entry of each
- * service, which would otherwise surface only as calls that find no instance.
+ * service, which would otherwise surface only as calls that find no instance. Also warns of omitted instances.
  */
-function warnOnce(server: string): (event: RemoteRegistryEvent) => void {
+function warnOnce(server: string, { maxInstances }: RemoteRegistryOptions): (event: RemoteRegistryEvent) => void {
   const failing = new Set<string>();
   const ignoring = new Set<string>();
+  const warnOfLimit = limitWarning(server, maxInstances);
   return (event) => {
+    if (event.type === "tooManyInstances") warnOfLimit(event);
     if (event.type === "entryIgnored" && !ignoring.has(event.service)) {
       ignoring.add(event.service);
       process.emitWarning(`Ignoring entry ${event.name} of ${event.service} in ${server}: ${messageOf(event.error)}`);

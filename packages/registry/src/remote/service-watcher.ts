@@ -60,6 +60,11 @@ export class ServiceWatcher {
     return this.#hasAnswer ? undefined : this.#failure;
   }
 
+  /** Whether {@link instances} has one with this id. */
+  has(id: string): boolean {
+    return this.#known.has(id);
+  }
+
   start(): void {
     void this.#run(this.#abort.signal);
   }
@@ -151,7 +156,7 @@ export function newestById(entries: readonly RemoteEntry[], owner: string): Inst
     const { id, generation } = entry.instance;
     if ((newest.get(id)?.instance.generation ?? -1) < generation) newest.set(id, entry);
   }
-  return Array.from(newest.values(), viewOf);
+  return [...newest.values()].map(viewOf);
 }
 
 /** The `InstanceView` for each server entry. Drivers reuse unchanged entries, so a change in a big service is cheap. */
