@@ -50,6 +50,25 @@ for (const registerMode of ["all", "interface", "instance"] as const) {
   });
 }
 
+for (const registerMode of ["interface", "instance"] as const) {
+  test(`a change does not encode the other providers again, with registerMode ${registerMode}`, {
+    timeout,
+  }, async (t) => {
+    const { open } = await start(t);
+    const reader = open();
+    await open({ registerMode }).register(provider("first", users, 1));
+    await untilListed(reader, "first up", undefined, users);
+    const lease = await open({ registerMode }).register(provider("second", users, 2));
+    await untilListed(reader, "first up, second up", undefined, users);
+    const encode = t.mock.method(globalThis, "encodeURIComponent");
+    const stringify = t.mock.method(JSON, "stringify");
+    await lease.release();
+    await untilListed(reader, "first up", undefined, users);
+    assert.ok(!encode.mock.calls.some(({ result }) => result?.includes("first")));
+    assert.ok(!stringify.mock.calls.some(({ result }) => result?.startsWith('["first"')));
+  });
+}
+
 test("Nacos has Java's names, and one application instance for all services of a port", { timeout }, async (t) => {
   const { open, raw } = await start(t);
   const writer = open({ application: "shop", group: "eu" });

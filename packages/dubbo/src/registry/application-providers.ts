@@ -1,4 +1,5 @@
 import { systemClock } from "@pipit/core";
+import { getOrInsert } from "@pipit/core/internal";
 import { addressesOf, type ApplicationInstance, type ApplicationService, urlsOf } from "./application-instance.ts";
 import { type DubboUrl, encodeUrl } from "./dubbo-url.ts";
 import type { MetadataReader } from "./metadata-reader.ts";
@@ -28,6 +29,12 @@ export interface ApplicationProvidersOptions {
   readonly watch: StoreWatch;
 }
 
+/** The provider URLs of an instance. */
+interface InstanceUrls {
+  readonly parsed: readonly DubboUrl[];
+  readonly encoded: readonly string[];
+}
+
 /** Watches the instances of one application that export a service. */
 export class ApplicationProviders {
   readonly #options: ApplicationProvidersOptions;
@@ -36,6 +43,8 @@ export class ApplicationProviders {
   readonly #services = new Map<string, readonly ApplicationService[] | undefined>();
   /** The provider URLs in each instance's last readable metadata, by `host:port`. */
   #lastUrls = new Map<string, readonly DubboUrl[]>();
+  /** Stores reuse the object of an unchanged instance, whose revision determines its services. */
+  readonly #urls = new WeakMap<ApplicationInstance, InstanceUrls>();
   readonly #loading = new Set<string>();
   readonly #retries = new Set<() => void>();
   #hasEnded = false;
@@ -74,20 +83,27 @@ export class ApplicationProviders {
   #findProviders(): Pick<ApplicationState, "urls" | "pending"> {
     const before = this.#lastUrls;
     this.#lastUrls = new Map();
-    const urls: string[][] = [];
+    const urls: (readonly string[])[] = [];
     const pending: string[][] = [];
     for (const instance of this.#instances) {
       const address = `${instance.host}:${instance.port}`;
       const services = this.#services.get(instance.revision);
-      const last =
-        services === undefined ? (before.get(address) ?? []) : urlsOf(instance, services, this.#options.service);
+      const current = services && this.#urlsOf(instance, services);
+      const last = current?.parsed ?? before.get(address) ?? [];
       this.#lastUrls.set(address, last);
       // The metadata may name ports that the instance does not.
-      if (services === undefined)
+      if (current === undefined)
         pending.push([...addressesOf(instance), ...last.map(({ host, port }) => `${host}:${port}`)]);
-      else urls.push(last.map(encodeUrl));
+      else urls.push(current.encoded);
     }
     return { urls: urls.flat(), pending: pending.flat() };
+  }
+
+  #urlsOf(instance: ApplicationInstance, services: readonly ApplicationService[]): InstanceUrls {
+    return getOrInsert(this.#urls, instance, () => {
+      const parsed = urlsOf(instance, services, this.#options.service);
+      return { parsed, encoded: parsed.map(encodeUrl) };
+    });
   }
 
   async #load(revision: string): Promise<void> {

@@ -1,3 +1,4 @@
+import { getOrInsert } from "@pipit/core/internal";
 import type { WatchListener, RemoteEntry } from "@pipit/registry/driver";
 import type { Override } from "./override.ts";
 import { decodeProvider, type ConsumerSettings, filterReason } from "./provider-url.ts";
@@ -46,9 +47,7 @@ export class ProviderList {
     const ports = new Map<string, [string, RemoteEntry][]>();
     for (const [name, entry] of known) {
       if (entry === undefined || entry === null) continue;
-      const { id, generation, host, port } = entry.instance;
-      const key = JSON.stringify([id, generation, host, port]);
-      ports.set(key, [...(ports.get(key) ?? []), [name, entry]]);
+      getOrInsert(ports, portKeyOf(entry), () => []).push([name, entry]);
     }
     const merged = new Map<string, RemoteEntry>();
     const entries = Array.from(ports.values(), (nodes) => {
@@ -68,6 +67,7 @@ export class ProviderList {
 
   /** The ids of the providers that are not serving. The Nacos console may have saved an earlier id for their address. */
   #drainingIds(): string[] {
+    if (this.#draining.length === 0) return [];
     const addressOf = ({ instance }: RemoteEntry): string => `${instance.host}:${instance.port}`;
     const addresses = new Set(this.#draining.map(addressOf));
     const listed = this.#lastListed.filter((entry) => addresses.has(addressOf(entry)));
@@ -92,6 +92,14 @@ export class ProviderList {
       return undefined;
     }
   }
+}
+
+const portKeys = new WeakMap<RemoteEntry, string>();
+
+/** Identifies the process and port of an entry. Computed once, since each change lists all providers again. */
+function portKeyOf(entry: RemoteEntry): string {
+  const { id, generation, host, port } = entry.instance;
+  return getOrInsert(portKeys, entry, () => JSON.stringify([id, generation, host, port]));
 }
 
 /**

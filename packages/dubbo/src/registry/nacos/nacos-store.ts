@@ -27,11 +27,11 @@ export function nacosStore(layout: NacosLayout): ProviderStore {
   const hasWildcard = layout.version === wildcard || layout.group === wildcard;
   return {
     hidesDisabled: true,
-    async watchInterface(service, onUrls, { signal }) {
+    async watchInterface(service, onUrls, watch) {
       // The Nacos service is named after the version and group, so a wildcard finds providers only by application.
       if (hasWildcard) return onUrls([]);
-      const onInstances = (all: readonly NacosInstance[]): void => onUrls(all.map((one) => urlOf(one, service)));
-      await naming.watch(providersName(service, layout), onInstances, signal);
+      const list = new RecordList(watch, addressOf, (one: NacosInstance) => urlOf(one, service));
+      await naming.watch(providersName(service, layout), (all) => onUrls(list.parse(all)), watch.signal);
     },
     watchDraining: (service, onUrls, { signal }) =>
       naming
