@@ -247,7 +247,8 @@ const done: IteratorResult<never, undefined> = { done: true, value: undefined };
 /** Starts from the order of the previous snapshot, since a list that is almost sorted takes one pass to sort. */
 function sortedById(instances: readonly InstanceView[], previous: readonly InstanceView[]): InstanceView[] {
   const added = new Set(instances);
-  const kept = previous.filter((instance) => added.delete(instance));
+  // V8 filters a copy faster than a frozen array.
+  const kept = [...previous].filter((instance) => added.delete(instance));
   return kept.concat([...added]).sort((a, b) => (a.id > b.id ? 1 : a.id < b.id ? -1 : 0));
 }
 

@@ -10,6 +10,12 @@ export interface InstanceCacheOptions {
   readonly protection?: EmptyProtectionOptions | undefined;
 }
 
+interface Listed {
+  readonly view: InstanceView;
+  /** The number of the latest list that had the instance. Marking is cheaper than a new map for each list. */
+  listedIn: number;
+}
+
 /**
  * The cached instances of one service, built from a registry server's lists.
  *
@@ -24,7 +30,8 @@ export class InstanceCache {
   readonly #missing = new Set<string>();
   readonly #staleViews = new WeakMap<InstanceView, InstanceView>();
   /** The server's previous list, by id. The live instances are these and the missing ones. */
-  #listed = new Map<string, InstanceView>();
+  readonly #listed = new Map<string, Listed>();
+  #listCount = 0;
   /** Ids of the instances that the previous list reported as unready or terminating. */
   #leaving: ReadonlySet<string> = new Set();
   #settledAtMs = 0;
@@ -50,13 +57,7 @@ export class InstanceCache {
     this.#isInterrupted = false;
     this.expire(nowMs);
     const knownCount = this.#listed.size + this.#missing.size;
-    const absent = this.#listed;
-    this.#listed = new Map();
-    for (const view of instances) {
-      if (absent.get(view.id) !== view) this.#put(view, nowMs);
-      absent.delete(view.id);
-      this.#listed.set(view.id, view);
-    }
+    const absent = this.#setListed(instances, nowMs);
     for (const id of [...this.#leaving, ...leaving]) {
       if (this.#listed.has(id)) continue;
       absent.delete(id);
@@ -100,6 +101,24 @@ export class InstanceCache {
   /** Whether {@link views} has an instance with this id. */
   has(id: string): boolean {
     return this.#protection.has(id);
+  }
+
+  /** Stores the new and changed instances of a list. Returns those that only the previous list had, by id. */
+  #setListed(instances: readonly InstanceView[], nowMs: number): Map<string, InstanceView> {
+    const listedIn = ++this.#listCount;
+    for (const view of instances) {
+      const known = this.#listed.get(view.id);
+      if (known?.view === view) {
+        known.listedIn = listedIn;
+      } else {
+        this.#listed.set(view.id, { view, listedIn });
+        this.#put(view, nowMs);
+      }
+    }
+    const absent = new Map<string, InstanceView>();
+    for (const known of this.#listed.values()) if (known.listedIn !== listedIn) absent.set(known.view.id, known.view);
+    for (const id of absent.keys()) this.#listed.delete(id);
+    return absent;
   }
 
   #put(view: InstanceView, nowMs: number): void {
