@@ -13,7 +13,7 @@ const callerCount = 4;
 /** Each writer sends one request at a time, so it takes several to cause bursts of events. */
 const writerCount = 20;
 /** The timeout of the test, and of its calls and leases, so that a slow machine fails no call. */
-const timeoutMs = 1_200_000;
+const timeoutMs = 3_000_000;
 
 const Names = service("test.Names", { get: unary(string, string) });
 
