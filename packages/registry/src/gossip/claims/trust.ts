@@ -64,6 +64,7 @@ export class Trust {
     if (!sameBytes(echo, peer.challenge) && !sameBytes(echo, this.#openChallenge)) return false;
     peer.challenge = undefined;
     peer.trusted = true;
+    peer.counters.anchor();
     return true;
   }
 

@@ -41,3 +41,37 @@ test("more unknown senders at once than are remembered are all trusted in the en
   assert.equal(untrusted.length, 0, `${untrusted.length} still untrusted after ${rounds} rounds`);
   assert.ok(rounds <= 30, `${rounds} rounds`);
 });
+
+/** A receiver that trusts a sender, and 1,000 packets that the sender has sealed for it. */
+function trustedSender() {
+  const [sender, receiver] = [envelope(1), envelope(2)];
+  const salt = sender.salt as Uint8Array;
+  const seal = (): Uint8Array => {
+    const writer = new Writer(64);
+    sender.begin(writer);
+    return new Uint8Array(sender.finish(writer, receiver.salt));
+  };
+  const opens = (packet: Uint8Array): boolean => receiver.open("sender", packet, 0) !== undefined;
+  receiver.trustSalt(salt);
+  assert.ok(opens(seal()));
+  return { receiver, salt, seal, opens, packets: Array.from({ length: 1_000 }, seal) };
+}
+
+test("packets that a later packet has overtaken are accepted, once", () => {
+  const { seal, opens, packets } = trustedSender();
+  assert.ok(opens(seal()));
+  assert.ok(packets.every(opens));
+  assert.ok(!packets.some(opens));
+});
+
+test("the old packets of a forgotten sender stay rejected when it returns, even if one was replayed meanwhile", () => {
+  for (const isReplayedFirst of [false, true]) {
+    const { receiver, salt, seal, opens, packets } = trustedSender();
+    assert.ok(packets.every(opens));
+    receiver.forgetSalt(salt);
+    if (isReplayedFirst) opens(packets[0] as Uint8Array);
+    receiver.trustSalt(salt);
+    assert.ok(opens(seal()));
+    assert.ok(!packets.slice(0, -63).some(opens));
+  }
+});

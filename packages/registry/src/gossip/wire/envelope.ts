@@ -16,9 +16,10 @@
  * (`trust.ts`). Until then only the challenges and echoes in its packets are read.
  */
 import type { Random } from "@pipit/core";
-import { type Aead, aeadTagBytes, checkKeys, type PacketKey, ReplayWindow } from "@pipit/core/internal";
+import { type Aead, aeadTagBytes, checkKeys, type PacketKey } from "@pipit/core/internal";
 import { get32, put32, type Writer } from "./bytes.ts";
 import { hashName } from "./hash.ts";
+import { SeenCounters } from "./seen-counters.ts";
 import type { GossipEvent } from "../interface/types.ts";
 
 const formatVersion = 1;
@@ -52,7 +53,7 @@ const noSalt = new Uint8Array(saltBytes);
 /** A sender of encrypted packets, identified by the random salt from which its encryption key is derived. */
 export interface Peer {
   readonly salt: Uint8Array;
-  readonly window: ReplayWindow;
+  readonly counters: SeenCounters;
   readonly keys: Map<number, PacketKey>;
   trusted: boolean;
   /** The random nonce that the sender must echo to prove that its packets are not replayed. */
@@ -208,7 +209,8 @@ export class Envelope {
       this.#peers.set(index, peer);
       this.#addUnnamed(peer);
     }
-    if (!peer.window.accept(counter)) return undefined;
+    if (!peer.counters.accept(counter)) return undefined;
+    if (peer.trusted && addressed) peer.counters.anchor();
     peer.lastKeyId = keyId;
     return this.#result(body, 0, peer, addressed);
   }
@@ -332,7 +334,7 @@ function mismatchEvent(reason: number, from: string, keyId: number): GossipEvent
 function newPeer(salt: Uint8Array): Peer {
   return {
     salt,
-    window: new ReplayWindow(),
+    counters: new SeenCounters(),
     keys: new Map(),
     trusted: false,
     challenge: undefined,
