@@ -24,7 +24,7 @@ const firstFlag = 2;
 const finalFlag = 1;
 /** Timeout after which an unfinished membership sync with a peer is abandoned and another may start. */
 const exchangeTimeoutMs = 2_000;
-/** Maximum number of membership sync requests that this node answers per `syncIntervalMs`, excluding joins. */
+/** Most sync requests answered per `syncIntervalMs`. Joins and observers are exempt: they have no other source. */
 const maxServed = 4;
 const maxBuckets = 1_024;
 /** Maximum number of dead or departed members sent to a joining member, newest first, to detect stale updates. */
@@ -149,7 +149,7 @@ export class PushPull {
       node.endStream(from, salt, false);
       return;
     }
-    if ((flags & StartFlag.join) === 0 && !this.#mayServe(nowMs)) return;
+    if ((flags & (StartFlag.join | StartFlag.observer)) === 0 && !this.#mayServe(nowMs)) return;
     const differing = new Set<number>();
     if (count > 0) {
       const mine = table.bucketHashes(count);
