@@ -258,7 +258,7 @@ export class GossipCore {
       case MessageType.pull:
         return this.#recordStore.onPull(reader, from, salt);
       case MessageType.records:
-        return this.#recordStore.onRecords(reader, nowMs);
+        return this.#recordStore.onRecords(reader, from, salt, nowMs);
     }
   }
 
@@ -372,6 +372,11 @@ export class GossipCore {
   /** Members that are alive or suspect, this node included. */
   members(): MemberView[] {
     return this.node.table.live.map((member) => member.view());
+  }
+
+  /** Whether a peer has listed service records that have not arrived yet. */
+  get lacksRecords(): boolean {
+    return this.node.table.live.some((member) => member.recordVersion < member.listedVersion);
   }
 
   /** Lifeguard's local health multiplier, from 0 (healthy) to 8 (very slow). */

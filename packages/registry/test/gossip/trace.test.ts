@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { World } from "./world.ts";
 
 /** What seed 42 must give on every Node version. It changes only with the protocol: then take the new value from the failure. */
-const traceOf42 = "ea321aab";
+const traceOf42 = "395c9ebe";
 
 function trace(seed: number): string {
   const world = new World({ seed });

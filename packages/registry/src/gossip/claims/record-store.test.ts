@@ -59,7 +59,7 @@ function watchOwner() {
     for (const [key, version] of records) {
       writeRecord(writer, { key, version, value: new Uint8Array(1), extra: new Uint8Array(0) });
     }
-    recordStore.onRecords(new Reader().reset(writer.bytes, 0, writer.pos), 1);
+    recordStore.onRecords(new Reader().reset(writer.bytes, 0, writer.pos), owner.address, undefined, 1);
   };
   receive(last, ["a", 1], ["b", 2]);
   assert.deepEqual([...seen], ["a", "b"]);

@@ -13,21 +13,19 @@ import {
   type RecordEntry,
   beginMessage,
   endMessage,
-  readRecord,
+  readRecords,
   recordBytes,
   writeRecord,
   writeTag,
 } from "../wire/messages.ts";
 import { type Node, streamChunkBytes } from "../node/node.ts";
 import type { RecordChange } from "../interface/types.ts";
+import { followsGap, type RecordChunk, readChunk, writeChunk } from "./record-chunk.ts";
 
 /** How long to wait for a peer to send requested service records before asking another member. */
 const pullTimeoutMs = 2_000;
 /** Maximum number of members whose service records are requested from a peer in one message. */
 const maxPulls = 2_048;
-// Flags of a `records` message: it replaces all known records of the owner; it is the last chunk.
-const resetFlag = 1;
-const lastFlag = 2;
 const scratch = new Writer(2_048, 65_536);
 
 interface StoredRecord extends RecordEntry {
@@ -135,28 +133,19 @@ export class RecordStore {
     const count = reader.u8();
     if (!reader.ok || owner === undefined || !owner.live || owner === node.self || version <= owner.recordVersion)
       return;
-    if (base > owner.recordVersion || count === 0) {
+    // Only the last chunk of a transfer ends a reset, so a rumor must not make that chunk look outdated.
+    if (base > owner.recordVersion || count === 0 || this.#beforeReset.has(owner)) {
       this.#rumorsToForward.add(owner);
       this.pull([owner], from, salt, nowMs);
       return;
     }
-    const entries = this.#readRecords(reader, count);
+    const entries = readRecords(reader, count);
     if (entries === undefined) return;
     const forward = new Uint8Array(body);
     this.#apply(owner, entries, nowMs);
     owner.recordVersion = version;
     node.table.rehash(owner, nowMs);
     node.gossip(rumorSubject(owner), MessageType.rumor, forward, true);
-  }
-
-  #readRecords(reader: Reader, count: number): RecordEntry[] | undefined {
-    const entries: RecordEntry[] = [];
-    for (let i = 0; i < count; i++) {
-      const entry = readRecord(reader);
-      if (entry === undefined) return undefined;
-      entries.push(entry);
-    }
-    return entries;
   }
 
   #apply(owner: Member, entries: readonly RecordEntry[], nowMs: number): void {
@@ -218,9 +207,12 @@ export class RecordStore {
 
   /** Asks the peer at `from` for the service records of the members `owners` that are newer than the local copies. */
   pull(owners: readonly Member[], from: string, salt: Uint8Array | undefined, nowMs: number): void {
+    const wanted = owners.filter((member) => nowMs >= member.pullingUntilMs);
+    for (let i = 0; i < wanted.length; i += maxPulls) this.#sendPull(wanted.slice(i, i + maxPulls), from, salt, nowMs);
+  }
+
+  #sendPull(wanted: readonly Member[], from: string, salt: Uint8Array | undefined, nowMs: number): void {
     const node = this.#node;
-    const wanted = owners.filter((member) => nowMs >= member.pullingUntilMs).slice(0, maxPulls);
-    if (wanted.length === 0) return;
     const writer = node.beginStream();
     const start = beginMessage(writer, MessageType.pull);
     writer.u16(wanted.length);
@@ -246,73 +238,72 @@ export class RecordStore {
 
   /** Sends a peer the service records of `owner` changed since `version`, or all if the peer is too far behind. */
   #sendSince(owner: Member, version: number, to: string, salt: Uint8Array | undefined): void {
-    const reset = version < owner.forgottenVersion;
-    const since = reset ? 0 : version;
-    let chunk: RecordEntry[] = [];
+    const { recordVersion, forgottenVersion } = owner;
+    let isReset = version < forgottenVersion;
+    let base = isReset ? 0 : version;
+    let entries: RecordEntry[] = [];
     let bytes = 0;
-    let first = true;
-    const flush = (last: boolean): void => {
-      this.#sendChunk(owner, chunk, (reset && first ? resetFlag : 0) | (last ? lastFlag : 0), to, salt);
-      first = false;
-      chunk = [];
+    const flush = (isLast: boolean): void => {
+      this.#sendChunk(owner, { isReset, isLast, version: recordVersion, forgottenVersion, entries, base }, to, salt);
+      isReset = false;
+      base = entries.at(-1)?.version ?? base;
+      entries = [];
       bytes = 0;
     };
     for (const entry of owner.records?.values() ?? []) {
-      if (entry.version <= since) continue;
+      if (entry.version <= base) continue;
       const size = recordBytes(entry);
       if (bytes + size > streamChunkBytes) flush(false);
-      chunk.push(entry);
+      entries.push(entry);
       bytes += size;
     }
     flush(true);
   }
 
-  #sendChunk(
-    owner: Member,
-    entries: readonly RecordEntry[],
-    flags: number,
-    to: string,
-    salt: Uint8Array | undefined,
-  ): void {
+  #sendChunk(owner: Member, chunk: RecordChunk, to: string, salt: Uint8Array | undefined): void {
     const node = this.#node;
     const writer = node.beginStream();
     const start = beginMessage(writer, MessageType.records);
     writeTag(writer, owner);
-    writer.u8(flags);
-    writer.u32(owner.recordVersion);
-    writer.u32(owner.forgottenVersion);
-    writer.u16(entries.length);
-    for (const entry of entries) writeRecord(writer, entry);
+    writeChunk(writer, chunk);
     endMessage(writer, start);
     node.endStream(to, salt, false);
   }
 
-  onRecords(reader: Reader, nowMs: number): void {
+  onRecords(reader: Reader, from: string, salt: Uint8Array | undefined, nowMs: number): void {
     const node = this.#node;
     const owner = node.table.byTag(reader.i32(), reader.i32());
-    const flags = reader.u8();
-    const version = reader.u32();
-    const forgotten = reader.u32();
-    const entries = this.#readRecords(reader, reader.u16());
-    if (!reader.ok || entries === undefined || owner === undefined || owner === node.self) return;
+    const chunk = readChunk(reader);
+    if (chunk === undefined || owner === undefined || owner === node.self) return;
     // Ignore the records of an owner that has died or left in the meantime.
-    if (!owner.live || version <= owner.recordVersion) return;
-    if ((flags & resetFlag) !== 0) {
+    if (!owner.live || chunk.version <= owner.recordVersion) return;
+    if (!followsGap(chunk, owner)) return this.#applyChunk(owner, chunk, nowMs);
+    // Ask again only once per gap. If that fails too, the view hashes still differ, and a sync follows.
+    if (chunk.isLast && owner.recordVersion > owner.gapVersion) {
+      owner.gapVersion = owner.recordVersion;
+      this.#sendPull([owner], from, salt, nowMs);
+    }
+  }
+
+  #applyChunk(owner: Member, chunk: RecordChunk, nowMs: number): void {
+    const { version, forgottenVersion, entries } = chunk;
+    if (chunk.isReset) {
       // Keep the records saved by an earlier, incomplete resync.
       this.#beforeReset.set(owner, new Map([...(this.#beforeReset.get(owner) ?? []), ...(owner.records ?? [])]));
       owner.records = new Map();
       owner.recordVersion = 0;
+      owner.forgottenVersion = forgottenVersion;
     }
     owner.pullingUntilMs = nowMs + pullTimeoutMs;
     this.#apply(owner, entries, nowMs);
-    if ((flags & lastFlag) !== 0) {
+    if (chunk.isLast) {
       owner.recordVersion = version;
-      owner.forgottenVersion = Math.max(owner.forgottenVersion, forgotten);
+      owner.forgottenVersion = Math.max(owner.forgottenVersion, forgottenVersion);
       owner.pullingUntilMs = 0;
       this.#endReset(owner);
       if (this.#rumorsToForward.delete(owner) && owner.live) this.#gossipRumor(owner, version, []);
     }
-    node.table.rehash(owner, nowMs);
+    this.#node.table.rehash(owner, nowMs);
   }
 
   /** Ends a full download of a member's service records: emits a removal event for each record that is gone. */

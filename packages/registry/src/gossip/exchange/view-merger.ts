@@ -56,6 +56,7 @@ export class ViewMerger {
       const update = this.#update;
       const known = node.table.byId.get(update.id);
       if (known !== undefined && isOlder(update, known)) {
+        if (known !== node.self) compareRecords(known, update, recordVersion, comparison);
         comparison.toPush.add(known);
         comparison.seen.add(known);
         continue;
@@ -73,10 +74,7 @@ export class ViewMerger {
       if (member === node.self) {
         if (recordVersion > member.recordVersion && hasSameIdentity(update, member))
           this.#events.earlierRunFound(nowMs);
-      } else if (member.live && member.generation === update.generation) {
-        if (recordVersion > member.recordVersion) comparison.toPull.add(member);
-        else if (recordVersion < member.recordVersion) comparison.toPush.add(member);
-      }
+      } else compareRecords(member, update, recordVersion, comparison);
     }
   }
 
@@ -87,6 +85,14 @@ export class ViewMerger {
     node.endDatagram(member.address, member.salt);
     this.#events.probeNow(member, nowMs);
   }
+}
+
+/** Notes which side has the newer service records of a member. The peer lists it as `update`, with `recordVersion`. */
+function compareRecords(member: Member, update: Update, recordVersion: number, comparison: Comparison): void {
+  if (!member.live || member.generation !== update.generation) return;
+  member.listedVersion = Math.max(member.listedVersion, recordVersion);
+  if (recordVersion > member.recordVersion) comparison.toPull.add(member);
+  else if (recordVersion < member.recordVersion) comparison.toPush.add(member);
 }
 
 /** Whether the update predates the member's known state. Alive and suspect count as equal; gossip resolves them. */

@@ -48,6 +48,10 @@ export class Member {
   rareTimes: { reportProbeMs: number; datagramsLostMs: number } | undefined = undefined;
   /** Time until which a request for this member's service records counts as in flight and is not repeated. */
   pullingUntilMs = 0;
+  /** Highest version of this member's service records in the member lists received from peers. */
+  listedVersion = 0;
+  /** Highest {@link Member.recordVersion} at which a transfer had a gap and was requested again; −1 if none. */
+  gapVersion = -1;
   /** High 32 bits of this member's hash, which is XORed into the member list's checksum; 0 if dead or departed. */
   hashHigh = 0;
   hashLow = 0;
@@ -130,6 +134,8 @@ export class MemberTable {
       this.#addTag(member);
       member.recordVersion = 0;
       member.forgottenVersion = 0;
+      member.listedVersion = 0;
+      member.gapVersion = -1;
       member.records = undefined;
     }
     member.address = update.address;

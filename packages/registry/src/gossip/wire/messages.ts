@@ -220,3 +220,14 @@ export function readRecord(reader: Reader): RecordEntry | undefined {
   const entry = { version, key, value: (flags & tombstoneFlag) !== 0 ? undefined : value, extra };
   return recordBytes(entry) <= recordBytesLimit ? entry : undefined;
 }
+
+/** Decodes `count` records. Undefined if one of them is malformed or too large. */
+export function readRecords(reader: Reader, count: number): RecordEntry[] | undefined {
+  const entries: RecordEntry[] = [];
+  for (let i = 0; i < count; i++) {
+    const entry = readRecord(reader);
+    if (entry === undefined) return undefined;
+    entries.push(entry);
+  }
+  return entries;
+}
