@@ -77,6 +77,21 @@ test("incomplete frames of all peers together take at most 16 MiB", { timeout },
   await end(a);
 });
 
+test("a long transfer arrives, and one beyond the limit does not continue after a gap", { timeout }, async () => {
+  const [a, b] = [await open(), await open()];
+  const send = (mebibytes: number): void => {
+    for (let i = 0; i < mebibytes; i++) a.streams.send(b.address, new Uint8Array(1 << 20), false);
+    a.streams.send(b.address, bytes("end"), false);
+  };
+  send(70);
+  await a.failure(`reset ${b.address}`);
+  assert.equal(a.streams.connectionCount, 0);
+  send(8);
+  await b.heard("end");
+  assert.equal(a.failed.length, 1);
+  await end(a, b);
+});
+
 test("beyond 512 incoming connections the least recently used one is closed", { timeout }, async () => {
   const a = await open();
   const first = await dial(a);

@@ -17,8 +17,10 @@ const maxIncoming = 512;
 const outgoingIdleMs = 60_000;
 const incomingIdleMs = 300_000;
 const idleCheckPeriodMs = 15_000;
-/** Maximum buffered output of a connection before it is treated as broken: four messages of the maximum size. */
+/** Buffered output that each connection may have: four messages of the maximum size. */
 const maxUnsentBytes = 4 << 20;
+/** Further buffered output, across all peers. A joining peer is sent all records of the cluster at once. */
+const maxExcessBytes = 64 << 20;
 /** Maximum bytes of partly received messages, across all peers. */
 const maxIncompleteBytes = 16 << 20;
 
@@ -184,9 +186,20 @@ export class GossipStreams {
   }
 
   #write(connection: Connection, bytes: Uint8Array): void {
-    if (connection.socket.writableLength > maxUnsentBytes) return this.#fail(connection, "reset");
+    const { socket } = connection;
+    // The connection stays cached until its "close" event. Otherwise the rest of a transfer would continue on a new
+    // connection, after a gap that peers up to release 1.7 do not notice.
+    if (socket.writableLength > maxUnsentBytes && this.#excessBytes() > maxExcessBytes) socket.destroy();
+    if (socket.destroyed) return;
     connection.lastUsedMs = this.#options.clock.now();
-    connection.socket.write(encodeFrame(bytes));
+    socket.write(encodeFrame(bytes));
+  }
+
+  #excessBytes(): number {
+    let bytes = 0;
+    for (const { socket } of this.#connections)
+      if (!socket.destroyed) bytes += Math.max(0, socket.writableLength - maxUnsentBytes);
+    return bytes;
   }
 
   #fail(connection: Connection, reason: StreamFailure): void {
