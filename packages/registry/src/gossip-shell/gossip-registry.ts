@@ -114,6 +114,7 @@ class SocketGossipRegistry implements GossipRegistry {
     this.#view = new ServiceView(options.emptyProtection);
     this.#hub = new SnapshotHub({
       maxWatchers: options.maxWatchers,
+      onWatched: (service, isWatched) => this.#publisher.setWatched(service, isWatched),
       unpublishedIsEmpty: false,
     });
     this.#publisher = new ViewPublisher(this.#view, this.#hub, this.#clock);
@@ -128,6 +129,7 @@ class SocketGossipRegistry implements GossipRegistry {
     });
     this.#joinWait = new JoinWait({
       clock: this.#clock,
+      isLoading: () => this.#state.type === "open" && this.#state.node.run((core) => core.lacksRecords),
       onReady: () => {
         this.#publisher.publish();
         this.#hub.assumeEmpty();
@@ -161,6 +163,7 @@ class SocketGossipRegistry implements GossipRegistry {
     assertService(service);
     this.#hub.assertOpen(`list service "${service}"`);
     await this.#ensureOpen();
+    this.#publisher.flush(service);
     return this.#hub.list(service);
   }
 

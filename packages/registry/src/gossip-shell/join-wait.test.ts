@@ -10,6 +10,9 @@ const table: [law: string, script: (string | number)[], told: string][] = [
   ["and only once", [10_000, "end", "joined", 1_000], "answered timeout ready"],
   ["after an answer, registrations continue at once", ["joined"], "answered"],
   ["and snapshots are published a little later", ["joined", 100], "answered ready"],
+  ["but not while instances are on their way", ["loading", "joined", 2_000], "answered"],
+  ["until they have arrived", ["loading", "joined", 2_000, "loaded", 200], "answered ready"],
+  ["or the time is over", [50, "loading", "joined", 2_950], "answered ready"],
   ["an answer in time prevents the timeout", [2_999, "joined", 10_000], "answered ready"],
   ["an answer after the timeout changes nothing", [3_000, "joined", 10_000], "answered timeout ready"],
   ["there may be nothing to wait for", ["end", 10_000], "answered ready"],
@@ -22,8 +25,10 @@ test("the wait for the cluster ends with the first answer, or with the timeout",
   for (const [law, script, wanted] of table) {
     const clock = fakeClock();
     const told: string[] = [];
+    let isLoading = false;
     const wait = new JoinWait({
       clock,
+      isLoading: () => isLoading,
       onReady: () => told.push("ready"),
       onTimeout: () => told.push("timeout"),
     });
@@ -31,6 +36,7 @@ test("the wait for the cluster ends with the first answer, or with the timeout",
     wait.start(3_000);
     for (const step of script) {
       if (typeof step === "number") await clock.advance(step);
+      else if (step.startsWith("load")) isLoading = step === "loading";
       else wait[step as "joined" | "end" | "stop"]();
       await settled();
     }

@@ -1,24 +1,27 @@
 import { startPeerTimeout } from "@pipit/core/internal";
 import type { Clock } from "../system/clock.ts";
 
-/** Delay between joining the cluster and publishing the first instance lists, so that peers' instances can arrive. */
+/** Delay from joining the cluster to the first check whether peers' instances have arrived, and between checks. */
 const settleMs = 100;
 
 /** Options of {@link JoinWait}. */
 export interface JoinWaitOptions {
   readonly clock: Clock;
+  /** Whether instances that the seed knows are still on their way. */
+  readonly isLoading: () => boolean;
   /** Called once, when the wait to join the cluster is over and instance lists may be published to watchers. */
   readonly onReady: () => void;
   /** Called before `onReady` if no seed responds in time. */
   readonly onTimeout: () => void;
 }
 
-/** Makes `register` and the first snapshot wait until a seed has answered, or until a timeout. */
+/** Makes `register` wait for a seed's answer, and the first snapshot for its instances too, or until a timeout. */
 export class JoinWait {
   readonly #options: JoinWaitOptions;
   #resolve: () => void = () => {};
   #cancelTimer: (() => void) | undefined;
   #stopped = false;
+  #untilMs = 0;
   /** Resolves when `register` may continue: after a seed responds, on timeout, or when the registry closes. */
   readonly answered: Promise<void>;
   /** Whether the wait to join the cluster is over, so that instance lists may be published to watchers. */
@@ -35,6 +38,7 @@ export class JoinWait {
 
   /** Starts the join timeout. */
   start(timeoutMs: number): void {
+    this.#untilMs = this.#options.clock.now() + timeoutMs;
     this.#arm(timeoutMs, () => {
       this.#options.onTimeout();
       this.end();
@@ -45,7 +49,7 @@ export class JoinWait {
   joined(): void {
     this.hasJoined = true;
     this.#resolve();
-    if (!this.isReady && !this.#stopped) this.#arm(settleMs, () => this.end());
+    if (!this.isReady && !this.#stopped) this.#arm(settleMs, () => this.#endIfLoaded());
   }
 
   /** Ends the wait to join the cluster, so instance lists may be published. Also called if there are no seeds. */
@@ -62,6 +66,12 @@ export class JoinWait {
     this.#stopped = true;
     this.#cancelTimer?.();
     this.#resolve();
+  }
+
+  #endIfLoaded(): void {
+    const leftMs = this.#untilMs - this.#options.clock.now();
+    if (leftMs > 0 && this.#options.isLoading()) this.#arm(Math.min(settleMs, leftMs), () => this.#endIfLoaded());
+    else this.end();
   }
 
   #arm(ms: number, run: () => void): void {

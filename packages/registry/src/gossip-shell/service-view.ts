@@ -118,6 +118,11 @@ export class ServiceView {
     return [...this.#services.keys()].filter((service) => this.instances(service).length > 0).sort();
   }
 
+  /** Whether the service has an instance, live or recently failed. Losing the last one counts as a change. */
+  has(service: string): boolean {
+    return this.#services.has(service);
+  }
+
   /** All instances of a service, one for each instance id, in no particular order. */
   instances(service: string): InstanceView[] {
     const found = new Map<string, InstanceView>();
@@ -155,7 +160,9 @@ export class ServiceView {
   #updateExpiry(service: string, protection: EmptyProtection<Entry>): void {
     if (protection.nextExpiryMs === undefined) this.#expiring.delete(service);
     else this.#expiring.add(service);
-    if (protection.isEmpty) this.#services.delete(service);
+    if (!protection.isEmpty) return;
+    this.#services.delete(service);
+    this.#changed.add(service);
   }
 }
 

@@ -1,0 +1,20 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { greeter, withCluster } from "./gossip-nodes.ts";
+import { slowDownGossip } from "./gossip-slow-link.ts";
+
+const timeout = 60_000;
+
+test("over a slow link, the first list has all instances that the seed knows", { timeout }, (t) =>
+  withCluster(t, async (cluster) => {
+    const options = { keys: [new Uint8Array(32).fill(1)], timing: {}, joinTimeoutMs: timeout };
+    const seed = await cluster.add("seed", options);
+    for (let i = 0; i < 100; i++) await seed.registry.register(greeter(`i${i}`, { metadata: { x: "x".repeat(850) } }));
+    slowDownGossip(t, { latencyMs: 60, bytesPerMs: 1_000 });
+    const counts = [true, false].map(async (member, i) => {
+      const { registry } = await cluster.add(`joiner${i}`, { ...options, member });
+      return (await registry.list("greeter")).instances.length;
+    });
+    assert.deepEqual(await Promise.all(counts), [100, 100]);
+  }),
+);
