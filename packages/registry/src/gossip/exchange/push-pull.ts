@@ -26,6 +26,8 @@ const finalFlag = 1;
 const exchangeTimeoutMs = 2_000;
 /** Most sync requests answered per `syncIntervalMs`. Joins and observers are exempt: they have no other source. */
 const maxServed = 4;
+/** Most peers whose late answer to a join is still accepted. */
+const maxPendingJoins = 16;
 const maxBuckets = 1_024;
 /** Maximum number of dead or departed members sent to a joining member, newest first, to detect stale updates. */
 const maxTombstones = 4_096;
@@ -57,6 +59,11 @@ export class PushPull {
   readonly #events: PushPullEvents;
   readonly #merger: ViewMerger;
   #current: Exchange | undefined;
+  /**
+   * The join requests so far, by peer; undefined once a sync has completed. They stay valid after their timeout, or a
+   * node could never join through a seed that is slower than that.
+   */
+  #pendingJoins: Map<string, Exchange> | undefined = new Map();
   /** Time at which this node last started a membership sync with a peer. */
   lastStartMs: number = Number.NEGATIVE_INFINITY;
   #servedSinceMs = Number.NEGATIVE_INFINITY;
@@ -88,11 +95,13 @@ export class PushPull {
       to,
       sequence: node.nextSequence(),
       flags,
-      untilMs: nowMs + exchangeTimeoutMs,
       comparison: emptyComparison(),
       buckets: undefined,
       bucketMask: 0,
+      ...this.#pendingJoins?.get(to),
+      untilMs: nowMs + exchangeTimeoutMs,
     };
+    if ((flags & StartFlag.join) !== 0) this.#rememberJoin(this.#current);
     const writer = node.beginStream();
     this.#events.writeChallenge(writer, salt);
     this.#writeStart(writer, this.#current);
@@ -100,13 +109,24 @@ export class PushPull {
     return true;
   }
 
+  #rememberJoin(exchange: Exchange): void {
+    const joins = this.#pendingJoins?.set(exchange.to, exchange);
+    if (joins !== undefined && joins.size > maxPendingJoins) joins.delete(joins.keys().next().value as string);
+  }
+
+  /** The sync with this peer whose answer is awaited. */
+  #pendingWith(peer: string): Exchange | undefined {
+    return this.#current?.to === peer ? this.#current : this.#pendingJoins?.get(peer);
+  }
+
   /**
    * Writes the pending request to sync member lists with `from` again. Peers of an encrypted cluster ignore a new
    * sender's first request, as replay protection. Returns false if no request to this peer is pending.
    */
   resume(writer: Writer, from: string): boolean {
-    if (this.#current === undefined || this.#current.to !== from) return false;
-    this.#writeStart(writer, this.#current);
+    const exchange = this.#pendingWith(from);
+    if (exchange === undefined) return false;
+    this.#writeStart(writer, exchange);
     return true;
   }
 
@@ -140,6 +160,8 @@ export class PushPull {
       this.#current = undefined;
       return;
     }
+    // Answering its own earlier request would make the node count as joined.
+    for (const join of this.#pendingJoins?.values() ?? []) if (same && join.sequence === sequence) return;
     if ((same && node.timing.syncGate) || (flags & StartFlag.hashOnly) !== 0) {
       const writer = node.beginStream();
       const start = beginMessage(writer, MessageType.syncSame);
@@ -221,12 +243,17 @@ export class PushPull {
     const same = reader.u8() === 1;
     if (!reader.ok || exchange === undefined) return;
     this.#current = undefined;
-    if (same) this.#events.ended(from, true, nowMs);
+    if (same) this.#complete(from, true, nowMs);
+  }
+
+  #complete(peer: string, same: boolean, nowMs: number): void {
+    this.#pendingJoins = undefined;
+    this.#events.ended(peer, same, nowMs);
   }
 
   #findExchange(sequence: number, from: string): Exchange | undefined {
-    const exchange = this.#current;
-    return exchange !== undefined && exchange.sequence === sequence && exchange.to === from ? exchange : undefined;
+    const exchange = this.#pendingWith(from);
+    return exchange?.sequence === sequence ? exchange : undefined;
   }
 
   onEntries(reader: Reader, from: string, salt: Uint8Array | undefined, nowMs: number): void {
@@ -244,7 +271,7 @@ export class PushPull {
     if ((flags & lastFlag) === 0) return;
     this.#current = undefined;
     this.#finish(exchange, from, salt, nowMs);
-    this.#events.ended(from, false, nowMs);
+    this.#complete(from, false, nowMs);
   }
 
   #finish(exchange: Exchange, from: string, salt: Uint8Array | undefined, nowMs: number): void {
