@@ -8,6 +8,8 @@ import type { Backend } from "../pool/backend.ts";
 
 /** Upper bound on the picks that weighted round robin skips at random at first, so clients are not in lockstep. */
 const maxStartOffset = 1_024;
+/** Raises that bound for a long list. Each change restarts the schedule, which might never reach the last endpoints. */
+const startOffsetPerEndpoint = 4;
 
 /** Weights from load reports are scaled to this mean, then rounded and clamped to 0.1–10 times it (gRFC A58). */
 const meanReportedWeight = 100;
@@ -55,11 +57,11 @@ class WeightedRoundRobinSelector<E extends Endpoint> implements Selector<E> {
   }
 
   select(criteria: PickCriteria<E>): Backend<E> | undefined {
-    const backends = this.#backends;
     if (this.#reported !== undefined && criteria.pool.nowMs >= this.#reweighAtMs) {
       this.#reweigh(criteria.pool.nowMs, this.#reported);
     }
     if (!this.#isStarted) this.#start(criteria);
+    const backends = this.#backends;
     for (let turn = 0; turn < backends.length; turn += 1) {
       const backend = backends[this.#schedule.next()];
       if (backend !== undefined && (criteria.admitsAll || criteria.admits(backend))) return backend;
@@ -89,8 +91,16 @@ class WeightedRoundRobinSelector<E extends Endpoint> implements Selector<E> {
   }
 
   #start(criteria: PickCriteria<E>): void {
+    const limit = Math.max(maxStartOffset, startOffsetPerEndpoint * this.#backends.length);
+    if (limit > maxStartOffset && this.#schedule.length > limit) {
+      // Equal weights take turns in the order of the list, and the offset does not reach the last light ones.
+      const first = criteria.rng.below(this.#backends.length);
+      const rotated = <T>(list: readonly T[]): T[] => list.slice(first).concat(list.slice(0, first));
+      this.#backends = rotated(this.#backends);
+      this.#setWeights(rotated(this.#weights));
+    }
     this.#isStarted = true;
-    const startOffset = criteria.rng.below(Math.min(this.#schedule.length, maxStartOffset));
+    const startOffset = criteria.rng.below(Math.min(this.#schedule.length, limit));
     for (let turn = 0; turn < startOffset; turn += 1) this.#schedule.next();
   }
 }
