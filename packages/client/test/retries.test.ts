@@ -76,3 +76,31 @@ test("a transport that copies a call by spreading it gets the attempt's number a
   transport.last.answer("b");
   await clock.runUntil(reply);
 });
+
+/** How many of 40 servers a call tries before its first backoff, if each answers with `rejection`. */
+async function serversTried(rejection: RpcError, maxBusyServers?: number): Promise<number> {
+  const target = Array.from({ length: 40 }, (_, index) => `host:${index + 1}`);
+  const { clock, transport, client } = scriptedClient({ target, retry: { maxBusyServers } });
+  client.call(get, "a").catch(() => undefined);
+  while (transport.last.calls.length > 0) {
+    await clock.advance(0);
+    transport.last.refuse(rejection);
+  }
+  return transport.connections.length;
+}
+
+test("a shed call tries every server, or only maxBusyServers of them", async () => {
+  const busy = new RpcError("resource_exhausted", "Busy", { retryAfterMs: 100 });
+  assert.deepEqual([await serversTried(busy), await serversTried(busy, 4), await serversTried(busy, 1)], [40, 4, 1]);
+});
+
+test("maxBusyServers does not count servers that drain or lack the method", async () => {
+  for (const code of ["unavailable", "unimplemented"] as const)
+    assert.equal(await serversTried(new RpcError(code, "No"), 4), 40);
+});
+
+test("maxBusyServers must be a positive integer", () => {
+  for (const maxBusyServers of [0, 1.5, Number.NaN]) {
+    assert.throws(() => scriptedClient({ retry: { maxBusyServers } }), /retry\.maxBusyServers/);
+  }
+});

@@ -11,6 +11,11 @@ export interface RetryOptions {
    */
   readonly maxAttempts?: number | undefined;
   /**
+   * Most servers that a call tries without delay while they reject it with `resource_exhausted`. Further attempts are
+   * ordinary retries, with backoff and budget. Default `Infinity`: it tries every server.
+   */
+  readonly maxBusyServers?: number | undefined;
+  /**
    * The status codes to retry. A `none` method is still retried only if it did not run. Default: `unavailable`, and
    * `resource_exhausted` with a retry delay. If you list `resource_exhausted`, it is also retried without one.
    */
@@ -41,6 +46,7 @@ export interface RetryOptions {
 /** Retry options with defaults applied. */
 export interface ResolvedRetry {
   readonly maxAttempts: number;
+  readonly maxBusyServers: number;
   /** Retries that a top-level call shares with its nested calls. */
   readonly callBudget: number;
   readonly codes: readonly Code[] | undefined;
@@ -52,6 +58,7 @@ export interface ResolvedRetry {
 /** One object, shared by all methods without retry options. */
 const defaultRetry: ResolvedRetry = {
   maxAttempts: Infinity,
+  maxBusyServers: Infinity,
   callBudget: callRetryBudget,
   codes: undefined,
   baseMs: 25,
@@ -71,8 +78,11 @@ export function resolveRetry(options: RetryOptions | undefined): ResolvedRetry {
   if (codes !== undefined && !(Array.isArray(codes) && codes.every(isCode))) {
     throw new TypeError(`Option retry.codes: expected codes such as ["unavailable"], got ${JSON.stringify(codes)}`);
   }
+  const { maxBusyServers = Infinity } = options;
+  if (maxBusyServers !== Infinity) checkedInteger("retry.maxBusyServers", maxBusyServers, 1, 1_000_000);
   return {
     maxAttempts: maxAttempts === undefined ? Infinity : checkedInteger("retry.maxAttempts", maxAttempts, 1, 100),
+    maxBusyServers,
     callBudget: Math.max(callRetryBudget, (maxAttempts ?? 1) - 1),
     codes: codes && [...codes],
     baseMs,

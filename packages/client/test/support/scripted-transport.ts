@@ -19,6 +19,14 @@ export class ScriptedConnection implements ClientConnection {
   openCalls = 0;
   cancelledCalls = 0;
   closedBy: "close" | "destroy" | undefined;
+  readonly #stream: OutgoingStream = {
+    writable: true,
+    send: () => undefined,
+    endInput: () => undefined,
+    release: () => undefined,
+    cancel: () => void this.cancelledCalls++,
+    takeRequestBytes: () => undefined,
+  };
 
   constructor(address: string, options: ConnectOptions) {
     this.address = address;
@@ -32,14 +40,7 @@ export class ScriptedConnection implements ClientConnection {
   start(call: OutgoingCall): OutgoingStream {
     this.calls.push(call);
     this.openCalls++;
-    return {
-      writable: true,
-      send: () => undefined,
-      endInput: () => undefined,
-      release: () => undefined,
-      cancel: () => void this.cancelledCalls++,
-      takeRequestBytes: () => undefined,
-    };
+    return { ...this.#stream };
   }
 
   close(): void {
@@ -74,6 +75,12 @@ export class ScriptedConnection implements ClientConnection {
   answer(reply: unknown): void {
     this.openCalls--;
     this.calls.shift()?.onReply(reply, undefined, 0);
+  }
+
+  /** Rejects the oldest open call without running it. */
+  refuse(error: RpcError): void {
+    this.openCalls--;
+    this.calls.shift()?.onFailure({ error, handled: "no", refused: true, retriesReturned: 0 });
   }
 
   #end(error: RpcError | undefined): void {
