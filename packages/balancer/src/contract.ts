@@ -34,6 +34,13 @@ export interface PickRequest<E extends Endpoint = Endpoint> {
   readonly nowMs?: number | undefined;
   /** @internal Whether the call is a stream. Its {@link Outcome} must then say so too. */
   readonly isStream?: boolean | undefined;
+  /** @internal The id of the only endpoint that `exclude` can leave. It may be outside the subset. */
+  readonly pinnedId?: string | undefined;
+  /**
+   * @internal The part of `exclude` that all calls share. The balancer may remember for which endpoints it has returned
+   * true, so the caller passes a new function when one of them becomes usable.
+   */
+  readonly unusable?: ((endpoint: E) => boolean) | undefined;
 }
 
 /**

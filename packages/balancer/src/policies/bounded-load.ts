@@ -2,7 +2,7 @@ import type { Endpoint } from "../contract.ts";
 import { HashRing, pointsPerWeightOf } from "./hash-ring.ts";
 import type { RingHashOptions } from "./ring-hash.ts";
 import { createBalancer, type PolicyBalancer } from "../selection/policy-balancer.ts";
-import type { PickCriteria, Selector } from "../selection/selector.ts";
+import { hasEligible, type PickCriteria, type Selector } from "../selection/selector.ts";
 import type { InFlightSum, Backend } from "../pool/backend.ts";
 import { assertAbove } from "../pool/options.ts";
 
@@ -66,16 +66,30 @@ class BoundedLoadSelector<E extends Endpoint> implements Selector<E> {
     const ring = this.#ring;
     const limitPerWeight = (this.#factor * (this.#sum.inFlight + 1)) / this.#weight;
     let full: Backend<E> | undefined;
+    let areAllFull = false;
     let at = ring.firstFrom(criteria.keyHigh);
     for (let step = 0; step < ring.length; step += 1) {
       const backend = ring.backendAt(at);
       if (backend !== undefined && backend !== full && criteria.admits(backend)) {
-        if (backend.inFlight < Math.ceil(limitPerWeight * backend.weight)) return backend;
+        if (isBelowLimit(backend, limitPerWeight)) return backend;
         full ??= backend;
       }
+      if (step === this.#backends.length) {
+        if (!hasEligible(this.#backends, criteria)) return undefined;
+        areAllFull = !this.#hasCapacity(criteria, limitPerWeight);
+      }
+      if (areAllFull && full !== undefined) break;
       at = at + 1 === ring.length ? 0 : at + 1;
     }
     // At least one endpoint is always below its limit, but the request may have excluded it.
     return full;
   }
+
+  #hasCapacity(criteria: PickCriteria<E>, limitPerWeight: number): boolean {
+    return this.#backends.some((backend) => isBelowLimit(backend, limitPerWeight) && criteria.isEligible(backend));
+  }
+}
+
+function isBelowLimit<E extends Endpoint>(backend: Backend<E>, limitPerWeight: number): boolean {
+  return backend.inFlight < Math.ceil(limitPerWeight * backend.weight);
 }

@@ -2,7 +2,7 @@ import type { Endpoint } from "../contract.ts";
 import { Hasher } from "../numbers/hash.ts";
 import { type Backend, sortedByKey } from "../pool/backend.ts";
 import { assertAbove } from "../pool/options.ts";
-import type { PickCriteria, Selector } from "../selection/selector.ts";
+import { hasEligible, type PickCriteria, type Selector } from "../selection/selector.ts";
 
 const defaultPointsPerWeight = 160;
 
@@ -86,6 +86,7 @@ export class HashRing<E extends Endpoint> implements Selector<E> {
     for (let step = 0; step < this.length; step += 1) {
       const backend = this.backendAt(at);
       if (backend !== undefined && criteria.admits(backend)) return backend;
+      if (step === this.#backends.length && !hasEligible(this.#backends, criteria)) return undefined;
       at = at + 1 === this.length ? 0 : at + 1;
     }
     return undefined;

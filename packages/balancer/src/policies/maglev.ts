@@ -1,7 +1,7 @@
 import type { Endpoint } from "../contract.ts";
 import { Hasher } from "../numbers/hash.ts";
 import { type BalancerOptions, createBalancer, type PolicyBalancer } from "../selection/policy-balancer.ts";
-import { type PickCriteria, type Selector, firstAdmitted } from "../selection/selector.ts";
+import { type PickCriteria, type Selector, firstAdmitted, hasEligible } from "../selection/selector.ts";
 import { type Backend, sortedByKey } from "../pool/backend.ts";
 
 /** Entries in the Maglev lookup table, as in the paper's small table. A prime, so any step size visits all entries. */
@@ -40,6 +40,7 @@ class MaglevSelector<E extends Endpoint> implements Selector<E> {
     for (let step = 0; step < maxSteps; step += 1) {
       const backend = this.#backends[table[at] ?? 0];
       if (backend !== undefined && criteria.admits(backend)) return backend;
+      if (step === this.#backends.length && !hasEligible(this.#backends, criteria)) return undefined;
       at = at + 1 === tableSize ? 0 : at + 1;
     }
     return firstAdmitted(this.#backends, at % this.#backends.length, criteria);

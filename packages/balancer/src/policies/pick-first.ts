@@ -8,7 +8,7 @@ import type { Backend } from "../pool/backend.ts";
  * did not fail, and stays there while it is among the most preferred endpoints. Suits a leader with standbys.
  */
 export function pickFirst<E extends Endpoint = Endpoint>(options?: BalancerOptions<E>): PolicyBalancer<E> {
-  return createBalancer({ createSelector: () => new PickFirstSelector<E>() }, options);
+  return createBalancer({ isOrdered: true, createSelector: () => new PickFirstSelector<E>() }, options);
 }
 
 class PickFirstSelector<E extends Endpoint> implements Selector<E> {

@@ -1,6 +1,6 @@
 import type { Endpoint } from "../contract.ts";
 import { type BalancerOptions, createBalancer, type PolicyBalancer } from "../selection/policy-balancer.ts";
-import { type PickCriteria, type Selector, firstAdmitted } from "../selection/selector.ts";
+import { type PickCriteria, type Selector, anyAdmitted } from "../selection/selector.ts";
 import type { Backend } from "../pool/backend.ts";
 
 /** Sends each call to a random endpoint, all equally likely. Clients need no coordination; load is ignored. */
@@ -17,7 +17,7 @@ class RandomSelector<E extends Endpoint> implements Selector<E> {
 
   select(criteria: PickCriteria<E>): Backend<E> | undefined {
     const backends = this.#backends;
-    const first = criteria.rng.below(backends.length);
-    return criteria.admitsAll ? backends[first] : firstAdmitted(backends, first, criteria);
+    const { length } = backends;
+    return criteria.admitsAll ? backends[criteria.rng.below(length)] : anyAdmitted(backends, length, criteria);
   }
 }

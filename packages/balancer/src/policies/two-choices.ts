@@ -1,12 +1,12 @@
 import { AliasTable } from "../numbers/alias.ts";
 import type { Endpoint } from "../contract.ts";
-import { type PickCriteria, type Selector, firstAdmitted, scanByWeight } from "../selection/selector.ts";
+import { type PickCriteria, type Selector, anyAdmitted, scanByWeight } from "../selection/selector.ts";
 import type { Backend } from "../pool/backend.ts";
 
 /** How often power of two choices redraws its second candidate if weighted sampling returns the first one again. */
 const maxRedraws = 4;
 
-/** Number of backend pairs that a pick samples before it falls back to a linear scan for an eligible backend. */
+/** Number of backend pairs that a pick samples before it falls back to any eligible backend. */
 const maxTries = 8;
 
 /** Whether `one` has a lower weighted cost than `other`. A boolean, since V8 may heap-allocate a returned cost. */
@@ -41,7 +41,7 @@ export class TwoChoicesSelector<E extends Endpoint> implements Selector<E> {
       if (backend !== undefined && criteria.admits(backend)) return backend;
     }
     if (this.#table !== undefined && criteria.exclude !== undefined) return scanByWeight(backends, criteria);
-    return firstAdmitted(backends, criteria.rng.below(backends.length), criteria);
+    return anyAdmitted(backends, backends.length - maxTries, criteria);
   }
 
   #better(criteria: PickCriteria<E>): Backend<E> | undefined {

@@ -126,6 +126,8 @@ export class PoolCore<E extends Endpoint> implements Pool<E> {
   readonly #panicThreshold: number;
   readonly #byId = new Map<string, Backend<E>>();
   #updateCount = 0;
+  /** How many more backends `maxPercent` allows to be ejected. A breaker may ask after each failed call. */
+  #ejectionsLeft = 0;
   #sweepAtMs: number = Number.POSITIVE_INFINITY;
   readonly #errorRates = new ErrorRates();
 
@@ -209,6 +211,10 @@ export class PoolCore<E extends Endpoint> implements Pool<E> {
       backend.level = levels.unusable;
       this.#byId.delete(id);
     }
+  }
+
+  backendOf(id: string): Backend<E> | undefined {
+    return this.#byId.get(id);
   }
 
   eject(id: string, forMs?: number, reason: EjectionReason = "manual"): boolean {
@@ -349,9 +355,8 @@ export class PoolCore<E extends Endpoint> implements Pool<E> {
   }
 
   #ejectBackend(backend: Backend<E>, nowMs: number, reason: EjectionReason, forMs?: number): boolean {
-    const counted = this.backends.filter(isCounted);
-    const ejected = counted.filter(({ isEjected }) => isEjected).length;
-    if (ejected >= maxEjected(counted.length, this.#ejectionSettings.maxPercent)) return false;
+    if (this.#ejectionsLeft <= 0) return false;
+    this.#ejectionsLeft -= 1;
     backend.isEjected = true;
     backend.ejectionMultiplier += 1;
     backend.ejectedUntilMs = nowMs + (forMs ?? ejectionMs(backend.ejectionMultiplier, this.#ejectionSettings));
@@ -362,6 +367,7 @@ export class PoolCore<E extends Endpoint> implements Pool<E> {
 
   #endEjection(backend: Backend<E>, nowMs: number): void {
     backend.isEjected = false;
+    if (isCounted(backend)) this.#ejectionsLeft += 1;
     this.onEjection?.(backend.endpoint);
     this.#beginSlowStart(backend, nowMs);
   }
@@ -376,10 +382,8 @@ export class PoolCore<E extends Endpoint> implements Pool<E> {
     const ejected = counted.filter(({ isEjected }) => isEjected);
     // If an update removed endpoints, `maxPercent` may be exceeded. End the ejections that would expire first.
     ejected.sort((a, b) => b.ejectedUntilMs - a.ejectedUntilMs);
-    while (ejected.length > maxEjected(counted.length, this.#ejectionSettings.maxPercent)) {
-      const backend = ejected.pop();
-      if (backend !== undefined) this.#endEjection(backend, this.nowMs);
-    }
+    this.#ejectionsLeft = maxEjected(counted.length, this.#ejectionSettings.maxPercent) - ejected.length;
+    while (this.#ejectionsLeft < 0) this.#endEjection(ejected.pop() as Backend<E>, this.nowMs);
     this.isPanic = counted.length - ejected.length < counted.length * this.#panicThreshold;
     for (const backend of this.backends) backend.level = levelOf(backend, this.isPanic);
     this.version += 1;

@@ -1,5 +1,5 @@
 import type { Balancer, Endpoint, EndpointPick, PickRequest } from "../contract.ts";
-import { avalanche, Hasher } from "../numbers/hash.ts";
+import { Hasher } from "../numbers/hash.ts";
 import { warnOfMisspeltOptions } from "../pool/options.ts";
 import { type Pool, PoolCore, type PoolOptions } from "../pool/pool.ts";
 import { PickCriteria, type Policy, type Selector } from "./selector.ts";
@@ -7,8 +7,15 @@ import { levels, type Backend } from "../pool/backend.ts";
 import { type SlowStartSettings, type SlowStartOptions, slowStartSettings } from "./slow-start.ts";
 import { assertSubset, defaultSubsetSize, type SubsetOptions, subsetOf } from "./subset.ts";
 import { assertZone, type ZoneOptions, zoneShares } from "./zone.ts";
+import { selectFromZones, type ZoneGroup } from "./zone-group.ts";
 
 const twoTo32 = 0x1_0000_0000;
+
+/**
+ * Up to this many backends, the policy searches for a pinned endpoint, so that the call counts as that endpoint's turn.
+ * Beyond, the endpoint is looked up by its id, since a broadcast would take quadratic time.
+ */
+const maxSearchedForPinned = 256;
 
 /** Names of the options that configure an endpoint pool. They must not be given together with a shared `pool`. */
 const poolOptionNames = ["now", "random", "decayMs", "penaltyMs", "ejection", "panicThreshold"] as const;
@@ -37,14 +44,8 @@ export interface PolicyBalancer<E extends Endpoint = Endpoint> extends Balancer<
 /** A policy's cached backend selector, with the version of the endpoint list (`pool.membership`) it was built for. */
 interface CachedSelector<E extends Endpoint> {
   readonly selector: Selector<E>;
+  readonly backends: readonly Backend<E>[];
   readonly membership: number;
-}
-
-/** The backends of one zone, or of all zones, with the selector that chooses among them. */
-interface ZoneGroup<E extends Endpoint> {
-  readonly selector: Selector<E>;
-  /** Upper bound of this zone's range in a weighted random choice of zone: its cumulative traffic share × 2³². */
-  readonly drawLimit: number;
 }
 
 /** The backends of one priority tier, grouped by availability zone. */
@@ -81,12 +82,12 @@ class PolicyBalancerCore<E extends Endpoint> implements PolicyBalancer<E> {
   #lastWarmedUpStartMs: number = Number.NEGATIVE_INFINITY;
 
   constructor(policy: Policy<E>, pool: PoolCore<E>, { zone, subset, slowStart }: BalancerOptions<E>) {
-    const { isSticky = false, needsTime = false, createSelector } = policy;
+    const { isSticky = false, needsTime = false, isOrdered = false, createSelector } = policy;
     if (zone !== undefined) assertZone(zone);
     if (subset !== undefined) assertSubset(subset);
     this.pool = pool;
     // The same shape for all policies keeps the property reads in `pick` monomorphic.
-    this.#policy = { isSticky, needsTime, createSelector };
+    this.#policy = { isSticky, needsTime, isOrdered, createSelector };
     this.#zone = zone;
     this.#subsetSize = subset === undefined ? Number.POSITIVE_INFINITY : (subset.size ?? defaultSubsetSize);
     this.#subsetSeed = subset === undefined ? 0 : (subset.seed ?? pool.rng.int32() >>> 0);
@@ -126,16 +127,27 @@ class PolicyBalancerCore<E extends Endpoint> implements PolicyBalancer<E> {
     const isWarming = this.#isWarming();
     const criteria = this.#criteria;
     const exclude = request?.exclude;
+    const pinnedId = request?.pinnedId;
     criteria.exclude = exclude;
+    criteria.unusable = exclude && request?.unusable;
+    criteria.isPinned = pinnedId !== undefined;
     criteria.isStream = request?.isStream === true;
     criteria.admitsAll = exclude === undefined;
     if (isWarming) this.#applySlowStart(criteria);
     if (this.#policy.isSticky) this.#setKey(criteria, request?.hashKey);
-    const backend = this.#selectByLevel(criteria);
+    const backend = pinnedId === undefined ? this.#selectByLevel(criteria) : this.#selectPinned(pinnedId, criteria);
     // Release the caller's closure for garbage collection.
-    if (exclude !== undefined) criteria.exclude = undefined;
+    if (exclude !== undefined) criteria.exclude = criteria.unusable = undefined;
     if (isWarming) criteria.slowStart = undefined;
     return backend;
+  }
+
+  /** Selects the backend with this id, even outside the subset. A custom balancer may still exclude it. */
+  #selectPinned(id: string, criteria: PickCriteria<E>): Backend<E> | undefined {
+    const pinned = this.pool.backendOf(id);
+    const isEligible = pinned !== undefined && pinned.level !== levels.unusable && !criteria.exclude?.(pinned.endpoint);
+    if (!isEligible) return this.#selectByLevel(criteria);
+    return this.pool.backends.length > maxSearchedForPinned ? pinned : (this.#selectByLevel(criteria) ?? pinned);
   }
 
   #selectByLevel(criteria: PickCriteria<E>): Backend<E> | undefined {
@@ -144,31 +156,15 @@ class PolicyBalancerCore<E extends Endpoint> implements PolicyBalancer<E> {
       const view = views[index];
       if (view === undefined) break;
       criteria.level = view.level;
-      const backend = this.#selectFromZones(view.groups, criteria);
+      const backend = selectFromZones(view.groups, criteria);
       if (backend !== undefined) return backend;
       // Slow start may have skipped every candidate, so try again without it.
       if (criteria.slowStart === undefined) continue;
       const { slowStart } = criteria;
       criteria.slowStart = undefined;
-      const warming = this.#selectFromZones(view.groups, criteria);
+      const warming = selectFromZones(view.groups, criteria);
       if (warming !== undefined) return warming;
       criteria.slowStart = slowStart;
-    }
-    return undefined;
-  }
-
-  #selectFromZones(groups: readonly ZoneGroup<E>[], criteria: PickCriteria<E>): Backend<E> | undefined {
-    if (groups.length === 1) return groups[0]?.selector.select(criteria);
-    const draw = this.#policy.isSticky
-      ? avalanche(criteria.keyHigh ^ criteria.keyLow) >>> 0
-      : criteria.rng.int32() >>> 0;
-    let chosen = 0;
-    while (chosen < groups.length - 1 && draw >= (groups[chosen] as ZoneGroup<E>).drawLimit) chosen += 1;
-    const backend = groups[chosen]?.selector.select(criteria);
-    if (backend !== undefined) return backend;
-    for (let index = 0; index < groups.length; index += 1) {
-      const other = index === chosen ? undefined : groups[index]?.selector.select(criteria);
-      if (other !== undefined) return other;
     }
     return undefined;
   }
@@ -221,7 +217,7 @@ class PolicyBalancerCore<E extends Endpoint> implements PolicyBalancer<E> {
   /** Groups `backends` by zone, local zone first. The weights in `capacity` determine each zone's traffic share. */
   #groupByZone(name: string, backends: readonly Backend<E>[], capacity: readonly Backend<E>[]): ZoneGroup<E>[] {
     const zone = this.pool.isPanic ? undefined : this.#zone;
-    if (zone === undefined) return [this.#createGroup(name, backends, 1, twoTo32)];
+    if (zone === undefined) return [createGroup(this.#selectorFor(name, backends, 1), twoTo32, 1)];
     const capacities = new Map<string, number>();
     for (const backend of capacity) capacities.set(backend.zone, (capacities.get(backend.zone) ?? 0) + backend.weight);
     const shares = zoneShares(capacities, zone);
@@ -233,22 +229,34 @@ class PolicyBalancerCore<E extends Endpoint> implements PolicyBalancer<E> {
       const share = shares.get(each) ?? 0;
       drawLimit += share * twoTo32;
       const inZone = backends.filter((backend) => backend.zone === each);
-      return this.#createGroup(`${name}zone ${each}`, inZone, share, drawLimit);
+      const takesAll = each === zone.local || this.#policy.isOrdered;
+      const fallbackWeight = takesAll ? Number.POSITIVE_INFINITY : (capacities.get(each) ?? 0);
+      return createGroup(this.#selectorFor(`${name}zone ${each}`, inZone, share), drawLimit, fallbackWeight);
     });
   }
 
-  #createGroup(name: string, backends: readonly Backend<E>[], share: number, drawLimit: number): ZoneGroup<E> {
+  /** Returns the selector with this name, rebuilt for its part of the subset of `candidates`. */
+  #selectorFor(name: string, candidates: readonly Backend<E>[], share: number): CachedSelector<E> {
     const { membership } = this.pool;
-    const cached = this.#cachedSelectors.get(name);
-    const selector = cached?.selector ?? this.#policy.createSelector();
+    let cached = this.#cachedSelectors.get(name);
     if (!this.#policy.isSticky || cached?.membership !== membership) {
       const size = Math.max(1, Math.ceil(this.#subsetSize * share));
-      selector.rebuild(backends.length > size ? subsetOf(backends, size, this.#subsetSeed) : backends);
-      this.#cachedSelectors.set(name, { selector, membership });
+      const backends = candidates.length > size ? subsetOf(candidates, size, this.#subsetSeed) : candidates;
+      cached = { selector: cached?.selector ?? this.#policy.createSelector(), backends, membership };
+      cached.selector.rebuild(backends);
+      this.#cachedSelectors.set(name, cached);
     }
-    selector.onLevelsChanged?.();
-    return { selector, drawLimit };
+    cached.selector.onLevelsChanged?.();
+    return cached;
   }
+}
+
+function createGroup<E extends Endpoint>(
+  { selector, backends }: CachedSelector<E>,
+  drawLimit: number,
+  fallbackWeight: number,
+): ZoneGroup<E> {
+  return { selector, backends, drawLimit, fallbackWeight, excludedBy: undefined };
 }
 
 function poolFor<E extends Endpoint>(options: BalancerOptions<E>): PoolCore<E> {

@@ -17,6 +17,10 @@ export class PickCriteria<E extends Endpoint> {
   /** Whether every backend is eligible for the current pick, so that policies need not check each candidate. */
   admitsAll = true;
   exclude: ((endpoint: E) => boolean) | undefined = undefined;
+  /** The part of `exclude` that all calls share; see `PickRequest.unusable`. */
+  unusable: ((endpoint: E) => boolean) | undefined = undefined;
+  /** Whether `exclude` leaves at most one backend. */
+  isPinned = false;
   /** The worst endpoint health level that the current pick accepts: 0 up, 1 suspect, 2 ejected, 3 stale. */
   level = 0;
   /** High half of the 64-bit hash of the call's key, or random without a key. Only hashing policies read it. */
@@ -33,16 +37,20 @@ export class PickCriteria<E extends Endpoint> {
     this.rng = pool.rng;
   }
 
+  /** Whether this backend may be picked, apart from slow start. */
+  isEligible(backend: Backend<E>): boolean {
+    return backend.level <= this.level && !this.exclude?.(backend.endpoint);
+  }
+
   /** Whether this backend may be picked. */
   admits(backend: Backend<E>): boolean {
-    if (backend.level > this.level) return false;
-    if (this.exclude?.(backend.endpoint)) return false;
+    if (!this.isEligible(backend)) return false;
     return this.slowStart === undefined || this.#passesSlowStart(backend, this.slowStart);
   }
 
   /** The probability that {@link admits} accepts this backend, if slow start could skip any number of backends. */
   chanceOf(backend: Backend<E>): number {
-    if (backend.level > this.level || this.exclude?.(backend.endpoint)) return 0;
+    if (!this.isEligible(backend)) return 0;
     const { slowStart } = this;
     const ageMs = this.pool.nowMs - backend.startedAtMs;
     return slowStart === undefined || ageMs >= slowStart.windowMs ? 1 : slowStartFactor(ageMs, slowStart);
@@ -79,7 +87,18 @@ export interface Policy<E extends Endpoint> {
   readonly isSticky?: boolean;
   /** Whether the policy reads the current time (`pool.nowMs`), which the balancer must then keep up to date. */
   readonly needsTime?: boolean;
+  /** Whether the policy fails over to one zone after another, instead of spreading its calls over them. */
+  readonly isOrdered?: boolean;
   readonly createSelector: () => Selector<E>;
+}
+
+/**
+ * Whether any backend is eligible. A hash ring or table has many entries per backend, so a walk along it asks this once
+ * it has taken as many steps as there are backends.
+ */
+export function hasEligible<E extends Endpoint>(backends: readonly Backend<E>[], criteria: PickCriteria<E>): boolean {
+  for (const backend of backends) if (criteria.isEligible(backend)) return true;
+  return false;
 }
 
 /** Returns the first backend that `criteria` admits, scanning from `start` and wrapping around. */
@@ -94,6 +113,23 @@ export function firstAdmitted<E extends Endpoint>(
     if (backend !== undefined && criteria.admits(backend)) return backend;
   }
   return undefined;
+}
+
+/**
+ * Scans from a random backend. While that one is excluded, draws another, up to `redraws` times: a scan alone would
+ * give one backend the calls of all those excluded before it. Slow start causes no redraw, which would weaken it.
+ */
+export function anyAdmitted<E extends Endpoint>(
+  backends: readonly Backend<E>[],
+  redraws: number,
+  criteria: PickCriteria<E>,
+): Backend<E> | undefined {
+  let start = criteria.rng.below(backends.length);
+  for (let left = criteria.isPinned ? 0 : redraws; left > 0; left -= 1) {
+    if (!criteria.exclude?.((backends[start] as Backend<E>).endpoint)) break;
+    start = criteria.rng.below(backends.length);
+  }
+  return firstAdmitted(backends, start, criteria);
 }
 
 /**

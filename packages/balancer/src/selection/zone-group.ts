@@ -1,0 +1,66 @@
+import type { Endpoint } from "../contract.ts";
+import { avalanche } from "../numbers/hash.ts";
+import { type Backend, levels } from "../pool/backend.ts";
+import type { PickCriteria, Selector } from "./selector.ts";
+
+const twoTo32 = 0x1_0000_0000;
+
+/** Up to this many backends are searched by each pick, even if the last pick found them all unusable. */
+const maxAlwaysSearched = 32;
+
+/** The backends of one zone, or of all zones, with the selector that chooses among them. */
+export interface ZoneGroup<E extends Endpoint> {
+  readonly selector: Selector<E>;
+  /** The backends that the selector chooses from. */
+  readonly backends: readonly Backend<E>[];
+  /** Upper bound of this zone's range in a weighted random choice of zone: its cumulative traffic share × 2³². */
+  readonly drawLimit: number;
+  /** The zone's weight in sharing the calls of a zone without an eligible backend. Infinity takes them all. */
+  readonly fallbackWeight: number;
+  /** The requests' `unusable` functions that exclude every backend, so that a lost zone is searched only once. */
+  excludedBy: WeakSet<object> | undefined;
+}
+
+/** Draws a zone by its traffic share, and selects from it. If it has no eligible backend, the others share the call. */
+export function selectFromZones<E extends Endpoint>(
+  groups: readonly ZoneGroup<E>[],
+  criteria: PickCriteria<E>,
+): Backend<E> | undefined {
+  if (groups.length === 1) return selectFrom(groups[0] as ZoneGroup<E>, criteria);
+  const draw = criteria.isSticky ? avalanche(criteria.keyHigh ^ criteria.keyLow) >>> 0 : criteria.rng.int32() >>> 0;
+  let chosen = 0;
+  while (chosen < groups.length - 1 && draw >= (groups[chosen] as ZoneGroup<E>).drawLimit) chosen += 1;
+  let backend = selectFrom(groups[chosen] as ZoneGroup<E>, criteria);
+  if (backend !== undefined) return backend;
+  const left = [...groups];
+  while (backend === undefined && left.length > 1) {
+    left.splice(chosen, 1);
+    // Derived from the first draw, so that a key keeps its fallback zone.
+    chosen = drawFallback(left, (avalanche(draw + left.length) >>> 0) / twoTo32);
+    backend = selectFrom(left[chosen] as ZoneGroup<E>, criteria);
+  }
+  return backend;
+}
+
+/** Returns the index of the group in whose part of the total fallback weight `fraction` falls. */
+function drawFallback<E extends Endpoint>(groups: readonly ZoneGroup<E>[], fraction: number): number {
+  const total = groups.reduce((sum, { fallbackWeight }) => sum + fallbackWeight, 0);
+  // The local zone is the first.
+  if (total === 0 || total === Number.POSITIVE_INFINITY) return 0;
+  let limit = 0;
+  return groups.findIndex(({ fallbackWeight }) => fraction < (limit += fallbackWeight) / total);
+}
+
+function selectFrom<E extends Endpoint>(group: ZoneGroup<E>, criteria: PickCriteria<E>): Backend<E> | undefined {
+  const { unusable } = criteria;
+  if (unusable === undefined || group.backends.length <= maxAlwaysSearched) return group.selector.select(criteria);
+  if (group.excludedBy?.has(unusable) === true) return undefined;
+  const backend = group.selector.select(criteria);
+  if (backend === undefined && areUnusable(group.backends, unusable))
+    (group.excludedBy ??= new WeakSet()).add(unusable);
+  return backend;
+}
+
+function areUnusable<E extends Endpoint>(backends: readonly Backend<E>[], unusable: (endpoint: E) => boolean): boolean {
+  return backends.every(({ level, endpoint }) => level === levels.unusable || unusable(endpoint));
+}
