@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { type Balancer, peakEwma } from "@pipit/balancer";
 import { RpcError, service, unary } from "@pipit/protocol";
-import { failback, forking } from "../src/index.ts";
+import type { RouteEndpoint } from "../src/endpoints/route.ts";
+import { broadcast, failback, forking } from "../src/index.ts";
 import { scriptedClient } from "./support/scripted-client.ts";
 
 const Store = service("client.Store", {
@@ -98,4 +100,38 @@ test("a closed failback does not repeat the call that was in flight", async () =
   failAttempts();
   await clock.advance(1000);
   assert.equal(client.stats().calls.started, 2);
+});
+
+/** A client with a subset of two among six servers. `answered` lets each server reply with its address. */
+function clientWithSubset(wrap = (inner: Balancer<RouteEndpoint>) => inner) {
+  const target = ["a:1", "b:1", "c:1", "d:1", "e:1", "f:1"];
+  const { clock, transport, client } = scriptedClient({
+    target,
+    balancer: (context) => wrap(peakEwma({ ...context, subset: { size: 2 } })),
+  });
+  async function answered<T>(result: Promise<T>): Promise<T> {
+    await clock.advance(1);
+    for (const connection of transport.connections)
+      while (connection.calls.length > 0) connection.answer(connection.address);
+    return clock.runUntil(result);
+  }
+  return { target, client, answered };
+}
+
+test("broadcast and forking reach the servers outside a subset, and other calls do not", async () => {
+  const { target, client, answered } = clientWithSubset();
+  const serversOf = async (call: () => Promise<string>) =>
+    new Set(await answered(Promise.all(Array.from({ length: 60 }, call))));
+  assert.deepEqual((await answered(broadcast(client, Store.methods.get, "a"))).values, target);
+  assert.deepEqual(await serversOf(() => forking(client, Store.methods.get, "a", { forks: 1 })), new Set(target));
+  assert.equal((await serversOf(() => client.call(Store.methods.get, "a"))).size, 2);
+});
+
+test("a broadcast does not reach a server that a custom balancer withholds", async () => {
+  const { target, client, answered } = clientWithSubset((inner) => ({
+    update: (endpoints) => inner.update(endpoints.filter(({ id }) => id !== "a:1")),
+    pick: (request) =>
+      inner.pick({ ...request, exclude: (endpoint) => endpoint.id === "b:1" || request?.exclude?.(endpoint) === true }),
+  }));
+  assert.deepEqual((await answered(broadcast(client, Store.methods.get, "a"))).values, target.slice(2));
 });

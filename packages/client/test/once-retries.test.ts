@@ -1,6 +1,7 @@
 // A `once` call that may have run is sent again only to the process that received it.
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { peakEwma } from "@pipit/balancer";
 import { RpcError, service, unary } from "@pipit/protocol";
 import { memoryRegistry } from "@pipit/registry";
 import type { ClientOptions } from "../src/index.ts";
@@ -132,4 +133,25 @@ test("a once call that has not run moves to another process", async () => {
     .find(({ address }) => address !== first.address)
     ?.answer("paid");
   assert.equal(await clock.runUntil(ended), "paid");
+});
+
+test("a once call is resent to its process after that has left the subset", async () => {
+  const registry = memoryRegistry();
+  const register = (port: number) => registry.register({ id: `i${port}`, service: Bank.name, host: "host", port });
+  await register(1);
+  const { clock, client, ended, open, first } = await sentCall({
+    target: { registry },
+    balancer: (context) => peakEwma({ ...context, subset: { size: 1 } }),
+  });
+  for (let port = 2; port <= 50; port++) await register(port);
+  await clock.advance(1);
+  first.fail();
+  await clock.advance(50);
+  assert.deepEqual(
+    open().map(({ address }) => address),
+    [first.address],
+  );
+  open()[0]?.answer("paid");
+  assert.equal(await clock.runUntil(ended), "paid");
+  await Promise.all([client.close(), registry.close()]);
 });

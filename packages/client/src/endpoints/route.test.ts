@@ -12,7 +12,8 @@ import type { WaitLimit } from "./wait-limit.ts";
 test("picks exclude no endpoint any more when the memory of a missing method has expired", () => {
   let nowMs = 5;
   const { go } = service("route.Test", { go: unary<string, string>() }).methods;
-  const lacking = new MissingMethods({ ...systemClock, now: () => nowMs });
+  const clock = { ...systemClock, now: () => nowMs };
+  const lacking = new MissingMethods(clock);
   const channel = {
     failing: false,
     get isLacking() {
@@ -27,7 +28,7 @@ test("picks exclude no endpoint any more when the memory of a missing method has
       update: () => undefined,
       pick: (request) => (excludes.push(request?.exclude !== undefined), {} as Pick<RouteEndpoint>),
     },
-    clock: systemClock,
+    clock,
     waiting: {} as WaitLimit,
     openChannel: () => channel,
     closeChannel: () => undefined,

@@ -14,6 +14,7 @@ import type { AttemptReport } from "./attempt-report.ts";
 import type { Breaker } from "./breaker.ts";
 import { EjectionTrials } from "./ejection-trials.ts";
 import type { EndpointChannel } from "./endpoint-channel.ts";
+import { type Exclusion, Exclusions } from "./exclusions.ts";
 import { type EndpointChange, HeldEndpoints } from "./held-endpoints.ts";
 import { restartMs } from "./reconnects.ts";
 import { TotalOutage } from "./total-outage.ts";
@@ -100,8 +101,9 @@ export class Route implements WaitQueue {
   #emptiedAtMs = Number.NEGATIVE_INFINITY;
   #cancelCheck: (() => void) | undefined;
   #checkCount = 0;
-  /** Whether any endpoint recently rejected a method as unimplemented. May stay true a while after that expires. */
-  #hasMissingMethods = false;
+  readonly #exclusions: Exclusions;
+  /** The index of the endpoint that {@link #some} found last. */
+  #foundAt = 0;
 
   constructor(options: RouteOptions, waiters: Waiters = new Waiters(options.waiting)) {
     this.text = options.text;
@@ -109,6 +111,7 @@ export class Route implements WaitQueue {
     this.countsStreams = options.balancer.countsStreams === true;
     this.#options = options;
     this.#waiters = waiters;
+    this.#exclusions = new Exclusions(options.clock);
     this.#pool = (options.balancer as Partial<PolicyBalancer<RouteEndpoint>>).pool;
     this.#breaker = this.#pool && options.breaker;
     this.#trials = options.hasTrials === true ? this.#pool && new EjectionTrials(this.#pool) : undefined;
@@ -131,7 +134,7 @@ export class Route implements WaitQueue {
 
   /** Whether the client lost its connection to a server so recently that the server may be restarting. */
   get mayReturn(): boolean {
-    if (this.#endpoints.length > 0) return this.#endpoints.some(({ channel }) => channel.mayReturn);
+    if (this.#endpoints.length > 0) return this.#some(({ channel }) => channel.mayReturn);
     return this.#options.clock.now() - this.#emptiedAtMs < restartMs;
   }
 
@@ -186,7 +189,7 @@ export class Route implements WaitQueue {
 
   /** Whether an endpoint, other than those with the ids in `avoid`, is up and not known to be unreachable. */
   isAvailable(avoid?: ReadonlySet<string>): boolean {
-    return this.#endpoints.some((endpoint) => isUp(endpoint) && !isFailing(endpoint) && !avoid?.has(endpoint.id));
+    return this.#some((endpoint) => isUp(endpoint) && !isFailing(endpoint) && !avoid?.has(endpoint.id));
   }
 
   /** Records an error of the registry. The previous endpoints stay in use. */
@@ -202,9 +205,9 @@ export class Route implements WaitQueue {
   /** Records that a channel has begun or ceased to fail or to lack methods. Ignores the channels of other routes. */
   onChange(channel: EndpointChannel): void {
     if (!this.#held.has(channel)) return;
-    this.#hasMissingMethods ||= channel.isLacking;
+    this.#exclusions.hasMissingMethods ||= channel.isLacking;
     if (channel.failing) this.#failing.add(channel);
-    else this.#failing.delete(channel);
+    else if (this.#failing.delete(channel) || !channel.isLacking) this.#exclusions.renew();
     if (this.#failing.size === this.#held.channelCount) this.#outage.begin(this.#failing);
     else if (!channel.failing) this.#noteReachable(channel);
     this.#resumeIfUsable(channel.failing ? [channel] : this.#failing);
@@ -229,14 +232,15 @@ export class Route implements WaitQueue {
    * Picks an endpoint for a first attempt, preferring reachable ones that have the method. Usually allocates nothing.
    */
   pickFirst(hashKey: string | undefined, method: Method): RoutePick | undefined {
-    if (this.#failing.size === 0 && !this.#hasMissingMethods) {
+    if (this.#failing.size === 0 && !this.#exclusions.hasMissingMethods) {
       return hashKey === undefined && !(this.countsStreams && isStreaming(method))
         ? this.#options.balancer.pick()
         : this.#pick(method, hashKey, undefined);
     }
-    // Missing methods expire without an event, so check again.
-    this.#hasMissingMethods &&= this.#endpoints.some(hasMissingMethods);
-    const reachable = this.#pick(method, hashKey, this.#unusable(method)) ?? this.#pick(method, hashKey, isFailing);
+    const unusable = this.#unusable(method);
+    const { unreachable } = this.#exclusions;
+    const reachable =
+      this.#pick(method, hashKey, unusable, unusable) ?? this.#pick(method, hashKey, unreachable, unreachable);
     if (reachable !== undefined) return reachable;
     // Endpoints that the balancer never picks, such as those outside its subset, are not known to fail. But a custom
     // balancer may have only one shard for a key, and that says nothing about the others.
@@ -255,8 +259,9 @@ export class Route implements WaitQueue {
   /** Picks an endpoint that the call has not tried and that has not rejected the method as unimplemented. */
   pickUntried(hashKey: string | undefined, tried: ReadonlySet<string>, method: Method): RoutePick | undefined {
     const wasTried = (endpoint: RouteEndpoint): boolean => tried.has(endpoint.id) || this.#lacks(endpoint, method);
+    const unusable = this.#unusable(method);
     return (
-      this.#pick(method, hashKey, (endpoint) => endpoint.channel.failing || wasTried(endpoint)) ??
+      this.#pick(method, hashKey, (endpoint) => unusable(endpoint) || tried.has(endpoint.id), unusable) ??
       this.#pick(method, hashKey, wasTried)
     );
   }
@@ -265,27 +270,32 @@ export class Route implements WaitQueue {
   pickAgain(hashKey: string | undefined, tried: ReadonlySet<string>, method: Method): RoutePick | undefined {
     const unusable = this.#unusable(method);
     return (
-      this.#pick(method, hashKey, (endpoint) => unusable(endpoint) || tried.has(endpoint.id)) ??
-      this.#pick(method, hashKey, unusable) ??
+      this.#pick(method, hashKey, (endpoint) => unusable(endpoint) || tried.has(endpoint.id), unusable) ??
+      this.#pick(method, hashKey, unusable, unusable) ??
       this.pickUntried(hashKey, tried, method) ??
       this.#pick(method, hashKey, undefined)
     );
   }
 
-  /** Picks the endpoint with this id. Returns undefined if the balancer no longer offers it. */
+  /** Picks the endpoint with this id, even outside the subset. Returns undefined if the balancer withholds it. */
   pickSame(id: string, method: Method): RoutePick | undefined {
-    return this.#pick(method, undefined, (endpoint) => endpoint.id !== id);
+    return this.#options.balancer.pick({
+      hashKey: undefined,
+      exclude: (endpoint) => endpoint.id !== id,
+      pinnedId: id,
+      ...(this.countsStreams && { isStream: isStreaming(method) }),
+    });
   }
 
   /** Whether there is an endpoint not yet tried that may take calls of this method. */
   hasUntried(tried: ReadonlySet<string>, method: Method): boolean {
-    return this.#endpoints.some((endpoint) => this.#isUntried(endpoint, tried, method));
+    return this.#some((endpoint) => this.#isUntried(endpoint, tried, method));
   }
 
   /** Whether another endpoint than `id` is reachable and may implement this method. */
   hasOther(id: string, method: Method): boolean {
     const tried = new Set([id]);
-    return this.#endpoints.some((endpoint) => !endpoint.channel.failing && this.#isUntried(endpoint, tried, method));
+    return this.#some((endpoint) => !endpoint.channel.failing && this.#isUntried(endpoint, tried, method));
   }
 
   /** Queues a waiting call, and resumes it when there is an endpoint to try. */
@@ -335,7 +345,8 @@ export class Route implements WaitQueue {
     for (const { channel } of change.removed) if (!this.#held.has(channel)) this.#failing.delete(channel);
     for (const { channel } of change.added) if (channel.failing) this.#failing.add(channel);
     this.#outage.retain(this.#failing);
-    this.#hasMissingMethods ||= change.added.some(hasMissingMethods);
+    this.#exclusions.renew();
+    this.#exclusions.hasMissingMethods ||= change.added.some(hasMissingMethods);
   }
 
   /** A server is no outlier for being the first to leave or the last to return in a total outage. */
@@ -392,27 +403,44 @@ export class Route implements WaitQueue {
     }
   }
 
+  /** Like `endpoints.some`, but starts at the last match, since a deployment or a lost zone affects whole ranges. */
+  #some(matches: (endpoint: RouteEndpoint) => boolean): boolean {
+    const endpoints = this.#endpoints;
+    for (let step = 0; step < endpoints.length; step++) {
+      const at = (this.#foundAt + step) % endpoints.length;
+      if (!matches(endpoints[at] as RouteEndpoint)) continue;
+      this.#foundAt = at;
+      return true;
+    }
+    return false;
+  }
+
   #isUntried(endpoint: RouteEndpoint, tried: ReadonlySet<string>, method: Method): boolean {
     return isInRotation(endpoint) && !tried.has(endpoint.id) && !this.#lacks(endpoint, method);
   }
 
-  #unusable(method: Method): (endpoint: RouteEndpoint) => boolean {
-    return (endpoint) => endpoint.channel.failing || this.#lacks(endpoint, method);
+  #unusable(method: Method): Exclusion {
+    return this.#exclusions.unusable(method, this.#endpoints);
   }
 
   #lacks({ channel }: RouteEndpoint, method: Method): boolean {
-    return this.#hasMissingMethods && channel.lacks(method);
+    return this.#exclusions.hasMissingMethods && channel.lacks(method);
   }
 
   #pick(
     method: Method,
     hashKey: string | undefined,
     exclude: ((endpoint: RouteEndpoint) => boolean) | undefined,
+    unusable?: Exclusion,
   ): RoutePick | undefined {
     const request = this.#request;
     request.hashKey = hashKey;
     request.exclude = exclude;
-    if (this.countsStreams) request.isStream = isStreaming(method);
+    // Only the built-in policies get the internal fields.
+    if (this.countsStreams) {
+      request.isStream = isStreaming(method);
+      request.unusable = unusable;
+    }
     return this.#options.balancer.pick(request);
   }
 }
