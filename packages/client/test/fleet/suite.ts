@@ -1,0 +1,72 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { liveThrough, type Phase, type PhaseCounts, type Setup } from "./life.ts";
+
+const [smallSize, largeSize] = [20, 2_000];
+
+// The bounds, which docs/balancing.md states too. With 25 calls per server, chance alone gives one of 2,000 servers
+// about a third of the mean, and another almost twice the mean.
+/** The attempts at any healthy server, as a multiple of the mean. */
+const shareBounds = { min: 0.15, max: 2.2 };
+/** A hash ring has only 32 points for each of 2,000 servers. */
+const ringShareBounds = { min: 0.1, max: 3 };
+/** A call's work in the large fleet, as a multiple of that in the small one. */
+const maxWorkGrowth = 2;
+/** An ejection regroups the servers, like a change of the list. This is its work for each server. */
+const maxEjectionWork = 100;
+/** `maxBusyServers`, and a few retries. */
+const maxAttemptsPerShedCall = 6;
+/** During the overload, the servers can take half of the calls. */
+const minServedShare = 0.4;
+
+/** Tests the life of a fleet of 20 and of 2,000 servers with one way of balancing. */
+export function testFleet(setup: Setup): void {
+  const { name } = setup.policy;
+  const options = `${setup.hasSubset ? ", with a subset" : ""}${setup.hasZone ? ", with a zone" : ""}`;
+  // `pickFirst` uses one server by design, and searches the list for it. `rendezvous` scores every server for each call.
+  const spreadsCalls = name !== "pickFirst";
+  const hasConstantWork = spreadsCalls && (name !== "rendezvous" || setup.hasSubset);
+  const bounds = name === "ringHash" || name === "boundedLoad" ? ringShareBounds : shareBounds;
+
+  test(`a fleet of 2,000 is balanced like one of 20 by ${name}${options}`, async (t) => {
+    const smallLife = await liveThrough(smallSize, setup);
+    for (const [phase, large] of await liveThrough(largeSize, setup)) {
+      const small = smallLife.get(phase) as PhaseCounts;
+      await t.test(phase, () => {
+        for (const counts of [small, large]) {
+          if (phase !== "overload") assert.deepEqual([...new Set(counts.failures)], []);
+          if (spreadsCalls) assertSpread(phase, counts, bounds);
+        }
+        // Each change of the list takes work for every server. `npm run bench -- scaling` measures that.
+        if (phase === "deployment") return;
+        // Three members are left, fewer than `maxBusyServers`, so a shed call goes on to the servers of the lost zone.
+        if (phase === "overload" && setup.hasSubset && setup.hasZone) return;
+        if (hasConstantWork) assertConstantWork(small, large);
+      });
+    }
+  });
+}
+
+function assertSpread(
+  phase: Phase,
+  { attempts, calls, failures }: PhaseCounts,
+  { min, max }: typeof shareBounds,
+): void {
+  const total = attempts.reduce((sum, count) => sum + count, 0);
+  const mean = total / attempts.length;
+  const [least, most] = [Math.min(...attempts), Math.max(...attempts)];
+  const spread = `${attempts.length} servers got ${least} to ${most} attempts, with a mean of ${mean.toFixed(1)}`;
+  // The breaker may eject a server that rejects calls.
+  assert.ok(least > (phase === "overload" ? 0 : min * mean), `A server starves: ${spread}`);
+  assert.ok(most <= max * mean, `A server gets too much: ${spread}`);
+  if (phase === "overload") {
+    assert.ok(total <= maxAttemptsPerShedCall * calls, `${total} attempts for ${calls} calls`);
+    assert.ok(calls - failures.length >= minServedShare * calls, `${failures.length} of ${calls} calls failed`);
+  } else if (phase !== "deployment") assert.equal(total, calls, "Calls left the zone or the subset");
+}
+
+function assertConstantWork(small: PhaseCounts, large: PhaseCounts): void {
+  assert.ok(small.workPerCall > 10, "No work was counted");
+  const limit = maxWorkGrowth * small.workPerCall + (large.ejections * maxEjectionWork * largeSize) / large.calls;
+  assert.ok(large.workPerCall <= limit, `The work per call grew from ${small.workPerCall} to ${large.workPerCall}`);
+}

@@ -1,0 +1,19 @@
+import { Session } from "node:inspector/promises";
+
+const session = new Session();
+session.connect();
+await session.post("Profiler.enable");
+await session.post("Profiler.startPreciseCoverage", { callCount: true, detailed: true });
+
+/**
+ * Returns how many functions and blocks of the client and the balancer have run since the last call, by V8's coverage
+ * counters. Unlike time, the count does not depend on the machine, and it includes every loop. V8 counts blocks only in
+ * code that it compiles after this module has loaded.
+ */
+export async function takeWork(): Promise<number> {
+  const { result } = await session.post("Profiler.takePreciseCoverage");
+  return result
+    .filter(({ url }) => /\/(?:client|balancer)\/src\//.test(url))
+    .flatMap(({ functions }) => functions.flatMap(({ ranges }) => ranges))
+    .reduce((sum, { count }) => sum + count, 0);
+}
