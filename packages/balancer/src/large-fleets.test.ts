@@ -17,7 +17,11 @@ import { PoolCore } from "./pool/pool.ts";
 
 /** Endpoints whose ids are their positions in the list. */
 function fleet(size: number, fieldsOf: (index: number) => Partial<Endpoint> = () => ({})): Endpoint[] {
-  return Array.from({ length: size }, (_, index) => ({ id: String(index), ...fieldsOf(index) }));
+  return Array.from({ length: size }, (_, index) => ({
+    id: String(index),
+    address: `host:${index}`,
+    ...fieldsOf(index),
+  }));
 }
 
 /** Wraps an `exclude` function, and counts its calls. */

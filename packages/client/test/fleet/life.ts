@@ -2,6 +2,7 @@ import { takeWork } from "./work-counter.ts";
 import type { BalancerOptions, Endpoint, PolicyBalancer } from "@pipit/balancer";
 import { type RpcError, service, unary } from "@pipit/core";
 import { seededRandom } from "@pipit/simulation";
+import type { RouteEndpoint } from "../../src/endpoints/route.ts";
 import { createClient } from "../../src/index.ts";
 import { Fleet, type FleetServer } from "./fleet.ts";
 
@@ -52,7 +53,10 @@ export async function liveThrough(
     random: seededRandom(1),
     zone: hasZone ? "b" : undefined,
     balancer(context) {
-      const balancer = policy({ ...context, subset: hasSubset ? { size: subsetSize, seed: 1 } : undefined });
+      const balancer = policy<RouteEndpoint>({
+        ...context,
+        subset: hasSubset ? { size: subsetSize, seed: 1 } : undefined,
+      });
       balancer.pool.onEjection = () => ejections++;
       return balancer;
     },
