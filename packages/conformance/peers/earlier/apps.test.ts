@@ -6,6 +6,7 @@ import { root } from "../../../../tooling/repository.ts";
 import { run } from "../../../../tooling/run.ts";
 import { copyApps } from "./app-processes.ts";
 import { isTestedInFull, releasesSince } from "./sources.ts";
+import { runTsc } from "./surface.ts";
 
 /* The apps of earlier releases compile and run with today's packages. */
 
@@ -16,7 +17,7 @@ for (const release of releasesSince("71e2556f")) {
     const project = { extends: join(root, "tsconfig.json"), include: ["apps/*/src"] };
     const compilerOptions = { typeRoots: [join(root, "node_modules/@types")] };
     writeFileSync(join(folder, "tsconfig.json"), JSON.stringify({ ...project, compilerOptions }));
-    const { ok, output } = await run("tsc", ["-p", folder]);
+    const { ok, output } = await runTsc(folder);
     assert.ok(ok, output);
   });
 

@@ -96,7 +96,7 @@ export async function writeDeclarations(release: Release, folder: string): Promi
   };
   const files = [...entriesIn(sources[release]).values()].map((file) => join(from, `${file}.ts`));
   writeFileSync(project, JSON.stringify({ extends: join(root, "tsconfig.base.json"), compilerOptions, files }));
-  const { ok, output } = await run("tsc", ["-p", project]);
+  const { ok, output } = await runTsc(project);
   if (!ok) throw new Error(output);
   for (const { name, folder: own, entries } of packagesIn(from)) {
     const exports = Object.fromEntries(entries.map(({ path, file }) => [path, `./${file}.d.ts`]));
@@ -133,8 +133,16 @@ export async function assertCompiles(
     types: ["node"],
   };
   writeFileSync(project, JSON.stringify({ compilerOptions, ...which }));
-  const { ok, output } = await run("tsc", ["-p", project]);
+  const { ok, output } = await runTsc(project);
   assert.ok(ok, output);
+}
+
+/**
+ * Compiles a project with little CPU time, since other tests keep all cores busy. Parallel checkers would each resolve
+ * the same types, and with Go's default, the compiler collects garbage whenever its heap has doubled.
+ */
+export function runTsc(project: string): ReturnType<typeof run> {
+  return run("tsc", ["-p", project, "--singleThreaded"], { env: { GOGC: "400" } });
 }
 
 function declarationFiles(folder: string): string[] {
