@@ -78,7 +78,8 @@ for (const [failing, retrying] of pairsWithToday(peersSince("d9203413"))) {
 type Deployed = readonly [Release, DeployedCommand["contract"]];
 
 for (const store of ["postgresReplyStore", "databaseReplyStore"] as const) {
-  for (const release of releasesSince("0f752de4").filter(isTestedInFull)) {
+  // The first of these releases stores no schemas, and the latest does.
+  for (const release of peersSince("0f752de4")) {
     const old: Deployed = [release, "original"];
     const upgraded: Deployed = ["today", "original"];
 
@@ -87,17 +88,27 @@ for (const store of ["postgresReplyStore", "databaseReplyStore"] as const) {
       assert.deepEqual(await callLengths(), releasesSince("3e1b1361").includes(release) ? [5] : [4, 5]);
     });
 
+    if (!isTestedInFull(release)) continue;
+
     test(`${store}: a narrow table of ${release} keeps working, without schemas`, async () => {
       await assertRollout(store, createTable.replace("call text", "call varchar(191)"), [[old, upgraded]]);
       assert.deepEqual(await callLengths(), [4]);
     });
   }
 
-  test(`${store}: retries get their first result while an edited reply is deployed and rolled back`, async () => {
-    const original: Deployed = ["today", "original"];
-    const edited: Deployed = ["today", "edited"];
-    await assertRollout(store, createTable, [[original], [original, edited], [edited], [edited, original], [original]]);
-  });
+  for (const release of peersSince("3e1b1361")) {
+    test(`${store}: retries get their first result while an edited reply replaces ${release}, and is rolled back`, async () => {
+      const original: Deployed = [release, "original"];
+      const edited: Deployed = ["today", "edited"];
+      await assertRollout(store, createTable, [
+        [original],
+        [original, edited],
+        [edited],
+        [edited, original],
+        [original],
+      ]);
+    });
+  }
 }
 
 // Other services store these keys. If a retry reached an upgraded server and got another key, its step would run twice.
