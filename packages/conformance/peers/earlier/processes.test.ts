@@ -108,6 +108,16 @@ for (const release of releasesSince("0f752de4")) {
   });
 }
 
+for (const release of releasesSince("3e1b1361")) {
+  test(`${release} and today write equal frames, and read each other's from a socket`, async () => {
+    const [earlier, today] = [await releases.start(release, "framed"), await releases.start("today", "framed")];
+    const [earlierPort, todayPort] = [String(earlier.last), String(today.last)];
+    const echoed = (await earlier.ask(todayPort)) as { readonly intact: readonly boolean[] };
+    assert.deepEqual(echoed.intact, [true, true, true, true, true, true]);
+    assert.deepEqual(await today.ask(earlierPort), echoed);
+  });
+}
+
 for (const [first, second] of pairs) {
   test(`a member of ${second} joins a gossip cluster of ${first}, and all notice who leaves`, async () => {
     const a = await releases.start(first, "member", "a");

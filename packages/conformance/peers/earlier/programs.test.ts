@@ -76,6 +76,7 @@ for (const [first, file] of [
   ["0f752de4", "mocks-1.4.ts"],
   ["d9203413", "mocks-1.5.ts"],
   ["963290841c", "mocks-1.6.ts"],
+  ["3e1b1361", "mocks-1.7.ts"],
 ] as const) {
   for (const release of [first, "today"]) {
     test(`the typed mocks of ${first} compile with ${release}`, async () => {
@@ -136,5 +137,14 @@ test("forward, afterCall and callLog of today work with the mocks of 963290841c"
     forwarded: "7 for ada 1",
     codes: ["cancelled", "ok"],
     wrapped: "mock 7",
+  });
+});
+
+test("frames, subscriptions and forward over fetch of today work with the mocks of 3e1b1361", async () => {
+  assert.deepEqual((await releases.start("today", "mocks-1.7")).last, {
+    frames: [[2], [7, 8], [9]],
+    placed: ["tea 1", "tea 1"],
+    headers: ["x-listed"],
+    watched: "tea",
   });
 });

@@ -4,6 +4,7 @@ import type { AddressInfo } from "node:net";
 // Not by name, since releases before 1.6 load this file too, and lack `forward`.
 import * as pipit from "pipit";
 import { http } from "pipit/http";
+import { createFetchClient, type FetchClient } from "pipit/http/client";
 import { itemsOf, type Observations, type Program, replyOrCode } from "./program.ts";
 import { overSockets, timeoutMs } from "./sockets.ts";
 
@@ -42,6 +43,20 @@ const forwardedCalls = overSockets(Orders, (gateway) => async (orders) => {
   await using client = createClient({ target: `${host}:${(await backend.listen()).port}` });
   const options = { metadata: () => ({ "x-user": "ada" }), subscriptions: ["watch"] } as const;
   gateway.handle(Orders, pipit.forward(client, Orders, options));
+  return await observeGateway(orders);
+});
+
+function forwardedOverFetch(replyMetadata?: readonly string[]): Program {
+  return overSockets(Orders, (gateway) => async (orders) => {
+    await using backend = createBackend();
+    const { port } = await backend.listen({ transport: http() });
+    const client = createFetchClient(Orders, { url: `http://${host}:${port}`, timeoutMs });
+    gateway.handle(Orders, pipit.forward(client, Orders, { metadata: () => ({ "x-user": "ada" }), replyMetadata }));
+    return await observeGateway(orders);
+  });
+}
+
+async function observeGateway(orders: FetchClient<typeof Orders>): Promise<Observations> {
   const find = (id: string): Promise<pipit.CallEnd> => endOf(({ onEnd }) => orders.find(id, { onEnd }));
   const { metadata, trailers } = await find("7");
   const { error: declared } = await find("old");
@@ -56,7 +71,7 @@ const forwardedCalls = overSockets(Orders, (gateway) => async (orders) => {
     "with Chinese reply metadata": (await find("foreign")).error?.code ?? "ok",
     "a subscription": await itemsOf(orders.watch("7")),
   };
-});
+}
 
 const proxyErrorPage = overSockets(Orders, (gateway) => async (orders) => {
   const proxy = createHttpServer((_, response) => {
@@ -93,4 +108,10 @@ export const gatewayPrograms: Readonly<Record<string, Program>> = {
   "forwarded calls": forwardedCalls,
   "a JSON error page behind a gateway": proxyErrorPage,
   "a CORS header behind a gateway": { fetch: backendCorsHeader },
+};
+
+/** Programs about `forward` with a fetch client. */
+export const fetchGatewayPrograms: Readonly<Record<string, Program>> = {
+  "calls forwarded over fetch": forwardedOverFetch(),
+  "calls forwarded over fetch, with a list of reply metadata": forwardedOverFetch(["X-Cost"]),
 };

@@ -2,14 +2,19 @@ import type { Version } from "./differences.ts";
 import { dnsPrograms } from "./dns.ts";
 import { endedCallPrograms } from "./ended-calls.ts";
 import { flowControlPrograms } from "./flow-control.ts";
-import { gatewayPrograms } from "./gateways.ts";
+import { framePrograms } from "./frames.ts";
+import { fetchGatewayPrograms, gatewayPrograms } from "./gateways.ts";
 import { interceptorPrograms } from "./interceptors.ts";
 import { overloadPrograms } from "./overload.ts";
 import type { Program } from "./program.ts";
 import { proxyPrograms } from "./proxies.ts";
 import { resiliencePrograms } from "./resilience.ts";
 import { shutdownPrograms } from "./shutdown.ts";
+import { subscriptionPrograms } from "./subscriptions.ts";
 import { valuePrograms } from "./values.ts";
+
+const since16 = { ...gatewayPrograms, ...endedCallPrograms };
+const since17 = { ...fetchGatewayPrograms, ...framePrograms, ...subscriptionPrograms };
 
 /** The programs whose observations are compared between releases, by name. */
 export const programs: Readonly<Record<string, Program>> = {
@@ -21,11 +26,12 @@ export const programs: Readonly<Record<string, Program>> = {
   ...overloadPrograms,
   ...dnsPrograms,
   ...shutdownPrograms,
-  ...gatewayPrograms,
-  ...endedCallPrograms,
+  ...since16,
+  ...since17,
 };
 
 /** The oldest version that has the API which a program uses. */
 export function firstVersionOf(program: string): Exclude<Version, "today"> {
-  return program in gatewayPrograms || program in endedCallPrograms ? "1.6" : "1.0";
+  if (program in since17) return "1.7";
+  return program in since16 ? "1.6" : "1.0";
 }
