@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { basename, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { after, test } from "node:test";
 import { pathToFileURL } from "node:url";
 import { root } from "../../../../tooling/repository.ts";
@@ -33,6 +33,21 @@ const calls = [
   ["shop.jar", ["native", "dubbo", "triple"], { service: "Shop", method: "tags", request: { data: ["a", null] } }],
 ] as const;
 
+/** The generated files, by generator and input. Most inputs are the same in every release. */
+const generatedFiles = new Map<string, string>();
+
+async function generate(generator: Release, input: string, out: string): Promise<void> {
+  // The files import each other.
+  const texts = idlFiles.map((name) => readFileSync(join(dirname(input), name), "utf8"));
+  const key = JSON.stringify([generator, basename(input), texts]);
+  const generated = generatedFiles.get(key);
+  if (generated !== undefined) return cpSync(generated, out);
+  const args = [releases.command(generator), "generate", basename(input), "--out", out];
+  const { ok, output } = await run("node", args, { cwd: dirname(input) });
+  assert.ok(ok, output);
+  generatedFiles.set(key, out);
+}
+
 /** Generates the modules with a release and with today's command, and starts a process of each. */
 async function prepare(release: Release) {
   const modules = join(folder, "today", `generated-${release}`);
@@ -42,10 +57,7 @@ async function prepare(release: Release) {
   for (const generator of generators) {
     mkdirSync(join(modules, generator), { recursive: true });
     for (const input of idlFiles) {
-      const args = ["generate", input, "--out", sourceOf(generator, input)];
-      const cwd = join(sources[release], "packages/cli/test");
-      const { ok, output } = await run("node", [releases.command(generator), ...args], { cwd });
-      assert.ok(ok, output);
+      await generate(generator, join(sources[release], "packages/cli/test", input), sourceOf(generator, input));
     }
     // Each release has this module committed, and a test that it is what the generator writes.
     cpSync(join(sources[generator], "packages/dubbo/peers/shop.gen.ts"), sourceOf(generator, "shop.jar"));

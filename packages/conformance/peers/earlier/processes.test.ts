@@ -3,8 +3,8 @@ import { after, test } from "node:test";
 import { run } from "../../../../tooling/run.ts";
 import type { StoredContacts } from "./programs/migrated.ts";
 import type { StoredOrders } from "./programs/versioned.ts";
-import { Releases } from "./releases.ts";
-import { earlierReleases, pairsWithToday, peersSince, releasesBefore, releasesSince } from "./sources.ts";
+import { Releases, type RunningProgram } from "./releases.ts";
+import { earlierReleases, pairsWithToday, peersSince, type Release, releasesBefore, releasesSince } from "./sources.ts";
 
 /* Processes of earlier releases and of today work with each other, and read what the other has stored. */
 
@@ -12,6 +12,20 @@ const peers = peersSince("c1c03c3");
 const pairs = pairsWithToday(peers);
 const releases = new Releases(earlierReleases);
 after(() => releases[Symbol.asyncDispose]());
+
+const todaysHelp = await run("node", [releases.command("today"), "help"]);
+const storingPrograms = new Map<string, { readonly program: RunningProgram; readonly stored: unknown }>();
+
+/** Starts a program that prints what it stores, and then reads what it is sent. It has no state, so tests share it. */
+async function startStoring(release: Release, name: "stored" | "versioned" | "migrated") {
+  const key = `${release} ${name}`;
+  const running = storingPrograms.get(key);
+  if (running !== undefined) return running;
+  const program = await releases.start(release, name);
+  const started = { program, stored: program.last };
+  storingPrograms.set(key, started);
+  return started;
+}
 
 for (const [client, server] of pairs) {
   test(`a client of ${client} makes calls of every kind to a server of ${server}`, async () => {
@@ -49,27 +63,25 @@ for (const [client, server] of pairs) {
 
 for (const release of earlierReleases) {
   test(`every command and option of the command line of ${release} is still there`, async () => {
-    const [earlier, today] = await Promise.all(
-      [release, "today" as const].map((each) => run("node", [releases.command(each), "help"])),
-    );
-    const words = earlier?.output.match(/--[a-z\d-]+|(?<=^ {2})[a-z]+/gmu) ?? [];
-    assert.ok(words.length > 15, earlier?.output);
-    for (const word of words) assert.match(today?.output ?? "", new RegExp(`(^| )${word}\\b`, "mu"));
+    const earlier = await run("node", [releases.command(release), "help"]);
+    const words = earlier.output.match(/--[a-z\d-]+|(?<=^ {2})[a-z]+/gmu) ?? [];
+    assert.ok(words.length > 15, earlier.output);
+    for (const word of words) assert.match(todaysHelp.output, new RegExp(`(^| )${word}\\b`, "mu"));
   });
 
   test(`${release} and today store equal bytes, and read what the other has stored`, async () => {
-    const [earlier, today] = [await releases.start(release, "stored"), await releases.start("today", "stored")];
-    assert.deepEqual(today.last, earlier.last);
-    const stored = JSON.stringify(earlier.last);
-    for (const program of [earlier, today]) assert.deepEqual(await program.ask(stored), []);
+    const [earlier, today] = [await startStoring(release, "stored"), await startStoring("today", "stored")];
+    assert.deepEqual(today.stored, earlier.stored);
+    const stored = JSON.stringify(earlier.stored);
+    for (const { program } of [earlier, today]) assert.deepEqual(await program.ask(stored), []);
   });
 }
 
 for (const [writer, reader] of pairsWithToday(releasesSince("c1c3c0d1"))) {
   test(`${reader} reads the values that ${writer} stored with versioned`, async () => {
-    const { last: stored } = await releases.start(writer, "versioned");
-    const program = await releases.start(reader, "versioned");
-    const [written, own] = [stored, program.last] as [StoredOrders, StoredOrders];
+    const { stored } = await startStoring(writer, "versioned");
+    const { program, stored: storedByReader } = await startStoring(reader, "versioned");
+    const [written, own] = [stored, storedByReader] as [StoredOrders, StoredOrders];
     assert.deepEqual([own.first, own.second], [written.first, written.second]);
     const lines = [{ item: "Tee 🐦", count: 2 }];
     const { since13, ...values } = (await program.request(written)) as Record<string, unknown>;
@@ -92,10 +104,10 @@ for (const [writer, reader] of pairsWithToday(releasesSince("c1c3c0d1"))) {
 
 for (const release of releasesSince("0f752de4")) {
   test(`${release} and today store equal bytes with migrated, and convert what the other has stored`, async () => {
-    const [earlier, today] = [await releases.start(release, "migrated"), await releases.start("today", "migrated")];
-    assert.deepEqual(today.last, earlier.last);
-    const stored = earlier.last as StoredContacts;
-    for (const program of [earlier, today]) {
+    const [earlier, today] = [await startStoring(release, "migrated"), await startStoring("today", "migrated")];
+    assert.deepEqual(today.stored, earlier.stored);
+    const stored = earlier.stored as StoredContacts;
+    for (const { program } of [earlier, today]) {
       assert.deepEqual(await program.request(stored), {
         upgraded: [
           { name: { given: "Åda", family: "Byron" }, phones: ["1"], language: "en" },
