@@ -52,7 +52,7 @@ export interface GossipRegistryOptions {
   readonly keys?: readonly Uint8Array[] | undefined;
   /** If false, this process only watches: it needs `seeds`, cannot register, and is not probed. Default true. */
   readonly member?: boolean | undefined;
-  /** How long `register` and the first list of instances wait for a seed to respond, in ms. Default 3,000. */
+  /** How long `register` waits for a seed, and the first list for the seed's instances, in ms. Default 3,000. */
   readonly joinTimeoutMs?: number | undefined;
   /** How long `close` waits at most for the leave message to spread, in ms. Default 1,000. */
   readonly leaveTimeoutMs?: number | undefined;
