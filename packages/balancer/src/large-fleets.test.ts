@@ -51,6 +51,25 @@ for (const policy of [random, leastRequest, peakEwma]) {
     assert.equal(counts.length, 30);
     assert.ok(Math.max(...counts) < 150, `the busiest got ${Math.max(...counts)}, with a mean of 100`);
   });
+
+  test(`${policy.name} shares the calls of excluded neighbors in a small list too`, () => {
+    const balancer = policy({ random: seeded(2), now: () => 0 });
+    balancer.update(fleet(6));
+    const counts = tally(take(balancer, 2_000, { exclude: ({ id }) => Number(id) >= 2 }));
+    assert.ok(Math.abs((counts["0"] ?? 0) - 1_000) < 80, JSON.stringify(counts));
+  });
+
+  for (const weight of [1, 2]) {
+    test(`${policy.name} scans only if hardly any endpoint is eligible, and once, with one weight of ${weight}`, () => {
+      const balancer = policy({ random: seeded(2), now: () => 0 });
+      balancer.update(fleet(2_000, (index) => ({ weight: index === 0 ? weight : 1 })));
+      const [most, all] = [counting(({ id }) => Number(id) >= 500), counting(() => true)];
+      take(balancer, 1_000, most);
+      assert.ok(most.count < 1_000 * 20, `${most.count} checks`);
+      assert.equal(balancer.pick(all), undefined);
+      assert.ok(all.count < 2_400, `${all.count} checks`);
+    });
+  }
 }
 
 const inThreeZones = fleet(4, (index) => ({ zone: "abcc".charAt(index) }));

@@ -17,7 +17,6 @@ class RandomSelector<E extends Endpoint> implements Selector<E> {
 
   select(criteria: PickCriteria<E>): Backend<E> | undefined {
     const backends = this.#backends;
-    const { length } = backends;
-    return criteria.admitsAll ? backends[criteria.rng.below(length)] : anyAdmitted(backends, length, criteria);
+    return criteria.admitsAll ? backends[criteria.rng.below(backends.length)] : anyAdmitted(backends, criteria);
   }
 }

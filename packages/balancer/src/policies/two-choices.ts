@@ -40,8 +40,13 @@ export class TwoChoicesSelector<E extends Endpoint> implements Selector<E> {
       const backend = this.#better(criteria);
       if (backend !== undefined && criteria.admits(backend)) return backend;
     }
-    if (this.#table !== undefined && criteria.exclude !== undefined) return scanByWeight(backends, criteria);
-    return anyAdmitted(backends, backends.length - maxTries, criteria);
+    // Excluded backends are idle, and so win most of their pairs.
+    if (this.#table === undefined || criteria.exclude === undefined) return anyAdmitted(backends, criteria);
+    for (let left = criteria.drawsBeforeScan(backends.length); left > 0; left -= 1) {
+      const backend = backends[this.#table.draw(criteria.rng)] as Backend<E>;
+      if (criteria.rng.chance(criteria.chanceOf(backend))) return backend;
+    }
+    return scanByWeight(backends, criteria);
   }
 
   #better(criteria: PickCriteria<E>): Backend<E> | undefined {

@@ -8,6 +8,9 @@ import type { Backend } from "../pool/backend.ts";
 /** Most backends that one pick passes over because they are in slow start, so that it stays fast when all are new. */
 const maxSlowStartSkips = 4;
 
+/** Random draws before a scan, as a share of the list. They avoid most scans, and add little to a scan that follows. */
+const drawnShare = 1 / 8;
+
 const twoTo32 = 0x1_0000_0000;
 
 /** The filters and inputs of the current pick. Each balancer reuses one instance, to avoid allocation. */
@@ -54,6 +57,11 @@ export class PickCriteria<E extends Endpoint> {
     const { slowStart } = this;
     const ageMs = this.pool.nowMs - backend.startedAtMs;
     return slowStart === undefined || ageMs >= slowStart.windowMs ? 1 : slowStartFactor(ageMs, slowStart);
+  }
+
+  /** How many of `count` backends to draw at random in search of an eligible one, before scanning them all. */
+  drawsBeforeScan(count: number): number {
+    return this.isPinned ? 0 : Math.floor(count * drawnShare);
   }
 
   #passesSlowStart(backend: Backend<E>, settings: SlowStartSettings): boolean {
@@ -116,20 +124,30 @@ export function firstAdmitted<E extends Endpoint>(
 }
 
 /**
- * Scans from a random backend. While that one is excluded, draws another, up to `redraws` times: a scan alone would
- * give one backend the calls of all those excluded before it. Slow start causes no redraw, which would weaken it.
+ * Returns a random backend that `criteria` admits. The scan starts at an eligible backend, or the first one after a
+ * range of excluded backends would get all their calls. Slow start causes no further draw, which would weaken it.
  */
 export function anyAdmitted<E extends Endpoint>(
   backends: readonly Backend<E>[],
-  redraws: number,
   criteria: PickCriteria<E>,
 ): Backend<E> | undefined {
-  let start = criteria.rng.below(backends.length);
-  for (let left = criteria.isPinned ? 0 : redraws; left > 0; left -= 1) {
-    if (!criteria.exclude?.((backends[start] as Backend<E>).endpoint)) break;
-    start = criteria.rng.below(backends.length);
+  const start = anyEligible(backends, criteria);
+  return start < 0 ? undefined : firstAdmitted(backends, start, criteria);
+}
+
+/** Returns the index of a random eligible backend, or −1. If the draws find none, it uses reservoir sampling. */
+function anyEligible<E extends Endpoint>(backends: readonly Backend<E>[], criteria: PickCriteria<E>): number {
+  for (let left = 1 + criteria.drawsBeforeScan(backends.length); left > 0; left -= 1) {
+    const at = criteria.rng.below(backends.length);
+    if (criteria.isEligible(backends[at] as Backend<E>)) return at;
   }
-  return firstAdmitted(backends, start, criteria);
+  let chosen = -1;
+  for (let at = 0, count = 0; at < backends.length; at += 1) {
+    if (!criteria.isEligible(backends[at] as Backend<E>)) continue;
+    count += 1;
+    if (count === 1 || criteria.rng.below(count) === 0) chosen = at;
+  }
+  return chosen;
 }
 
 /**

@@ -36,7 +36,9 @@ export function selectFromZones<E extends Endpoint>(
   while (backend === undefined && left.length > 1) {
     left.splice(chosen, 1);
     // Derived from the first draw, so that a key keeps its fallback zone.
-    chosen = drawFallback(left, (avalanche(draw + left.length) >>> 0) / twoTo32);
+    const fraction = (avalanche(draw + left.length) >>> 0) / twoTo32;
+    // Without `exclude`, no zone is lost. The few calls that slow start passes on take the zones in order.
+    chosen = criteria.exclude === undefined ? 0 : drawFallback(left, fraction);
     backend = selectFrom(left[chosen] as ZoneGroup<E>, criteria);
   }
   return backend;

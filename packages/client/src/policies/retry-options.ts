@@ -11,8 +11,8 @@ export interface RetryOptions {
    */
   readonly maxAttempts?: number | undefined;
   /**
-   * Most servers that a call tries without delay while they reject it with `resource_exhausted`. Further attempts are
-   * ordinary retries, with backoff and budget. Default `Infinity`: it tries every server.
+   * Most servers that a call tries without delay while they reject it with `resource_exhausted`. After that, it is
+   * retried only as `codes` allows, with backoff and budget. Default `Infinity`: it tries every server.
    */
   readonly maxBusyServers?: number | undefined;
   /**
