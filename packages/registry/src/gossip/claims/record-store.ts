@@ -159,6 +159,8 @@ export class RecordStore {
         if (this.#isFull(owner)) continue;
       }
       const before = this.#beforeReset.get(owner)?.get(entry.key);
+      // From now on, the stored record is the one that the application has seen.
+      this.#beforeReset.get(owner)?.delete(entry.key);
       this.#store(owner, entry, nowMs);
       owner.recordVersion = entry.version;
       if (before === undefined || before.version !== entry.version) this.#emit(owner, entry);
@@ -232,6 +234,8 @@ export class RecordStore {
       const version = reader.u32();
       if (!reader.ok) return;
       if (owner === undefined || owner.recordVersion <= version) continue;
+      // During a reset the copy is partial, and the peer would take the missing records for deleted.
+      if (this.#beforeReset.has(owner)) continue;
       this.#sendSince(owner, version, from, salt);
     }
   }
@@ -277,6 +281,8 @@ export class RecordStore {
     if (chunk === undefined || owner === undefined || owner === node.self) return;
     // Ignore the records of an owner that has died or left in the meantime.
     if (!owner.live || chunk.version <= owner.recordVersion) return;
+    // A lagging sender may have records whose deletion the reset in progress will not mention.
+    if (chunk.version < owner.forgottenVersion) return;
     if (!followsGap(chunk, owner)) return this.#applyChunk(owner, chunk, nowMs);
     // Ask again only once per gap. If that fails too, the view hashes still differ, and a sync follows.
     if (chunk.isLast && owner.recordVersion > owner.gapVersion) {
