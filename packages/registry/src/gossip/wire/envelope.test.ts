@@ -69,9 +69,24 @@ test("the old packets of a forgotten sender stay rejected when it returns, even 
     const { receiver, salt, seal, opens, packets } = trustedSender();
     assert.ok(packets.every(opens));
     receiver.forgetSalt(salt);
+    // After this many others, not even the sender's last counter is remembered.
+    const random = seededRandom(3);
+    for (const other of Array.from({ length: 4_096 }, () => random.bytes(16))) {
+      receiver.trustSalt(other);
+      receiver.forgetSalt(other);
+    }
     if (isReplayedFirst) opens(packets[0] as Uint8Array);
     receiver.trustSalt(salt);
     assert.ok(opens(seal()));
     assert.ok(!packets.slice(0, -63).some(opens));
   }
+});
+
+test("a replay that precedes a returned sender's first new packet is rejected too", () => {
+  const { receiver, salt, seal, opens, packets } = trustedSender();
+  assert.ok(packets.every(opens));
+  receiver.forgetSalt(salt);
+  receiver.trustSalt(salt);
+  assert.ok(!packets.some(opens));
+  assert.ok(opens(seal()));
 });

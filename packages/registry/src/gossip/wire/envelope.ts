@@ -44,6 +44,8 @@ const noticeBytes = 11;
  * before it completed the anti-replay handshake.
  */
 export const maxUnnamedPeers = 2_048;
+/** Most forgotten members whose last packet counter is kept, in case they return. The oldest is dropped first. */
+const maxForgottenPeers = 4_096;
 /** Minimum interval between key or cluster mismatch events. Error replies are sent up to ten times as often. */
 const mismatchEventPeriodMs = 1_000;
 /** Reason codes in the error reply to a packet with an unknown encryption key or a different cluster name. */
@@ -90,6 +92,8 @@ export class Envelope {
   #counter = 0;
   #sealed: Uint8Array;
   readonly #peers = new Map<number, Peer>();
+  /** The highest packet counter of each forgotten member, with the same keys as `#peers`. */
+  readonly #forgotten = new Map<number, number>();
   readonly #unnamed: Peer[] = [];
   readonly #random: Random;
   #lastEventMs = Number.NEGATIVE_INFINITY;
@@ -204,7 +208,7 @@ export class Envelope {
     const body = key.open(counter, associated, bytes.subarray(sealedHeaderBytes));
     if (body === undefined) return undefined;
     if (peer === undefined) {
-      peer = newPeer(new Uint8Array(bytes.subarray(saltAt, saltAt + saltBytes)));
+      peer = newPeer(new Uint8Array(bytes.subarray(saltAt, saltAt + saltBytes)), this.#forgotten.get(index));
       peer.keys.set(keyId, key);
       this.#peers.set(index, peer);
       this.#addUnnamed(peer);
@@ -243,7 +247,7 @@ export class Envelope {
     const index = saltIndex(salt, 0);
     let peer = this.#peers.get(index);
     if (peer === undefined) {
-      peer = newPeer(salt);
+      peer = newPeer(salt, this.#forgotten.get(index));
       this.#peers.set(index, peer);
     }
     this.#removeUnnamed(peer);
@@ -261,6 +265,10 @@ export class Envelope {
     if (peer === undefined) return;
     this.#peers.delete(index);
     this.#removeUnnamed(peer);
+    const forgotten = this.#forgotten;
+    forgotten.delete(index); // so that it moves to the end
+    forgotten.set(index, peer.counters.highest);
+    if (forgotten.size > maxForgottenPeers) forgotten.delete(forgotten.keys().next().value as number);
   }
 
   peerOf(salt: Uint8Array): Peer | undefined {
@@ -331,10 +339,10 @@ function mismatchEvent(reason: number, from: string, keyId: number): GossipEvent
   return reason === Mismatch.key ? { type: "keyMismatch", from, keyId } : { type: "clusterMismatch", from };
 }
 
-function newPeer(salt: Uint8Array): Peer {
+function newPeer(salt: Uint8Array, lastCounter: number | undefined): Peer {
   return {
     salt,
-    counters: new SeenCounters(),
+    counters: new SeenCounters(lastCounter),
     keys: new Map(),
     trusted: false,
     challenge: undefined,

@@ -14,8 +14,17 @@ export class SeenCounters {
   /** In ascending order. */
   readonly #kept: number[] = [];
   /** Counters up to this value are rejected. */
-  #floor = -1;
+  #floor: number;
   #isAnchored = false;
+
+  /** @param floor the {@link highest} counter of this sender before it was forgotten, if that is known */
+  constructor(floor = -1) {
+    this.#floor = floor;
+  }
+
+  get highest(): number {
+    return this.#kept.at(-1) ?? this.#floor;
+  }
 
   /** Records the counter and returns whether it is new. */
   accept(counter: number): boolean {
