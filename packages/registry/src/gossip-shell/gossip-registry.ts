@@ -208,8 +208,10 @@ class SocketGossipRegistry implements GossipRegistry {
   }
 
   unavailableReason(): string | undefined {
-    if (this.#seedResolver === undefined || this.#joinWait.hasJoined) return undefined;
-    return this.#fault ?? `no member has answered at ${this.#seeds.join(", ") || "any seed"}`;
+    if (this.#seedResolver === undefined) return undefined;
+    const wait = this.#joinWait;
+    if (!wait.hasJoined) return this.#fault ?? `no member has answered at ${this.#seeds.join(", ") || "any seed"}`;
+    return wait.isReady && wait.isLoading ? "instances are still arriving after joinTimeoutMs" : undefined;
   }
 
   /** @deprecated Use {@link unavailableReason}. */

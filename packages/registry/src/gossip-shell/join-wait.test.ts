@@ -44,3 +44,14 @@ test("the wait for the cluster ends with the first answer, or with the timeout",
     if (script.includes("stop")) assert.deepEqual(clock.due(), [], law);
   }
 });
+
+test("instances that outlast the timeout count as loading until they arrive, and later transfers do not", async () => {
+  const clock = fakeClock();
+  let isLoading = true;
+  const wait = new JoinWait({ clock, isLoading: () => isLoading, onReady() {}, onTimeout() {} });
+  wait.start(3_000);
+  wait.joined();
+  await clock.advance(4_000);
+  assert.deepEqual([wait.isReady, wait.isLoading], [true, true]);
+  for (isLoading of [false, true]) assert.equal(wait.isLoading, false);
+});

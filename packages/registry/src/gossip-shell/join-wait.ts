@@ -22,6 +22,7 @@ export class JoinWait {
   #cancelTimer: (() => void) | undefined;
   #stopped = false;
   #untilMs = 0;
+  #hasLoaded = false;
   /** Resolves when `register` may continue: after a seed responds, on timeout, or when the registry closes. */
   readonly answered: Promise<void>;
   /** Whether the wait to join the cluster is over, so that instance lists may be published to watchers. */
@@ -34,6 +35,13 @@ export class JoinWait {
     this.answered = new Promise((resolve) => {
       this.#resolve = resolve;
     });
+  }
+
+  /** Whether a seed has answered, but its instances have not all arrived yet. That can outlast the timeout. */
+  get isLoading(): boolean {
+    if (!this.hasJoined) return false;
+    this.#hasLoaded ||= !this.#options.isLoading();
+    return !this.#hasLoaded;
   }
 
   /** Starts the join timeout. */
@@ -70,7 +78,7 @@ export class JoinWait {
 
   #endIfLoaded(): void {
     const leftMs = this.#untilMs - this.#options.clock.now();
-    if (leftMs > 0 && this.#options.isLoading()) this.#arm(Math.min(settleMs, leftMs), () => this.#endIfLoaded());
+    if (this.isLoading && leftMs > 0) this.#arm(Math.min(settleMs, leftMs), () => this.#endIfLoaded());
     else this.end();
   }
 

@@ -20,6 +20,16 @@ test("a node joins even if each answer comes after it has asked again", () => {
   }
 });
 
+test("a non-member whose answers all come late still learns of changes", () => {
+  const { world, members } = cluster(1);
+  const watcher = world.add("watcher", "10.8.0.1:1", { seeds: seedsOf(members), member: false });
+  startWithSlowStreams(world, watcher, 7_000);
+  world.run(world.nowMs + 60_000);
+  members[0]?.core.put("orders/0", new Uint8Array(1), world.nowMs);
+  world.run(world.nowMs + 60_000);
+  assert.equal(watcher.core.records().length, 1);
+});
+
 test("a node does not answer its own join, which a load balancer returns after the node has asked another seed", () => {
   const sent: Uint8Array[] = [];
   const core = new GossipCore({ id: "a", address: "a:1", generation: 1, seeds: ["balancer:1"] }, seededRandom(1), {
@@ -36,8 +46,8 @@ test("a node does not answer its own join, which a load balancer returns after t
   assert.equal(sent.length, 2);
 });
 
-function startWithSlowStreams(world: World, node: SimNode): void {
+function startWithSlowStreams(world: World, node: SimNode, delayMs = 4_000): void {
   const receive = node.core.receiveStream.bind(node.core);
-  node.core.receiveStream = (from, bytes) => world.after(4_000, () => receive(from, bytes, world.nowMs));
+  node.core.receiveStream = (from, bytes) => world.after(delayMs, () => receive(from, bytes, world.nowMs));
   world.start(node);
 }

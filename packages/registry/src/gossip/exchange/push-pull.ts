@@ -60,8 +60,8 @@ export class PushPull {
   readonly #merger: ViewMerger;
   #current: Exchange | undefined;
   /**
-   * The join requests so far, by peer; undefined once a sync has completed. They stay valid after their timeout, or a
-   * node could never join through a seed that is slower than that.
+   * The unanswered join requests, by peer. They stay valid after their timeout, or a node could never join through a
+   * seed that is slower than that. Undefined once a member has joined; an observer joins again whenever a poll fails.
    */
   #pendingJoins: Map<string, Exchange> | undefined = new Map();
   /** Time at which this node last started a membership sync with a peer. */
@@ -247,7 +247,7 @@ export class PushPull {
   }
 
   #complete(peer: string, same: boolean, nowMs: number): void {
-    this.#pendingJoins = undefined;
+    this.#pendingJoins = this.#node.observer ? new Map() : undefined;
     this.#events.ended(peer, same, nowMs);
   }
 
