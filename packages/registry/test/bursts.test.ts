@@ -14,10 +14,11 @@ const idsUp = (list: readonly InstanceView[] = []): string[] =>
 
 for (const [name, driverOf] of Object.entries(scriptedDrivers)) {
   /** Plays the events within one turn. Returns the lists that a watcher gets after the first, and the registry's events. */
-  async function play(t: TestContext, pods: string[], events: PodEvent[], ending?: Error) {
+  async function play(t: TestContext, pods: string[], events: PodEvent[], ending?: Error, maxInstances?: number) {
     const reported: string[] = [];
     const registry = remoteRegistry(driverOf({ pods, events, ending }), {
       clock: fakeClock(),
+      maxInstances,
       onEvent: ({ type }) => reported.push(type),
     });
     t.after(() => registry.close());
@@ -48,6 +49,11 @@ for (const [name, driverOf] of Object.entries(scriptedDrivers)) {
     test("separate crashes are no mass removal", async (t) => {
       const { lists } = await play(t, pods, pods.slice(0, 201).map(crash));
       assert.deepEqual(idsUp(lists.at(-1)), pods.slice(201));
+    });
+
+    test("separate crashes are no mass removal among the first maxInstances either", async (t) => {
+      const { lists } = await play(t, pods, pods.slice(0, 12).map(crash), undefined, 20);
+      assert.deepEqual(idsUp(lists.at(-1)), pods.slice(12, 32));
     });
 
     test("earlier crashes do not make the loss of a zone a mass removal", async (t) => {

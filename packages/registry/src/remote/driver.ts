@@ -66,6 +66,8 @@ export interface WatchListener {
   onEntries(entries: readonly RemoteEntry[], leaving?: ReadonlySet<string>): void;
   /** Called when a new or changed entry cannot be read or parsed. */
   onIgnored(name: string, error: unknown): void;
+  /** @internal How many of the entries the listener uses. It judges a removal by its share of these. */
+  readonly maxInstances?: number;
 }
 
 /**

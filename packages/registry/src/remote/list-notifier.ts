@@ -62,7 +62,8 @@ export class ListNotifier {
     if (this.#left.size > 0) for (const { instance } of entries) this.#left.delete(instance.id);
     for (const id of this.#left) leaving.add(id);
     this.#left.clear();
-    this.#removalBudget = entries.length > maxUnbatchedEntries ? maxRemovedShare * entries.length : -1;
+    const usedCount = Math.min(entries.length, this.#listener.maxInstances ?? Number.POSITIVE_INFINITY);
+    this.#removalBudget = entries.length > maxUnbatchedEntries ? maxRemovedShare * usedCount : -1;
     this.#hasBatch = false;
     this.#listener.onEntries(entries, leaving);
   }

@@ -84,6 +84,7 @@ export class ServiceWatcher {
     const listener: WatchListener = {
       onEntries: (entries, leaving) => this.#onEntries(entries, leaving),
       onIgnored: (name, error) => onEvent({ type: "entryIgnored", service, name, error }),
+      maxInstances: this.#options.maxInstances,
     };
     let shortTries = 0;
     while (!signal.aborted) {
