@@ -232,6 +232,18 @@ const corrections: readonly Difference[] = [
     observations: ["only the gateway's origin is allowed"],
     since: { "1.6": false, "1.7": true },
   },
+  {
+    reason: "One zone got all calls of the client's lost zone, and the others none",
+    programs: ["the loss of the client's zone"],
+    observations: ["zones of roundRobin"],
+    since: { "1.7": 1, today: 2 },
+  },
+  {
+    reason: "A broadcast resolved although it had missed the servers outside the subset",
+    programs: ["a broadcast with a subset"],
+    observations: ["servers reached"],
+    since: { "1.7": 2, today: 4 },
+  },
 ];
 
 /** Every difference between the releases. One that is missing here, or is not observed as listed, fails the test. */

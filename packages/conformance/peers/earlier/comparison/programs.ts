@@ -1,3 +1,4 @@
+import { balancingPrograms } from "./balancing.ts";
 import type { Version } from "./differences.ts";
 import { dnsPrograms } from "./dns.ts";
 import { endedCallPrograms } from "./ended-calls.ts";
@@ -14,7 +15,7 @@ import { subscriptionPrograms } from "./subscriptions.ts";
 import { valuePrograms } from "./values.ts";
 
 const since16 = { ...gatewayPrograms, ...endedCallPrograms };
-const since17 = { ...fetchGatewayPrograms, ...framePrograms, ...subscriptionPrograms };
+const since17 = { ...balancingPrograms, ...fetchGatewayPrograms, ...framePrograms, ...subscriptionPrograms };
 
 /** The programs whose observations are compared between releases, by name. */
 export const programs: Readonly<Record<string, Program>> = {
@@ -30,7 +31,7 @@ export const programs: Readonly<Record<string, Program>> = {
   ...since17,
 };
 
-/** The oldest version that has the API which a program uses. */
+/** The oldest version with which a program is compared, usually the first that has its API. */
 export function firstVersionOf(program: string): Exclude<Version, "today"> {
   if (program in since17) return "1.7";
   return program in since16 ? "1.6" : "1.0";
