@@ -6,13 +6,17 @@ import type { RouteEndpoint } from "../../src/endpoints/route.ts";
 import { createClient } from "../../src/index.ts";
 import { Fleet, type FleetServer } from "./fleet.ts";
 
-const Shop = service("Shop", { buy: unary<string, string>(), rent: unary<string, string>() });
+/** `buy` is idempotent, so that the calls in flight to a lost zone may be retried. */
+const Shop = service("Shop", {
+  buy: unary<string, string>({ idempotency: "idempotent" }),
+  rent: unary<string, string>(),
+});
 
 const phaseSteps = 125;
 /** The mean calls of a phase for each server that should get calls, whatever the fleet's size. */
 const callsPerServer = 25;
 const callsPerSubsetMember = 250;
-/** The first zone is redeployed in this many waves, so that the list changes more often than a server gets a call. */
+/** A zone is redeployed in this many waves, so that the list changes more often than a server gets a call. */
 const waves = 31;
 
 /** How the client balances. */
@@ -30,12 +34,19 @@ export interface PhaseCounts {
   readonly calls: number;
   /** The code of each failed call. */
   readonly failures: readonly string[];
-  /** How often an ejection began or ended. */
-  readonly ejections: number;
+  /** How often the balancer grouped its servers again, as after an ejection. */
+  readonly regroupings: number;
   readonly workPerCall: number;
 }
 
-export type Phase = "start" | "deployment" | "new method" | "lost zone" | "overload" | "recovery";
+export type Phase =
+  | "start"
+  | "deployment"
+  | "new method"
+  | "deployment with the new method"
+  | "lost zone"
+  | "overload"
+  | "recovery";
 
 /** Lets a real client call a simulated fleet through all phases. */
 export async function liveThrough(
@@ -45,7 +56,7 @@ export async function liveThrough(
   const fleet = new Fleet(size);
   // In the smallest fleet, a zone has five servers.
   const subsetSize = hasZone ? 4 : 12;
-  let ejections = 0;
+  let pool = { version: 0 };
   const client = createClient({
     target: { registry: fleet.registry },
     transport: fleet.transport,
@@ -57,7 +68,7 @@ export async function liveThrough(
         ...context,
         subset: hasSubset ? { size: subsetSize, seed: 1 } : undefined,
       });
-      balancer.pool.onEjection = () => ejections++;
+      pool = balancer.pool as unknown as typeof pool;
       return balancer;
     },
     retry: { maxBusyServers: 4 },
@@ -73,7 +84,7 @@ export async function liveThrough(
     for (const server of fleet.servers) server.attempts = 0;
     const failures: string[] = [];
     let [calls, replies] = [0, 0];
-    ejections = 0;
+    const { version } = pool;
     await takeWork();
     for (let step = 0; step < phaseSteps; step++) {
       onStep?.(step);
@@ -87,7 +98,7 @@ export async function liveThrough(
     }
     // Each call has a deadline.
     while (replies + failures.length < calls) await fleet.step();
-    return { calls, failures, ejections, workPerCall: (await takeWork()) / calls };
+    return { calls, failures, regroupings: pool.version - version, workPerCall: (await takeWork()) / calls };
   }
 
   function record(phase: Phase, counts: Omit<PhaseCounts, "attempts">, servers: readonly FleetServer[]): void {
@@ -106,20 +117,23 @@ export async function liveThrough(
     return hasSubset ? zones.flatMap((zone) => busiest(fleet.inZones(zone), 1)) : fleet.inZones(...zones);
   }
 
-  const first = fleet.inZones("a");
-  const deployed = await call("buy", usualCount, (step) => {
-    if (step % 2 !== 0) return;
-    const wave = first.filter((_, index) => Math.floor((index * waves) / first.length) === Math.floor(step / 4));
-    if (step % 4 === 0) fleet.drain(wave);
-    else fleet.upgrade(wave);
-  });
-  record(
-    "deployment",
-    deployed,
-    usual.filter(({ instance }) => instance.zone !== "a"),
-  );
+  function waveOf(zone: string, wave: number): FleetServer[] {
+    return fleet.inZones(zone).filter((_, index, all) => Math.floor((index * waves) / all.length) === wave);
+  }
+
+  /** Drains and upgrades one wave in every four steps. */
+  function roll(zone: string, step: number): void {
+    if (step % 4 === 0) fleet.drain(waveOf(zone, step / 4));
+    else if (step % 4 === 2) fleet.upgrade(waveOf(zone, (step - 2) / 4));
+  }
+
+  // While servers change, only those that can take calls equally long have the same share.
+  const unchanged = usual.filter(({ instance }) => instance.zone !== "a");
+  record("deployment", await call("buy", usualCount, (step) => roll("a", step)), unchanged);
   record("new method", await call("rent", fallback("a").length), fallback("a"));
-  fleet.upgrade(fleet.inZones("b", "c", "d"));
+  const rolled = await call("rent", 2 * fallback("a").length, (step) => roll("b", step));
+  record("deployment with the new method", rolled, hasZone && !hasSubset ? waveOf("b", 0) : fallback("a"));
+  fleet.upgrade(fleet.inZones("c", "d"));
   await fleet.step();
 
   // The registry has not noticed the loss, and still lists these servers as up.

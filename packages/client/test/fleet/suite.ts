@@ -38,7 +38,7 @@ export function testFleet(setup: Setup): void {
           if (spreadsCalls) assertSpread(phase, counts, bounds);
         }
         // Each change of the list takes work for every server. `npm run bench -- scaling` measures that.
-        if (phase === "deployment") return;
+        if (phase.startsWith("deployment")) return;
         // Three members are left, fewer than `maxBusyServers`, so a shed call goes on to the servers of the lost zone.
         if (phase === "overload" && setup.hasSubset && setup.hasZone) return;
         if (hasConstantWork) assertConstantWork(small, large);
@@ -62,11 +62,11 @@ function assertSpread(
   if (phase === "overload") {
     assert.ok(total <= maxAttemptsPerShedCall * calls, `${total} attempts for ${calls} calls`);
     assert.ok(calls - failures.length >= minServedShare * calls, `${failures.length} of ${calls} calls failed`);
-  } else if (phase !== "deployment") assert.equal(total, calls, "Calls left the zone or the subset");
+  } else if (!phase.startsWith("deployment")) assert.equal(total, calls, "Calls left the zone or the subset");
 }
 
 function assertConstantWork(small: PhaseCounts, large: PhaseCounts): void {
   assert.ok(small.workPerCall > 10, "No work was counted");
-  const limit = maxWorkGrowth * small.workPerCall + (large.ejections * maxEjectionWork * largeSize) / large.calls;
+  const limit = maxWorkGrowth * small.workPerCall + (large.regroupings * maxEjectionWork * largeSize) / large.calls;
   assert.ok(large.workPerCall <= limit, `The work per call grew from ${small.workPerCall} to ${large.workPerCall}`);
 }

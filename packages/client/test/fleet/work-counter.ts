@@ -7,8 +7,8 @@ await session.post("Profiler.startPreciseCoverage", { callCount: true, detailed:
 
 /**
  * Returns how many functions and blocks of the client and the balancer have run since the last call, by V8's coverage
- * counters. Unlike time, the count does not depend on the machine, and it includes every loop. V8 counts blocks only in
- * code that it compiles after this module has loaded.
+ * counters. Unlike time, the count does not depend on the machine. It misses built-in loops without a callback, such as
+ * `indexOf`. V8 counts blocks only in code that it compiles after this module has loaded.
  */
 export async function takeWork(): Promise<number> {
   const { result } = await session.post("Profiler.takePreciseCoverage");
