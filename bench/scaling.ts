@@ -2,9 +2,12 @@
 //
 // A step whose work is proportional to the size should have a ratio of about 10, and a single call a ratio of about 1. Each job runs in
 // its own process, with clients and server. `--quick` runs a tenth of the sizes.
+// The job `deployment` has its own table, for 200, 2,000 and 10,000 instances, or only 200 with `--quick`.
 import { fork } from "node:child_process";
 import { parseArgs } from "node:util";
 import { memoryNow } from "./footprint/memory-now.ts";
+import { cpuMs } from "./scaling/cpu-time.ts";
+import { deploymentColumns, measureDeployments } from "./scaling/deployment.ts";
 import { type Job, jobs } from "./scaling/jobs.ts";
 import { choose } from "./support/choose.ts";
 import { machineLine } from "./support/machine.ts";
@@ -16,22 +19,27 @@ import { printTable, short } from "./support/table.ts";
 const noiseKb = 20;
 
 const { values } = parseArgs({ options: { only: { type: "string" }, quick: { type: "boolean" } } });
-const names = choose(values.only, Object.keys(jobs));
+const names = choose(values.only, [...Object.keys(jobs), "deployment"]);
 
 if (process.send === undefined) {
   console.log(machineLine());
   const rows: string[][] = [];
-  for (const name of names) {
-    const args = ["--only", name, ...(values.quick ? ["--quick"] : [])];
-    // Without helper threads, compilation and garbage collection count for the step that caused them.
-    const execArgv = [...process.execArgv, "--expose-gc", "--single-threaded"];
-    const child = fork(process.argv[1] as string, args, { execArgv, stdio: ["ignore", "ignore", "inherit", "ipc"] });
-    rows.push(...(await next<string[][]>(child)));
-  }
-  printTable(["job: step", "usual size", "CPU ms", "at 10×", "ratio", "retained kB", "at 10×", "ratio"], rows);
+  for (const name of names) if (name in jobs) rows.push(...(await inOwnProcess(name)));
+  const columns = ["job: step", "usual size", "CPU ms", "at 10×", "ratio", "retained kB", "at 10×", "ratio"];
+  if (rows.length > 0) printTable(columns, rows);
+  if (names.includes("deployment")) printTable(deploymentColumns, await inOwnProcess("deployment"));
 } else {
   const name = names[0] as string;
-  process.send(await measure(name, jobs[name] as Job), () => process.exit());
+  const job = jobs[name];
+  const rows = await (job ? measure(name, job) : measureDeployments(values.quick ? [200] : [200, 2_000, 10_000]));
+  process.send(rows, () => process.exit());
+}
+
+function inOwnProcess(name: string): Promise<string[][]> {
+  const args = ["--only", name, ...(values.quick ? ["--quick"] : [])];
+  // Without helper threads, compilation and garbage collection count for the step that caused them.
+  const execArgv = [...process.execArgv, "--expose-gc", "--single-threaded"];
+  return next(fork(process.argv[1] as string, args, { execArgv, stdio: ["ignore", "ignore", "inherit", "ipc"] }));
 }
 
 /** Returns one row for each step of a job. */
@@ -64,11 +72,6 @@ async function measure(name: string, { usual, run }: Job): Promise<string[][]> {
 function compare(small: number, large: number, noise: number): string[] {
   const shown = [small, large].map((value) => (value > noise ? short(value) : "–"));
   return [...shown, small > noise && large > noise ? (large / small).toFixed(1) : "–"];
-}
-
-function cpuMs(): number {
-  const { user, system } = process.cpuUsage();
-  return (user + system) / 1000;
 }
 
 /** Memory in use, once closed sockets and collected buffers have been released. */
