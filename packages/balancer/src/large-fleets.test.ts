@@ -72,6 +72,16 @@ for (const policy of [random, leastRequest, peakEwma]) {
   }
 }
 
+for (const policy of [leastRequest, peakEwma]) {
+  test(`${policy.name} applies slow start to a range of new endpoints while most others are excluded`, () => {
+    const balancer = policy({ random: seeded(2), now: () => 0, slowStart: {} });
+    balancer.update(fleet(135));
+    balancer.update(fleet(150));
+    const toNew = take(balancer, 2_000, { exclude: ({ id }) => Number(id) < 120 }).filter((id) => Number(id) >= 135);
+    assert.ok(toNew.length < 300, `the new half got ${toNew.length} of 2,000 calls`);
+  });
+}
+
 const inThreeZones = fleet(4, (index) => ({ zone: "abcc".charAt(index) }));
 const zone = { local: "a", clientShare: 0.1 };
 const isLocal = (endpoint: Endpoint) => endpoint.zone === "a";

@@ -41,9 +41,10 @@ export class TwoChoicesSelector<E extends Endpoint> implements Selector<E> {
       if (backend !== undefined && criteria.admits(backend)) return backend;
     }
     // Excluded backends are idle, and so win most of their pairs.
-    if (this.#table === undefined || criteria.exclude === undefined) return anyAdmitted(backends, criteria);
+    const areEqual = this.#table === undefined && criteria.slowStart === undefined;
+    if (areEqual || criteria.exclude === undefined) return anyAdmitted(backends, criteria);
     for (let left = criteria.drawsBeforeScan(backends.length); left > 0; left -= 1) {
-      const backend = backends[this.#table.draw(criteria.rng)] as Backend<E>;
+      const backend = backends[this.#table?.draw(criteria.rng) ?? criteria.rng.below(backends.length)] as Backend<E>;
       if (criteria.rng.chance(criteria.chanceOf(backend))) return backend;
     }
     return scanByWeight(backends, criteria);
