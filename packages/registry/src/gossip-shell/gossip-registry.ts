@@ -211,7 +211,7 @@ class SocketGossipRegistry implements GossipRegistry {
     if (this.#seedResolver === undefined) return undefined;
     const wait = this.#joinWait;
     if (!wait.hasJoined) return this.#fault ?? `no member has answered at ${this.#seeds.join(", ") || "any seed"}`;
-    return wait.isReady && wait.isLoading ? "instances are still arriving after joinTimeoutMs" : undefined;
+    return wait.isReady && wait.isLoading ? "some instances did not arrive within joinTimeoutMs" : undefined;
   }
 
   /** @deprecated Use {@link unavailableReason}. */

@@ -46,6 +46,12 @@ class Replica {
     this.#store.dropTombstones(this.#owner, Number.POSITIVE_INFINITY);
   }
 
+  /** Declares the owner dead, and then learns that it is alive. */
+  loseOwnerBriefly(): void {
+    this.#store.onOwnerGone(this.#owner, 1, this.#owner.records ?? new Map(), "failed");
+    this.#store.onOwnerBack(this.#owner);
+  }
+
   /** Asks for the records, and receives this many messages. */
   pull(from: Replica, count = Number.POSITIVE_INFINITY): void {
     this.#store.pull([this.#owner], from.#id, undefined, (this.#nowMs += 5_000));
@@ -75,6 +81,9 @@ test("a member in the middle of a reset does not make its peer remove live recor
   owner.put(0, 20, 1);
   owner.forget("k99");
   a.pull(owner, 1);
+  b.pull(a);
+  assert.ok(b.view.has("k0"));
+  a.loseOwnerBriefly();
   b.pull(a);
   assert.ok(b.view.has("k0"));
 });

@@ -235,7 +235,7 @@ export class RecordStore {
       if (!reader.ok) return;
       if (owner === undefined || owner.recordVersion <= version) continue;
       // During a reset the copy is partial, and the peer would take the missing records for deleted.
-      if (this.#beforeReset.has(owner)) continue;
+      if (this.#beforeReset.has(owner) || owner.recordVersion < owner.forgottenVersion) continue;
       this.#sendSince(owner, version, from, salt);
     }
   }
