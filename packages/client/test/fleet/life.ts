@@ -82,13 +82,14 @@ export async function liveThrough(
   /** Calls at a steady rate, which suits `serverCount` servers, and waits for all results. */
   async function call(method: "buy" | "rent", serverCount: number, onStep?: (step: number) => void) {
     for (const server of fleet.servers) server.attempts = 0;
+    const callsPerStep = (policy.name === "pickFirst" ? 1 : serverCount) * rate;
     const failures: string[] = [];
     let [calls, replies] = [0, 0];
     const { version } = pool;
     await takeWork();
     for (let step = 0; step < phaseSteps; step++) {
       onStep?.(step);
-      while (calls < (step + 1) * serverCount * rate) {
+      while (calls < (step + 1) * callsPerStep) {
         shop[method]("tea", { hashKey: `user-${calls++}` }).then(
           () => replies++,
           ({ code }: RpcError) => failures.push(code),
