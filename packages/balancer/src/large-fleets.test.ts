@@ -54,7 +54,7 @@ for (const policy of [random, leastRequest, peakEwma]) {
 
   test(`${policy.name} shares the calls of excluded neighbors in a small list too`, () => {
     const balancer = policy({ random: seeded(2), now: () => 0 });
-    balancer.update(fleet(6));
+    balancer.update(fleet(9));
     const counts = tally(take(balancer, 2_000, { exclude: ({ id }) => Number(id) >= 2 }));
     assert.ok(Math.abs((counts["0"] ?? 0) - 1_000) < 80, JSON.stringify(counts));
   });

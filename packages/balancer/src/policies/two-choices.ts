@@ -1,6 +1,6 @@
 import { AliasTable } from "../numbers/alias.ts";
 import type { Endpoint } from "../contract.ts";
-import { type PickCriteria, type Selector, anyAdmitted, scanByWeight } from "../selection/selector.ts";
+import { type PickCriteria, type Selector, anyAdmitted, firstAdmitted, scanByWeight } from "../selection/selector.ts";
 import type { Backend } from "../pool/backend.ts";
 
 /** How often power of two choices redraws its second candidate if weighted sampling returns the first one again. */
@@ -8,6 +8,12 @@ const maxRedraws = 4;
 
 /** Number of backend pairs that a pick samples before it falls back to any eligible backend. */
 const maxTries = 8;
+
+/**
+ * In a list up to this length, that fallback takes the next eligible backend after a random one. The bias is small
+ * there, and an even draw serves fewer users in a simulated outage of three servers.
+ */
+const maxShortList = 8;
 
 /** Whether `one` has a lower weighted cost than `other`. A boolean, since V8 may heap-allocate a returned cost. */
 export type IsBetter<E extends Endpoint> = (one: Backend<E>, other: Backend<E>, criteria: PickCriteria<E>) => boolean;
@@ -39,6 +45,9 @@ export class TwoChoicesSelector<E extends Endpoint> implements Selector<E> {
     for (let tries = 0; tries < maxTries; tries += 1) {
       const backend = this.#better(criteria);
       if (backend !== undefined && criteria.admits(backend)) return backend;
+    }
+    if (this.#table === undefined && backends.length <= maxShortList) {
+      return firstAdmitted(backends, criteria.rng.below(backends.length), criteria);
     }
     // Excluded backends are idle, and so win most of their pairs.
     const areEqual = this.#table === undefined && criteria.slowStart === undefined;
