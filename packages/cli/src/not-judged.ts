@@ -1,0 +1,16 @@
+/** What a strict check prints as left to its user. The seeded search of contract edits excuses nothing else. */
+
+/** The limits of a strict check of a snapshot. */
+export const notJudgedInSnapshot: string =
+  "--strict does not judge: the code of refinements, transforms and computed defaults; messages without a description; " +
+  "what a catch makes of an absent value; once retries through forward(); old servers; UDP; plain JSON and OpenAPI " +
+  "clients. For gRPC and Thrift clients, check their file too";
+
+/** Returns the limits of a strict check of a `.proto` or `.thrift` file, whose clients use `protocol`. */
+export function notJudgedInIdl(protocol: string): string {
+  return (
+    `--strict protects ${protocol} clients only together with a strict check of that snapshot. ` +
+    "It does not judge: what is not verified; whether a struct's empty list or map arrives as absent or null; " +
+    "the default of a reply's removed list or map"
+  );
+}
