@@ -30,3 +30,8 @@ test("a full pool drops its oldest buffers, so that it follows the size of the m
   assert.equal(pool.findLong(4_000_000), second);
   assert.equal(pool.findLong(4_000_000), undefined);
 });
+
+test("a new write buffer suits the expected output, since a broadcast takes one for each connection", () => {
+  const sizes = [0, 100, 3000, 20_000, 1_000_000].map((bytes) => new SlabPool().take(bytes).bytes.length);
+  assert.deepEqual(sizes, [2048, 2048, 6000, 40_000, 65_536]);
+});
