@@ -38,6 +38,29 @@ test("every row is either read or reported with its line number", () => {
   ]);
 });
 
+test("a header that is shorter than every row is named as the cause, and the advice repairs the file", () => {
+  for (const separator of [",", ";", "\t", "|"]) {
+    // As R's write.table saves a table with row names.
+    const text = '"sample","value"\n"1",1,74.03\n"2",1,74.01\n\n"3",2,73.99\n'.replaceAll(",", separator);
+    assert.throws(() => parseMeasurements(text, "m.csv"), {
+      message: /^m\.csv: every row has 3 fields, but the header has only 2\. Give each column a heading(?!.*quote)/,
+    });
+    const { rows } = parseMeasurements(`"row"${separator}${text}`, "m.csv");
+    assert.deepEqual(
+      Array.from(rows, ({ value }) => value),
+      [74.03, 74.01, 73.99],
+    );
+  }
+});
+
+test("the header is not blamed for rows of different widths", () => {
+  const reason = 'expected 2 fields, got 3; one with "," in it needs quotes';
+  assert.deepEqual(parseMeasurements("sample,value\na,b,1.5\nc,1.6\nd,1.7", "m.csv").bad, [{ line: 2, reason }]);
+  assert.throws(() => parseMeasurements("sample,value\na,b,1.5\nc,d,e,1.6", "m.csv"), {
+    message: `m.csv has no measurement; line 2: ${reason}`,
+  });
+});
+
 test("an unusable file is refused with a message of one line", () => {
   const refusals: readonly (readonly [text: string, words: RegExp])[] = [
     ["", /^m\.csv is empty: expected the header/],

@@ -69,6 +69,13 @@ export class SpaceLayout {
     this.fittingRows = isDivided ? data.filter(({ line, index }) => this.cellsOf(line, index) !== undefined).length : 0;
   }
 
+  /** Whether each row with a number has one field more than the header, which is not known to be a row name. */
+  lacksHeading(lines: readonly string[]): boolean {
+    if (this.headerIndex === -1 || this.#hasRowNames) return false;
+    const rows = lines.slice(this.headerIndex + 1).filter(hasNumber);
+    return rows.every((line) => fieldsOf(line, this.#joins).length === this.width + 1);
+  }
+
   /** A line's cell for each column, or undefined if its spaces do not show them. */
   cellsOf(line: string, index: number): string[] | undefined {
     if (index === this.headerIndex) return this.#headings.map(({ text }) => text);

@@ -75,15 +75,25 @@ for (const [name, [spaces, commas, format]] of Object.entries(tables)) {
 
 test("a row whose spaces do not show its columns is named, with the cause", () => {
   for (const [table, line] of [
-    ["station value/Line 1 10.1/Line 2 10.2", 2],
     ["station value/Line 1 10.1/b 10.2/c 10.3", 2],
-    ["No station value/1 Line A 10.1/2 Line B 10.2", 2],
     ["Sample No value/1 10.1/2 10.2", 2],
-    ["No value/1 1 074.5/2 1 075.5", 2],
     ["No x1 x2/1 10.1 10.2/2 10.3/3 10.1 10.2", 3],
     [`station value/${"a 10.1/".repeat(300)}Line 2 10.2`, 302],
   ] as const) {
     assert.throws(() => read(table), new RegExp(`m.txt line ${line}: .* separated by spaces, .* in quotes`), table);
+  }
+});
+
+test("a header that is one field shorter than every row is named, with both possible remedies", () => {
+  for (const [table, width] of [
+    ["lot value/1 a 5.3/2 a 5.4/3 b 5.1", 2],
+    ["lot  value/1    5.3   ok/2    5.4   ok", 2],
+    ["station value/Line 1 10.1/Line 2 10.2", 2],
+    ["No station value/1 Line A 10.1/2 Line B 10.2", 3],
+    ["No value/1 1 074.5/2 1 075.5", 2],
+  ] as const) {
+    const cause = `m.txt: every row has ${width + 1} fields, but the header has only ${width}`;
+    assert.throws(() => read(table), new RegExp(`${cause}. Give each column a heading.* If " " is part of`), table);
   }
 });
 

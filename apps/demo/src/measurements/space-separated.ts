@@ -4,7 +4,7 @@ import { type ColumnChoice, readHeader } from "./columns.ts";
 import { isNumber } from "./numbers.ts";
 import { most, shapeOf } from "./shape.ts";
 import { hasNumber, isBlank, SpaceLayout, wordsOf } from "./space-layout.ts";
-import { firstLines } from "./table.ts";
+import { firstLines, shortHeader } from "./table.ts";
 
 type Warn = (warning: string) => void;
 
@@ -32,11 +32,12 @@ export function spacesToTabs(text: string, path: string, choice: ColumnChoice, w
   return text
     .split("\n")
     .map(plainLine)
-    .map((line, index) => {
+    .map((line, index, allLines) => {
       if (isBlank(line)) return "";
       const cells = layout.cellsOf(line, index);
       if (cells !== undefined) return cells.map(withDoubledQuotes).join("\t");
       if (index < layout.headerIndex || !hasNumber(line)) return withDoubledQuotes(JSON.stringify(line));
+      if (layout.lacksHeading(allLines)) throw shortHeader(path, layout.width, layout.width + 1, " ");
       const model = header === undefined ? "the first row" : `the header in line ${layout.headerIndex + 1}`;
       throw new UnusableFile(
         `${path} line ${index + 1}: the columns seem to be separated by spaces, but ${quote(line.trim())} does not match ` +
