@@ -20,3 +20,48 @@ test("output that outgrows a small buffer is complete, and the connection's next
   assert.deepEqual(new Uint8Array(buffer.take() ?? []), sent);
   assert.equal(buffer.open(1).bytes.length, slabBytes);
 });
+
+/** A connection whose socket takes every write at once. */
+function connectionOf(pool: SlabPool) {
+  const buffer = bufferOf(pool);
+  const writes: number[][] = [];
+  const write = (bytes: Uint8Array) => writes.push([...bytes]) > 0;
+  buffer.attach({ write, copiesWrites: true, unsentBytes: 0 } as never);
+  const sendItem = (byte: number) => {
+    buffer.append(Uint8Array.of(byte));
+    buffer.flushLoneItem();
+  };
+  return { buffer, writes, sendItem };
+}
+
+test("from its second event on, a broadcast uses one write buffer for all connections", (t) => {
+  const pool = new SlabPool();
+  const connections = Array.from({ length: 100 }, () => connectionOf(pool));
+  const publish = (byte: number) => {
+    for (const { sendItem } of connections) sendItem(byte);
+    for (const { buffer } of connections) buffer.flush();
+  };
+  publish(1);
+  const take = t.mock.method(pool, "take");
+  publish(2);
+  // A turn without an item, as for a ping, changes nothing.
+  for (const { buffer } of connections) buffer.flush();
+  publish(3);
+  assert.equal(new Set(take.mock.calls.map(({ result }) => result)).size, 1);
+  for (const { writes } of connections) assert.deepEqual(writes, [[1], [2], [3]]);
+});
+
+for (const second of ["item", "trailer"]) {
+  test(`an item shares its write with the next ${second}, except once after a lone item`, () => {
+    const { buffer, writes, sendItem } = connectionOf(new SlabPool());
+    sendItem(0);
+    buffer.flush();
+    for (let turn = 0; turn < 3; turn++) {
+      sendItem(1);
+      if (second === "item") sendItem(2);
+      else buffer.append(Uint8Array.of(2));
+      buffer.flush();
+    }
+    assert.deepEqual(writes, [[0], [1], [2], [1, 2], [1, 2]]);
+  });
+}
