@@ -168,14 +168,15 @@ test("the admin service's log runs where its handler does", async () => {
   check(seen, "admin", "AdminOptions");
 });
 
-test("the option metadata of forward runs where its handler does", async () => {
+test("the functions given to forward run where its handler does", async () => {
   const seen = new Seen();
   const Echo = service("test.Echo", { say: unary(string, string) });
   await using backend = createServer().handle(Echo, { say: (text) => text });
   await using toBackend = createClient({ target: `127.0.0.1:${(await backend.listen()).port}` });
   const metadata = () => (seen.note("ForwardOptions.metadata"), {});
+  const hashKey = () => (seen.note("ForwardOptions.hashKey"), "key");
   await using gateway = createServer().use((request, next) => place.run("forwarding", () => next(request)));
-  gateway.handle(Echo, forward(toBackend, Echo, { metadata }));
+  gateway.handle(Echo, forward(toBackend, Echo, { metadata, hashKey }));
   await using client = createClient({ target: `127.0.0.1:${(await gateway.listen()).port}` });
   await place.run("alice", () => client.service(Echo).say(""));
   check(seen, "forwarding", "ForwardOptions");

@@ -39,6 +39,7 @@ export const functions: Readonly<Record<string, Whose>> = {
   "EtcdRegistryOptions.password": "registry",
   "FailbackOptions.onGiveUp": "call",
   "FailsafeOptions.onError": "call",
+  "ForwardOptions.hashKey": "forwarding",
   "ForwardOptions.metadata": "forwarding",
   "GossipRegistryOptions.lookup": "registry",
   "GossipRegistryOptions.onEvent": "registry",
