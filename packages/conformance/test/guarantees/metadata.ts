@@ -82,6 +82,25 @@ export const metadataGuarantee: Guarantee = (it) => {
     });
   }
 
+  for (const outcome of ["a reply", "the handler's error", "its own error"]) {
+    it(`the headers that an interceptor sets arrive with ${outcome}`, { needs: ["metadata"] }, async (world) => {
+      const refusal = (): Promise<never> => Promise.reject(new RpcError("aborted", "No"));
+      const server = world
+        .server()
+        .use((passed, next) => next({ ...passed }))
+        .use((passed, next) => {
+          passed.replyMetadata?.append("x-quota", "7");
+          return outcome === "its own error" ? refusal() : next(passed);
+        })
+        .handle(Probe, { plain: () => (outcome === "a reply" ? request : refusal()) } as never);
+      const probe = world.client(await world.listen(server)).service(Probe);
+      let end: CallEnd | undefined;
+      await world.run(Promise.allSettled([probe.plain(request, { onEnd: (given) => (end = given) })]));
+      assert.equal(end?.error?.code, outcome === "a reply" ? undefined : "aborted");
+      assert.deepEqual(end?.metadata?.getAll("x-quota"), ["7"]);
+    });
+  }
+
   for (const kind of ["unary call", "stream"]) {
     it(`sendMetadata sends the headers of a ${kind} before the first reply`, {
       needs: ["metadata", "streams", ...(kind === "stream" ? [] : ["early headers" as const])],

@@ -2,15 +2,30 @@ import { type AsyncScope, keepScope } from "../support/async-scope.ts";
 
 type AnyIterator = AsyncIterator<unknown> | Iterator<unknown>;
 
+interface ScopedItemsOptions {
+  /** Whether all readers share one iterator, as those of a generator do. Default: false. */
+  readonly isSingleUse?: boolean;
+  /** Default: the current async context. */
+  readonly scope?: AsyncScope;
+}
+
 /** An async iterable whose source runs in the async context of its creator, not of its reader. */
 export class ScopedItems implements AsyncIterable<unknown> {
   readonly #open: () => AnyIterator;
   readonly #scope: AsyncScope;
+  readonly #isSingleUse: boolean;
+  #call: object | undefined = undefined;
 
   /** Creates an iterable that calls `open` for the source's iterator, and runs each of its steps in `scope`. */
-  constructor(open: () => AnyIterator, scope: AsyncScope = keepScope()) {
+  constructor(open: () => AnyIterator, { isSingleUse = false, scope = keepScope() }: ScopedItemsOptions = {}) {
     this.#open = open;
     this.#scope = scope;
+    this.#isSingleUse = isSingleUse;
+  }
+
+  /** Records that the items answer `call`. Returns false if they can be read only once, and belong to another call. */
+  claim(call: object): boolean {
+    return !this.#isSingleUse || (this.#call ??= call) === call;
   }
 
   [Symbol.asyncIterator](): AsyncIterator<unknown> {
