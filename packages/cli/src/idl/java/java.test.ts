@@ -348,3 +348,19 @@ test("warns of a moved name with --check, and after Git or a formatter has chang
   }
   assert.deepEqual(await movedNames("export {};", newer), []);
 });
+
+test("warns once of the streams whose Java name is overloaded, and of no other method", () => {
+  const observer = "Lorg/apache/dubbo/common/stream/StreamObserver<Ljava/lang/String;>;";
+  function warningsFor(...methods: MemberSpec[]): string[] {
+    const files = { "a/Api.class": api(...methods), "a/Other.class": api(["watch", "(Z)V"]) };
+    const warnings: string[] = [];
+    const options = { optional: false, lossless: true, onWarning: (text: string) => void warnings.push(text) };
+    generateModule([jar("streams.jar", zip(files)), "a.Api", "a.Other"], options);
+    return warnings;
+  }
+  const watch: MemberSpec = ["watch", `(I${observer})V`];
+  assert.deepEqual(warningsFor(watch, ["watchAll", `(${observer})V`], ["find", "(I)V"], ["find", "(J)V"]), []);
+  const [warning = "", ...others] = warningsFor(watch, ["watch", "(J)V"], ["watch", `(${observer})${observer}`]);
+  assert.match(warning, /a Java name of its own:\n {2}a\.Api\.watch\(int\)\n {2}a\.Api\.watch\(java\.lang\.String\)$/);
+  assert.deepEqual(others, []);
+});
