@@ -2,7 +2,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { UnderlyingSource } from "node:stream/web";
-import { clientStream, createClient, createServer, service, string } from "pipit";
+import { clientStream, createClient, createServer, serverStream, service, string } from "pipit";
+import { deferred } from "../support/outcome.ts";
 
 const Words = service("streams.Words", { join: clientStream(string, string) });
 
@@ -27,3 +28,19 @@ for (const isIntercepted of [false, true]) {
     await new Promise((cancel, reject) => void join({ start: (to) => to.enqueue("."), cancel }).catch(reject));
   });
 }
+
+test("a quiet web stream that a handler pipes with its signal is cancelled when the caller leaves", async () => {
+  const News = service("streams.News", { watch: serverStream(string, string) });
+  const cancelled = deferred<unknown>();
+  const errors: unknown[] = [];
+  await using server = createServer({ onError: (error) => void errors.push(error) }).handle(News, {
+    watch(_, { signal }) {
+      const stream = new ReadableStream<string>({ start: (to) => to.enqueue("hello"), cancel: cancelled.resolve });
+      return stream.pipeThrough(new TransformStream(), { signal });
+    },
+  });
+  await using client = createClient({ target: `127.0.0.1:${(await server.listen()).port}` });
+  for await (const _ of client.service(News).watch("")) break;
+  assert.match(String(await cancelled.promise), /cancel/i);
+  assert.deepEqual(errors, []);
+});
