@@ -90,6 +90,35 @@ export const onceReplayGuarantee: Guarantee = (it) => {
     assert.match(await send(), /^internal: Reply failed validation, error id \w+$/);
   });
 
+  for (const result of ["reply", "declared error"]) {
+    it(`a stored ${result} that its validator now rejects is replayed as data_loss`, needs, async (world) => {
+      let [runs, isOutdated] = [0, false];
+      const Text = struct({ text: string });
+      const Result = checked(Text, z.object({ text: z.string().refine(() => !isOutdated, "secret") }));
+      const Shop = service(Probe.name, {
+        once: unary(Text, Result, { idempotency: "once", errors: { text: Result } }),
+      });
+      const reported: unknown[] = [];
+      const server = world.server({ onError: (error) => void reported.push(error) }).handle(Shop, {
+        once(data) {
+          runs++;
+          if (result === "reply") return data;
+          throw new RpcError("failed_precondition", "Sold out", { error: "text", data });
+        },
+      });
+      const client = world.client(await world.listen(server));
+      const send = (): Promise<unknown> => client.call(Shop.methods.once, { text: "a" }, { idempotencyKey: "k" });
+      const first = await world.run(outcome(send()));
+      assert.deepEqual("value" in first ? first.value : first.error.data, { text: "a" });
+      isOutdated = true;
+      const error = await world.run(failure(send()));
+      assert.deepEqual([error.code, runs, reported.length], ["data_loss", 1, 1]);
+      assert.notEqual(error.handled, "no");
+      assert.doesNotMatch(error.message, /secret/);
+      if (!world.hasGateways) assert.match(error.message, /The call has run/);
+    });
+  }
+
   it("a rejection after next is stored if the handler ran, and not if the call was a replay", needs, async (world) => {
     const checkLater: Interceptor = async (request, next) => {
       const reply = await next(request);
