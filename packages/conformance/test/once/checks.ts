@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Code } from "pipit";
 import type { Receipt } from "./contract.ts";
 import type { Call, History, Run } from "./history.ts";
+import type { Scenario } from "./scenario.ts";
 
 /** A broken guarantee. */
 export interface Violation {
@@ -14,9 +15,10 @@ export interface Violation {
 const outageCodes: readonly Code[] = ["unavailable", "deadline_exceeded", "cancelled", "resource_exhausted"];
 
 /** Checks a history against the guarantees of `once`, without regard to their exceptions. */
-export function violationsOf(history: History): Violation[] {
+export function violationsOf({ system }: Scenario, history: History): Violation[] {
   return [
     ...history.runs.flatMap((run) => [...checkRun(run, history)]),
+    ...(system.store === "database" ? history.runs.flatMap((run) => [...checkRollback(run)]) : []),
     ...history.calls.flatMap((call) => [...checkEnd(call, history), ...checkReceipt(call, history)]),
   ];
 }
@@ -37,14 +39,22 @@ function* checkRun(run: Run, history: History): Iterable<Violation> {
   if (run.isCutShort) yield { text: `a shutdown ends run ${run.receipt.run} within its grace period` };
 }
 
+/** A database has all writes of a run, or none. So a rejected order costs nothing. */
+function* checkRollback({ isCharged, isSaved, receipt }: Run): Iterable<Violation> {
+  if (isCharged !== isSaved) yield { text: `run ${receipt.run} is half committed` };
+}
+
 /** Every call settles, and its error is true. */
 function* checkEnd(call: Call, { runs }: History): Iterable<Violation> {
-  const { id, error, hangs, sendErrors } = call;
+  const { id, error, hangs, sends } = call;
   if (hangs === true) yield { text: `call ${id} never settles` };
   if (error?.handled === "no" && runs.some((run) => run.call === call))
     yield { text: `call ${id} has run, but reports handled: "no"` };
-  for (const { code, error: declared, message } of sendErrors) {
-    if (declared === undefined && !outageCodes.includes(code))
+  const reusesKey =
+    call.order.hasOwnKey && runs.some((run) => run.call.order === call.order && run.call.quantity !== call.quantity);
+  for (const { code, error: declared, handled, message } of sends.flatMap((send) => send.error ?? [])) {
+    const isMismatch = reusesKey && code === "invalid_argument" && handled !== "no";
+    if (declared === undefined && !isMismatch && !outageCodes.includes(code))
       yield { text: `call ${id} fails with ${code}: ${message}` };
   }
 }
@@ -55,7 +65,9 @@ function* checkReceipt(call: Call, { runs }: History): Iterable<Violation> {
   if (receipt === undefined) return;
   const run = runs.find((each) => isDeepStrictEqual(each.receipt, receipt));
   if (run === undefined) yield { text: `call ${call.id} gets a receipt that no handler has made` };
-  else if (run.call.order !== call.order) yield { text: `call ${call.id} gets the receipt of another user or cart` };
+  else if (run.call.order !== call.order)
+    yield { text: `call ${call.id} gets the receipt of another user, cart or method` };
+  else if (run.call.quantity !== call.quantity) yield { text: `call ${call.id} gets the receipt of another request` };
   else if (call.reply !== undefined && !run.isSaved)
     yield { text: `call ${call.id} is acknowledged, but not committed` };
 }

@@ -1,23 +1,27 @@
 import { optional, service, string, struct, u32, unary } from "pipit";
 
-/** Names an order. Both users have the same carts, whose names are also their own idempotency keys. */
+/** The request. Both users have the same carts, whose names are also their own idempotency keys. */
 export interface Cart {
-  readonly user: string;
   readonly cart: string;
+  readonly address: string;
+  quantity: number;
 }
 
 /** The reply, and the data of the declared error. No two runs of the handler make the same receipt. */
-export interface Receipt extends Cart {
+export interface Receipt {
+  readonly user: string;
+  readonly cart: string;
   readonly run: number;
   readonly cents: number;
 }
 
-const request = struct({ user: string, cart: string });
+const request = struct({ cart: string, address: string, quantity: u32 });
 const receipt = struct({ run: u32, cents: u32, user: string, cart: string });
 
 function shopWith(reply: typeof receipt) {
   return service("test.Shop", {
     buy: unary(request, reply, { idempotency: "once", errors: { soldOut: reply } }),
+    rent: unary(request, reply, { idempotency: "once", errors: { soldOut: reply } }),
     /** Holds a concurrency slot for this many milliseconds. */
     browse: unary(u32, u32),
   });

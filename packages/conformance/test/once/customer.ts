@@ -1,10 +1,11 @@
-import { type CallOptions, type Interceptor, type PipitClient, RpcError } from "pipit";
-import { acceptingKeyOffers } from "@pipit/core/internal";
+import { type Interceptor, type PipitClient, RpcError } from "pipit";
 import { createQueries } from "pipit/client/query";
+import { createFetchClient, type FetchCallOptions, type FetchClient } from "pipit/http/client";
 import { type Cart, type Receipt, Shop } from "./contract.ts";
 import type { Environment } from "./environment.ts";
 import type { Call } from "./history.ts";
 import type { Order, Tier } from "./scenario.ts";
+import { simulatedFetch } from "./simulated-fetch.ts";
 
 const maxTries = 3;
 
@@ -13,18 +14,27 @@ export class Customer {
   readonly #environment: Environment;
   readonly #order: Order;
   readonly #request: Cart;
-  readonly #client: PipitClient;
+  readonly #shop: FetchClient<typeof Shop>;
+  readonly #client: PipitClient | undefined;
   /** TanStack Query passes one such object to all attempts of a mutation, since 5.89. */
   readonly #mutationContext = { client: {}, meta: undefined };
-  #hasCalled = false;
+  #latestCall: Call | undefined;
 
   constructor(environment: Environment, order: Order) {
     const { tiers, sharedReplyStore } = environment.scenario.system;
     this.#environment = environment;
     this.#order = order;
-    this.#request = { user: order.user, cart: order.cart };
-    this.#client = environment.connect(environment.network.host("users"), tiers.at(-1) as Tier, sharedReplyStore);
+    this.#request = { cart: order.cart, address: order.address, quantity: 1 };
+    const [host, tier] = [environment.network.host("users"), tiers.at(-1) as Tier];
+    // In the call's own metadata, this header would make each send another write, with a new automatic key.
+    const headers = (): Record<string, string> => ({ "x-send": String(environment.history.sends.length - 1) });
+    if (order.client === "createFetchClient") {
+      this.#shop = createFetchClient(Shop, { url: "/", headers, fetch: simulatedFetch(environment, host, tier) });
+      return;
+    }
+    this.#client = environment.connect(host, tier, sharedReplyStore, { clientCall: () => ({ metadata: headers() }) });
     if (order.interceptor !== "none") this.#client.use(this.#interceptor());
+    this.#shop = this.#client.service(Shop);
   }
 
   /** Resolves when all calls have settled. Their results are in the history. */
@@ -39,15 +49,23 @@ export class Customer {
     if (hasOwnKey) await Promise.allSettled([callAfterPause()]);
   }
 
-  close(): Promise<void> {
-    return this.#client.close({ graceMs: 0 });
+  /** Submits the saved cart, and resolves when that call has settled. */
+  async resubmit(): Promise<void> {
+    await Promise.allSettled([this.#call()]);
+  }
+
+  async close(): Promise<void> {
+    await this.#client?.close({ graceMs: 0 });
   }
 
   async #call(): Promise<Receipt> {
     const { history } = this.#environment;
-    const { user, timeoutMs, interceptor } = this.#order;
-    const call = history.addCall(this.#order);
-    const options = { timeoutMs, signal: this.#signal(), metadata: { "x-user": user, "x-call": String(call.id) } };
+    const { user, timeoutMs, interceptor, changesRequest } = this.#order;
+    const isFirst = this.#latestCall === undefined;
+    if (changesRequest && !isFirst) this.#request.quantity = 2;
+    const call = history.addCall(this.#order, this.#request.quantity);
+    this.#latestCall = call;
+    const options = { timeoutMs, signal: isFirst ? this.#signal() : undefined, metadata: { "x-user": user } };
     const buy = (): Promise<Receipt> => this.#buy(options);
     try {
       call.reply = await (interceptor === "none" ? this.#recordSend(call, buy) : buy());
@@ -60,26 +78,21 @@ export class Customer {
     }
   }
 
-  #buy(options: CallOptions): Promise<Receipt> {
-    const { caller, hasOwnKey, cart } = this.#order;
-    const shop = this.#client.service(Shop);
+  #buy(options: FetchCallOptions): Promise<Receipt> {
+    const { caller, hasOwnKey, cart, method } = this.#order;
     if (caller !== "mutation")
-      return shop.buy(this.#request, hasOwnKey ? { ...options, idempotencyKey: cart } : options);
-    // The call's id is added behind the helper, which takes other metadata for another order, and offers a wrapper no key.
-    const { buy } = createQueries(Shop, {
-      ...shop,
-      buy: acceptingKeyOffers((request: Cart, given?: CallOptions) => shop.buy(request, { ...given, ...options })),
-    });
+      return this.#shop[method]({ ...this.#request }, hasOwnKey ? { ...options, idempotencyKey: cart } : options);
+    const queries = createQueries(Shop, this.#shop)[method];
     const mutation: { mutationFn(request: Cart, context: object): Promise<Receipt> } = hasOwnKey
-      ? buy.mutationOptions({ idempotencyKey: (request) => request.cart })
-      : buy.mutationOptions();
-    return mutation.mutationFn(this.#request, this.#mutationContext);
+      ? queries.mutationOptions({ ...options, idempotencyKey: (request) => request.cart })
+      : queries.mutationOptions(options);
+    // An automatic key belongs to one request object. With an own key, an open hedge may encode its request again.
+    return mutation.mutationFn(hasOwnKey ? { ...this.#request } : this.#request, this.#mutationContext);
   }
 
   #signal(): AbortSignal | undefined {
     const { cancelAfterMs } = this.#order;
-    if (this.#hasCalled || cancelAfterMs === undefined) return undefined;
-    this.#hasCalled = true;
+    if (cancelAfterMs === undefined) return undefined;
     const controller = new AbortController();
     this.#environment.clock.after(cancelAfterMs, () => controller.abort());
     return controller.signal;
@@ -87,22 +100,21 @@ export class Customer {
 
   #interceptor(): Interceptor {
     return (request, next) => {
-      const call = this.#environment.history.calls[Number(request.metadata.text("x-call"))] as Call;
+      const call = this.#latestCall as Call;
       const send = (): ReturnType<typeof next> => this.#recordSend(call, () => next(request));
       return this.#order.interceptor === "retrying" ? this.#retry(send) : this.#hedge(send);
     };
   }
 
-  async #recordSend<T>(call: Call, send: () => Promise<T>): Promise<T> {
-    call.sendCount++;
+  async #recordSend<T>(call: Call, action: () => Promise<T>): Promise<T> {
+    const { history } = this.#environment;
+    const send = history.addSend(call);
     this.#environment.onMoment("call");
     try {
-      return await send();
+      return await action();
     } catch (thrown) {
-      const error = RpcError.from(thrown);
-      call.sendErrors.push(error);
-      if (this.#order.interceptor !== "none")
-        this.#environment.history.log(`call ${call.id}, next(): ${describe(error)}`);
+      send.error = RpcError.from(thrown);
+      if (this.#order.interceptor !== "none") history.log(`call ${call.id}, send ${send.id}: ${describe(send.error)}`);
       throw thrown;
     }
   }
@@ -128,7 +140,9 @@ export class Customer {
   }
 }
 
-function describe({ code, error, data, handled, serverMessage }: RpcError): string {
+function describe({ code, error, data, handled, serverMessage, record }: RpcError): string {
   if (error !== undefined) return `${error} ${JSON.stringify(data)}`;
-  return `${code}, handled: ${handled}, ${serverMessage === undefined ? "no answer" : `answer: ${serverMessage}`}`;
+  const attempts = record?.attempts.map((attempt) => attempt.handled).join(", ");
+  const answer = serverMessage === undefined ? "no answer" : `answer: ${serverMessage}`;
+  return `${code}, handled: ${handled} (attempts: ${attempts}), ${answer}`;
 }

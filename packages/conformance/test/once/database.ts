@@ -1,6 +1,7 @@
 import type { SimulatedHost } from "@pipit/simulation";
 import { type DatabaseReplyStore, databaseReplyStore, type ReplyRow } from "pipit";
 import type { Environment } from "./environment.ts";
+import { ttlMs } from "./scenario.ts";
 
 /** How long a `COMMIT` travels to the database, and its acknowledgement back. */
 const latencyMs = 1;
@@ -32,8 +33,10 @@ export class Database {
       find: (transaction, id) => this.#find(transaction, id),
       update: (transaction, id, reply) =>
         transaction.rows.set(id, { ...(this.#find(transaction, id) as ReplyRow), ...reply }),
-      // No row expires within a scenario.
-      prune: () => undefined,
+      prune: (_, now) => {
+        for (const { id, expires } of this.#rows.values()) if (expires < now) this.#rows.delete(id);
+      },
+      ttlMs,
     });
   }
 

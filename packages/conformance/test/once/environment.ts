@@ -6,7 +6,7 @@ import {
   type VirtualClock,
   virtualClock,
 } from "@pipit/simulation";
-import { createClient, type PipitClient, type Random } from "pipit";
+import { createClient, type Observer, type PipitClient, type Random } from "pipit";
 import { History } from "./history.ts";
 import type { Moment, Scenario, Tier } from "./scenario.ts";
 import { transports } from "./transports.ts";
@@ -35,12 +35,13 @@ export class Environment {
     return new Promise((resolve) => this.clock.after(ms, resolve));
   }
 
-  connect(from: SimulatedHost, to: Tier, sharedReplyStore: boolean): PipitClient {
+  connect(from: SimulatedHost, to: Tier, sharedReplyStore: boolean, observer?: Observer): PipitClient {
     return createClient({
       target: to.hosts.map((host) => `${host}:${port}`),
       transport: transports[to.protocol](from),
       clock: this.clock,
       random: this.random,
+      observer,
       retry: { sharedReplyStore },
       hedge: this.scenario.system.hedges && { initialDelayMs: 5 },
     });

@@ -3,7 +3,7 @@ import { type DatabaseReplyStore, type Implementation, RpcError } from "pipit";
 import type { Shop } from "./contract.ts";
 import type { Transaction } from "./database.ts";
 import type { Environment } from "./environment.ts";
-import type { Call, Run } from "./history.ts";
+import type { Run, Send } from "./history.ts";
 
 /** What the handlers need of their process. */
 interface HandlerHost {
@@ -25,35 +25,33 @@ export function shopHandlers(
     if (host.isGone) throw new Error("The process is dead");
   }
 
-  return {
-    browse: (ms) => environment.sleep(ms).then(() => ms),
+  const placeOrder: Implementation<typeof Shop>["buy"] = async (_, context) => {
+    assertAlive();
+    const send = history.sends[Number(context.metadata.text("x-send"))] as Send;
+    const { order } = send.call;
+    const ending = history.runsOf(order).length === 0 ? order.firstRun : "succeeds";
+    const run = history.addRun(send, name, context.idempotencyKey);
+    const write = (apply: () => void): void =>
+      store === undefined ? apply() : void store.transactionOf(context).writes.push(apply);
 
-    async buy(_, context) {
-      assertAlive();
-      const call = history.calls[Number(context.metadata.text("x-call"))] as Call;
-      const { order } = call;
-      const ending = history.runsOf(order).length === 0 ? order.firstRun : "succeeds";
-      const run = history.addRun(call, name, context.idempotencyKey);
-      const write = (apply: () => void): void =>
-        store === undefined ? apply() : void store.transactionOf(context).writes.push(apply);
+    write(() => (run.isCharged = true));
+    running.set(run, context.signal);
+    environment.onMoment("handler", host.hostName);
+    if (order.handlerMs > 0) await environment.sleep(order.handlerMs);
+    running.delete(run);
+    if (!host.isGone) environment.onMoment("before commit", host.hostName);
 
-      write(() => (run.isCharged = true));
-      running.set(run, context.signal);
-      environment.onMoment("handler", host.hostName);
-      if (order.handlerMs > 0) await environment.sleep(order.handlerMs);
-      running.delete(run);
-      if (!host.isGone) environment.onMoment("before commit", host.hostName);
-
-      assertAlive();
-      if (order.handlerChecksSignal) context.signal.throwIfAborted();
-      if (ending === "sold out") throw context.error("soldOut", run.receipt);
-      if (ending === "unavailable") throw new RpcError("unavailable", "The warehouse is down");
-      write(() => {
-        run.isSaved = true;
-        history.log(`run ${run.receipt.run}: committed`);
-      });
-      if (store === undefined) environment.onMoment("after commit", host.hostName);
-      return run.receipt;
-    },
+    assertAlive();
+    if (order.handlerChecksSignal) context.signal.throwIfAborted();
+    if (ending === "sold out") throw context.error("soldOut", run.receipt);
+    if (ending === "unavailable") throw new RpcError("unavailable", "The warehouse is down");
+    write(() => {
+      run.isSaved = true;
+      history.log(`run ${run.receipt.run}: committed`);
+    });
+    if (store === undefined) environment.onMoment("after commit", host.hostName);
+    return run.receipt;
   };
+
+  return { buy: placeOrder, rent: placeOrder, browse: (ms) => environment.sleep(ms).then(() => ms) };
 }

@@ -4,21 +4,29 @@ import type { Order } from "./scenario.ts";
 
 /** A call, as its user sees it. */
 export interface Call {
-  /** The index in {@link History.calls}. It reaches the handler in the metadata. */
   readonly id: number;
   readonly order: Order;
-  /** How often the application has sent the call: once, or with each `next` of its interceptor. */
-  sendCount: number;
-  /** The errors of those sends. */
-  readonly sendErrors: RpcError[];
+  readonly quantity: number;
+  readonly sends: Send[];
   reply?: Receipt;
   error?: RpcError;
   hangs?: boolean;
 }
 
+/** A call without an interceptor, or one `next` of its interceptor. It includes the client's own retries. */
+export interface Send {
+  /** The index in {@link History.sends}. It reaches the handler in the metadata. */
+  readonly id: number;
+  readonly call: Call;
+  readonly startMs: number;
+  error?: RpcError;
+}
+
 /** A run of the handler. */
 export interface Run {
   readonly call: Call;
+  readonly send: Send;
+  readonly startMs: number;
   readonly process: string;
   readonly key: string | undefined;
   readonly receipt: Receipt;
@@ -33,6 +41,7 @@ export interface Run {
 /** What the users and the handlers have observed. It holds nothing of Pipit's internal state. */
 export class History {
   readonly calls: Call[] = [];
+  readonly sends: Send[] = [];
   readonly runs: Run[] = [];
   /** The events in words, for the report of a failure. */
   readonly lines: string[] = [];
@@ -46,23 +55,41 @@ export class History {
     this.lines.push(`${this.#clock.now().toFixed(0).padStart(6)} ms  ${event}`);
   }
 
-  addCall(order: Order): Call {
-    const call: Call = { id: this.calls.length, order, sendCount: 0, sendErrors: [] };
+  addCall(order: Order, quantity: number): Call {
+    const { user, method, cart, client, caller, hasOwnKey, interceptor } = order;
+    const call: Call = { id: this.calls.length, order, quantity, sends: [] };
     this.calls.push(call);
-    const how = `${order.caller}, ${order.hasOwnKey ? "own" : "automatic"} key, interceptor: ${order.interceptor}`;
-    this.log(`call ${call.id}: ${order.user} buys ${order.cart} (${how})`);
+    const how = `${client}, ${caller}, ${hasOwnKey ? "own" : "automatic"} key, interceptor: ${interceptor}`;
+    this.log(`call ${call.id}: ${user} ${method}s ${quantity} of ${cart} (${how})`);
     return call;
   }
 
-  addRun(call: Call, process: string, key: string | undefined): Run {
+  addSend(call: Call): Send {
+    const send: Send = { id: this.sends.length, call, startMs: this.#clock.now() };
+    this.sends.push(send);
+    call.sends.push(send);
+    return send;
+  }
+
+  addRun(send: Send, process: string, key: string | undefined): Run {
+    const { call } = send;
     const id = this.runs.length;
     const receipt = { run: id, cents: 1000 + id, user: call.order.user, cart: call.order.cart };
-    const run: Run = { call, process, key, receipt, isCharged: false, isSaved: false, isCutShort: false };
+    const run: Run = {
+      call,
+      send,
+      startMs: this.#clock.now(),
+      process,
+      key,
+      receipt,
+      isCharged: false,
+      isSaved: false,
+      isCutShort: false,
+    };
     this.runs.push(run);
     // Keys are numbered, because those of mutations do not follow the seed.
-    this.log(
-      `run ${id}: ${process} handles call ${call.id} with key ${this.runs.findIndex((each) => each.key === key)}`,
-    );
+    const keyNumber = this.runs.findIndex((each) => each.key === key);
+    this.log(`run ${id}: ${process} handles call ${call.id}, send ${send.id}, with key ${keyNumber}`);
     return run;
   }
 

@@ -1,12 +1,15 @@
 import assert from "node:assert/strict";
-import { test } from "node:test";
-import { scenarioOf } from "./scenario.ts";
+import { type TestContext, test } from "node:test";
+import type { SimulatedHost } from "@pipit/simulation";
+import type { ReplyClaim, ReplyClaimRequest } from "pipit";
+import { Database, type Transaction } from "./database.ts";
+import { type Scenario, scenarioOf, ttlMs } from "./scenario.ts";
 import { simulate } from "./simulation.ts";
 import { testExactlyOnce } from "./suite.ts";
 import { verdictOf } from "./verdict.ts";
 
-// As many seeds as fit into a minute of CPU time.
-testExactlyOnce(1, 2000);
+// As many seeds as fit into half a minute of CPU time.
+testExactlyOnce(1, 1500);
 
 test("a seed always has the same history", async () => {
   for (let seed = 1; seed <= 20; seed++) {
@@ -15,12 +18,88 @@ test("a seed always has the same history", async () => {
   }
 });
 
-test("the search finds a doubled order if clients take memory stores for a shared one", async () => {
-  for (let seed = 1; seed <= 200; seed++) {
-    const drawn = scenarioOf(seed);
-    const scenario = { ...drawn, system: { ...drawn.system, sharedReplyStore: true } };
-    const { failures } = verdictOf(scenario, await simulate(scenario));
-    if (failures.some((failure) => failure.endsWith("both take effect"))) return;
+test("both clients get receipts from both methods", async () => {
+  const served = new Set<string>();
+  for (let seed = 1; seed <= 500 && served.size < 4; seed++) {
+    const scenario = scenarioOf(seed);
+    if (scenario.orders.every(({ method }) => method === "buy")) continue;
+    for (const { order, reply } of (await simulate(scenario)).calls)
+      if (reply !== undefined) served.add(`${order.client} ${order.method}`);
   }
-  assert.fail("No order was doubled");
+  assert.equal(served.size, 4);
 });
+
+test("the search finds a doubled order if clients take memory stores for a shared one", async () => {
+  await assertFinds(/both take effect/, (drawn) => ({ ...drawn, system: { ...drawn.system, sharedReplyStore: true } }));
+});
+
+test("the search finds a store that commits a rejected order's charge", async (t) => {
+  plantInStore(t, async (request, claimKey) => {
+    const claim = await claimKey(request);
+    if (claim.type !== "claimed") return claim;
+    return {
+      ...claim,
+      commit(reply, thrown) {
+        if (reply.type === "error" && reply.error === "soldOut")
+          for (const write of (claim.transaction as Transaction).writes) write();
+        return claim.commit(reply, thrown);
+      },
+    };
+  });
+  await assertFinds(/half committed/, (drawn) => drawn.system.store === "database" && drawn);
+});
+
+for (const [part, ignored] of Object.entries({
+  user: { caller: "" },
+  method: { method: "" },
+  request: { requestDigest: "" },
+})) {
+  test(`the search finds a store that ignores a key's ${part}`, async (t) => {
+    plantInStore(t, (request, claimKey) => claimKey({ ...request, ...ignored }));
+    await assertFinds(/receipt of another/, (drawn) => hasOwnKeysAndDatabase(drawn) && drawn);
+  });
+}
+
+test("with a database and own keys, no doubled order is excused before its key expires", async (t) => {
+  let claims = 0;
+  plantInStore(t, (request, claimKey) => claimKey({ ...request, key: String(claims++) }));
+  let doubled = 0;
+  for (let seed = 1; seed <= 200; seed++) {
+    const scenario = { ...scenarioOf(seed), returnMs: ttlMs - 1000 };
+    if (!hasOwnKeysAndDatabase(scenario)) continue;
+    const { failures, admittedBy } = verdictOf(scenario, await simulate(scenario));
+    assert.deepEqual(admittedBy, [], `seed ${seed}`);
+    if (failures.some((failure) => failure.endsWith("both take effect"))) doubled++;
+  }
+  assert.ok(doubled >= 10, `Only ${doubled} histories have a doubled order`);
+});
+
+function hasOwnKeysAndDatabase({ system, orders }: Scenario): boolean {
+  return system.store === "database" && orders.every(({ hasOwnKey }) => hasOwnKey);
+}
+
+/** Searches until a failure matches. `adapt` returns the scenario to run for a drawn one, or false to skip it. */
+async function assertFinds(expected: RegExp, adapt: (drawn: Scenario) => Scenario | false): Promise<void> {
+  for (let seed = 1; seed <= 1000; seed++) {
+    const scenario = adapt(scenarioOf(seed));
+    if (scenario === false) continue;
+    const { failures } = verdictOf(scenario, await simulate(scenario));
+    if (failures.some((failure) => expected.test(failure))) return;
+  }
+  assert.fail(`No failure matches ${expected}`);
+}
+
+type ClaimKey = (request: ReplyClaimRequest) => ReplyClaim | PromiseLike<ReplyClaim>;
+
+/** Wraps the `claim` of every database store, until the test ends. */
+function plantInStore(
+  t: TestContext,
+  fault: (request: ReplyClaimRequest, claimKey: ClaimKey) => ReturnType<ClaimKey>,
+): void {
+  // oxlint-disable-next-line typescript/unbound-method -- it is called with its database
+  const { createStore } = Database.prototype;
+  t.mock.method(Database.prototype, "createStore", function (this: Database, host: SimulatedHost) {
+    const store = createStore.call(this, host);
+    return { ...store, claim: (request: ReplyClaimRequest) => fault(request, (changed) => store.claim(changed)) };
+  });
+}

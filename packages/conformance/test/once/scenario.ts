@@ -1,7 +1,10 @@
 import { seededRandom } from "@pipit/simulation";
 import { RandomChoices } from "../../fuzz/support/random-choices.ts";
-import type { Cart, Release } from "./contract.ts";
+import type { Release } from "./contract.ts";
 import type { Protocol } from "./transports.ts";
+
+/** How long both stores must remember a key. This is the default of the store in memory. */
+export const ttlMs = 600_000;
 
 /** Everything that a seed decides, as plain data. */
 export interface Scenario {
@@ -9,6 +12,8 @@ export interface Scenario {
   readonly system: System;
   readonly orders: readonly Order[];
   readonly faults: readonly Fault[];
+  /** When the users with their own keys submit their carts once more: shortly before or after those expire. */
+  readonly returnMs: number | undefined;
 }
 
 interface System {
@@ -32,7 +37,15 @@ export interface Tier {
 }
 
 /** A purchase that its user wants once, however many calls that takes. */
-export interface Order extends Cart {
+export interface Order {
+  readonly user: string;
+  readonly cart: string;
+  readonly method: "buy" | "rent";
+  /** Two users at one address send equal requests. */
+  readonly address: string;
+  /** Whether the calls after the first have another quantity. */
+  readonly changesRequest: boolean;
+  readonly client: "createClient" | "createFetchClient";
   readonly caller: "single call" | "retry loop" | "double click" | "mutation";
   readonly hasOwnKey: boolean;
   readonly interceptor: "none" | "retrying" | "hedging";
@@ -47,6 +60,8 @@ export interface Order extends Cart {
   /** How the handler's first run ends. Later runs succeed, so a forgotten error shows. */
   readonly firstRun: "succeeds" | "sold out" | "unavailable";
 }
+
+type Purchase = Pick<Order, "user" | "cart" | "method">;
 
 const moments = ["call", "handler", "before commit", "after commit"] as const;
 
@@ -73,10 +88,16 @@ export interface Fault {
 export function scenarioOf(seed: number): Scenario {
   const choose = new RandomChoices(seededRandom(seed));
   const system = systemOf(choose);
-  const carts = numbered("cart", choose.chance(0.15) ? 2 : 1);
-  const orders = carts.flatMap((cart) => ["ada", "bob"].map((user) => orderOf(choose, { user, cart })));
+  const first = { cart: "cart-1", method: "buy" } as const;
+  const second = choose.of([
+    { ...first, cart: "cart-2" },
+    { ...first, method: "rent" },
+  ] as const);
+  const carts = choose.chance(0.15) ? [first, second] : [first];
+  const orders = carts.flatMap((cart) => ["ada", "bob"].map((user) => orderOf(choose, system, { user, ...cart })));
   const faults = Array.from({ length: 1 + choose.below(5) }, () => faultOf(choose, system));
-  return { seed, system, orders, faults };
+  const returnMs = choose.chance(0.05) ? ttlMs + choose.of([-1000, 1000]) : undefined;
+  return { seed, system, orders, faults, returnMs };
 }
 
 function systemOf(choose: RandomChoices): System {
@@ -97,7 +118,8 @@ function systemOf(choose: RandomChoices): System {
   };
 }
 
-function orderOf(choose: RandomChoices, cart: Cart): Order {
+function orderOf(choose: RandomChoices, { tiers }: System, purchase: Purchase): Order {
+  const usesFetch = ["http1", "http2", "websocket"].includes((tiers.at(-1) as Tier).protocol) && choose.chance(0.3);
   const caller = choose.of([
     "single call",
     "single call",
@@ -106,12 +128,21 @@ function orderOf(choose: RandomChoices, cart: Cart): Order {
     "mutation",
     "mutation",
   ] as const);
+  // Without a key, two calls are two orders.
+  const hasOwnKey = caller === "retry loop" || caller === "double click" || choose.chance(0.25);
+  const interceptor = usesFetch
+    ? "none"
+    : choose.of(["none", "none", "none", "retrying", "retrying", "hedging"] as const);
+  // The key of an interceptor's retry depends on the errors of all earlier attempts, so it needs more of them.
+  const fails = choose.chance(interceptor === "retrying" && !hasOwnKey ? 0.5 : 0.1);
   return {
-    ...cart,
+    ...purchase,
+    address: choose.of(["home", "office"]),
+    changesRequest: choose.chance(0.1),
+    client: usesFetch ? "createFetchClient" : "createClient",
     caller,
-    // Without a key, two calls are two orders.
-    hasOwnKey: caller === "retry loop" || caller === "double click" || choose.chance(0.25),
-    interceptor: choose.of(["none", "none", "none", "retrying", "retrying", "hedging"] as const),
+    hasOwnKey,
+    interceptor,
     startMs: choose.of([0, 0, 30, 300]),
     pauseMs: choose.of([0, 20, 200, 1500]),
     // The longest timeout outlasts the detection of a silent peer.
@@ -119,7 +150,7 @@ function orderOf(choose: RandomChoices, cart: Cart): Order {
     cancelAfterMs: choose.chance(0.15) ? choose.of([0, 4, 50]) : undefined,
     handlerMs: choose.of([0, 10, 100, 400]),
     handlerChecksSignal: choose.chance(0.5),
-    firstRun: choose.chance(0.8) ? "succeeds" : choose.of(["sold out", "unavailable"] as const),
+    firstRun: fails ? "unavailable" : choose.chance(0.1) ? "sold out" : "succeeds",
   };
 }
 

@@ -81,7 +81,7 @@ export class ServerProcess {
 
 /** A backend sees one caller for both users, so only `forward` keeps their equal keys apart. */
 function metadataForBackend({ metadata }: Context): Record<string, string | undefined> {
-  return { "x-user": "gateway", "x-call": metadata.text("x-call") };
+  return { "x-user": "gateway", "x-send": metadata.text("x-send") };
 }
 
 /** Whether a handler's call was cancelled by its caller or has timed out. A shutdown need not wait for it. */

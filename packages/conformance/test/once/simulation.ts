@@ -7,7 +7,7 @@ import { Customer } from "./customer.ts";
 import { Environment } from "./environment.ts";
 import { FaultInjector } from "./fault-injector.ts";
 import type { History } from "./history.ts";
-import type { Scenario } from "./scenario.ts";
+import type { Order, Scenario } from "./scenario.ts";
 
 /** Longer than all timeouts and pauses of an order together, and shorter than any store keeps a reply. */
 const maxOrderMs = 120_000;
@@ -24,22 +24,49 @@ export async function simulate(scenario: Scenario): Promise<History> {
   environment.onMoment = (moment, server) => faults.onMoment(moment, server);
   await clock.runUntil(cluster.start());
 
-  const customers = scenario.orders.map((order) => new Customer(environment, order));
-  const ordering = Promise.all(customers.map((customer) => customer.placeOrder()));
-  await clock.runUntil(Promise.race([ordering, environment.sleep(maxOrderMs)]));
-  // Closing the clients would settle these calls.
-  for (const call of environment.history.calls) call.hangs = call.reply === undefined && call.error === undefined;
-  await clock.advance(aftermathMs);
-
+  await visit(environment, scenario.orders, (customer) => customer.placeOrder());
   await clock.runUntil(faults.whenOver());
-  await clock.runUntil(Promise.all([cluster, ...customers].map((part) => part.close())));
+
+  if (scenario.returnMs !== undefined) {
+    environment.onMoment = () => undefined;
+    // A database store deletes expired rows at its first call, and then only at every thousandth.
+    const restarts = scenario.system.store === "database";
+    if (restarts) await clock.runUntil(cluster.close());
+    await clock.run(scenario.returnMs);
+    if (restarts) await clock.runUntil(cluster.start());
+    const savedOrders = scenario.orders.filter(({ hasOwnKey }) => hasOwnKey);
+    await visit(environment, savedOrders, (customer) => customer.resubmit());
+  }
+  await clock.runUntil(cluster.close());
   return environment.history;
 }
 
-/** `databaseReplyStore` takes no clock, and times the wait of a duplicate with the system's. */
+/** Lets a new customer act on each order, all at once, and then closes their clients. */
+async function visit(
+  environment: Environment,
+  orders: readonly Order[],
+  act: (customer: Customer) => Promise<void>,
+): Promise<void> {
+  const { clock, history } = environment;
+  const customers = orders.map((order) => new Customer(environment, order));
+  await clock.runUntil(Promise.race([Promise.all(customers.map(act)), environment.sleep(maxOrderMs)]));
+  // Closing the clients would settle these calls.
+  for (const call of history.calls) call.hangs ??= call.reply === undefined && call.error === undefined;
+  await clock.advance(aftermathMs);
+  await clock.runUntil(Promise.all(customers.map((customer) => customer.close())));
+}
+
+/** `databaseReplyStore` and the fetch client take no clock, and a row expires by the date. */
 function replaceSystemClock(clock: Clock): Disposable {
   const original = { ...systemClock };
   const virtual: Pick<Clock, "now" | "after"> = { now: () => clock.now(), after: (...timer) => clock.after(...timer) };
   Object.assign(systemClock, virtual);
-  return { [Symbol.dispose]: () => void Object.assign(systemClock, original) };
+  const realDateNow = Date.now;
+  Date.now = () => Math.floor(clock.now());
+  return {
+    [Symbol.dispose]() {
+      Object.assign(systemClock, original);
+      Date.now = realDateNow;
+    },
+  };
 }

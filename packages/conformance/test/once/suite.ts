@@ -12,8 +12,8 @@ export function testExactlyOnce(first: number, last: number): void {
   // A scenario makes dozens of errors, whose stacks cost time and say nothing.
   if (chosen === undefined) Error.stackTraceLimit = 0;
 
-  test(`seeds ${chosen?.join() ?? `${first} to ${last}`}: an order takes effect once, unless the manual warns`, async () => {
-    const unseen = new Set(exceptions);
+  test(`seeds ${chosen?.join() ?? `${first} to ${last}`}: an order takes effect once, unless the manual warns`, async (t) => {
+    const excusedSeeds = new Map(exceptions.map((exception) => [exception, new Set<number>()]));
     for (const seed of seeds) {
       const scenario = scenarioOf(seed);
       const history = await simulate(scenario).catch((cause: unknown) => {
@@ -25,9 +25,12 @@ export function testExactlyOnce(first: number, last: number): void {
         assert.fail(
           [`Seed ${seed}: ${failures.join("; ")}`, JSON.stringify(scenario.system), ...history.lines].join("\n"),
         );
-      for (const exception of admittedBy) unseen.delete(exception);
+      for (const exception of admittedBy) excusedSeeds.get(exception)?.add(seed);
     }
-    // Either the search has become blind, or the manual can drop a warning.
-    if (chosen === undefined) for (const { name, page } of unseen) assert.fail(`No seed shows that ${name} (${page})`);
+    for (const [{ name, page }, excused] of excusedSeeds) {
+      t.diagnostic(`${excused.size} of ${seeds.length} histories (SEEDS=${[...excused].slice(0, 3).join()}): ${name}`);
+      // Either the search has become blind, or the manual can drop a warning.
+      if (chosen === undefined) assert.ok(excused.size > 0, `No seed shows that ${name} (${page})`);
+    }
   });
 }

@@ -13,7 +13,7 @@ interface Verdict {
 /** Compares a history with the manual. */
 export function verdictOf(scenario: Scenario, history: History): Verdict {
   const verdict: Verdict = { failures: [], admittedBy: [] };
-  for (const { text, repetition } of violationsOf(history)) {
+  for (const { text, repetition } of violationsOf(scenario, history)) {
     const exception =
       repetition &&
       exceptions.find(({ admits }) => admits({ first: repetition[0], second: repetition[1], history, scenario }));
