@@ -67,6 +67,11 @@ export class TextEdits {
     else this.#edits.push({ start, end, text: statement });
   }
 
+  /** Replaces a statement and its trailing comment, and keeps its leading comments. */
+  replaceBelowComments(span: ProtoSpan, statement: string): void {
+    this.#edits.push({ start: span.start, end: this.#withComments(span).end, text: statement });
+  }
+
   /** Returns the text with all edits applied. */
   result(): string {
     let result = "";

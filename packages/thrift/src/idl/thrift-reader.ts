@@ -103,7 +103,7 @@ export class ThriftReader extends TokenReader {
 const removedMember = /(?:\/\/|#|\*)[ \t]*(?:(\d{1,5})[ \t]*:|\w+[ \t]*=[ \t]*(\d{1,10})\b)/g;
 
 /** Finds the numbers of commented-out fields and enum values. */
-function removedNumbers(text: string): readonly number[] {
+export function removedNumbers(text: string): readonly number[] {
   return Array.from(text.matchAll(removedMember), ([, id, value]) => Number(id ?? value));
 }
 
