@@ -244,6 +244,18 @@ const corrections: readonly Difference[] = [
     observations: ["servers reached"],
     since: { "1.7": 2, today: 4 },
   },
+  {
+    reason: "A routine expiry counted as a fault of the server, and moved its subscribers away",
+    programs: ["the error of an expired subscription"],
+    observations: ["may be renewed at once"],
+    since: { "1.7": false, today: true },
+  },
+  {
+    reason: "The code internal looked like a rollback, although the call had committed",
+    programs: ["a retry after its reply's schema has changed"],
+    observations: ["retry"],
+    since: { "1.7": "internal", today: "data_loss" },
+  },
 ];
 
 /** Every difference between the releases. One that is missing here, or is not observed as listed, fails the test. */

@@ -9,13 +9,20 @@ import { interceptorPrograms } from "./interceptors.ts";
 import { overloadPrograms } from "./overload.ts";
 import type { Program } from "./program.ts";
 import { proxyPrograms } from "./proxies.ts";
+import { replayPrograms } from "./replays.ts";
 import { resiliencePrograms } from "./resilience.ts";
 import { shutdownPrograms } from "./shutdown.ts";
 import { subscriptionPrograms } from "./subscriptions.ts";
 import { valuePrograms } from "./values.ts";
 
 const since16 = { ...gatewayPrograms, ...endedCallPrograms };
-const since17 = { ...balancingPrograms, ...fetchGatewayPrograms, ...framePrograms, ...subscriptionPrograms };
+const since17 = {
+  ...balancingPrograms,
+  ...fetchGatewayPrograms,
+  ...framePrograms,
+  ...replayPrograms,
+  ...subscriptionPrograms,
+};
 
 /** The programs whose observations are compared between releases, by name. */
 export const programs: Readonly<Record<string, Program>> = {

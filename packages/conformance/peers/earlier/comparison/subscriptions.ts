@@ -1,4 +1,4 @@
-import { channel, serverStream, type ServerOptions, service, string, unary } from "pipit";
+import { channel, type RpcError, serverStream, type ServerOptions, service, string, unary } from "pipit";
 import { itemsOf, type Program, replyOrCode } from "./program.ts";
 import { simulated, type Simulation } from "./simulation.ts";
 
@@ -48,6 +48,13 @@ const expiry = simulated(async (simulation) => {
   return { "open before": before, "open afterwards": afterwards, items: await streams[0] };
 });
 
+const renewal = simulated(async (simulation) => {
+  const { news } = await startNews(simulation, { identify: () => ({ id: "ada", expiresAtMs: Date.now() + minuteMs }) });
+  const items = news.watch("subscription")[Symbol.asyncIterator]();
+  await items.next();
+  return { "may be renewed at once": await items.next().catch((error: RpcError) => error.retryAfterMs === 0) };
+});
+
 const limits = simulated(async (simulation) => {
   const { server, news, openAfter } = await startNews(simulation, { maxConcurrentCalls: 1, maxSubscriptions: 2 });
   const streams: Promise<string[]>[] = [];
@@ -76,5 +83,6 @@ const limits = simulated(async (simulation) => {
 export const subscriptionPrograms: Readonly<Record<string, Program>> = {
   "a subscription at a shutdown": shutdown,
   "a subscription whose user expires": expiry,
+  "the error of an expired subscription": renewal,
   "more subscriptions than maxSubscriptions": limits,
 };
