@@ -1,6 +1,7 @@
 // Tested in packages/client/src/query/mutation-fn.test.ts.
 import { isRpcError, systemRandom } from "@pipit/core";
 import { callHasRun, type KeyOffer, toHex } from "@pipit/core/internal";
+import { hidesLostConnection } from "../support/hides-lost-connection.ts";
 import { sameItems } from "../support/same-items.ts";
 
 /** The automatic idempotency key of one attempt of a mutation. It is replaced when a server has answered. */
@@ -49,7 +50,7 @@ function isOpenAfter(error: unknown, wasOpen: boolean): boolean {
   // A server also reports the timeout of a handler that is still running. Only a second timeout may be a stored error.
   if (error.code === "deadline_exceeded" && !wasOpen) return true;
   // An unreadable reply has no server message.
-  if (error.handled !== "yes" || error.serverMessage === undefined) return true;
+  if (error.handled !== "yes" || error.serverMessage === undefined || hidesLostConnection(error)) return true;
   // The call has run, and only its stored reply is unusable. A gateway passes on that code, but not the message.
   return error.code === "data_loss" && (wasOpen || error.serverMessage.startsWith(callHasRun));
 }
