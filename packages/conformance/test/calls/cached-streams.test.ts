@@ -18,9 +18,9 @@ async function* copyOf(items: AsyncIterable<unknown> | Iterable<unknown>): Async
   yield* items;
 }
 
-function cache(): Interceptor {
+function cache(inner: Interceptor = (request, next) => next(request)): Interceptor {
   let cached: Promise<InterceptorReply> | undefined;
-  return (request, next) => (cached ??= next(request));
+  return (request, next) => (cached ??= Promise.resolve(inner(request, next)));
 }
 
 const wrap: Interceptor = async (request, next) => {
@@ -56,6 +56,7 @@ for (const [side, place, interceptors] of [
   ["server", "alone", [cache()]],
   ["server", "outside a wrapper", [cache(), wrap]],
   ["server", "inside a wrapper", [wrap, cache()]],
+  ["server", "with its own wrapper", [cache(wrap)]],
   ["client", "outside a wrapper", [cache(), wrap]],
 ] as const) {
   test(`a ${side}'s cache of a stream causes one warning, ${place}`, async () => {
@@ -64,6 +65,18 @@ for (const [side, place, interceptors] of [
     assert.match(warnings.join(), /two calls of test\.Shop\/list.*only if request\.method\.kind is "unary"/);
   });
 }
+
+test("a client's cache causes a warning when two callers share a stream", async () => {
+  await using warnings = await captureWarnings();
+  const Shop = service("test.Shop", { list: serverStream(string, string) });
+  const transport = memory();
+  await using server = createServer().handle(Shop, { list: () => ["tea", "milk"] });
+  const { host, port } = await server.listen({ transport });
+  await using client = createClient({ target: `${host}:${port}`, transport });
+  client.use(cache());
+  await Promise.all([1, 2].map(() => collect(client.service(Shop).list(""))));
+  assert.equal((await warnings.messages()).length, 1);
+});
 
 for (const side of ["server", "client"] as const) {
   test(`a ${side}'s interceptors cause no warning if they pass a stream on, or cache its items`, async () => {

@@ -11,21 +11,15 @@ interface ScopedItemsOptions {
 
 /** An async iterable whose source runs in the async context of its creator, not of its reader. */
 export class ScopedItems implements AsyncIterable<unknown> {
+  readonly isSingleUse: boolean;
   readonly #open: () => AnyIterator;
   readonly #scope: AsyncScope;
-  readonly #isSingleUse: boolean;
-  #call: object | undefined = undefined;
 
   /** Creates an iterable that calls `open` for the source's iterator, and runs each of its steps in `scope`. */
   constructor(open: () => AnyIterator, { isSingleUse = false, scope = keepScope() }: ScopedItemsOptions = {}) {
     this.#open = open;
     this.#scope = scope;
-    this.#isSingleUse = isSingleUse;
-  }
-
-  /** Records that the items answer `call`. Returns false if they can be read only once, and belong to another call. */
-  claim(call: object): boolean {
-    return !this.#isSingleUse || (this.#call ??= call) === call;
+    this.isSingleUse = isSingleUse;
   }
 
   [Symbol.asyncIterator](): AsyncIterator<unknown> {
