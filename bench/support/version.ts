@@ -15,7 +15,7 @@ export function versionsOf(...names: readonly string[]): string {
 
 /** The version of this checkout: `1.7.0`, or `1.7.0 with unreleased changes (b0fe8183)` if it has changesets or edited packages. */
 export function pipitVersion(): string {
-  const version = versionIn("packages/pipit");
+  const version = versionIn("packages/pipit").replace(/\+.*/, "");
   const hasChangesets = readdirSync(new URL(".changeset", root)).some((file) => file.endsWith(".md"));
   const isEdited = git("status", "--porcelain", "--", "packages", "libs") !== "";
   if (!hasChangesets && !isEdited) return version;
