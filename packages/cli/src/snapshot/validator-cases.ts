@@ -69,6 +69,35 @@ export function fieldsOf({ properties = {} }: ValidatorSchema): Map<string, Vali
   return new Map(Object.entries(properties));
 }
 
+/** The type of an object's declared field. */
+export function fieldOf({ properties = {} }: ValidatorSchema, name: string): ValidatorSchema | undefined {
+  return Object.hasOwn(properties, name) ? properties[name] : undefined;
+}
+
+/** The names of an object's declared fields. */
+export function namesOf({ properties = {} }: ValidatorSchema): string[] {
+  return Object.keys(properties);
+}
+
+/** The type of a record's or a catchall's values. The extra fields of a loose object count as undeclared. */
+export function recordValuesOf({
+  properties,
+  additionalProperties: values,
+}: ValidatorSchema): ValidatorSchema | undefined {
+  if (typeof values !== "object") return undefined;
+  return properties !== undefined && isAny(values) ? undefined : values;
+}
+
+/** Whether a schema shows no rule at all. */
+export function isAny(schema: ValidatorSchema): boolean {
+  return Object.keys(schema).every((keyword) => /^(?:\$defs|default|x-computed-default|x-opaque)$/.test(keyword));
+}
+
+/** Whether a schema replaces the values that it would otherwise reject. */
+export function isCatch(schema: ValidatorSchema): boolean {
+  return schema["x-opaque"] === "a catch";
+}
+
 /** The schema that a `$ref` within `root` points to. */
 export function targetOf(ref: string, root: ValidatorSchema): ValidatorSchema {
   if (ref === "#") return root;
