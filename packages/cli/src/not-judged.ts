@@ -3,6 +3,7 @@
 /** The limits of a strict check of a snapshot. */
 export const notJudgedInSnapshot: string =
   "--strict does not judge: the code of refinements, transforms and computed defaults; messages without a description; " +
+  "values that do not arrive between equal versions either; " +
   "what a catch makes of an absent value; once retries through forward(); old servers; UDP; plain JSON and OpenAPI " +
   "clients. For gRPC and Thrift clients, check their file too";
 
@@ -10,7 +11,8 @@ export const notJudgedInSnapshot: string =
 export function notJudgedInIdl(protocol: string): string {
   return (
     `--strict protects ${protocol} clients only together with a strict check of that snapshot. ` +
-    "It does not judge: what is not verified; whether a struct's empty list or map arrives as absent or null; " +
+    "It does not judge: what is not verified; integers that the file's type cannot hold; " +
+    "whether a struct's empty list or map arrives as absent or null; " +
     "the default of a reply's removed list or map"
   );
 }

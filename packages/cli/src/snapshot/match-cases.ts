@@ -50,6 +50,17 @@ export function isCaptured(
   return takers[0] !== closest || takers.some((read) => dropped.some((name) => fieldOf(read, name)));
 }
 
+/** Whether an object of a union may be taken by an earlier case of the same union, which lacks one of its fields. */
+export function hasShadowedCase(cases: readonly ValidatorSchema[], root: ValidatorSchema): boolean {
+  const objects = cases.filter(({ type }) => type === "object");
+  const shadows = (earlier: ValidatorSchema, later: ValidatorSchema): boolean =>
+    earlier.additionalProperties === undefined &&
+    hasSameTags(later, earlier) &&
+    namesOf(later).some((name) => fieldOf(earlier, name) === undefined) &&
+    mayAccept(later, earlier, { written: root, read: root });
+  return objects.some((later, i) => objects.slice(0, i).some((earlier) => shadows(earlier, later)));
+}
+
 /** False only if a field that `read` requires is missing from `written`, or has another type or constant. */
 function mayAccept(written: ValidatorSchema, read: ValidatorSchema, roots: Roots): boolean {
   return (read.required ?? []).every((name) => {
