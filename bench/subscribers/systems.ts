@@ -111,8 +111,8 @@ const trpc: System = {
 };
 
 /** With protobufjs's compiled encoders, and without channelz. It has the same client as Pipit's gRPC server. */
-const grpcJs: System = {
-  ...pipit("grpc-js", "grpc"),
+const grpcJs = (title: string, { sharesBytes = false } = {}): System => ({
+  ...pipit(title, "grpc"),
   async serve(room) {
     const grpc = await import("@grpc/grpc-js");
     const { root } = (await import("protobufjs")).default.parse(protoText);
@@ -124,25 +124,36 @@ const grpcJs: System = {
     };
     const server = new grpc.Server({ "grpc.enable_channelz": 0 });
     const encode = (post: Post): Buffer => Post.encode(post).finish() as Buffer;
-    server.register("/bench.Chat/Watch", watch, encode, (bytes) => Room.decode(bytes), "serverStream");
+    server.register(
+      "/bench.Chat/Watch",
+      watch,
+      sharesBytes ? oncePerEvent(encode) : encode,
+      (bytes) => Room.decode(bytes),
+      "serverStream",
+    );
     return new Promise((resolve, reject) => {
       const credentials = grpc.ServerCredentials.createInsecure();
       server.bindAsync(`${host}:0`, credentials, (error, port) => (error ? reject(error) : resolve(port)));
     });
   },
-};
+});
+
+function oncePerEvent(encode: (post: Post) => Buffer): (post: Post) => Buffer {
+  let last: { post: Post; bytes: Buffer } | undefined;
+  return (post) => {
+    if (last?.post !== post) last = { post, bytes: encode(post) };
+    return last.bytes;
+  };
+}
 
 /** The lower bound: no calls and no flow control, and each event is encoded once for all subscribers. */
 const ws: System = {
   title: "bare ws",
   async serve(room) {
     const { wss, port } = await listenForWebSockets();
-    let last: { post: Post; bytes: Buffer } | undefined;
+    const encode = oncePerEvent((post) => Buffer.from(JSON.stringify(post)));
     wss.on("connection", (socket) => {
-      const send: Listener = (post) => {
-        if (last?.post !== post) last = { post, bytes: Buffer.from(JSON.stringify(post)) };
-        socket.send(last.bytes, { binary: false });
-      };
+      const send: Listener = (post) => socket.send(encode(post), { binary: false });
       room.add(send);
       socket.on("close", () => room.delete(send));
     });
@@ -163,5 +174,6 @@ export const systems: Readonly<Record<string, System>> = {
   http: pipit("Pipit, HTTP stream", "http"),
   grpc: pipit("Pipit, gRPC", "grpc"),
   compressed: pipit("Pipit, gRPC with gzip", "grpc", { compress: true }),
-  "grpc-js": grpcJs,
+  "grpc-js": grpcJs("grpc-js"),
+  "grpc-js-shared": grpcJs("grpc-js, encoding each event once", { sharesBytes: true }),
 };
