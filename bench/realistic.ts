@@ -17,7 +17,7 @@ import { writeFileSync } from "node:fs";
 import { loadavg } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { benchmarkFiles, type ResultRow, type Results, resultsPath } from "../scripts/support/benchmark-results.ts";
+import { benchmarkFiles, type ResultRow, type Results, resultsPath } from "./support/benchmark-results.ts";
 import { root } from "../tooling/repository.ts";
 import { checkGeneratedContracts, nodePrograms, protoPath } from "./realistic/install.ts";
 import { type Measurement, measure, type Setup } from "./realistic/measure.ts";

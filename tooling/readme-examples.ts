@@ -18,7 +18,7 @@ export interface Example {
   readonly entry: string;
 }
 
-/** Left out here, because their files and commands belong together: `scripts/support/follow-*.ts` run them. */
+/** Left out here, because their files and commands belong together: `test/e2e/support/follow-*.ts` run them. */
 const tutorials = new Set(["docs/tutorial.md", "docs/web-tutorial.md"]);
 
 /** The documents whose examples are run. */

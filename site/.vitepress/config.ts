@@ -1,5 +1,5 @@
 import { defineConfig } from "vitepress";
-import { anchorOf } from "../../scripts/support/links.ts";
+import { anchorOf } from "../links.ts";
 import { miniSearch } from "../search.ts";
 import { sidebar } from "../sidebar.ts";
 

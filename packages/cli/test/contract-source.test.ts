@@ -29,7 +29,7 @@ import {
   union,
 } from "pipit";
 import { z } from "zod";
-import { contractSource } from "../src/contract-source.ts";
+import { contractSource } from "../src/contracts/contract-source.ts";
 
 /** Runs the text of a module, and returns the contracts that it exports. */
 function evaluate(source: string): readonly Service[] {

@@ -3,8 +3,8 @@ import { createInterface } from "node:readline";
 import { PassThrough } from "node:stream";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
-import { parseMessage } from "../src/message-json.ts";
-import { textInput } from "../src/text-input.ts";
+import { parseMessage } from "../src/remote/message-json.ts";
+import { textInput } from "../src/shell/text-input.ts";
 
 test("a message is read as editors and PowerShell save it, however its bytes arrive", async () => {
   const saved = '{"name":"Zoë"}\r\n';

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { gossipRegistry } from "pipit";
 import { nacosRegistry } from "pipit/registry/nacos";
 import { FakeNacos } from "../../registry/test/remote/fake-nacos.ts";
-import { isRegistry } from "../src/registries.ts";
+import { isRegistry } from "../src/shell/registries.ts";
 import { pipit } from "./pipit.ts";
 import { checkCommands, serveName } from "./registry-commands.ts";
 

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import * as fc from "fast-check";
 import { any, array, type Codec, lazy, nullable, optional, string, struct, u64, union } from "pipit";
 import { fromJson } from "../src/messages/json-values.ts";
-import { templateOf } from "../src/request-template.ts";
+import { templateOf } from "../src/commands/request-template.ts";
 import { anyType } from "./idl/random-contracts.ts";
 
 test("the template of any type is a message of this type", () => {

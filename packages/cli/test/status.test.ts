@@ -17,10 +17,10 @@ import {
 import { roundRobin } from "pipit/balancer";
 import { Admin, serveAdmin } from "pipit/server/admin";
 import { createTransport, fakeClock, seededRandom, simulatedNetwork } from "pipit/testing";
-import { describeRefusal, operatorCredentials } from "../src/admin-client.ts";
-import { readCommandLine } from "../src/command-line.ts";
-import type { StatusRow } from "../src/status-report.ts";
-import { statusTable } from "../src/status-table.ts";
+import { describeRefusal, operatorCredentials } from "../src/remote/admin-client.ts";
+import { readCommandLine } from "../src/shell/command-line.ts";
+import type { StatusRow } from "../src/commands/status-report.ts";
+import { statusTable } from "../src/commands/status-table.ts";
 import { pipit } from "./pipit.ts";
 
 const Quotes = service("example.Quotes", { price: unary(string, string, { idempotency: "safe" }) });

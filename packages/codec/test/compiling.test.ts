@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { array, string, struct, u32 } from "../src/index.ts";
-import { mayCompile } from "../src/engine/may-compile.ts";
+import { mayCompile } from "../src/support/may-compile.ts";
 import { sourcesOf } from "./engines.ts";
 
 const skip = (!mayCompile() || "Bun" in globalThis) && "no code is seen here";

@@ -37,7 +37,7 @@ import {
   uuid,
   Writer,
 } from "../src/index.ts";
-import { mayCompile } from "../src/engine/may-compile.ts";
+import { mayCompile } from "../src/support/may-compile.ts";
 import { engines, hex } from "./engines.ts";
 
 interface Tree {

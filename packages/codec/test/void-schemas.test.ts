@@ -3,7 +3,7 @@ import { test } from "node:test";
 import * as v from "valibot";
 import { z } from "zod";
 import { z as z3 } from "zod/v3";
-import { requireSync, runSchema } from "../src/engine/run-schema.ts";
+import { requireSync, runSchema } from "../src/validators/run-schema.ts";
 
 const voidSchemas = [z.void(), z3.void(), v.void()];
 

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { z } from "zod";
 import * as mini from "zod/mini";
-import { runSchema } from "../src/engine/run-schema.ts";
-import { isSyncZod } from "../src/engine/zod-is-sync.ts";
+import { runSchema } from "../src/validators/run-schema.ts";
+import { isSyncZod } from "../src/zod/zod-is-sync.ts";
 
 type Wrap = (inner: z.ZodType) => readonly [z.ZodType, unknown];
 

@@ -5,7 +5,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { z as zod4 } from "zod";
 import * as mini from "zod/mini";
 import { z as zod3 } from "zod/v3";
-import { requireSync, runSchema } from "../src/engine/run-schema.ts";
+import { requireSync, runSchema } from "../src/validators/run-schema.ts";
 import type { StandardSchemaV1 } from "../src/engine/types.ts";
 
 const failure = new Error("The database is down");

@@ -9,7 +9,7 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { mismatches } from "@pipit/protobuf";
 import { embeddedProto, parseAll, readProtos } from "@pipit/protobuf/internal";
-import { readIfThere } from "../../src/node-files.ts";
+import { readIfThere } from "../../src/shell/node-files.ts";
 import { assertEmbeds, generated, pipit } from "../../test/idl/generated.ts";
 import { assertCompiles, modulesFolder } from "../modules-folder.ts";
 

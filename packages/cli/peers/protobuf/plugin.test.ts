@@ -11,7 +11,7 @@ import { grpc } from "pipit/grpc";
 import { customOptions, packAny, protobuf, unpackAny } from "pipit/protobuf";
 import { root } from "../../../../tooling/repository.ts";
 import { assertPublishable, writeDeclarations } from "../../../conformance/peers/earlier/surface.ts";
-import { importModule } from "../../src/import-module.ts";
+import { importModule } from "../../src/contracts/import-module.ts";
 import { type Generated, pipit } from "../../test/idl/generated.ts";
 import { modulesFolder } from "../modules-folder.ts";
 

@@ -3,9 +3,9 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { moduleOfFile } from "../../src/contracts.ts";
+import { moduleOfFile } from "../../src/contracts/contracts.ts";
 import { thriftFormat } from "../../src/idl/thrift/thrift-format.ts";
-import { readIfThere } from "../../src/node-files.ts";
+import { readIfThere } from "../../src/shell/node-files.ts";
 import { assertCompiles, modulesFolder } from "../modules-folder.ts";
 import { oddFiles } from "./odd-files.ts";
 

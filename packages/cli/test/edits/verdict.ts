@@ -3,7 +3,7 @@ import { type Service, service } from "@pipit/core";
 import type { IdlFormat } from "../../src/idl/format.ts";
 import { protoFormat } from "../../src/idl/proto/proto-format.ts";
 import { thriftFormat } from "../../src/idl/thrift/thrift-format.ts";
-import { notJudgedInIdl, notJudgedInSnapshot } from "../../src/not-judged.ts";
+import { notJudgedInIdl, notJudgedInSnapshot } from "../../src/commands/not-judged.ts";
 import { compareSnapshots } from "../../src/snapshot/compare-snapshots.ts";
 import { type Finding, isBreaking } from "../../src/snapshot/finding.ts";
 import { snapshotOf } from "../snapshot/findings-of.ts";

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { after, test } from "node:test";
-import { generateModule } from "../../src/generate-command.ts";
+import { generateModule } from "../../src/commands/generate-command.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "pipit [inputs] "));
 after(() => rmSync(folder, { recursive: true }));

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import type { EmbeddedIdl, UntypedService } from "@pipit/core";
 import type { Proto, ProtoField } from "@pipit/protobuf";
 import { embeddedProto } from "@pipit/protobuf/internal";
-import { importModule } from "../../src/import-module.ts";
+import { importModule } from "../../src/contracts/import-module.ts";
 import { runCommand } from "../../src/run-command.ts";
 
 /** Runs a command line. */

@@ -7,7 +7,7 @@ import { createClient, createServer, tcp, type UntypedService } from "pipit";
 import { grpc } from "pipit/grpc";
 import { codeBlock } from "../../../../tooling/manual.ts";
 import { modulesFolder } from "../../peers/modules-folder.ts";
-import { importModule } from "../../src/import-module.ts";
+import { importModule } from "../../src/contracts/import-module.ts";
 import { type Generated, generated } from "./generated.ts";
 
 const folder = modulesFolder();

@@ -2,7 +2,7 @@
 export { Slabs } from "../bytes/slabs.ts";
 export { readUtf8 } from "../bytes/text-encodings.ts";
 export { Writer } from "../bytes/writer.ts";
-export { objectMaker } from "./fast-objects.ts";
+export { objectMaker } from "../support/fast-objects.ts";
 export { interpretDecode, interpretEncode } from "./interpreter.ts";
 export { fieldOf, membersNode } from "./members.ts";
 export { planOf } from "./plan.ts";

@@ -2,7 +2,7 @@
 import { Generator } from "./generator.ts";
 import type { Plan } from "./plan.ts";
 import { viewOf } from "../bytes/reader.ts";
-import { programOf } from "./source.ts";
+import { programOf } from "../support/source.ts";
 import { minFreeValues, freeValuesPerByte } from "./state.ts";
 import { writeText } from "../bytes/text.ts";
 import { readLatin1 } from "../bytes/text-encodings.ts";

@@ -46,7 +46,7 @@
 import { chargeMemory } from "../bytes/decoded-size.ts";
 import { genStructDecode, genStructEncode } from "./generator-members.ts";
 import type { Node } from "./node.ts";
-import { Source } from "./source.ts";
+import { Source } from "../support/source.ts";
 import { maxDepth, writeVarint } from "./state.ts";
 
 /** The number of uses in a schema from which a type is compiled to its own function instead of being inlined. */

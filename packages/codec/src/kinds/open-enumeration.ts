@@ -1,5 +1,5 @@
 import { numberOf, tablesOf } from "../engine/enums.ts";
-import { assertOptions } from "../engine/assert-options.ts";
+import { assertOptions } from "../support/assert-options.ts";
 import { converted } from "../engine/converted.ts";
 import type { Schema } from "../engine/schema.ts";
 import { i32List } from "../lists/list-groups.ts";

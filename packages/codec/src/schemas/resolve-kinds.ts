@@ -1,6 +1,6 @@
 /** Schema resolution for each kind of type: decodes data that was written with another version of the schema. */
 import { quotedNames } from "../engine/choices.ts";
-import { copyDefault } from "../engine/copy-default.ts";
+import { copyDefault } from "../defaults/copy-default.ts";
 import type { EnumerationNode } from "../kinds/enumeration.ts";
 import type { Node } from "../engine/node.ts";
 import type { Resolution } from "./resolve.ts";

@@ -1,5 +1,5 @@
 import { codeOfHttpStatus } from "./code.ts";
-import { Metadata } from "./metadata.ts";
+import { Metadata } from "../metadata/metadata.ts";
 import { RpcError, type RpcErrorOptions } from "./rpc-error.ts";
 
 /** The error for an HTTP response that is not in the call's protocol, such as a proxy's error page. */

@@ -1,0 +1,148 @@
+import type { PipitClient } from "@pipit/client";
+import { any, type CodecError, tuple } from "@pipit/codec";
+import { type CallEnd, isRpcError, type Method, service, unary } from "@pipit/core";
+import type { Api } from "../remote/api.ts";
+import { type CommandOptions, UsageError, withUsageErrors } from "../shell/command-line.ts";
+import { findMethod } from "../contracts/contracts.ts";
+import { fromJson, toJson } from "../messages/json-values.ts";
+import { readByShape } from "../messages/shape-reader.ts";
+import { shapeOfMessage } from "../messages/shapes.ts";
+import { parseMessage } from "../remote/message-json.ts";
+import type { Terminal } from "../shell/terminal.ts";
+
+/** The argument that makes the command read messages from standard input. */
+const standardInput = "-";
+
+/** Converts the JSON text of a message to a request, or to a promise of it. */
+type Parser = (text: string) => unknown;
+
+/** Calls a method of any kind, and prints each response message as it arrives. */
+export async function makeCall(
+  client: PipitClient,
+  api: Api,
+  { method: name, messages: given }: { readonly method: string; readonly messages: readonly string[] },
+  options: CommandOptions,
+  terminal: Terminal,
+): Promise<void> {
+  const contracts = api.contracts?.(true);
+  const messages = contracts === undefined && given[0] === standardInput ? [await terminal.inputText()] : given;
+  const method = contracts === undefined ? genericMethod(name, messages[0]) : findMethod(contracts, name);
+  const parse = await parserOf(method, api, options.protojson, terminal);
+  const print = async (value: unknown): Promise<string> => {
+    if (!options.protojson) return toJson(value, api.isInferred);
+    const text = (value as () => string)();
+    return (await api.fetchTypes?.(text)) ? print(value) : text;
+  };
+  const { metadata, tag, timeoutMs, verbose } = options;
+  const callOptions = {
+    metadata,
+    tag,
+    ...(timeoutMs === undefined ? {} : { timeoutMs }),
+    ...(verbose ? { onEnd: (end: CallEnd) => terminal.printError(describeEnd(end)) } : {}),
+  };
+  const hasRequestStream = method.kind === "client_stream" || method.kind === "bidi";
+  const request = hasRequestStream
+    ? requestsOf(parse, messages, terminal)
+    : await requestOf(method, parse, messages, terminal.inputText);
+  try {
+    const reply: unknown = client.call(method, request as never, callOptions);
+    const isStream = method.kind === "server_stream" || method.kind === "bidi";
+    for await (const item of isStream ? (reply as AsyncIterable<unknown>) : [reply]) {
+      if (item !== undefined || isStream) await terminal.print(await print(item));
+    }
+  } catch (error) {
+    // The data of a declared error is printed like a response.
+    if (isRpcError(error) && error.data !== undefined)
+      Object.assign(error, { data: JSON.parse(toJson(error.data, api.isInferred)) as unknown });
+    throw error;
+  }
+}
+
+/** The method for Dubbo's generic call, which needs no contract. The message is the array of the arguments. */
+function genericMethod(fullName: string, message = "{}"): Method {
+  const [javaInterface = "", name] = fullName.split("/");
+  const args = parseMessage(message);
+  if (name === undefined || !Array.isArray(args)) {
+    throw new UsageError(`Without --idl or --contract, a Dubbo call is INTERFACE/METHOD '[ARGUMENT, …]'`);
+  }
+  return service(javaInterface, { [name]: unary(tuple(args.map(() => any)), any) }).methods[name] as Method;
+}
+
+/** Requests are in the JSON form of the contract. Over gRPC, they may also be ProtoJSON, unless that is ambiguous. */
+async function parserOf(method: Method, api: Api, isProtoJson: boolean, terminal: Terminal): Promise<Parser> {
+  const parse: Parser = (text) => fromJson(method.request, parseMessage(text));
+  if (api.protocol !== "grpc") {
+    if (isProtoJson) throw new UsageError("--protojson needs gRPC. Pass --idl FILE.proto, or grpc://HOST:PORT");
+    // In other protocols, the IDL decides what is sent: a date may be a string there.
+    if ((api.protocol ?? "pipit") !== "pipit") return parse;
+    const shape = shapeOfMessage(method.request);
+    return shape === undefined ? parse : (text) => readByShape(shape, parse(text));
+  }
+  const { grpcRequests } = await import("../remote/grpc-json.ts");
+  const { check, convertStrings, fromProtoJson, isAmbiguous } = grpcRequests(method, api.protos ?? []);
+  return async (original) => {
+    parseMessage(original); // explains mistakes in quoting
+    await api.fetchTypes?.(original);
+    const text = original.replace(/^\uFEFF/, "");
+    if (isProtoJson) return withUsageErrors(() => fromProtoJson(text));
+    if (isAmbiguous) return convertStrings(parse(text));
+    const [own, canonical] = [attempt(() => check(parse(text))), attempt(() => fromProtoJson(text))];
+    // The contract's form is preferred, unless it would cut a time to milliseconds.
+    const isCut = /T[\d:]{8}\.\d{4}/.test(text);
+    if (!(canonical instanceof Error)) return own instanceof Error || isCut ? canonical : own;
+    if (!(own instanceof Error)) return own;
+    // Both forms failed. Report the second error only if it is about another field.
+    const key = /\w*(?=\W*$)/.exec((canonical as CodecError).path)?.[0] ?? "";
+    if (!own.message.replace(/Available fields.*/, "").includes(key))
+      terminal.printError(`As ProtoJSON: ${canonical.message}`);
+    return convertStrings(parse(text));
+  };
+}
+
+/** Parses the single request of a call from a JSON argument, or from standard input for `-`. Default: `{}`. */
+async function requestOf(
+  method: Method,
+  parse: Parser,
+  [message = "{}", ...more]: readonly string[],
+  inputText: () => Promise<string>,
+): Promise<unknown> {
+  if (more.length > 0) {
+    // A shell without single quotes splits a message at its spaces. Report that cause first.
+    if (message !== standardInput) parseMessage(message);
+    throw new UsageError(`${method.name} takes one message, got ${more.length + 1}`);
+  }
+  return parse(message === standardInput ? await inputText() : message);
+}
+
+/** The requests of a client stream. On standard input, each is one line, or indented as grpcurl prints it. */
+async function* requestsOf(parse: Parser, messages: readonly string[], terminal: Terminal): AsyncIterable<unknown> {
+  for (const message of messages) {
+    if (message !== standardInput) yield parse(message);
+    else for await (const text of messagesIn(terminal.inputLines())) yield parse(text);
+  }
+}
+
+async function* messagesIn(lines: AsyncIterable<string>): AsyncIterable<string> {
+  let text = "";
+  for await (const line of lines) {
+    text += `${line}\n`;
+    const isOpen = /^\{\s*\n/.test(text) && !line.startsWith("}");
+    if (isOpen) continue;
+    if (text.trim() !== "") yield text;
+    text = "";
+  }
+  if (text !== "") yield text;
+}
+
+/** Returns the result of `work`, or the error that it throws. */
+function attempt(work: () => unknown): unknown {
+  try {
+    return work();
+  } catch (error) {
+    return error;
+  }
+}
+
+function describeEnd({ metadata, trailers, record }: CallEnd): string {
+  return toJson({ metadata: Object.fromEntries(metadata ?? []), trailers: Object.fromEntries(trailers ?? []), record });
+}

@@ -1,0 +1,136 @@
+/** The commands that work on `.proto` and `.thrift` files: `pipit import`, `export` and `check`. */
+import { readFileSync, writeFileSync } from "node:fs";
+import { basename } from "node:path";
+import { type CommandOptions, UsageError } from "../shell/command-line.ts";
+import { moduleOfFile } from "../contracts/contracts.ts";
+import { notJudgedInIdl } from "./not-judged.ts";
+import type { Terminal } from "../shell/terminal.ts";
+import { acceptance, subjectOf, withAccepted } from "../idl/accepted.ts";
+import type { ImportOptions } from "../idl/contract-writer.ts";
+import type { ContractModule } from "../idl/export.ts";
+import type { IdlFormat } from "../idl/format.ts";
+import { readFromGit, readIfThere } from "../shell/node-files.ts";
+import { protoFormat } from "../idl/proto/proto-format.ts";
+import { thriftFormat } from "../idl/thrift/thrift-format.ts";
+
+/** The import, export and check operations of each IDL (Protobuf, Thrift), by file extension. */
+const formats: Readonly<Record<string, IdlFormat>> = { ".proto": protoFormat, ".thrift": thriftFormat };
+
+function formatOf(
+  path: string,
+  { includePaths = [] }: ImportOptions,
+  expected = ".json, .proto or .thrift",
+): IdlFormat {
+  const format = Object.entries(formats).find(([extension]) => path.toLowerCase().endsWith(extension))?.[1];
+  if (format !== undefined) return format.withIncludes(includePaths);
+  throw new UsageError(`Unsupported file type: ${path}. Expected ${expected}`);
+}
+
+/** Prints the services of a file as contracts. */
+export async function importFile(path: string, options: ImportOptions, terminal: Terminal): Promise<void> {
+  await terminal.print(formatOf(path, options, ".proto or .thrift").importFile(path, readIfThere, options));
+}
+
+/** Exports a module's contracts to an IDL file. On errors, returns false and leaves the file unchanged. */
+export async function exportFile(
+  contract: string,
+  path: string,
+  options: CommandOptions,
+  terminal: Terminal,
+): Promise<boolean> {
+  const format = formatOf(path, options);
+  const exported = format.exportFile(await moduleOfFile(contract), path, readIfThere, options);
+  const { notes, problems } = exported;
+  if (problems.length > 0) {
+    for (const problem of problems) terminal.printError(problem);
+    terminal.printError(`${path} was not changed`);
+    return false;
+  }
+  const text = withAccepted(exported.text, options.accept);
+  const old = readIfThere(path);
+  const isSame = old !== undefined && Buffer.from(text).equals(old);
+  if (!isSame) writeFileSync(path, text);
+  for (const note of notes) await terminal.print(note);
+  await terminal.print(`${path} ${isSame ? "is up to date" : "was written"}`);
+  return true;
+}
+
+/** Prints the mismatches between contracts and an IDL file, and breaking changes. Returns true if there are none. */
+export async function checkFile(
+  contract: string,
+  path: string,
+  options: CommandOptions,
+  terminal: Terminal,
+): Promise<boolean> {
+  const { against, strict } = options;
+  const format = formatOf(path, options);
+  const module = await moduleOfFile(contract);
+  const mismatches = format.mismatches(module, path, readIfThere);
+  const matches = mismatches.length === 0;
+  const changes =
+    against === undefined ? undefined : judgeChanges({ contract, module, path, matches, against }, options);
+  const passes = matches && changes?.passes !== false;
+  for (const line of [...mismatches, ...(changes?.lines ?? [])]) await terminal.print(line);
+  const unverified = format.unverified(module, path, readIfThere);
+  for (const line of unverified) await terminal.print(`Not verified: ${line}`);
+  const reservation = unverified.length === 0 ? "" : ", as far as it was verified";
+  if (passes) await terminal.print(`${basename(contract)} matches ${path}${reservation}`);
+  await terminal.print(
+    `Judged only ${format.name} clients that use ${path}, and no validation rules. ` +
+      "For Pipit's native and HTTP clients, export and check a .json snapshot",
+  );
+  if (strict) await terminal.print(notJudgedInIdl(format.name));
+  return passes;
+}
+
+/** An IDL file, the contracts that use it, and the git revision with which a check compares it. */
+interface Comparison {
+  /** The path of `module`. */
+  readonly contract: string;
+  readonly module: ContractModule;
+  readonly path: string;
+  /** Whether the contracts match the file. Otherwise the values that they may lose are unknown. */
+  readonly matches: boolean;
+  readonly against: string;
+}
+
+/** Judges what has changed for the clients of a revision, and returns the lines to print. */
+function judgeChanges(
+  { contract, module, path, matches, against }: Comparison,
+  options: CommandOptions,
+): { readonly passes: boolean; readonly lines: readonly string[] } {
+  const { strict, includePaths } = options;
+  const readOld = readFromGit(against, path);
+  const old = readOld(path);
+  if (old === undefined) {
+    const advice = strict ? ". Omit --strict until that revision has the file" : "";
+    return { passes: !strict, lines: [`${path} does not exist in ${against}${advice}`] };
+  }
+  const format = formatOf(path, options);
+  const risksSince = (read: typeof readOld): readonly string[] =>
+    matches ? format.risks(module, path, readIfThere, read) : [];
+  const isAccepted = acceptance(old, readFileSync(path), risksSince(readIfThere));
+  const isOpen = (finding: string): boolean => !isAccepted(finding);
+  const breaks = format.breaks(module, path, readIfThere, readOld);
+  const isBroken = breaks.some(isOpen);
+  // Beside a break, warnings mostly repeat it. A strict check lists everything, so that one command can accept it.
+  const risks = strict || !isBroken ? risksSince(readOld) : [];
+  const findings = [...breaks, ...risks];
+  const failures = (strict ? findings : breaks).filter(isOpen);
+  const lines = [
+    ...(strict ? [] : risks.filter(isOpen)).map((finding) => `warning: ${finding}`),
+    ...findings.filter(isAccepted).map((finding) => `accepted: ${finding}`),
+    ...failures,
+  ];
+  if (failures.length === 0) return { passes: true, lines };
+
+  const command = [
+    `pipit export ${contract} ${path}`,
+    ...includePaths.map((folder) => `-I ${folder}`),
+    ...new Set(failures.map((finding) => `--accept ${subjectOf(finding)}`)),
+  ].join(" ");
+  const verdict = isBroken
+    ? `This breaks ${format.name} clients of ${against}. If that is intended`
+    : `${format.name} clients of ${against} may lose values, which only warns without --strict. If that is harmless`;
+  return { passes: false, lines: [...lines, `${verdict}, run "${command}"`] };
+}

@@ -1,0 +1,86 @@
+/** `pipit export` and `pipit check` for `.json` files. */
+import { mkdirSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
+import { isDeepStrictEqual } from "node:util";
+import { type CommandOptions, UsageError } from "../shell/command-line.ts";
+import { moduleOfFile } from "../contracts/contracts.ts";
+import { isInGitHistory, readFromGit, readIfThere } from "../shell/node-files.ts";
+import { notJudgedInSnapshot } from "./not-judged.ts";
+import type { Terminal } from "../shell/terminal.ts";
+import { compareSnapshots } from "../snapshot/compare-snapshots.ts";
+import { describeMethods } from "../snapshot/describe-methods.ts";
+import { isBreaking } from "../snapshot/finding.ts";
+import { findingLines, staleLines, undescribedLines, verdict } from "../snapshot/report.ts";
+import { formatSnapshot, formatVersion, parseSnapshot, type Snapshot, sortedTable } from "../snapshot/snapshot.ts";
+import { staleParts } from "../snapshot/stale-parts.ts";
+
+/** Writes the snapshot of a module's contracts. A file that is up to date keeps its layout. */
+export async function exportSnapshot(
+  contract: string,
+  path: string,
+  { accept }: CommandOptions,
+  terminal: Terminal,
+): Promise<boolean> {
+  const methods = describeMethods((await moduleOfFile(contract)).contracts);
+  const stored = readSnapshot(path);
+  const counts = new Map(Object.entries(stored?.accepted ?? {}));
+  const known = Object.keys({ ...methods, ...stored?.methods, ...stored?.accepted });
+  for (const name of new Set(accept)) {
+    // An earlier export may already have dropped a removed method.
+    if (!known.includes(name) && !(name.includes("/") && isInGitHistory(JSON.stringify(name), path))) {
+      throw new UsageError(
+        `--accept: no method "${name}" in ${contract}, ${path} or its git history. Available methods: ${known.join(", ")}`,
+      );
+    }
+    counts.set(name, (counts.get(name) ?? 0) + 1);
+  }
+  const snapshot: Snapshot = { pipitSnapshot: formatVersion, accepted: sortedTable(counts), methods };
+  const isSame = isDeepStrictEqual(snapshot, stored);
+  if (!isSame) {
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(path, formatSnapshot(snapshot));
+  }
+  for (const line of undescribedLines(snapshot)) await terminal.print(line);
+  await terminal.print(`${path} ${isSame ? "is up to date" : "was written"}`);
+  return true;
+}
+
+/** Returns true if the snapshot is up to date, and the contracts break no client of the revision `against`. */
+export async function checkSnapshot(
+  contract: string,
+  path: string,
+  { against, strict }: CommandOptions,
+  terminal: Terminal,
+): Promise<boolean> {
+  const methods = describeMethods((await moduleOfFile(contract)).contracts);
+  const stored = readSnapshot(path);
+  const exportCommand = `pipit export ${contract} ${path}`;
+  if (stored === undefined) throw new Error(`${path} is missing or empty. Run "${exportCommand}", and commit the file`);
+  const old = against === undefined ? undefined : readRevision(path, against);
+  const now = { ...stored, methods };
+  const stale = staleParts(stored.methods, methods);
+  // Compared with itself, a snapshot yields only what no check can judge.
+  const findings = compareSnapshots(old ?? now, now, strict);
+  const noClients = against === undefined ? "pass --against REF" : `${path} does not exist in ${against}`;
+  const lines = [
+    ...staleLines(stale, path, exportCommand),
+    ...undescribedLines(now, old),
+    ...findingLines(findings, against === undefined ? "list" : "count"),
+    ...(strict ? [notJudgedInSnapshot] : []),
+    old === undefined || against === undefined
+      ? `No clients were checked: ${noClients}${strict ? ". Omit --strict until that revision has the file" : ""}`
+      : verdict(findings, { old, now, against, exportCommand }),
+  ];
+  for (const line of lines) await terminal.print(line);
+  return stale.length === 0 && !findings.some(isBreaking) && !(strict && old === undefined);
+}
+
+function readSnapshot(path: string): Snapshot | undefined {
+  const bytes = readIfThere(path);
+  return bytes === undefined || bytes.length === 0 ? undefined : parseSnapshot(bytes, path);
+}
+
+function readRevision(path: string, revision: string): Snapshot | undefined {
+  const bytes = readFromGit(revision, path)(path);
+  return bytes === undefined ? undefined : parseSnapshot(bytes, `${path} in ${revision}`);
+}

@@ -1,0 +1,52 @@
+import { fail } from "../bytes/fault.ts";
+import { versionsOf } from "../engine/versions.ts";
+
+/** The property of a `message` that holds the encoded fields which its schema does not declare. */
+export const unknownKey = "$unknown";
+
+/** Names are compared by at most this many characters, which bounds the cost of an error message. */
+const maxCompared = 64;
+
+/**
+ * Returns a function that throws if an object has a property other than `names`, unless its value is `undefined`.
+ *
+ * @param typeName also allows the fields of the other versions of this type
+ */
+export function keyChecker(names: readonly string[], typeName?: string): (object: object) => void {
+  const known = new Set([...names, unknownKey]);
+  /** The last rejected key and its message. Protobuf meets the same key in each value of another version. */
+  let last: readonly [key: string, message: string] | undefined;
+  return (object) => {
+    let i = 0;
+    for (const key in object) {
+      // Properties are usually in the order of declaration, and a comparison is faster than a lookup.
+      if (key === names[i++]) continue;
+      if (known.has(key) || !Object.hasOwn(object, key) || object[key as never] === undefined) continue;
+      if (versionsOf(typeName, names).some(({ fields }) => fields.includes(key))) known.add(key);
+      else fail("type", (last = last?.[0] === key ? last : [key, describeUnknown(key, names)])[1]);
+    }
+  };
+}
+
+function describeUnknown(key: string, names: readonly string[]): string {
+  const [nearest] = names
+    .filter((name) => name !== unknownKey)
+    .map((name) => ({ name, distance: editDistance(key, name) }))
+    .sort((a, b) => a.distance - b.distance);
+  const hint = nearest === undefined ? "The message has no fields" : `Did you mean "${nearest.name}"?`;
+  return `unknown field ${JSON.stringify(key.slice(0, maxCompared))}. ${hint}`;
+}
+
+/** The Levenshtein distance between two names, ignoring case and underscores. */
+function editDistance(first: string, second: string): number {
+  const normalize = (name: string): string => name.slice(0, maxCompared).replaceAll("_", "").toLowerCase();
+  const [a, b] = [normalize(first), normalize(second)];
+  let row = Array.from({ length: b.length + 1 }, (_, k) => k);
+  for (let i = 0; i < a.length; i++) {
+    let left = i + 1;
+    row = row.map((above, k, previous) =>
+      k === 0 ? left : (left = Math.min(left + 1, above + 1, (previous[k - 1] as number) + Number(a[i] !== b[k - 1]))),
+    );
+  }
+  return row[b.length] as number;
+}

@@ -1,0 +1,17 @@
+// `.ci/run publish` builds the packages and runs `npm publish --dry-run` for each. It is offline, so it contacts no registry.
+import { join } from "node:path";
+import { report } from "./support/consumer.ts";
+import { readManifest } from "../../scripts/support/manifest.ts";
+import { publicPackages, root } from "../../tooling/repository.ts";
+import { run } from "../../tooling/run.ts";
+
+const { version } = readManifest(root);
+if (await report("build", run("npm", ["run", "build"]))) {
+  for (const { name, folder } of publicPackages()) {
+    const result = await run("npm", ["publish", "--dry-run", "--offline", "--loglevel=notice"], {
+      cwd: join(root, folder),
+    });
+    const isComplete = [`+ ${name}@${version}\n`, " dist/", " README.md"].every((part) => result.output.includes(part));
+    await report(`npm publish --dry-run: ${name}@${version}`, { ...result, ok: result.ok && isComplete });
+  }
+}

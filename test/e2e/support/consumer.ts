@@ -1,0 +1,66 @@
+// Helpers for checks that install Pipit in an empty project, as its users do.
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { publicPackages, root } from "../../../tooling/repository.ts";
+import type { RunResult } from "../../../tooling/run.ts";
+
+/** The compiler options of a strict user, with nothing that could hide an error in our declarations. */
+export const strictOptions: object = {
+  target: "es2022",
+  lib: ["es2022", "esnext.disposable"],
+  module: "node16",
+  strict: true,
+  skipLibCheck: false,
+  noEmit: true,
+};
+
+/** The import specifiers of `pipit` and its subpaths. */
+export const pipitEntries: readonly string[] = publicPackages().find(({ name }) => name === "pipit")?.entries ?? [];
+
+/** Creates a temporary folder that is deleted when the process exits. */
+export function temporaryFolder(): string {
+  const folder = mkdtempSync(join(tmpdir(), "pipit-packed-"));
+  process.on("exit", () => rmSync(folder, { recursive: true, force: true }));
+  return folder;
+}
+
+/** Creates an empty project, which is CommonJS as after `npm init`. Returns its folder. */
+export function emptyProject(folder: string): string {
+  writeFiles(folder, { "package.json": { name: "consumer", private: true } });
+  return folder;
+}
+
+/** Writes files by their path in `folder`. Objects are written as JSON. */
+export function writeFiles(folder: string, files: Readonly<Record<string, string | object>>): void {
+  for (const [name, content] of Object.entries(files)) {
+    mkdirSync(dirname(join(folder, name)), { recursive: true });
+    writeFileSync(join(folder, name), typeof content === "string" ? content : JSON.stringify(content));
+  }
+}
+
+/** Links packages of the workspace's `node_modules` into a project, in place of installing them. */
+export function linkPackages(project: string, names: readonly string[]): void {
+  for (const name of names) {
+    mkdirSync(dirname(join(project, "node_modules", name)), { recursive: true });
+    symlinkSync(join(root, "node_modules", name), join(project, "node_modules", name), "junction");
+  }
+}
+
+/** A TypeScript module that imports each entry point. */
+export function importsOf(entries: readonly string[]): string {
+  return entries
+    .map((entry, i) => `import * as e${i} from "${entry}";\nexport const use${i}: object = e${i};\n`)
+    .join("");
+}
+
+/** Prints the result of a step. A failure sets the exit code, and prints the output. */
+export async function report(name: string, step: Promise<RunResult> | RunResult): Promise<boolean> {
+  const { ok, output, durationMs } = await step;
+  console.log(`${ok ? "ok    " : "not ok"} ${name}, ${Math.round(durationMs)} ms`);
+  if (!ok) {
+    process.exitCode = 1;
+    console.log(`\n${output.trimEnd().replaceAll(/^/gm, "    ")}\n`);
+  }
+  return ok;
+}
