@@ -6,7 +6,7 @@ import { root } from "./repository.ts";
 /**
  * Returns a code block as the manual prints it, for a test to run.
  *
- * @param page relative to the repository's root, such as `docs/databases.md`
+ * @param page relative to the repository's root, such as `docs/reply-stores.md`
  * @param text a part of the block, such as the comment with its file name
  * @throws AssertionError unless exactly one block of the page contains `text`
  */

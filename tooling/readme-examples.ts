@@ -27,7 +27,10 @@ export function documentsWithExamples(): string[] {
   const readmes = folders
     .map((folder) => posix.join(folder, "README.md"))
     .filter((path) => existsSync(join(root, path)));
-  return [...readmes, ...filesUnder("docs").filter((path) => /^docs\/[^/]+\.md$/.test(path) && !tutorials.has(path))];
+  return [
+    ...readmes,
+    ...filesUnder("docs").filter((path) => /^docs\/(?:spec\/)?[^/]+\.md$/.test(path) && !tutorials.has(path)),
+  ];
 }
 
 /** The examples of one document, relative to the root. */

@@ -51,7 +51,9 @@ describe("the installed documentation", { concurrency: availableParallelism() },
   test("has an llms.txt that links to every guide, and to no missing file", () => {
     assert.deepEqual(deadLinks(installed, ["llms.txt"]), []);
     const index = readFileSync(join(installed, "llms.txt"), "utf8");
-    const unlisted = documents.filter((path) => dirname(path) === "docs" && !index.includes(`](${path}): `));
+    const unlisted = documents.filter(
+      (path) => ["docs", "docs/spec"].includes(dirname(path)) && !index.includes(`](${path}): `),
+    );
     assert.deepEqual(unlisted, []);
   });
 
@@ -98,11 +100,11 @@ describe("the installed documentation", { concurrency: availableParallelism() },
     });
   }
 
-  test("docs/security.md: mutual TLS works with the test certificates", async (t) => {
+  test("docs/tls.md: mutual TLS works with the test certificates", async (t) => {
     const [shell, own] = [new Shell(t), join(project, "tls")];
     mkdirSync(own);
-    await shell.run(setupBlock("TLS and mTLS", "sh", "docs/security.md"), own);
-    writeFileSync(join(own, "tls.mts"), setupBlock("TLS and mTLS", "ts", "docs/security.md"));
+    await shell.run(setupBlock("TLS and mTLS", "sh", "docs/tls.md"), own);
+    writeFileSync(join(own, "tls.mts"), setupBlock("TLS and mTLS", "ts", "docs/tls.md"));
     assert.match(await shell.run("node --import tsx tls.mts", own), /You are checkout/);
   });
 

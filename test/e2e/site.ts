@@ -99,8 +99,8 @@ test("a search finds the guide first, and an exported name in the API reference"
     await page.getByRole("button", { name: "Search" }).click();
     for (const [query, result] of [
       ["EtcdRegistryOptions", '.results a[href^="/reference.html"]'],
-      ["mTLS", '.results li:first-child a[href^="/docs/security.html"]'],
-      ["graceful shutdown", '.results li:first-child a[href^="/docs/operations.html"]'],
+      ["mTLS", '.results li:first-child a[href^="/docs/tls.html"]'],
+      ["graceful shutdown", '.results li:first-child a[href^="/docs/shutdown-and-health.html"]'],
       ["migrating from tRPC", '.results li:first-child a[href^="/docs/migrating-from-trpc.html"]'],
     ] as const) {
       await page.locator("#localsearch-input").fill(query);

@@ -47,7 +47,7 @@ const rerunBy = (path: string) => tasks.filter(({ hashed }) => hashed.has(path))
 test("every test task has a script, and reruns after a change in its tests, any package's code or the manual", () => {
   for (const { taskId, command, files, hashed } of tasks) {
     assert.match(command, /scripts\/test\.ts/);
-    for (const path of [...files, "packages/grpc/src/index.ts", "docs/wire-protocol.md"])
+    for (const path of [...files, "packages/grpc/src/index.ts", "docs/spec/wire-protocol.md"])
       assert.ok(hashed.has(path), `${taskId}: ${path}`);
   }
 });

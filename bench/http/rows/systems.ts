@@ -40,7 +40,7 @@ function pipit(schemas: "zod" | "struct"): System {
   };
 }
 
-/** Pipit with a handler that converts and parses its rows, as docs/validation.md advises. */
+/** Pipit with a handler that converts and parses its rows, as docs/validation-rules.md advises. */
 const pipitParsing: System = {
   keepsDates: true,
   runsFunctions: true,

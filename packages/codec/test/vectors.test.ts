@@ -45,8 +45,8 @@ test("vectors: bad bytes are refused with the code that the file says", () => {
   }
 });
 
-test("the hex examples of docs/codec-format.md are vectors", () => {
-  const page = readFileSync(new URL("../../../docs/codec-format.md", import.meta.url), "utf8");
+test("the hex examples of docs/spec/codec-format.md are vectors", () => {
+  const page = readFileSync(new URL("../../../docs/spec/codec-format.md", import.meta.url), "utf8");
   const known = new Set(load<Good>("schema").map(({ bytes }) => bytes));
   const examples = [...page.matchAll(/`hex: ([0-9a-f ]+)`/g)].map((match) => (match[1] as string).replaceAll(" ", ""));
   assert.ok(examples.length >= 10);

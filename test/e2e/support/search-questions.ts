@@ -12,7 +12,7 @@ export const questions: readonly Question[] = [
     "How do I set a timeout on a call?",
     "timeout",
     [
-      "resilience#timeouts-and-deadlines",
+      "retry-rules#timeouts-and-deadlines",
       "timeouts-and-retries#timeouts-and-retries",
       "timeouts-and-retries#set-a-timeout",
     ],
@@ -20,7 +20,11 @@ export const questions: readonly Question[] = [
   [
     "How do I retry failed calls?",
     "retry failed calls",
-    ["timeouts-and-retries#allow-retries", "resilience#when-a-call-is-retried", "resilience#retry-policy-of-a-client"],
+    [
+      "timeouts-and-retries#allow-retries",
+      "retry-rules#when-a-call-is-retried",
+      "retry-rules#retry-policy-of-a-client",
+    ],
   ],
   [
     "How do I throw and catch errors?",
@@ -68,7 +72,11 @@ export const questions: readonly Question[] = [
   [
     "How do I change an API without breaking old clients?",
     "versioning breaking changes",
-    ["upgrading#changing-a-contract", "upgrading#make-a-breaking-change", "upgrading#detect-breaking-changes"],
+    [
+      "changing-contracts#changing-a-contract",
+      "changing-contracts#make-a-breaking-change",
+      "changing-contracts#detect-breaking-changes",
+    ],
   ],
   [
     "Can I send Date and BigInt?",
@@ -106,16 +114,16 @@ export const questions: readonly Question[] = [
     "migrate from trpc",
     ["migrating-from-trpc#migrating-from-trpc", "migrating-from-trpc#port-a-router"],
   ],
-  ["How do I turn on TLS?", "tls certificate", ["security#tls-and-mtls"]],
+  ["How do I turn on TLS?", "tls certificate", ["tls#tls-and-mtls"]],
   [
     "How do I add a health check?",
     "health check",
-    ["deploying#add-health-checks", "operations#health-checks-readiness-and-liveness-probes"],
+    ["deploying#add-health-checks", "shutdown-and-health#health-checks-readiness-and-liveness-probes"],
   ],
   [
     "How do I stop without dropping calls?",
     "graceful shutdown",
-    ["deploying#prepare-the-server", "operations#graceful-shutdown"],
+    ["deploying#prepare-the-server", "shutdown-and-health#graceful-shutdown"],
   ],
   [
     "How do I deploy on Kubernetes?",

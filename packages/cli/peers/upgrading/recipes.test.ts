@@ -1,4 +1,4 @@
-// Plays the recipes of docs/upgrading.md as successive commits. Each must pass the manual's CI job, and is then served
+// Plays the recipes of docs/changing-contracts.md as successive commits. Each must pass the manual's CI job, and is then served
 // to a grpcio client that was generated from the oldest deployed revision.
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";

@@ -1,6 +1,6 @@
 /**
  * Reads and writes header bits (*heads*): the booleans, presence flags and enum indexes that precede a container's
- * data. They are packed from the lowest bit of each byte up, across bytes (docs/codec-format.md, section 3).
+ * data. They are packed from the lowest bit of each byte up, across bytes (docs/spec/codec-format.md, section 3).
  */
 import { fail } from "../bytes/fault.ts";
 import type { Node } from "./node.ts";

@@ -21,7 +21,7 @@
  * | `v` | the value |
  * | `w`; `B`, `V`, `L` | the `Writer`; its bytes, their `DataView` and their length |
  * | `G(p,n)` | reserves `n` bytes at `p`, and reloads `B`, `V` and `L` |
- * | `t` | the narrow text so far (docs/codec-format.md, section 5) |
+ * | `t` | the narrow text so far (docs/spec/codec-format.md, section 5) |
  * | `S` | the object `{t}`, in which functions of nodes share the narrow text |
  * | `F(t)`, `Z` | moves a long `t` into the list of pieces `Z`, and returns the empty string as the new `t` |
  * | `X` | the wide strings so far, `undefined` if there are none |

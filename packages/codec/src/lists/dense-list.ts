@@ -1,6 +1,6 @@
 import type { Writer } from "../bytes/writer.ts";
 
-/** A dense (packed) encoding for lists of one number type (docs/codec-format.md, section 6). */
+/** A dense (packed) encoding for lists of one number type (docs/spec/codec-format.md, section 6). */
 export interface DenseList {
   /** The element type, for error messages. */
   readonly name: string;

@@ -11,7 +11,7 @@ import type { Writer } from "../bytes/writer.ts";
 const blockLength = 64;
 // Values of 5 to 7 bytes are written with one addition: the low bytes of the double `value + 1.5 × 2^52` are the value
 // in two's complement. This works below 2^51 (`widthLimits[7]`); larger values are written in two halves. At 7 bytes,
-// part of the constant is included, so the format adds 0x38000000000000 (docs/codec-format.md, section 6).
+// part of the constant is included, so the format adds 0x38000000000000 (docs/spec/codec-format.md, section 6).
 // The loops spell 1.5 × 2^52 as the literal 6755399441055744, because V8 would load a module constant for each value.
 /** By byte count (4 to 7): the exclusive limit on the integers that a packed list's fast path writes in that size. */
 const widthLimits: readonly number[] = [0, 0, 0, 0, 0x8000_0000, 0x80_0000_0000, 0x8000_0000_0000, 0x8_0000_0000_0000];

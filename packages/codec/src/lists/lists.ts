@@ -1,5 +1,5 @@
 /**
- * Helpers for dense number lists (docs/codec-format.md, section 6). Writers report the first invalid element. Readers
+ * Helpers for dense number lists (docs/spec/codec-format.md, section 6). Writers report the first invalid element. Readers
  * load whole words, which may extend past `from.end` into the rest of the buffer, but never use those bytes.
  */
 import { expectedNumber, failTruncated, withSegment } from "../bytes/fault.ts";

@@ -7,7 +7,7 @@ interface Encoder {
 
 /**
  * The first 64 bits, as 16 hex digits, of the SHA-256 of a codec's canonical schema: its names, order and types as
- * compact JSON (docs/codec-format.md, section 8). Not cached. It is a function instead of a method so that bundlers can
+ * compact JSON (docs/spec/codec-format.md, section 8). Not cached. It is a function instead of a method so that bundlers can
  * drop it (docs/decisions/0004-codec-size.md).
  *
  * @throws TypeError if `codec` has no schema

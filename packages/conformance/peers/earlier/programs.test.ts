@@ -36,7 +36,7 @@ for (const release of earlierReleases) {
   const documents = [
     "README.md",
     ...readdirSync(join(from, "packages")).map((name) => `packages/${name}/README.md`),
-    ...readdirSync(join(from, "docs")).map((name) => `docs/${name}`),
+    ...readdirSync(join(from, "docs"), { recursive: true, encoding: "utf8" }).map((name) => `docs/${name}`),
   ].filter((path) => path.endsWith(".md") && path !== tutorial && path !== webTutorial);
   const examples = documents.flatMap((path) => examplesOf(path, textOf(path)));
   assert.ok(examples.length > 20, `${release} has only ${examples.length} examples`);

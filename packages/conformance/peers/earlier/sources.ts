@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { root } from "../../../../tooling/repository.ts";
 
 /**
- * The commits whose programs, stored data and processes work with every later one (docs/upgrading.md), oldest first.
+ * The commits whose programs, stored data and processes work with every later one (docs/changing-contracts.md), oldest first.
  * They are part of this repository's history. To test against another release, add it here.
  */
 export const commits = {

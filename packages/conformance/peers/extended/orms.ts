@@ -56,7 +56,7 @@ export function kyselyOn(connection: unknown): Untyped {
   return new Kysely({ dialect: new PostgresDialect({ pool }) });
 }
 
-/** Each ORM on `context.transaction`, as in docs/databases.md. */
+/** Each ORM on `context.transaction`, as in docs/reply-stores.md. */
 export const orms: Readonly<Record<string, (connection: unknown) => Orm>> = {
   Drizzle: await loadDrizzle("drizzle-orm"),
   "Drizzle 1.0": await loadDrizzle("drizzle-1"),

@@ -32,7 +32,7 @@ export interface Database {
 export async function openDatabase(name: DatabaseName): Promise<Database> {
   const database = await { PostgreSQL: startPostgres, MariaDB: startMariaDb, SQLite: openSqlite }[name]();
   const id = name === "SQLite" ? "integer" : "serial";
-  const schema = `${codeBlock("docs/databases.md", `-- ${name}`)}
+  const schema = `${codeBlock("docs/reply-stores.md", `-- ${name}`)}
     CREATE TABLE orders (id ${id} PRIMARY KEY, item text NOT NULL);
     CREATE TABLE counters (id integer PRIMARY KEY, n integer NOT NULL CHECK (n >= 0));
     INSERT INTO counters VALUES (1, 0), (2, 0)`;

@@ -42,7 +42,7 @@ test("PM2 starts the workers of the operations page, which all get calls, and re
   assert.doesNotMatch(log, /SIGKILL/u);
 });
 
-/** A PM2 of its own, in a folder with the programs of `docs/machines.md`. */
+/** A PM2 of its own, in a folder with the programs of `docs/systemd-and-pm2.md`. */
 class Pm2 implements AsyncDisposable {
   readonly folder: string;
 
@@ -53,7 +53,7 @@ class Pm2 implements AsyncDisposable {
   /** @param port for the gossip of `seed.js` */
   static async open(port: number): Promise<Pm2> {
     const folder = await mkdtemp(join(tmpdir(), "pipit-pm2-"));
-    const page = await readFile(join(root, "docs/machines.md"), "utf8");
+    const page = await readFile(join(root, "docs/systemd-and-pm2.md"), "utf8");
     for (const [, code = "", name = ""] of page.matchAll(/```js\n(\/\/ ([\w.]+)[\s\S]*?)```/gu)) {
       const text = code.replaceAll("7946", String(port)).replace('"max"', String(workerCount));
       await writeFile(join(folder, name), name.endsWith(".cjs") ? text : await bundle(text));

@@ -55,7 +55,7 @@ test("the recipes compile, but not with a method that has no role, or a user tha
     }),
     "roles.ts": codeBlock("docs/authentication.md", "// roles.ts"),
     "files.ts": files,
-    "revoked.ts": codeBlock("docs/security.md", "revoked.has("),
+    "revoked.ts": codeBlock("docs/tls.md", "revoked.has("),
     "queue.ts": blocks.queue,
     "notes.ts": notes + blocks.client + blocks.server,
     "chat.ts": blocks.chat,

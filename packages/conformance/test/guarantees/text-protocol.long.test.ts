@@ -1,4 +1,4 @@
-// The call guarantees over the example of docs/wires.md, except those that it documents as unsupported.
+// The call guarantees over the example of docs/spec/custom-protocols.md, except those that it documents as unsupported.
 import { holdsOver } from "../support/suite.ts";
 import { textProtocol } from "../protocols/text-protocol.ts";
 import { guarantees } from "./all.ts";

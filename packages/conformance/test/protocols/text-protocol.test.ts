@@ -1,4 +1,4 @@
-// The example of docs/wires.md. It has no code for limits or draining: the connection layer provides them.
+// The example of docs/spec/custom-protocols.md. It has no code for limits or draining: the connection layer provides them.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { service, string, unary } from "pipit";

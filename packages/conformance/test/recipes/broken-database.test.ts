@@ -9,7 +9,7 @@ import { connect, listen, type Untyped } from "./support.ts";
 const Orders = service("example.Orders", { place: unary(string, string), terms: unary(string, string) });
 
 async function startInstance(t: TestContext, name: string, isUp: boolean): Promise<string> {
-  const { server, database } = await importCode<Untyped>(codeBlock("docs/operations.md", "needsDatabase"), {
+  const { server, database } = await importCode<Untyped>(codeBlock("docs/shutdown-and-health.md", "needsDatabase"), {
     exports: ["server", "database"],
   });
   database.isUp = isUp;

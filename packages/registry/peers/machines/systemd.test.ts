@@ -27,7 +27,7 @@ const environment = {
 /** As the first process of its machine it would refuse to serve a user. */
 const systemdAsChild = "/lib/systemd/systemd --user; exit";
 
-const program = new DocumentedProgram("docs/machines.md", "Machines with systemd");
+const program = new DocumentedProgram("docs/systemd-and-pm2.md", "Machines with systemd");
 const children: ChildProcess[] = [];
 after(() => {
   for (const child of children) child.kill("SIGKILL");

@@ -14,7 +14,7 @@ export const prices: Readonly<Record<string, number>> = { tea: 450, cake: 600, y
 export const teaInStock: number = 100;
 
 /** The order service's tables on PostgreSQL. The cake is sold out. */
-export const tables: string = `${codeBlock("docs/databases.md", "-- PostgreSQL\nCREATE TABLE pipit_reply")}
+export const tables: string = `${codeBlock("docs/reply-stores.md", "-- PostgreSQL\nCREATE TABLE pipit_reply")}
   CREATE TYPE "State" AS ENUM ('charging', 'refunding', 'paid', 'declined', 'refunded');
   CREATE TABLE "Order" (
     id serial PRIMARY KEY, key text NOT NULL, "user" text NOT NULL, item text NOT NULL, cents integer NOT NULL,
@@ -29,7 +29,7 @@ export async function buildOrderService(folder: string): Promise<string> {
   if (installed === undefined) throw new Error("Run this test with npm run test:peers -- queues/extended");
   symlinkSync(join(installed, "node_modules"), join(folder, "node_modules"));
   writeFileSync(join(folder, "package.json"), '{ "type": "module" }');
-  writeFileSync(join(folder, "prisma-store.ts"), codeBlock("docs/databases.md", "// prisma-store.ts"));
+  writeFileSync(join(folder, "prisma-store.ts"), codeBlock("docs/reply-stores.md", "// prisma-store.ts"));
   for (const name of ["contract.ts", "finish-orders.ts"]) copyFileSync(join(example, name), join(folder, name));
   await generateClient(folder);
 

@@ -4,7 +4,7 @@ import { convertible, schemaOf, select } from "../convert-result.ts";
 import type { StoredReply } from "../reply-store.ts";
 import { calledMethod, type ConvertibleReply, type MethodClaimRequest } from "../store-extensions.ts";
 
-/** The schemas that wrote a row's result (docs/idempotency.md, "Row format"). A codec's bytes have no field names. */
+/** The schemas that wrote a row's result (docs/exactly-once-rules.md, "Row format"). A codec's bytes have no field names. */
 export interface StoredSchemas {
   readonly reply?: CompactSchema | undefined;
   readonly errors?: Readonly<Record<string, CompactSchema | undefined>>;

@@ -30,7 +30,7 @@ export class OrdersTable {
   }
 
   async create(): Promise<void> {
-    await this.#query(codeBlock("docs/databases.md", "-- PostgreSQL\nCREATE TABLE pipit_reply") + schema);
+    await this.#query(codeBlock("docs/reply-stores.md", "-- PostgreSQL\nCREATE TABLE pipit_reply") + schema);
   }
 
   rowsOf(user: string): Promise<Order[]> {
