@@ -1,4 +1,4 @@
-// `.ci/run daily [-- TARBALL]` follows docs/daily-development.md with the packed tarball, on the oldest Node that
+// `.ci/run daily [-- TARBALL]` follows docs/setup.md with the packed tarball, on the oldest Node that
 // builds Pipit, and on the recommended one.
 import assert from "node:assert/strict";
 import { readFileSync, renameSync, writeFileSync } from "node:fs";
@@ -12,7 +12,7 @@ import { temporaryFolder, writeFiles } from "./support/consumer.ts";
 import { packPipit } from "../../scripts/support/packing.ts";
 import { setupBlock } from "./support/setup-page.ts";
 
-const page = "docs/daily-development.md";
+const page = "docs/setup.md";
 const nodeVersions = ["20.19.0", "24"];
 const saveAgainMs = 2000;
 

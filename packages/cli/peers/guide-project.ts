@@ -1,4 +1,4 @@
-// A user's git repository, with the commands and the CI job of docs/zod-contracts.md.
+// A user's git repository, with the manual's commands and its CI job.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
@@ -10,11 +10,11 @@ import { root } from "../../../tooling/repository.ts";
 import { pipit } from "../test/pipit.ts";
 
 /** Returns the guide's code block that contains `text`. */
-export const block = (text: string): string => codeBlock("docs/zod-contracts.md", text);
+export const block = (text: string): string => codeBlock("docs/protobuf.md", text);
 export const linesOf = (text: string): string[] => block(text).trim().split("\n");
 
 /** The checks of the guide's CI job. */
-const steps = block("name: Contracts")
+const steps = codeBlock("docs/changing-contracts.md", "name: Contracts")
   .split(/^ +- /m)
   .filter((step) => step.startsWith("run: npx pipit"))
   .map((step) => /^run: (.*)\s+$/.exec(step)?.[1] ?? assert.fail(`The test cannot run this step: ${step}`));

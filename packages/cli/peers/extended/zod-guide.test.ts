@@ -1,4 +1,4 @@
-// Follows docs/zod-contracts.md with its own files and commands. The page's script runs in Node.
+// Follows docs/protobuf.md with its own files and commands. The page's script runs in Node.
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";

@@ -1,4 +1,4 @@
-// The recipes of docs/tenants.md and docs/overload-rules.md, as printed, and the types of the table of roles.
+// The recipes of docs/tenants.md, as printed, and the types of the table of roles.
 import assert from "node:assert/strict";
 import { AsyncLocalStorage } from "node:async_hooks";
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
@@ -17,9 +17,9 @@ const libraries = process.env["TENANTS"] as string;
 const blocks = {
   notes: codeBlock("docs/tenants.md", "const Notes"),
   handlers: codeBlock("docs/tenants.md", "type Call"),
-  queue: codeBlock("docs/overload-rules.md", "// queue.ts"),
-  client: codeBlock("docs/overload-rules.md", "client.use("),
-  server: codeBlock("docs/overload-rules.md", "server.use("),
+  queue: codeBlock("docs/tenants.md", "// queue.ts"),
+  client: codeBlock("docs/tenants.md", "client.use("),
+  server: codeBlock("docs/tenants.md", "server.use("),
   chat: codeBlock("docs/tenants.md", "const Chat"),
   quotaError: codeBlock("docs/tenants.md", "Quota exceeded"),
 };

@@ -1,4 +1,4 @@
-// The reply store and the service binding of docs/system-designs.md: a Worker calls another, which has a Durable Object.
+// The reply store and the service binding of the manual: a Worker calls another, which has a Durable Object.
 import assert from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -16,7 +16,7 @@ const Shop = service("example.Shop", {
 });`;
 
 const shop = `${contract}
-${codeBlock("docs/system-designs.md", "// durable-store.ts")}
+${codeBlock("docs/reply-stores.md", "// durable-store.ts")}
 import { createServer, RpcError } from "pipit";
 import { httpHandler } from "pipit/http";
 
@@ -56,7 +56,7 @@ export class ShopObject {
 }
 export default { fetch: (request, env) => env.OBJECTS.getByName("shop").fetch(request) };`;
 
-const printedClient = codeBlock("docs/system-designs.md", "env.SHOP.fetch(url, init)");
+const printedClient = codeBlock("docs/frameworks.md", "env.SHOP.fetch(url, init)");
 const caller = (client: string): string => `${contract}
 import { createFetchClient } from "pipit/http/client";
 

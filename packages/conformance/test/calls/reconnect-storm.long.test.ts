@@ -1,4 +1,4 @@
-// The options for fleets of docs/failover.md, as printed. The page's table must show this file's results.
+// The options for fleets of docs/subscription-rules.md, as printed. The page's table must show this file's results.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
@@ -127,8 +127,8 @@ async function startFleet(code: string, clientCount: number) {
   };
 }
 
-const page = readFileSync(new URL("../../../../docs/failover.md", import.meta.url), "utf8");
-const printed = codeBlock("docs/failover.md", "station.commands");
+const page = readFileSync(new URL("../../../../docs/subscription-rules.md", import.meta.url), "utf8");
+const printed = codeBlock("docs/subscription-rules.md", "station.commands");
 const withDefaults = replaced(replaced(printed, /connectTimeoutMs: \w+/, ""), "waitForReady: false,", "");
 
 /** Takes the servers away from a fleet with the default options, and then from one with the printed options. */

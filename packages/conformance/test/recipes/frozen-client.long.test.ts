@@ -1,5 +1,5 @@
 // Runs in its own process: it blocks the event loop.
-// The client that docs/system-designs.md recommends for frozen functions.
+// The client that docs/frameworks.md recommends for frozen functions.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import * as net from "node:net";
@@ -27,7 +27,7 @@ test("after a freeze, the first call avoids a connection that a proxy has forgot
   await once(proxy.listen(0, "127.0.0.1"), "listening");
   const target = `127.0.0.1:${(proxy.address() as net.AddressInfo).port}`;
 
-  const code = codeBlock("docs/system-designs.md", "idleTimeoutMs");
+  const code = codeBlock("docs/frameworks.md", "idleTimeoutMs");
   const { client } = await importCode<Untyped>(code, { given: { createClient, target }, exports: ["client"] });
   t.after(() => client.close({ graceMs: 0 }));
   const [printed, plain] = [client.service(Shop), connect(t, target).service(Shop)];

@@ -1,5 +1,5 @@
 // Runs in its own process: Sentry's SDK sets global state.
-// The recipe of docs/recipes.md, with the real SDK and a mock of Sentry's server.
+// The recipe of docs/logging.md, with the real SDK and a mock of Sentry's server.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -58,7 +58,7 @@ async function receive(request: IncomingMessage): Promise<void> {
 }
 
 async function importRecipe(): Promise<Recipe> {
-  const source = /^\/\/ sentry\.ts\n([^]*?)^```/m.exec(readFileSync(join(root, "docs/recipes.md"), "utf8"))?.[1];
+  const source = /^\/\/ sentry\.ts\n([^]*?)^```/m.exec(readFileSync(join(root, "docs/logging.md"), "utf8"))?.[1];
   const sdk = process.env["SENTRY_SDK"];
   assert.ok(sdk !== undefined, "Run this file with `npm run test:peers -- opentelemetry/peers/extended`");
   // Beside the SDK's node_modules, so that the recipe's import resolves.

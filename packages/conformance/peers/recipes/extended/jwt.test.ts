@@ -1,4 +1,4 @@
-// The JWT recipe of docs/recipes.md, as printed, with jose.
+// The JWT recipe of docs/authentication.md, as printed, with jose.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:http";
@@ -9,7 +9,7 @@ import { codeBlock, replaced } from "../../../../../tooling/manual.ts";
 import { bearer, connect, listen, type Untyped } from "../../../test/recipes/support.ts";
 
 const libraries = process.env["RECIPES"];
-const printed = codeBlock("docs/recipes.md", "jwtVerify");
+const printed = codeBlock("docs/authentication.md", "jwtVerify");
 const jose = await importCode<Untyped>('export * from "jose";', { libraries });
 
 /** Starts the recipe's server. With `keys`, it verifies with those instead of its own public key. */

@@ -35,7 +35,7 @@ export const withSessions: Mount = async (app, port) => {
 
 /** The JWT recipe. The route /account/token issues tokens until the logout. */
 export const withJwt: Mount = async (app, port) => {
-  let code = replaced(codeBlock("docs/recipes.md", "jwtVerify"), /^const jwt = [^]*/m, "");
+  let code = replaced(codeBlock("docs/authentication.md", "jwtVerify"), /^const jwt = [^]*/m, "");
   code = replaced(code, 'await generateKeyPair("ES256")', "keys");
   const exports = ["server", "expected"];
   const { server, expected } = await importCode<Untyped>(code, { libraries, given: { keys }, exports });
