@@ -2,21 +2,19 @@ import { type AsyncScope, keepScope } from "../support/async-scope.ts";
 
 type AnyIterator = AsyncIterator<unknown> | Iterator<unknown>;
 
-interface ScopedItemsOptions {
-  /** Whether all readers share one iterator, as those of a generator do. Default: false. */
-  readonly isSingleUse?: boolean;
-  /** Default: the current async context. */
-  readonly scope?: AsyncScope;
-}
-
 /** An async iterable whose source runs in the async context of its creator, not of its reader. */
 export class ScopedItems implements AsyncIterable<unknown> {
+  /** Whether all readers share one iterator, as those of a generator do. */
   readonly isSingleUse: boolean;
   readonly #open: () => AnyIterator;
   readonly #scope: AsyncScope;
 
   /** Creates an iterable that calls `open` for the source's iterator, and runs each of its steps in `scope`. */
-  constructor(open: () => AnyIterator, { isSingleUse = false, scope = keepScope() }: ScopedItemsOptions = {}) {
+  constructor(
+    open: () => AnyIterator,
+    scope: AsyncScope = keepScope(),
+    { isSingleUse = false }: { isSingleUse?: boolean } = {},
+  ) {
     this.#open = open;
     this.#scope = scope;
     this.isSingleUse = isSingleUse;
