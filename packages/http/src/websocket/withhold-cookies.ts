@@ -1,3 +1,4 @@
+// Tested in packages/conformance/test/browser/upgrade.test.ts.
 import { type IncomingCall, Metadata, type Method } from "@pipit/core";
 import { methodPath, warningPerMethod } from "@pipit/core/internal";
 
