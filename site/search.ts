@@ -21,7 +21,7 @@ export const miniSearch = {
     // Guides rank above examples and reference pages, and a guide's introduction ranks above its other sections.
     boostDocument: (id: string, _term: string, section?: { titles?: readonly string[] }): number => {
       const reference =
-        /^\/(?:reference|apps|examples|libs|packages|CONTRIBUTING|docs\/(?:options|decisions|glossary|upgrade-notes|benchmarks|spec))/;
+        /^\/(?:reference|apps|examples|libs|packages|CONTRIBUTING|docs\/(?:options|decisions|glossary|upgrade-notes|benchmarks|maintaining|spec|#))/;
       if (reference.test(id)) return 0.3;
       return section?.titles?.length === 0 ? 1.3 : 1;
     },

@@ -52,7 +52,7 @@ describe("the installed documentation", { concurrency: availableParallelism() },
     assert.deepEqual(deadLinks(installed, ["llms.txt"]), []);
     const index = readFileSync(join(installed, "llms.txt"), "utf8");
     const unlisted = documents.filter(
-      (path) => ["docs", "docs/spec"].includes(dirname(path)) && !index.includes(`](${path}): `),
+      (path) => ["docs", "docs/spec"].includes(dirname(path)) && path !== "docs/README.md" && !index.includes(`](${path}): `),
     );
     assert.deepEqual(unlisted, []);
   });

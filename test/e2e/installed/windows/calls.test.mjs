@@ -29,7 +29,7 @@ test("this is Node for Windows, in a folder with a space and an accent", () => {
 });
 
 test("the README's example runs", async () => {
-  assert.equal(await node(["shop.mts"]), "{ id: 1 }\n{ id: 1 }\n");
+  assert.equal(await node(["shop.mts"]), "{ cents: 450 }\n");
 });
 
 test("a named pipe carries calls, in every spelling of its address", async (t) => {
