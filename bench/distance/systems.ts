@@ -1,3 +1,4 @@
+import { randomBytes } from "node:crypto";
 import { Readable, type Writable } from "node:stream";
 import { fileURLToPath } from "node:url";
 import { callbackify, promisify } from "node:util";
@@ -39,7 +40,7 @@ export interface System {
 }
 
 const proto = fileURLToPath(new URL("distance.proto", import.meta.url));
-const filler = Buffer.alloc(4_000_000, 7);
+const filler = randomBytes(4_000_000);
 
 export function message(length: number, size = 0, count = 0): Message {
   return { data: filler.subarray(0, length), size, count };
@@ -117,5 +118,6 @@ export const systems: readonly System[] = [
   pipit("Pipit, native", tcp),
   pipit("Pipit, gRPC", () => grpc({ proto })),
   grpcJsWith(`grpc-js ${versionOf("@grpc/grpc-js")}`, {}),
+  // grpc-js 1.14 reads this option only in clients, so it does not speed up requests.
   grpcJsWith("grpc-js, 16 MiB window", { "grpc-node.flow_control_window": 16 * 1024 * 1024 }),
 ];
