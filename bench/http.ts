@@ -8,18 +8,20 @@ import assert from "node:assert/strict";
 import { loadavg } from "node:os";
 import { parseArgs } from "node:util";
 import { installDebianPackages } from "../tooling/debian-packages.ts";
-import { samples } from "./http/messages.ts";
+import { type Exchange, exchanges } from "./http/requests.ts";
 import { pages } from "./http/rows/pages.ts";
 import { printRowsTable } from "./http/rows/table.ts";
 import { buildServer } from "./http/server-program.ts";
 import { type SystemName, systems } from "./http/systems.ts";
 import { h2loadCaller } from "./realistic/h2load.ts";
 import { type Measurement, measure, type Setup } from "./realistic/measure.ts";
+import type { Caller } from "./realistic/processes.ts";
 import { choose } from "./support/choose.ts";
 import { machineLine } from "./support/machine.ts";
 import { printTable, short } from "./support/table.ts";
+import { versionsOf } from "./support/version.ts";
 
-type MethodName = keyof typeof samples;
+type MethodName = keyof typeof exchanges;
 
 const text = { type: "string" } as const;
 const flag = { type: "boolean" } as const;
@@ -27,13 +29,15 @@ const { values } = parseArgs({ options: { systems: text, only: text, rounds: tex
 // h2load reconnects for each round, so short rounds would measure the accepting of connections.
 const effort = values.quick
   ? { warmUpMs: 2500, rounds: Number(values.rounds ?? 3), roundMs: 600 }
-  : { warmUpMs: 4000, rounds: Number(values.rounds ?? 9), roundMs: 800 };
+  : { warmUpMs: 2500, rounds: Number(values.rounds ?? 5), roundMs: 500 };
 // The table of rows has many cells, and its four connections need no long rounds.
-const rowsEffort = { warmUpMs: 1500, rounds: Number(values.rounds ?? 5), roundMs: 250, together: values.together };
-const chosen = values.systems ?? (values.quick ? "pipit,pipit-node,pipit-hono" : undefined);
+const rowsEffort = { warmUpMs: 2000, rounds: Number(values.rounds ?? 5), roundMs: 250, together: values.together };
+const chosen = values.systems ?? (values.quick ? "pipit-struct,pipit-zod,pipit-hono" : undefined);
 const names = [...new Set(["node", ...choose(chosen, Object.keys(systems))])] as SystemName[];
-const workloads = choose(values.only, [...Object.keys(samples), "rows"]);
+const workloads = choose(values.only, [...Object.keys(exchanges), "rows"]);
 const methods = workloads.filter((name) => name !== "rows") as MethodName[];
+
+const connections = 64;
 
 /** What Chromium sends with a `fetch` from a page of the same origin, apart from `origin`. */
 const browserHeaders = {
@@ -53,7 +57,7 @@ const browserHeaders = {
 
 await installDebianPackages({ h2load: "nghttp2-client" });
 const startServer = await buildServer("server.ts");
-console.log(`${machineLine()}\n`);
+console.log(`${machineLine()}\n${versionsOf("zod", "superjson", "@hono/node-server")}\n`);
 if (methods.length > 0) await printMethodsTable();
 if (workloads.includes("rows")) await printRowsTable(values.quick ? ["hundred"] : Object.keys(pages), rowsEffort);
 console.log(`Load average at the end: ${loadavg()[0]?.toFixed(1)}`);
@@ -75,12 +79,36 @@ async function setUp(name: SystemName, method: MethodName): Promise<Setup> {
   const server = await startServer(name);
   const origin = `http://127.0.0.1:${server.port}`;
   const [url, headers] = [`${origin}/bench.Bench/${method}`, { ...browserHeaders, origin }];
-  const { request, reply } = samples[method];
-  const body = JSON.stringify(request);
-  const answer = await (await fetch(url, { method: "POST", headers, body })).text();
-  assert.deepEqual(JSON.parse(answer), name === "trpc" ? { result: { data: reply } } : reply, `${name}: ${answer}`);
-  const caller = h2loadCaller(url, { headers, body, replyBytes: Buffer.byteLength(answer) }, ["--h1", "-c", "64"]);
+  const post = (body: string): Promise<Response> => fetch(url, { method: "POST", headers, body });
+  if (name !== "node") {
+    const { status } = await post(JSON.stringify({ ...exchanges[method][0]?.request, name: {}, customer: {} }));
+    assert.equal(status, 400, `${name} must reject an invalid request`);
+  }
+  const flags = ["--h1", "-c", String(connections / exchanges[method].length)];
+  const callerOf = async ({ request, reply }: Exchange): Promise<Caller> => {
+    const body = JSON.stringify(request);
+    const answer = await (await post(body)).text();
+    assert.deepEqual(JSON.parse(answer), name === "trpc" ? { result: { data: reply } } : reply, `${name}: ${answer}`);
+    return h2loadCaller(url, { headers, body, replyBytes: Buffer.byteLength(answer) }, flags);
+  };
+  const caller = sideBySide(await Promise.all(exchanges[method].map(callerOf)));
   return { caller, measured: [server], others: [], warmUp: 1 };
+}
+
+/** Divides the calls of each round among `callers`, because one h2load sends only one body. */
+function sideBySide(callers: readonly Caller[]): Caller {
+  return {
+    async run({ calls }) {
+      const results = await Promise.all(
+        callers.map((caller, i) => caller.run({ calls: Math.floor((calls + i) / callers.length) })),
+      );
+      return { failure: results.map(({ failure }) => failure).join(""), p99Ms: Number.NaN };
+    },
+    cpuUs: () => callers.reduce((sum, caller) => sum + caller.cpuUs(), 0),
+    stop() {
+      for (const caller of callers) caller.stop();
+    },
+  };
 }
 
 function cellsOf(row: number, column: readonly Measurement[]): string[] {

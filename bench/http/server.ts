@@ -1,7 +1,8 @@
-/** Starts the server that the argument names, and prints its port. */
+/** Starts the server that the argument names, and prints its port. All but `node` have a schema for the request and for the reply. */
 import { once } from "node:events";
 import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
+import type { PipitServer } from "pipit";
 import { echo, hello, samples, typeOf } from "./messages.ts";
 import type { SystemName } from "./systems.ts";
 
@@ -14,9 +15,23 @@ async function listen(listener: RequestListener): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-async function pipitServer() {
+async function structServer(): Promise<PipitServer> {
   const [pipit, { Bench }] = await Promise.all([import("pipit"), import("./contract.ts")]);
   return pipit.createServer().handle(Bench, { hello, echo });
+}
+
+async function zodServer(): Promise<PipitServer> {
+  const [pipit, { zodOf }] = await Promise.all([import("pipit"), import("./zod.ts")]);
+  const Bench = pipit.service("bench.Bench", {
+    hello: pipit.unary(zodOf(samples.hello.request), zodOf(samples.hello.reply)),
+    echo: pipit.unary(zodOf(samples.echo.request), zodOf(samples.echo.reply)),
+  });
+  return pipit.createServer().handle(Bench, { hello, echo });
+}
+
+async function listenOnOwnPort(server: PipitServer): Promise<number> {
+  const { http } = await import("pipit/http");
+  return (await server.listen({ port: 0, host, transport: http() })).port;
 }
 
 async function honoApp() {
@@ -54,10 +69,11 @@ const servers: Readonly<Record<SystemName, () => Promise<number>>> = {
   },
   async hono() {
     const [{ app, listener }, { zodOf }] = await Promise.all([honoApp(), import("./zod.ts")]);
-    for (const [name, { request }] of Object.entries(samples)) {
-      const schema = zodOf(request);
+    app.onError((error, c) => c.text(error.message, 400));
+    for (const [name, { request, reply }] of Object.entries(samples)) {
+      const [input, output] = [zodOf(request), zodOf(reply)];
       app.post(`/bench.Bench/${name}`, async (c) =>
-        c.json(handlers[name]?.(schema.parse(await c.req.json()) as never)),
+        c.json(output.parse(handlers[name]?.(input.parse(await c.req.json()) as never))),
       );
     }
     return listen(listener);
@@ -71,17 +87,11 @@ const servers: Readonly<Record<SystemName, () => Promise<number>>> = {
     const { createHTTPHandler } = await import("@trpc/server/adapters/standalone");
     return listen(createHTTPHandler({ router: (await import("./trpc-router.ts")).router, basePath: "/bench.Bench/" }));
   },
-  async pipit() {
-    const { http } = await import("pipit/http");
-    return (await (await pipitServer()).listen({ port: 0, host, transport: http() })).port;
-  },
-  async "pipit-node"() {
-    const { httpHandler } = await import("pipit/http");
-    return listen(httpHandler(await pipitServer()).node);
-  },
+  "pipit-struct": async () => listenOnOwnPort(await structServer()),
+  "pipit-zod": async () => listenOnOwnPort(await zodServer()),
   async "pipit-hono"() {
     const [{ app, listener }, { httpHandler }] = await Promise.all([honoApp(), import("pipit/http")]);
-    const rpc = httpHandler(await pipitServer());
+    const rpc = httpHandler(await zodServer());
     app.post("/*", (c) => rpc.fetch(c.req.raw));
     return listen(listener);
   },

@@ -3,13 +3,13 @@ import { versionOf } from "../support/version.ts";
 /** The rows of the table. */
 export const systems = {
   node: { title: "node:http with JSON, no validation" },
-  fastify: { title: `Fastify ${versionOf("fastify")} with schemas` },
+  fastify: { title: `Fastify ${versionOf("fastify")} with JSON Schema` },
   hono: { title: `Hono ${versionOf("hono")} with Zod` },
   connect: { title: `connect-node ${versionOf("@connectrpc/connect-node")}, JSON` },
-  trpc: { title: `tRPC ${versionOf("@trpc/server")} with Zod` },
-  pipit: { title: "Pipit on its port" },
-  "pipit-node": { title: "Pipit as a Node handler" },
-  "pipit-hono": { title: "Pipit as a fetch handler in Hono" },
+  trpc: { title: `tRPC ${versionOf("@trpc/server")} with Zod, without batching` },
+  "pipit-struct": { title: "Pipit with a `struct`" },
+  "pipit-zod": { title: "Pipit with Zod" },
+  "pipit-hono": { title: "Pipit with Zod, as a fetch handler in Hono" },
 };
 
 /** The servers that are compared. */

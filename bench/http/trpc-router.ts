@@ -6,6 +6,12 @@ const t = initTRPC.create();
 
 /** The tRPC router of the HTTP benchmarks. */
 export const router = t.router({
-  hello: t.procedure.input(zodOf(samples.hello.request)).mutation(({ input }) => hello(input)),
-  echo: t.procedure.input(zodOf(samples.echo.request)).mutation(({ input }) => echo(input)),
+  hello: t.procedure
+    .input(zodOf(samples.hello.request))
+    .output(zodOf(samples.hello.reply))
+    .mutation(({ input }) => hello(input)),
+  echo: t.procedure
+    .input(zodOf(samples.echo.request))
+    .output(zodOf(samples.echo.reply))
+    .mutation(({ input }) => echo(input)),
 });

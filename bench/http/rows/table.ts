@@ -16,7 +16,7 @@ const titles: Readonly<Record<SystemName, string>> = {
   hono: `Hono ${versionOf("hono")}, dates as strings`,
   "pipit-zod": "Pipit with Zod",
   "pipit-parsing": "Pipit with Zod, parsed in the handler",
-  "pipit-struct": "Pipit with a struct",
+  "pipit-struct": "Pipit with a `struct`",
 };
 const names = Object.keys(systems) as SystemName[];
 
