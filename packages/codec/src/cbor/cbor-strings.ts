@@ -59,7 +59,8 @@ export function readText(length: number): string {
     pageEnd = Math.min(start + pageBytes, end);
     page = readLatin1(bytes, start, pageEnd);
   }
-  return page.substring(start - pageStart, stop - pageStart);
+  // `page.substring` is slower once any class extends `String`.
+  return String.prototype.substring.call(page, start - pageStart, stop - pageStart);
 }
 
 function readUtf8Text(start: number, stop: number): string {

@@ -56,15 +56,18 @@ function encoderSource(g: Generator, body: string, hasText: boolean): string {
   // - 0: assume that the string is narrow
   // - 1: check only the first character, which is wide in most wide strings
   // - 2: check all characters, in this pass only. `again` sets this mode for all strings
-  // - 4: always check all characters, because a wide string once had a narrow first character
-  return `var w,B,V,L,X,Z,busy=0;
+  // - 4: check all characters, because a wide string had a narrow first character
+  // Checking can double the time. So all modes return to 0 once the narrow messages since the last wide one are 64
+  // times its size, not counting text, which makes the cost of another second pass small. `due` counts down to that.
+  const forget = "if(X)due=64*(p-start);else if(due>0&&(due-=p-start)<=0)M.fill(0);";
+  return `var w,B,V,L,X,Z,busy=0,due=0;
 const M=new Uint8Array(${g.stringCount});
 function G(p,n){w.pos=p;w.reserve(n);B=w.bytes;V=w.view;L=B.length;}
 function F(t){(Z||=[]).push(t);return"";}
 ${g.functions.join("\n")}
 function write(v,p,t){
-${g.functions.length > 0 ? 'const d=0,S={t:""};' : "let X;"}\
-${body}return ${hasText ? `${g.external(writeText)}(w,p,t,X,Z)` : "p"};
+const start=p;${g.functions.length > 0 ? 'const d=0,S={t:""};' : "let X;"}\
+${body}${hasText ? `${forget}return ${g.external(writeText)}(w,p,t,X,Z)` : "return p"};
 }
 function encode(writer,v){
 if(busy)bad();
@@ -117,7 +120,7 @@ if(b>sb){
 if(b===te||n>=2048)return ${latin1}(B,a,b);
 sa=a;sb=Math.min(a+4096,te);s=${latin1}(B,a,sb);
 }
-return s.substring(a-sa,b-sa);
+return String.prototype.substring.call(s,a-sa,b-sa);
 }
 `;
 }

@@ -1,4 +1,5 @@
 /** Converts UUIDs between their text form and 16 bytes. */
+import { unitAt } from "../bytes/code-units.ts";
 import { expected, failTruncated } from "../bytes/fault.ts";
 
 const uuidPattern = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/i;
@@ -31,8 +32,8 @@ export function writeUuid(bytes: Uint8Array, start: number, value: unknown): num
   if (typeof value !== "string" || !uuidPattern.test(value)) expected("uuid", value, "range");
   let at = 0;
   for (let i = 0; i < 16; i++, at += 2) {
-    if (value.charCodeAt(at) === hyphen) at++;
-    bytes[start + i] = (digit(value.charCodeAt(at)) << 4) | digit(value.charCodeAt(at + 1));
+    if (unitAt(value, at) === hyphen) at++;
+    bytes[start + i] = (digit(unitAt(value, at)) << 4) | digit(unitAt(value, at + 1));
   }
   return start + 16;
 }
@@ -44,8 +45,8 @@ export function readUuid(bytes: Uint8Array, start: number): string {
   for (let i = 0, at = 0; i < 16; i++) {
     if (i === 4 || i === 6 || i === 8 || i === 10) at++;
     const byte = bytes[start + i] as number;
-    charCodes[at++] = hexDigits.charCodeAt(byte >> 4);
-    charCodes[at++] = hexDigits.charCodeAt(byte & 15);
+    charCodes[at++] = unitAt(hexDigits, byte >> 4);
+    charCodes[at++] = unitAt(hexDigits, byte & 15);
   }
   return String.fromCharCode(...charCodes);
 }

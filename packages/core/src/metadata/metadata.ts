@@ -1,3 +1,5 @@
+import { unitAt } from "@pipit/codec/internal";
+
 /** A metadata value: text or bytes. */
 type Value = string | Uint8Array;
 
@@ -224,8 +226,8 @@ export function severalValues(metadata: Metadata, name: string): readonly Value[
 export function lowerCaseName(name: string): string | undefined {
   if (typeof name !== "string" || name.length === 0 || name.length > 128) return undefined;
   let hasUpperCase = false;
-  for (let i = 0; i < name.length; i++) {
-    const code = name.charCodeAt(i);
+  for (let i = 0, { length } = name; i < length; i++) {
+    const code = unitAt(name, i);
     // a to z, _, and the range from - to 9 without the slash.
     if ((code >= 0x61 && code <= 0x7a) || code === 0x5f || (code >= 0x2d && code <= 0x39 && code !== 0x2f)) continue;
     if (code < 0x41 || code > 0x5a) return undefined;

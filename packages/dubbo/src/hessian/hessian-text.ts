@@ -1,4 +1,4 @@
-import { fail, failTruncated, readLatin1, writeUtf8 } from "@pipit/codec/internal";
+import { fail, failTruncated, readLatin1, unitAt, unitCount, writeUtf8 } from "@pipit/codec/internal";
 
 // Hessian2 strings. The length counts UTF-16 code units of 1 to 3 bytes each: a character above U+FFFF is two 3-byte
 // surrogates, as in Java's modified UTF-8. The reader also accepts the 4-byte form that some writers send.
@@ -66,11 +66,12 @@ const surrogates = /[\ud800-\udfff]/;
 
 /** Writes a string's characters in Hessian2, and returns the end position. Needs 3 free bytes per code unit. */
 export function writeUnits(bytes: Uint8Array, start: number, text: string): number {
+  const length = unitCount(text);
   // The encoding differs from UTF-8 only for surrogates.
-  if (text.length > loopUnits && !surrogates.test(text)) return start + writeUtf8(bytes, start, text);
+  if (length > loopUnits && !surrogates.test(text)) return start + writeUtf8(bytes, start, text);
   let pos = start;
-  for (let i = 0; i < text.length; i++) {
-    const unit = text.charCodeAt(i);
+  for (let i = 0; i < length; i++) {
+    const unit = unitAt(text, i);
     if (unit < 0x80) bytes[pos++] = unit;
     else if (unit < 0x800) {
       bytes[pos++] = 0xc0 | (unit >> 6);

@@ -1,4 +1,4 @@
-import { fail } from "@pipit/codec/internal";
+import { fail, unitAt } from "@pipit/codec/internal";
 
 /** The limit on nested objects and arrays. It allows Protobuf's usual 100 levels of messages, each in a list. */
 const maxDepth = 200;
@@ -76,7 +76,7 @@ export class JsonReader {
     const start = this.pos;
     let end = start;
     let isPlain = true;
-    for (let code = text.charCodeAt(end); code !== quote; code = text.charCodeAt(++end)) {
+    for (let code = unitAt(text, end); code !== quote; code = unitAt(text, ++end)) {
       if (code >= space && code !== backslash && code < firstSurrogate) continue;
       if (end >= text.length) fail("truncated", "unterminated string");
       if (code === backslash) end++;
