@@ -20,6 +20,8 @@ import { router } from "./http/trpc-router.ts";
 import { machineLine } from "./support/machine.ts";
 import { median } from "./support/statistics.ts";
 import { printTable, short } from "./support/table.ts";
+import { versionsOf } from "./support/version.ts";
+import { warmUp } from "./support/warm-up.ts";
 
 const [rounds, sampleMs] = process.argv.includes("--quick") ? [3, 400] : [7, 1500];
 const pairs: readonly (readonly [System, System])[] = [
@@ -70,13 +72,12 @@ for (const { system, load } of cells) {
     key === "$typeName" ? undefined : value,
   );
   assert.deepEqual(JSON.parse(reply), samples[load.method].reply, system);
+  await warmUp(async () => 1 / ((await inPage("run", system, load.method, load.concurrency, sampleMs)) as number));
 }
-// The first round only warms up.
-for (let round = 0; round <= rounds; round++) {
+for (let round = 0; round < rounds; round++) {
   for (const { system, load, micros, rates } of cells) {
     const [cpuBefore, startMs] = [await browser.cpuSeconds(), performance.now()];
     const calls = (await inPage("run", system, load.method, load.concurrency, sampleMs)) as number;
-    if (round === 0) continue;
     rates.push((calls * 1000) / (performance.now() - startMs));
     micros.push((((await browser.cpuSeconds()) - cpuBefore) * 1e6) / calls);
   }
@@ -87,7 +88,7 @@ const rowOf = (system: System) => [
   system,
   ...cellsOf(system).map(({ micros, rates }) => `${short(median(micros))} (${short(median(rates))})`),
 ];
-console.log(`${machineLine()}, ${browser.version}\n`);
+console.log(`${machineLine()}, ${browser.version}, ${versionsOf("@trpc/client", "@connectrpc/connect-web")}\n`);
 printTable(
   ["browser CPU per call in µs (calls per second)", ...loads.map(({ title }) => title)],
   pairs.flatMap(([ours, theirs]) => {

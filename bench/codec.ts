@@ -2,7 +2,7 @@
 //
 // Each data set has a process of its own, in which all codecs are measured in turns. Ratios are to the fastest peer in any of its modes,
 // including shared records and native add-ons. The goal follows in brackets.
-// Pipit encodes with `{ copy: false }`, into shared memory as calls and the fastest peers do. The columns "with copy" show its default.
+// Pipit encodes with `{ copy: false }`, as calls do, and peers reuse their buffers or writers. The columns "with copy" show its default.
 //
 // - `--only defaults` compares constant defaults with function defaults.
 // - `--mixed` measures how much slower Pipit is in a process that uses many types.
@@ -20,6 +20,7 @@ import { machineLine } from "./support/machine.ts";
 import { startPinned } from "./support/pinned-process.ts";
 import { median } from "./support/statistics.ts";
 import { printTable, short } from "./support/table.ts";
+import { versionsOf } from "./support/version.ts";
 
 const { values } = parseArgs({
   options: {
@@ -33,8 +34,8 @@ const { values } = parseArgs({
 });
 const only = values.only?.split(",");
 const pace = values.quick
-  ? { sampleMs: 4, rounds: 5, warmUpRounds: 15 }
-  : { sampleMs: 20, rounds: 11, warmUpRounds: 12 };
+  ? { sampleMs: 4, rounds: 5, warmUpSamples: 4 }
+  : { sampleMs: 20, rounds: 11, warmUpSamples: 3 };
 /**
  * Makes glibc keep freed memory. Otherwise it returns some of it to the system, depending on all that the process did before, and the next
  * codec has to wait for new pages: the same list took 9 µs in one run, and 17 in the next.
@@ -45,7 +46,7 @@ const keptMemory = { MALLOC_TRIM_THRESHOLD_: "268435456", MALLOC_MMAP_THRESHOLD_
  * Otherwise the heap of the other types would decide the results for long text and lists: 10,000 `f64` take 9 or 27 µs in a new process.
  */
 const grownHeap = ["--min-semi-space-size=16", ...roomyHeap];
-/** The peers in the table of times, each in its fastest mode for objects. */
+/** The peers in the table of times, with shared records where they have them. */
 const timedPeers = ["msgpackr records", "cbor-x records", "protobufjs", "avsc", "bebop", "JSON", "v8"];
 const wanted = dataSets.filter(({ name }) => only?.includes(name) !== false);
 const wantsDefaults = only?.includes("defaults") !== false;
@@ -56,15 +57,28 @@ if (wanted.length === 0 && !wantsDefaults) {
   process.exit(2);
 }
 
+console.log(machineLine());
 console.log(
-  `${machineLine()}\nPipit encodes with { copy: false }, except in the columns "with copy", which show its default.\n`,
+  versionsOf(
+    "msgpackr",
+    "cbor-x",
+    "@msgpack/msgpack",
+    "notepack.io",
+    "protobufjs",
+    "@bufbuild/protobuf",
+    "avsc",
+    "bebop",
+  ),
+);
+console.log(
+  'Codecs reuse their output buffer where they can. The columns "with copy" show Pipit\'s default instead.\n',
 );
 if (values.mixed) await mixed();
 else if (values.interpreter) await interpreter();
 else if (values.any) await withoutSchema();
 else {
   if (wanted.length > 0) await compiled();
-  if (wantsDefaults) printAbsentDefaults(pace);
+  if (wantsDefaults) await printAbsentDefaults(pace);
 }
 
 async function compiled(): Promise<void> {

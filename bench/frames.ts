@@ -9,6 +9,7 @@ import { machineLine } from "./support/machine.ts";
 import { median } from "./support/statistics.ts";
 import { printTable, short } from "./support/table.ts";
 import { versionOf } from "./support/version.ts";
+import { warmUp } from "./support/warm-up.ts";
 
 const frameStream = createRequire(import.meta.url)("frame-stream") as { decode(): Transform };
 
@@ -34,20 +35,24 @@ const decoders: Record<string, (source: Readable) => Promise<number>> = {
 
 const rows: string[][] = [];
 for (const { title, messageBytes, count } of loads) {
-  const frame = encodeFrame(new Uint8Array(messageBytes));
-  const bytes = Buffer.alloc(frame.length * count, frame);
+  // Sizes range from half to one and a half times the mean.
+  const frames = Buffer.concat(
+    [1, 0.5, 1.25, 0.75, 1.5].map((share) => encodeFrame(new Uint8Array(share * messageBytes))),
+  );
+  const bytes = Buffer.alloc((frames.length * count) / 5, frames);
   const chunks = Array.from({ length: Math.ceil(bytes.length / chunkBytes) }, (_, i) =>
     bytes.subarray(i * chunkBytes, (i + 1) * chunkBytes),
   );
   const lanes = Object.values(decoders).map((decode) => ({ decode, micros: [] as number[] }));
-  // The first round only warms up.
-  for (let round = 0; round <= rounds; round++) {
-    for (const { decode, micros } of lanes) {
-      const before = process.cpuUsage();
-      assert.equal(await decode(Readable.from(chunks)), count * messageBytes);
-      const { user, system } = process.cpuUsage(before);
-      if (round > 0) micros.push((user + system) / count);
-    }
+  const measure = async (decode: (source: Readable) => Promise<number>): Promise<number> => {
+    const before = process.cpuUsage();
+    assert.equal(await decode(Readable.from(chunks)), count * messageBytes);
+    const { user, system } = process.cpuUsage(before);
+    return (user + system) / count;
+  };
+  for (const { decode } of lanes) await warmUp(() => measure(decode));
+  for (let round = 0; round < rounds; round++) {
+    for (const { decode, micros } of lanes) micros.push(await measure(decode));
   }
   rows.push([title, ...lanes.map(({ micros }) => short(median(micros)))]);
 }

@@ -9,10 +9,11 @@ import { ask, next } from "./support/messages.ts";
 import { startPinned } from "./support/pinned-process.ts";
 import { median } from "./support/statistics.ts";
 import { printTable } from "./support/table.ts";
+import { versionsOf } from "./support/version.ts";
+import { warmUp } from "./support/warm-up.ts";
 
 const { values } = parseArgs({ options: { rounds: { type: "string", default: "15" } } });
 const program = fileURLToPath(new URL("gateway/program.ts", import.meta.url));
-const warmUpCalls = 30_000;
 const callsPerRound = 5000;
 
 interface Gateway {
@@ -35,7 +36,7 @@ for (const schema of ["codec", "Zod"]) {
   const start = async (role: string): Promise<Gateway> => {
     const child = startPinned(program, [schema, role, backendPort], { core: 0 });
     const gateway = { process: child, port: await next<number>(child), cpuUs: [] };
-    await measure(ends, gateway, warmUpCalls);
+    await warmUp(() => measure(ends, gateway, 2 * callsPerRound));
     return gateway;
   };
   const handwritten = await start("handwritten");
@@ -48,5 +49,5 @@ for (const schema of ["codec", "Zod"]) {
   rows.push([schema, median(handwritten.cpuUs).toFixed(1), median(forwarding.cpuUs).toFixed(1), ratio.toFixed(2)]);
 }
 
-console.log(`${machineLine()}\n`);
+console.log(`${machineLine()}, ${versionsOf("zod")}\n`);
 printTable(["schemas", "handwritten, µs", "forward, µs", "ratio"], rows);

@@ -12,9 +12,10 @@ import type { RowRequest, RowResult } from "./protobuf/row.ts";
 import { machineLine } from "./support/machine.ts";
 import { startPinned } from "./support/pinned-process.ts";
 import { printTable } from "./support/table.ts";
+import { versionsOf } from "./support/version.ts";
 
 /** How many times as fast as the fastest peer Pipit must be. */
-const goals = { encodeNs: 3, decodeNs: 1.6 } as const;
+const goals = { sharedNs: 3, decodeNs: 1.6 } as const;
 
 const { values } = parseArgs({ options: { quick: { type: "boolean", default: false }, only: { type: "string" } } });
 const only = values.only?.split(",");
@@ -25,26 +26,37 @@ if (wanted.length === 0) {
   process.exit(2);
 }
 const pace = values.quick
-  ? { sampleMs: 4, rounds: 21, warmUpRounds: 20 }
-  : { sampleMs: 10, rounds: 41, warmUpRounds: 20 };
+  ? { sampleMs: 4, rounds: 21, warmUpSamples: 5 }
+  : { sampleMs: 10, rounds: 41, warmUpSamples: 5 };
 /** As for the benchmark of the codec: glibc keeps freed memory, which else takes part of the results. */
 const keptMemory = { MALLOC_TRIM_THRESHOLD_: "268435456", MALLOC_MMAP_THRESHOLD_: "33554432" };
 
-console.log(`${machineLine()}\n`);
+console.log(`${machineLine()}\n${versionsOf("protobufjs", "@bufbuild/protobuf")}\n`);
 const rows: string[][] = [];
 for (const { name, title } of wanted) {
   const results = await row({ name, pace });
   const ours = results.find((one) => one.name === pipitName) as RowResult;
   const peers = results.filter((one) => one !== ours);
+  const speedUp = (what: "encodeNs" | keyof typeof goals): number =>
+    Math.min(...peers.map((peer) => peer[what])) / ours[what];
   const ratio = (what: keyof typeof goals): string => {
-    const times = Math.min(...peers.map((peer) => peer[what])) / ours[what];
+    const times = speedUp(what);
     return `${times.toFixed(1)} ≥ ${goals[what]}${times >= goals[what] ? "" : " ✗"}`;
   };
-  const times = [ours, ...peers].map((one) => `${one.encodeNs.toFixed(0)} / ${one.decodeNs.toFixed(0)}`);
-  rows.push([title, String(ours.bytes), ratio("encodeNs"), ratio("decodeNs"), ...times]);
+  const times = [ours, ...peers].map((one) =>
+    [one.encodeNs, one.sharedNs, one.decodeNs].map((ns) => ns.toFixed(0)).join(" / "),
+  );
+  rows.push([
+    title,
+    String(ours.bytes),
+    speedUp("encodeNs").toFixed(1),
+    ratio("sharedNs"),
+    ratio("decodeNs"),
+    ...times,
+  ]);
 }
-console.log("Ratios to the fastest peer, then the ns to encode / decode one message:\n");
-printTable(["message", "bytes", "encode", "decode", pipitName, "protobufjs", "protobuf-es"], rows);
+console.log("Ratios to the fastest peer, then the ns to encode / encode without a copy / decode one message:\n");
+printTable(["message", "bytes", "encode", "without a copy", "decode", pipitName, "protobufjs", "protobuf-es"], rows);
 if (only === undefined) await compareGenerated(pace);
 
 /** Measures one message in a new process. */

@@ -11,6 +11,7 @@ import { ask, next } from "./support/messages.ts";
 import { startPinned } from "./support/pinned-process.ts";
 import { median } from "./support/statistics.ts";
 import { printTable, short } from "./support/table.ts";
+import { warmUp } from "./support/warm-up.ts";
 
 /*
  * Measures calls per second, latency and CPU of Pipit, its competitors, and the raw limit. Client and server are two processes. All systems
@@ -114,11 +115,17 @@ async function measure(chosen: readonly Level[], pinned: boolean, nodeFlags: rea
   for (const level of chosen) {
     const pairs = systemsOf(level).flatMap((key) => started.get(key) ?? []);
     const samples = new Map<string, Sample[]>();
-    for (let round = -1; round < rounds; round++) {
+    for (const { client } of pairs) {
+      await warmUp(async () => {
+        const outcome = await ask<Outcome>(client, { ...level.job, ms: sampleMs });
+        return outcome.supported ? 1 / outcome.perSecond : 0;
+      });
+    }
+    for (let round = 0; round < rounds; round++) {
       for (const pair of pairs) {
         const before = await cpuMs(pair.server);
         const outcome = await ask<Outcome>(pair.client, { ...level.job, ms: sampleMs });
-        if (!outcome.supported || round < 0) continue;
+        if (!outcome.supported) continue;
         const cpu = outcome.cpuMs + (await cpuMs(pair.server)) - before;
         samples.set(pair.key, [...(samples.get(pair.key) ?? []), { outcome, cpuMs: cpu }]);
       }

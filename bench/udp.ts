@@ -1,4 +1,4 @@
-// `npm run bench -- udp [--rounds N]`: unary calls over UDP, beside a bare `dgram` echo of the same text. Client and
+// `npm run bench -- udp [--rounds N]`: unary calls over UDP, beside a bare `dgram` echo of the same texts. Client and
 // server are separate processes on separate cores, and the contestants take turns.
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
@@ -7,6 +7,7 @@ import { ask, next } from "./support/messages.ts";
 import { startPinned } from "./support/pinned-process.ts";
 import { median } from "./support/statistics.ts";
 import { printTable, short } from "./support/table.ts";
+import { warmUp } from "./support/warm-up.ts";
 
 const { values } = parseArgs({ options: { rounds: { type: "string", default: "9" } } });
 const program = fileURLToPath(new URL("udp/program.ts", import.meta.url));
@@ -16,7 +17,6 @@ const contestants = await Promise.all(
     const server = startPinned(program, [name], { core: 0 });
     const client = startPinned(program, [name, String(await next<number>(server))], { core: 1 });
     await next(client);
-    await ask(client, { inFlight: 64, count: 50_000 }); // warms up
     return { name, server, client };
   }),
 );
@@ -26,6 +26,7 @@ for (const [inFlight, count] of [
   [64, 8000],
   [1, 2000],
 ] as const) {
+  for (const { client } of contestants) await warmUp(async () => 1 / (await ask<number>(client, { inFlight, count })));
   const samples = contestants.map(() => ({ rates: [] as number[], cpuUs: [] as number[] }));
   for (let round = 0; round < Number(values.rounds); round++) {
     for (const [index, { server, client }] of contestants.entries()) {

@@ -8,6 +8,8 @@ import { connectService } from "../http/connect-service.ts";
 import { Bench } from "../http/contract.ts";
 import { samples } from "../http/messages.ts";
 import type { router } from "../http/trpc-router.ts";
+import { names, orders } from "../rpc/varied-requests.ts";
+import { cycle } from "../support/cycle.ts";
 
 type Method = keyof typeof samples;
 type Caller = Record<Method, (request: never) => Promise<unknown>>;
@@ -26,6 +28,8 @@ const clients = {
   ) as unknown as Caller,
 } satisfies Record<string, Caller>;
 
+const nextRequest = { hello: cycle(names.map((name) => ({ name }))), echo: cycle(orders) };
+
 /** The name of a client. */
 export type System = keyof typeof clients;
 
@@ -41,7 +45,7 @@ export async function run(system: System, method: Method, concurrency: number, d
   setTimeout(() => (isOver = true), durationMs);
   const loop = async (): Promise<void> => {
     // oxlint-disable-next-line no-unmodified-loop-condition -- the timer sets it
-    for (; !isOver; calls++) await reply(system, method);
+    for (; !isOver; calls++) await clients[system][method](nextRequest[method]() as never);
   };
   await Promise.all(Array.from({ length: concurrency }, loop));
   return calls;

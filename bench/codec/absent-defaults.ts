@@ -3,6 +3,7 @@ import { array, bool, optional, string, struct, u32 } from "@pipit/codec";
 import type { Pace } from "../support/interleave.ts";
 import { median } from "../support/statistics.ts";
 import { printTable } from "../support/table.ts";
+import { warmUp } from "../support/warm-up.ts";
 
 type Default<T> = T | (() => T);
 
@@ -27,16 +28,17 @@ function cpuMicroseconds(work: () => unknown): number {
 }
 
 /** Measures both kinds of default in turns, and prints their CPU time. */
-export function printAbsentDefaults({ rounds, warmUpRounds }: Pace): void {
+export async function printAbsentDefaults({ rounds }: Pace): Promise<void> {
   const withConstants = decoderWith([], { a: true, b: 1 });
   const withFunctions = decoderWith(
     () => [],
     () => ({ a: true, b: 1 }),
   );
-  const samples = Array.from({ length: warmUpRounds + rounds }, () => ({
+  for (const work of [withConstants, withFunctions]) await warmUp(() => cpuMicroseconds(work));
+  const samples = Array.from({ length: rounds }, () => ({
     constants: cpuMicroseconds(withConstants),
     functions: cpuMicroseconds(withFunctions),
-  })).slice(warmUpRounds);
+  }));
   const constants = median(samples.map((sample) => sample.constants));
   const functions = median(samples.map((sample) => sample.functions));
   const ratio = `${(constants / functions).toFixed(2)} ≤ 1.0${constants <= functions ? "" : " ✗"}`;

@@ -1,5 +1,5 @@
 import avro from "avsc";
-import type { Peer } from "./peer.ts";
+import { outputBuffer, type Peer } from "./peer.ts";
 import { type Shape, convert } from "./shape.ts";
 
 /** avsc, with an Avro schema. Its `long` refuses integers near 2^53, and 64-bit integers would need a custom type. */
@@ -8,9 +8,10 @@ export const avscPeer: Peer = {
   prepare(shape, value) {
     if (shape.kind === "list" && shape.of.kind === "u64") return undefined;
     const type = avro.Type.forSchema(schemaOf(shape, new Set()) as avro.Schema);
+    const output = outputBuffer();
     return {
       input: convert(shape, value, { absentAsNull: true, bytes: (bytes: Uint8Array) => Buffer.from(bytes) }),
-      encode: (input: unknown) => type.toBuffer(input),
+      encode: (input: unknown) => output.subarray(0, type.encode(input, output)),
       decode: (bytes) => type.fromBuffer(bytes as Buffer) as unknown,
       restore: (decoded) => convert(shape, decoded, {}),
     };

@@ -15,8 +15,7 @@ export const bebopPeer: Peer = {
       encode: (input: unknown) => {
         view.startWriting();
         write(view, input);
-        // Copied, because the next message is written into the same buffer.
-        return Buffer.from(view.toArray());
+        return view.toArray();
       },
       decode: (bytes) => {
         view.startReading(bytes);

@@ -31,9 +31,10 @@ export const protobufjsPeer: Peer = {
     };
     const plain = { int: Number, u64: (item: object) => BigInt(String(item)), ...toName };
     const input = convert(shape, value, { ...toNumber, ...long });
+    const writer = protobuf.Writer.create();
     return {
       input: wrapped ? { v: input } : input,
-      encode: (given: Record<string, unknown>) => type.encode(given).finish(),
+      encode: (given: Record<string, unknown>) => type.encode(given, writer.reset()).finish(true),
       decode: (bytes) => type.decode(bytes),
       restore: (decoded) => convert(shape, wrapped ? (decoded as { v: unknown }).v : decoded, plain),
     };

@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { type Contestant, type Pace, interleave } from "../support/interleave.ts";
 import { settle } from "../support/settle.ts";
+import { showVariedText } from "../support/show-varied-text.ts";
 import { avscPeer } from "./avsc-peer.ts";
 import { bebopPeer } from "./bebop-peer.ts";
 import { type DataSet, dataSets } from "./data-sets.ts";
@@ -89,6 +90,7 @@ function verified(peer: Peer, { shape, make }: DataSet): string | (Prepared & { 
   try {
     const made = peer.prepare(shape, value);
     if (made === undefined) return lacking;
+    showVariedText(made.input, made.encode);
     const bytes = Buffer.from(made.encode(made.input as never));
     // If young memory filled up during the comparison, V8 would conclude that such objects live long. It would create all later ones in old
     // memory, which takes four times as long.

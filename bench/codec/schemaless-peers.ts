@@ -3,13 +3,16 @@ import { Decoder, Encoder } from "@msgpack/msgpack";
 import { Encoder as CborEncoder } from "cbor-x";
 import { Packr } from "msgpackr";
 import notepack from "notepack.io";
-import type { Peer, Prepared } from "./peer.ts";
+import { outputBuffer, type Peer, type Prepared } from "./peer.ts";
 import { type Shape, convert } from "./shape.ts";
 
 interface Codec {
   encode(value: unknown): Uint8Array;
   decode(bytes: Uint8Array): unknown;
 }
+
+/** How much of an arena is filled before it is used again. */
+const rewindBytes = 8192;
 
 /** Codecs that need no schema. With shared records, the lists of keys are stored outside of the messages. */
 export const schemalessPeers: readonly Peer[] = [
@@ -29,12 +32,12 @@ export const schemalessPeers: readonly Peer[] = [
   peer("msgpackr in-band records", () => packr({ useRecords: true })),
   peer("msgpackr records", () => packr({ structures: [] })),
   peer("msgpackr records, bundled", () => packr({ structures: [], bundleStrings: true })),
-  peer("cbor-x", () => new CborEncoder({ useRecords: false, mapsAsObjects: true })),
-  peer("cbor-x records", () => new CborEncoder({ structures: [] })),
+  peer("cbor-x", () => withArena(new CborEncoder({ useRecords: false, mapsAsObjects: true }))),
+  peer("cbor-x records", () => withArena(new CborEncoder({ structures: [] }))),
   peer("@msgpack/msgpack", (shape) => {
     const options = { useBigInt64: has(shape, "u64") };
     const [encoder, decoder] = [new Encoder(options), new Decoder(options)];
-    return { encode: (value) => encoder.encode(value), decode: (bytes) => decoder.decode(bytes) };
+    return { encode: (value) => encoder.encodeSharedRef(value), decode: (bytes) => decoder.decode(bytes) };
   }),
   {
     name: "notepack.io",
@@ -43,7 +46,26 @@ export const schemalessPeers: readonly Peer[] = [
 ];
 
 function packr(options: ConstructorParameters<typeof Packr>[0]): Codec {
-  return new Packr({ int64AsType: "bigint", ...options });
+  return withArena(new Packr({ int64AsType: "bigint", ...options }));
+}
+
+/** Reuses one buffer, as the READMEs of msgpackr and cbor-x advise. Since `useBuffer` takes time too, small messages share one call. */
+function withArena(codec: Codec): Codec {
+  const arena = outputBuffer();
+  let usedBytes = rewindBytes;
+  return {
+    encode(value) {
+      if (usedBytes >= rewindBytes) {
+        // The types of cbor-x lack this method.
+        (codec as Packr).useBuffer(arena);
+        usedBytes = 0;
+      }
+      const bytes = codec.encode(value);
+      usedBytes += bytes.length;
+      return bytes;
+    },
+    decode: codec.decode.bind(codec),
+  };
 }
 
 function peer(name: string, make: (shape: Shape) => Codec): Peer {

@@ -3,6 +3,8 @@
 import assert from "node:assert/strict";
 import { createClient, createServer, forward, array, RpcError, service, string, struct, u32, unary } from "pipit";
 import * as z from "zod";
+import { cycle } from "../support/cycle.ts";
+import { variedAscii, variedText } from "../support/varied-text.ts";
 
 /** Asks the caller for `count` calls to the gateway on `port`. */
 export interface Load {
@@ -13,13 +15,18 @@ export interface Load {
 const [schema, role, backendPort] = process.argv.slice(2);
 const inFlight = 64;
 
-const lines = [
-  { sku: "tea-250", count: 2 },
-  { sku: "cup-blue", count: 4 },
-  { sku: "spoon", count: 1 },
-];
-const cart = { customer: "c-1042", currency: "EUR", lines };
-const quote = { id: "q-77120", totalCents: 4350, lines };
+const nextCart = cycle(
+  Array.from({ length: 80 }, (_, i) => ({
+    customer: variedText(i, 8 + (i % 13)).trim(),
+    currency: i % 3 === 0 ? "USD" : "EUR",
+    lines: Array.from({ length: 1 + (i % 5) }, (_line, k) => ({ sku: variedAscii(i + k, 6 + 2 * k), count: 1 + k })),
+  })),
+);
+const quoteFor = ({ customer, lines }: ReturnType<typeof nextCart>) => ({
+  id: `q-${customer}`,
+  totalCents: 1450 * lines.length,
+  lines,
+});
 
 const Lines = array(struct({ sku: string, count: u32 }));
 const ZodLines = z.array(z.object({ sku: z.string().min(1), count: z.int().positive() }));
@@ -37,9 +44,9 @@ const Shop = service("bench.Shop", {
 
 async function serveBackend(): Promise<number> {
   const server = createServer().handle(Shop, {
-    quote(_, { metadata }) {
+    quote(cart, { metadata }) {
       assert.equal(metadata.text("x-user"), "ada");
-      return quote;
+      return quoteFor(cart);
     },
   });
   return (await server.listen()).port;
@@ -66,10 +73,11 @@ async function serveGateway(): Promise<number> {
 async function call({ port, count }: Load): Promise<void> {
   await using client = createClient({ target: `127.0.0.1:${port}` });
   const shop = client.service(Shop, { metadata: { authorization: "Bearer token" } });
-  assert.deepEqual(await shop.quote(cart), quote);
+  const cart = nextCart();
+  assert.deepEqual(await shop.quote(cart), quoteFor(cart));
   let left = count - 1;
   const loop = async (): Promise<void> => {
-    while (left-- > 0) await shop.quote(cart);
+    while (left-- > 0) await shop.quote(nextCart());
   };
   await Promise.all(Array.from({ length: inFlight }, loop));
 }

@@ -8,6 +8,7 @@ import { BenchRecord, idl, Page } from "../realistic/bench.gen.ts";
 import { makeRecords } from "../realistic/records.ts";
 import { interleave, type Pace } from "../support/interleave.ts";
 import { settle } from "../support/settle.ts";
+import { showVariedText } from "../support/show-varied-text.ts";
 import { printTable } from "../support/table.ts";
 import { generatedOrder, Order, order, proto } from "./messages.ts";
 
@@ -57,12 +58,15 @@ export async function compareGenerated(pace: Pace): Promise<void> {
     const bytes = Buffer.from(handWritten.encode(value as never));
     const decoded = generated.decode(bytes);
     assert.deepEqual(Buffer.from(generated.encode(decoded as never)), bytes);
+    const plain = handWritten.decode(bytes);
+    showVariedText(plain, (varied) => handWritten.encode(varied));
+    showVariedText(decoded, (varied) => generated.encode(varied));
     const rates = await interleave(
       [
         {
           name: "hand-written encode",
           work: (input) => handWritten.encode(input, { copy: false }),
-          input: handWritten.decode(bytes),
+          input: plain,
         },
         { name: "generated encode", work: (input) => generated.encode(input, { copy: false }), input: decoded },
         { name: "hand-written decode", work: (input) => handWritten.decode(input), input: bytes },

@@ -9,7 +9,10 @@ export interface Implementation {
   readonly name: string;
   /** What `encode` is given. To make it does not count. */
   readonly input: unknown;
+  /** Encodes with default options. */
   readonly encode: (input: never) => Uint8Array;
+  /** Encodes into shared memory without a copy, if the implementation can. */
+  readonly encodeShared?: (input: never) => Uint8Array;
   readonly decode: (bytes: Uint8Array) => unknown;
 }
 
@@ -19,6 +22,7 @@ export const pipitName = "Pipit";
 export function implementationsFor({ name, codec, value, ours: input = value }: BenchMessage): Implementation[] {
   const ours = protobuf(codec, parseProto(proto), `bench.${name}`);
   const theirs = protobufjs.parse(proto).root.lookupType(`bench.${name}`);
+  const writer = protobufjs.Writer.create();
   const schema = bufbuildSchema(`bench.${name}`);
   const withBigints = JSON.parse(JSON.stringify(value), (key, item: unknown) =>
     key === "createdAt" || key === "updatedAt" ? BigInt(item as number) : item,
@@ -27,13 +31,15 @@ export function implementationsFor({ name, codec, value, ours: input = value }: 
     {
       name: pipitName,
       input,
-      encode: (message: never) => ours.encode(message, { copy: false }),
+      encode: (message: never) => ours.encode(message),
+      encodeShared: (message: never) => ours.encode(message, { copy: false }),
       decode: (bytes) => ours.decode(bytes),
     },
     {
       name: "protobufjs",
       input: value,
       encode: (input: Record<string, unknown>) => theirs.encode(input).finish(),
+      encodeShared: (input: Record<string, unknown>) => theirs.encode(input, writer.reset()).finish(true),
       decode: (bytes) => theirs.decode(bytes),
     },
     {

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { type Pace, interleave } from "../support/interleave.ts";
 import { settle } from "../support/settle.ts";
+import { showVariedText } from "../support/show-varied-text.ts";
 import { implementationsFor } from "./implementations.ts";
 import { messages } from "./messages.ts";
 
@@ -15,6 +16,7 @@ export interface RowRequest {
 export interface RowResult {
   readonly name: string;
   readonly encodeNs: number;
+  readonly sharedNs: number;
   readonly decodeNs: number;
   readonly bytes: number;
 }
@@ -27,12 +29,20 @@ async function measure({ name, pace: given }: RowRequest): Promise<RowResult[]> 
   if (message === undefined) throw new Error(`No message is called ${name}`);
   const pace = { ...given, settle };
   const all = implementationsFor(message);
-  const written = all.map(({ encode, input }) => Buffer.from(encode(input as never)));
+  for (const { input, encode, decode } of all) showVariedText(input, (varied) => decode(Buffer.from(encode(varied))));
+  const written = all.flatMap(({ encode, encodeShared = encode, input }) =>
+    [encode, encodeShared].map((write) => Buffer.from(write(input as never))),
+  );
   const [bytes = Buffer.alloc(0)] = written;
   for (const other of written) assert.deepEqual(other, bytes);
   assert.deepEqual(all[0]?.decode(bytes), message.ours ?? message.value);
   const encode = await interleave(
-    all.map((one) => ({ name: one.name, work: one.encode, input: one.input })),
+    all.flatMap((one) => [
+      { name: one.name, work: one.encode, input: one.input },
+      ...(one.encodeShared === undefined
+        ? []
+        : [{ name: `${one.name} shared`, work: one.encodeShared, input: one.input }]),
+    ]),
     pace,
   );
   const decode = await interleave(
@@ -42,6 +52,7 @@ async function measure({ name, pace: given }: RowRequest): Promise<RowResult[]> 
   return all.map((one) => ({
     name: one.name,
     encodeNs: 1e9 / (encode.get(one.name) ?? Number.NaN),
+    sharedNs: 1e9 / (encode.get(`${one.name} shared`) ?? encode.get(one.name) ?? Number.NaN),
     decodeNs: 1e9 / (decode.get(one.name) ?? Number.NaN),
     bytes: bytes.length,
   }));

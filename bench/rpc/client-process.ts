@@ -1,13 +1,18 @@
+import { cycle } from "../support/cycle.ts";
 import { holdHeap } from "../support/heap.ts";
 import { percentile } from "../support/statistics.ts";
 import type { Job, Outcome } from "./job.ts";
-import { type Caller, sampleOrder, tickCount } from "./system.ts";
+import { type Caller, tickCount } from "./system.ts";
 import { systems } from "./systems.ts";
+import { names, orders } from "./varied-requests.ts";
 
 /* The client of one system. Runs each job that it receives, and sends back the result. */
 
 /** With many calls in flight, only one in so many is timed: reading the clock twice for each call would slow down the measurement. */
 const timedEvery = 16;
+
+const nextName = cycle(names);
+const nextOrder = cycle(orders);
 
 holdHeap();
 const [name = "", port = ""] = process.argv.slice(2);
@@ -58,9 +63,9 @@ async function run(job: Job): Promise<Outcome> {
 function workOf({ scenario, perCall }: Job, to: Caller): (() => Promise<unknown>) | undefined {
   switch (scenario) {
     case "tiny":
-      return () => to.tiny("Ada");
+      return () => to.tiny(nextName());
     case "order":
-      return to.order && (() => to.order?.(sampleOrder) ?? Promise.reject(new Error("no order")));
+      return to.order && (() => to.order?.(nextOrder()) ?? Promise.reject(new Error("no order")));
     case "blob": {
       const bytes = new Uint8Array(perCall / 2).fill(7);
       return to.blob && (() => to.blob?.(bytes) ?? Promise.reject(new Error("no blob")));

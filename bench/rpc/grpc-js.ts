@@ -25,6 +25,9 @@ service Bench {
 // oxlint-disable-next-line typescript/no-explicit-any
 type Untyped = any;
 
+/** Channelz keeps statistics of each call, which the other systems do not. */
+const options = { "grpc.enable_channelz": 0 };
+
 function load(): Untyped {
   const path = join(mkdtempSync(join(tmpdir(), "bench-")), "bench.proto");
   writeFileSync(path, proto);
@@ -32,10 +35,10 @@ function load(): Untyped {
 }
 
 export const grpcJs: System = {
-  name: `grpc-js ${versionOf("@grpc/grpc-js")}`,
+  name: `grpc-js ${versionOf("@grpc/grpc-js")} with proto-loader`,
   serve: () =>
     new Promise((resolve, reject) => {
-      const server = new grpc.Server();
+      const server = new grpc.Server(options);
       server.addService(load().service, {
         Tiny: (call: Untyped, done: Untyped) => done(null, { message: `Hello, ${call.request.name}!` }),
         Echo: (call: Untyped, done: Untyped) => done(null, { data: call.request.data }),
@@ -50,7 +53,7 @@ export const grpcJs: System = {
       );
     }),
   async connect(port) {
-    const client = new (load())(`127.0.0.1:${port}`, grpc.credentials.createInsecure());
+    const client = new (load())(`127.0.0.1:${port}`, grpc.credentials.createInsecure(), options);
     const call = (method: string, request: unknown): Promise<Untyped> =>
       new Promise((resolve, reject) =>
         client[method](request, (error: Error | null, reply: unknown) =>

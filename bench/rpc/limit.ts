@@ -46,13 +46,18 @@ class Out {
   short(text: string): void {
     const { slab } = this;
     let pos = this.pos;
-    slab[pos++] = text.length;
-    for (let i = 0; i < text.length; i++) slab[pos++] = text.charCodeAt(i);
+    const { length } = text;
+    slab[pos++] = length;
+    for (let i = 0; i < length; i++) {
+      const unit = String.prototype.charCodeAt.call(text, i);
+      if (unit > 0x7f) return this.text(text);
+      slab[pos++] = unit;
+    }
     this.pos = pos;
   }
 
   text(text: string): void {
-    const size = this.slab.latin1Write(text, this.pos + 1);
+    const size = this.slab.utf8Write(text, this.pos + 1);
     this.slab[this.pos] = size;
     this.pos += 1 + size;
   }
@@ -102,7 +107,7 @@ class In {
     const size = this.bytes[this.pos] as number;
     const start = this.pos + 1;
     this.pos = start + size;
-    return this.bytes.latin1Slice(start, this.pos);
+    return this.bytes.utf8Slice(start, this.pos);
   }
 
   double(): number {

@@ -1,4 +1,5 @@
 import { median } from "./statistics.ts";
+import { warmUp } from "./warm-up.ts";
 
 /** A function to measure: `work(input)` is called repeatedly. */
 export interface Contestant {
@@ -13,8 +14,8 @@ export interface Pace {
   readonly sampleMs: number;
   /** Samples per contestant; the median counts. */
   readonly rounds: number;
-  /** Samples before these, which do not count. */
-  readonly warmUpRounds: number;
+  /** Samples in each round of the warm-up, which lasts until the time is steady. */
+  readonly warmUpSamples: number;
   /** Called before each sample. Its time does not count. */
   readonly settle?: () => void;
 }
@@ -39,20 +40,22 @@ export async function interleave(contestants: readonly Contestant[], pace: Pace)
     }),
   );
   laneCount += contestants.length;
-  const shuffle = shuffler();
-  for (let round = -pace.warmUpRounds; round < pace.rounds; round++) {
-    shuffle(lanes);
-    for (const lane of lanes) {
-      pace.settle?.();
-      const perSecond = (lane.count / lane.run(lane.count)) * 1000;
-      if (round >= 0) {
-        lane.samples.push(perSecond);
-        continue;
-      }
+  const sample = (lane: (typeof lanes)[number]): number => {
+    pace.settle?.();
+    return (lane.count / lane.run(lane.count)) * 1000;
+  };
+  for (const lane of lanes) {
+    await warmUp(() => {
       // The first estimate was for code that was not yet optimized, and a later one may include a garbage collection. So the best counts.
-      lane.best = Math.max(lane.best, perSecond);
+      for (let i = 0; i < pace.warmUpSamples; i++) lane.best = Math.max(lane.best, sample(lane));
       lane.count = Math.max(1, Math.round((lane.best * pace.sampleMs) / 1000));
-    }
+      return 1 / lane.best;
+    });
+  }
+  const shuffle = shuffler();
+  for (let round = 0; round < pace.rounds; round++) {
+    shuffle(lanes);
+    for (const lane of lanes) lane.samples.push(sample(lane));
   }
   return new Map(lanes.map(({ name, samples }) => [name, median(samples)]));
 }

@@ -12,7 +12,7 @@ const origins: readonly ((text: string) => string)[] = [
   (text) => Object.keys({ [text]: 0 })[0] as string, // Interned, as a literal is.
   (text) => parsed(text.slice(0, 3)) + parsed(text.slice(3)),
   (text) => parsed(` ${text} `).slice(1, -1),
-  (text) => Buffer.from(text).toString(),
+  (text) => new TextDecoder().decode(new TextEncoder().encode(text)),
 ];
 
 /**
@@ -32,6 +32,14 @@ export function variedAscii(index: number, length: number): string {
 /** Returns an equal string, whose origin depends on `index`. For text whose content is given. */
 export function withOrigin(index: number, text: string): string {
   return (origins[index % origins.length] as typeof parsed)(text);
+}
+
+/** Returns a deep copy of JSON data whose strings have all origins, beginning with that of `index`. */
+export function withOrigins<T>(index: number, data: T): T {
+  let next = index;
+  return JSON.parse(JSON.stringify(data), (_, item: unknown) =>
+    typeof item === "string" ? withOrigin(next++, item) : item,
+  ) as T;
 }
 
 /** Returns an equal string, as `JSON.parse` makes it. */

@@ -3,10 +3,12 @@ import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { createClient, createServer, service, string, unary } from "pipit";
 import { udp } from "pipit/transport-udp";
+import { cycle } from "../support/cycle.ts";
+import { variedText } from "../support/varied-text.ts";
 
 const [name, port] = process.argv.slice(2);
 const Echo = service("bench.Echo", { say: unary(string, string) });
-const text = "station 17: 21.5 °C, 1013 hPa";
+const texts = Array.from({ length: 80 }, (_, i) => variedText(i, 20 + (i % 21)));
 const transport = udp(name === "udp({ keys })" ? { keys: [new Uint8Array(32).fill(1)] } : {});
 
 /** Makes `count` calls, `inFlight` at a time. */
@@ -24,27 +26,28 @@ async function serve(): Promise<number> {
   return socket.address().port;
 }
 
-/** Sends the same buffer again for each echo: no encoding, ids, timers or promises. */
+/** Sends a prepared buffer for each echo: no encoding, ids, timers or promises. */
 async function bareLoad(): Promise<Load> {
   const socket = createSocket("udp4");
   socket.connect(Number(port), "127.0.0.1");
   await once(socket, "connect");
-  const bytes = Buffer.from(text);
+  const nextBytes = cycle(texts.map((text) => Buffer.from(text)));
   return (inFlight, count) =>
     new Promise<void>((resolve) => {
       socket.removeAllListeners("message").on("message", () => {
-        if (--count >= inFlight) socket.send(bytes);
+        if (--count >= inFlight) socket.send(nextBytes());
         else if (count === 0) resolve();
       });
-      for (let i = 0; i < inFlight; i++) socket.send(bytes);
+      for (let i = 0; i < inFlight; i++) socket.send(nextBytes());
     });
 }
 
 function pipitLoad(): Load {
   const { say } = createClient({ target: `127.0.0.1:${port}`, transport }).service(Echo);
+  const nextText = cycle(texts);
   return (inFlight, count) => {
     const loop = async (): Promise<void> => {
-      while (count-- > 0) await say(text);
+      while (count-- > 0) await say(nextText());
     };
     return Promise.all(Array.from({ length: inFlight }, loop));
   };
