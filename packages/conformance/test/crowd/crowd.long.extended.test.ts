@@ -1,0 +1,44 @@
+// A server with the manual's settings for a small container holds its subscribers, within that container's memory.
+import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
+import { promisify } from "node:util";
+import { freePort } from "../../../../tooling/free-port.ts";
+import { codeBlock, replaced } from "../../../../tooling/manual.ts";
+import { bundled } from "../support/bundle.ts";
+
+/** The rest of a container is for the kernel's sockets. */
+const usableShare = 0.9;
+
+for (const containerMiB of [256, 512]) {
+  const block = codeBlock("docs/deploying.md", `// ${containerMiB} MB`);
+  const count = Number(/([\d,]+) subscribers/.exec(block)?.[1]?.replace(",", ""));
+
+  test(`a container of ${containerMiB} MB holds ${count} WebSocket subscribers`, {
+    skip: skipReason(count),
+  }, async (t) => {
+    // Bundled, because a loader would add to the server's memory, and the test runner would slow the crowd down.
+    await using server = await bundled(new URL("./server.ts", import.meta.url));
+    await using crowd = await bundled(new URL("./crowd.ts", import.meta.url));
+    const port = String(await freePort());
+    const flags = block.match(/--[\w-]+=\d+/g) ?? [];
+    const code = replaced(replaced(block, /^import .*/m, ""), "export const server =", "return");
+    const args = [crowd.path, String(count), port, ...flags, server.path, port, code];
+    const { stdout } = await promisify(execFile)(process.execPath, args, { env: {}, signal: t.signal });
+    const peaksMiB = JSON.parse(stdout) as [number, number];
+    const report = `Peak resident memory: ${peaksMiB[0]} MiB, and ${peaksMiB[1]} MiB after the restart`;
+    t.diagnostic(report);
+    assert.ok(
+      peaksMiB.every((peak) => peak > 0 && peak <= usableShare * containerMiB),
+      report,
+    );
+  });
+}
+
+function skipReason(connections: number): string | false {
+  if (process.platform !== "linux") return "The test reads a process's peak memory from Linux's /proc";
+  const limit = Number(/Max open files\s+(\d+)/.exec(readFileSync("/proc/self/limits", "utf8"))?.[1]);
+  const needed = connections + 1000;
+  return limit < needed && `The limit on open files is ${limit}, and the test needs ${needed} (ulimit -n)`;
+}
