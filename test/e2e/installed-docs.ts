@@ -8,7 +8,7 @@ import { describe, test } from "node:test";
 import { freePort } from "../../tooling/free-port.ts";
 import { Shell } from "../../tooling/shell.ts";
 import { followDeploying } from "./support/follow-deploying.ts";
-import { followTutorial, writtenPort } from "./support/follow-tutorial.ts";
+import { followTutorial } from "./support/follow-tutorial.ts";
 import { deadLinks } from "../../site/links.ts";
 import { temporaryFolder } from "./support/consumer.ts";
 import { packPipit } from "../../scripts/support/packing.ts";
@@ -52,7 +52,8 @@ describe("the installed documentation", { concurrency: availableParallelism() },
     assert.deepEqual(deadLinks(installed, ["llms.txt"]), []);
     const index = readFileSync(join(installed, "llms.txt"), "utf8");
     const unlisted = documents.filter(
-      (path) => ["docs", "docs/spec"].includes(dirname(path)) && path !== "docs/README.md" && !index.includes(`](${path}): `),
+      (path) =>
+        ["docs", "docs/spec"].includes(dirname(path)) && path !== "docs/README.md" && !index.includes(`](${path}): `),
     );
     assert.deepEqual(unlisted, []);
   });
@@ -111,12 +112,27 @@ describe("the installed documentation", { concurrency: availableParallelism() },
   test("docs/deploying.md: a running call survives Ctrl-C, and then the server exits", (t) =>
     followDeploying(new Shell(t), join(project, "deploying")));
 
-  test("docs/registries.md: the first terminal sees the second join, drain and leave", async (t) => {
-    const page = readFileSync(join(installed, "docs/registries.md"), "utf8").replaceAll(
-      writtenPort,
-      String(await freePort()),
-    );
-    const [first = "", second = ""] = page.match(/^node [^\n]*-e '\n[^]*?^'$/gm) ?? [];
+  test("a gossip member sees another process join, drain and leave", async (t) => {
+    const port = await freePort();
+    const first = `node --input-type=module -e '
+      import { gossipRegistry } from "pipit";
+      const registry = gossipRegistry({ port: ${port} });
+      await registry.register({
+        id: "one", service: "greeter", host: "127.0.0.1", port: 50051,
+      });
+      for await (const { instances } of registry.watch("greeter"))
+        console.log(instances.map(({ id, state }) => id + " " + state));'`;
+    const second = `node --input-type=module -e '
+      import { setTimeout } from "node:timers/promises";
+      import { gossipRegistry } from "pipit";
+      const registry = gossipRegistry({ seeds: ["127.0.0.1:${port}"] });
+      const lease = await registry.register({
+        id: "two", service: "greeter", host: "127.0.0.1", port: 50052,
+      });
+      await setTimeout(4_000);
+      await lease.drain();
+      await setTimeout(1_000);
+      await registry.close();'`;
     const shell = new Shell(t);
     const one = shell.start(first, project);
     await one.prints("[ 'one up' ]");

@@ -6,7 +6,7 @@ import { outputsOf, stepsOf, withoutVariableParts } from "../../../tooling/tutor
 import type { Shell } from "../../../tooling/shell.ts";
 
 /** The gossip port in the docs. Tests use a free port, because this one may be in use. */
-export const writtenPort = "7946";
+const writtenPort = "7946";
 
 /** Follows the tutorial in the folder `parent`, with the packages in the `node_modules` folder `modules`. */
 export async function followTutorial(shell: Shell, parent: string, modules: string): Promise<void> {

@@ -21,7 +21,7 @@ const blocks = {
   client: codeBlock("docs/tenants.md", "client.use("),
   server: codeBlock("docs/tenants.md", "server.use("),
   chat: codeBlock("docs/tenants.md", "const Chat"),
-  quotaError: codeBlock("docs/tenants.md", "Quota exceeded"),
+  quotaError: /throw [^;]+;/.exec(codeBlock("docs/middleware.md", "Rate limit exceeded"))?.[0] ?? "",
 };
 /** The numbers of the printed queue. */
 const [maxRunning, maxWaiting] = [10, 100];
