@@ -241,7 +241,7 @@ export function readOptions(source: string, name: string): { summary: string; ro
   const { doc = "", body } = at.exec(source)?.groups ?? {};
   if (body === undefined) throw new Error(`No interface ${name} in this source`);
   const member =
-    /(?<doc>^ {2}\/\*\*(?:(?!\*\/)[\s\S])*\*\/\n)?^ {2}(?:readonly )?(?<name>\w+)\??:\s+(?<type>[\s\S]*?);$/gm;
+    /(?<doc>^ {2}\/\*\*(?:(?!\*\/)[\s\S])*\*\/\n)?^ {2}(?:readonly )?(?<name>\w+)\??:\s+(?<type>[\s\S]*?);$(?!\n {3})/gm;
   const members = [...body.matchAll(member)].filter(([text]) => !text.includes("@internal"));
   const rows = members.map(({ groups = {} }) => ({
     name: groups["name"] ?? "",
@@ -254,7 +254,7 @@ export function readOptions(source: string, name: string): { summary: string; ro
 function typeText(type: string): string {
   const flat = type
     .replaceAll(/\s+/g, " ")
-    .replace(/^\| /, "")
+    .replaceAll(/(?<=^|: )\| /g, "")
     .replace(/ \| undefined$/, "");
   return `\`${flat.replace(/^\((.*)\)$/, "$1").replaceAll("|", "\\|")}\``;
 }
