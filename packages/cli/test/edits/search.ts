@@ -7,6 +7,7 @@ import { captureWarnings } from "../../../../tooling/warnings.ts";
 import { Deployment, type Link, type Route, routes } from "./deployment.ts";
 import { drawsOf } from "./draws.ts";
 import { excuseFor, type Harm } from "./excuses.ts";
+import { valuesOf } from "./model.ts";
 import { historyOf } from "./random-edits.ts";
 import { literal, sourceOf } from "./source-code.ts";
 import { changesIn, drawValue } from "./values.ts";
@@ -102,7 +103,10 @@ async function controlOf(deployment: Deployment, trial: Trial, route: Route, val
   // If the old server delivered a field, its change is the edit's fault, even if new clients see the change too.
   const wasDelivered = ({ path }: Harm): boolean =>
     before.every((harm) => harm.change !== undefined && harm.path !== path);
-  return after.filter((harm) => harm.change === undefined || !wasDelivered(harm));
+  // A value that the old type lacks says nothing about the old server.
+  const wasLost = ({ change }: Harm): boolean =>
+    change !== undefined && change.written === change.read && valuesOf(change.read).includes(change.sent);
+  return [...before.filter(wasLost), ...after.filter((harm) => harm.change === undefined || !wasDelivered(harm))];
 }
 
 async function harmsOf(deployment: Deployment, trial: Trial, link: Link, sent: unknown): Promise<Harm[]> {
