@@ -1,7 +1,8 @@
 /** The changes that the search tolerates. Each applies to one field, and only while the strict check prints it. */
+import { isDeepStrictEqual } from "node:util";
 import { fallbackOf, type Library, type Type } from "./model.ts";
 import type { History } from "./random-edits.ts";
-import { entriesOf, type Transfer } from "./values.ts";
+import { comparable, entriesOf, type Transfer } from "./values.ts";
 import type { Verdict } from "./verdict.ts";
 
 /** A changed value, or a failed call. */
@@ -27,14 +28,18 @@ export function excuseFor(
   const { path, change, text } = harm;
   if (path === undefined) return undefined;
   const needsNoEdit = control.some(
-    (other) => other.path === path && (other.change === undefined) === (change === undefined),
+    (other) =>
+      other.path === path &&
+      (other.change === undefined) === (change === undefined) &&
+      isDeepStrictEqual(comparable(other.change?.got), comparable(change?.got)),
   );
   const unverified = verdicts.flatMap((verdict) => verdict.unverified).map((line) => unverifiedPath.exec(line)?.[1]);
   const applies = {
     ...(change && changeLimits(change, library)),
     "integers that the file's type cannot hold":
       needsNoEdit && /expected [a-z]+(?:32|64)\b.*, got (?:bigint|number) -?\d+(?![\d.e])/.test(text),
-    "what is not verified": unverified.includes(path.replaceAll(/\[.*?\]/g, "[]")),
+    "what is not verified":
+      (change !== undefined || needsNoEdit) && unverified.includes(path.replaceAll(/\[.*?\]/g, "[]")),
     // A reply that the new server cannot send to anybody is still the edit's fault.
     "values that do not arrive between equal versions either":
       needsNoEdit && (change !== undefined || part === "request"),

@@ -7,7 +7,7 @@ import { findingsOf } from "../snapshot/findings-of.ts";
 import { assertSearch } from "./assert-search.ts";
 import { routes } from "./deployment.ts";
 import { drawsOf } from "./draws.ts";
-import { excuseFor } from "./excuses.ts";
+import { excuseFor, type Harm } from "./excuses.ts";
 import type { Enum, Field, Library, Struct, Type } from "./model.ts";
 import type { History } from "./random-edits.ts";
 import { RandomTypes, text } from "./random-types.ts";
@@ -128,9 +128,23 @@ test("a field that is not verified excuses no other field, and nothing unless th
     now: version(text),
   });
   assert.ok(grpc);
-  const excuse = (path: string, verdict = grpc) =>
-    excuseFor({ path, change: undefined, text: "" }, [], history, [verdict]);
+  const failure = (path: string): Harm => ({ path, change: undefined, text: "" });
+  const excuse = (path: string, verdict = grpc) => excuseFor(failure(path), [failure(path)], history, [verdict]);
+  assert.equal(excuseFor(failure(".state"), [], history, [grpc]), undefined, "equal versions do not fail");
   assert.equal(excuse(".state"), "what is not verified");
   assert.equal(excuse(".note"), undefined);
   assert.equal(excuse(".state", { ...grpc, notJudged: "" }), undefined);
+});
+
+test("a value that equal versions change is excused only if they change it in the same way", () => {
+  const type = structOf(fieldOf("note", text));
+  const { history, snapshot } = trialFor({ seed: 1, library: "zod", part: "request", old: type, now: type });
+  const arrivedAs = (got: string): Harm => ({
+    path: ".note",
+    text: "",
+    change: { path: ".note", isRequest: true, sent: " A", got, written: text, read: text },
+  });
+  const excuse = (got: string) => excuseFor(arrivedAs(got), [arrivedAs("A")], history, [snapshot]);
+  assert.match(excuse("A") ?? "", /between equal versions/);
+  assert.equal(excuse(""), undefined);
 });

@@ -133,7 +133,7 @@ function isSameValue({ sent, got, read }: Transfer): boolean {
 }
 
 /** A wider integer type may give a bigint for a number, and bytes may arrive in a `Buffer`. */
-function comparable(value: unknown): unknown {
+export function comparable(value: unknown): unknown {
   if (value instanceof Uint8Array) return Uint8Array.from(value);
   return Number.isInteger(value) ? BigInt(value as number) : value;
 }

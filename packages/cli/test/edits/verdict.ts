@@ -91,8 +91,8 @@ function exported(format: IdlFormat, contract: Service, old: string | undefined)
     const { text, problems } = format.exportFile(moduleOf(contract), "api", reader(old));
     return problems.length === 0 ? text : undefined;
   } catch (error) {
-    // An enum value has the name or number of a removed one.
-    if (error instanceof SyntaxError && error.message.includes("is reserved")) return undefined;
+    // An enum value has the number of a removed one.
+    if (error instanceof SyntaxError && error.message.includes("this number is reserved")) return undefined;
     throw error;
   }
 }
