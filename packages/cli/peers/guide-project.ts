@@ -13,6 +13,8 @@ import { pipit } from "../test/pipit.ts";
 export const block = (text: string): string => codeBlock("docs/protobuf.md", text);
 export const linesOf = (text: string): string[] => block(text).trim().split("\n");
 
+const tagCommands = codeBlock("docs/changing-contracts.md", "git tag").trim().split("\n");
+
 /** The checks of the guide's CI job. */
 const steps = codeBlock("docs/changing-contracts.md", "name: Contracts")
   .split(/^ +- /m)
@@ -69,7 +71,7 @@ export async function createProject(t: TestContext, contract: string = block("//
     write("api.ts", replaced(read("api.ts"), from, to));
     return exportFiles();
   };
-  const moveTag = (): void => git(...linesOf("git tag").map((line) => replaced(line, /^git /, "")));
+  const moveTag = (): void => git(...tagCommands.map((line) => replaced(line, /^git /, "")));
   const failureOfJob = async (): Promise<string> => {
     for (const step of steps) {
       const failure = await failureOf(step);

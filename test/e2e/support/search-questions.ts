@@ -74,6 +74,7 @@ export const questions: readonly Question[] = [
     "versioning breaking changes",
     [
       "changing-contracts#changing-a-contract",
+      "changing-contracts#compatible-changes",
       "changing-contracts#make-a-breaking-change",
       "changing-contracts#detect-breaking-changes",
     ],

@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { test } from "node:test";
 import { freePort } from "../../../../tooling/free-port.ts";
-import { replaced } from "../../../../tooling/manual.ts";
+import { codeBlock, replaced } from "../../../../tooling/manual.ts";
 import { root } from "../../../../tooling/repository.ts";
 import { block, createProject, linesOf } from "../guide-project.ts";
 import { install as installPython } from "../upgrading/install.ts";
@@ -41,7 +41,7 @@ test("the guide's CI job stops a lower max", async (t) => {
   const { git, edit, failureOfJob } = await createProject(t);
   assert.equal(await failureOfJob(), "");
   await edit("max(50)", "max(20)");
-  const [finding = ""] = block("breaking: ").split("…");
+  const [finding = ""] = codeBlock("docs/changing-contracts.md", "breaking: ").split("…");
   assert.ok((await failureOfJob()).includes(finding));
 
   // Only the clients of the last deployment may send 60 characters.

@@ -5,7 +5,8 @@ import { type CommandOptions, UsageError } from "../shell/command-line.ts";
 import { moduleOfFile } from "../contracts/contracts.ts";
 import { notJudgedInIdl } from "./not-judged.ts";
 import type { Terminal } from "../shell/terminal.ts";
-import { acceptance, subjectOf, withAccepted } from "../idl/accepted.ts";
+import { acceptance, type IdlFinding, nameOf, withAccepted } from "../idl/accepted.ts";
+import { isRenumbering } from "../idl/breaks.ts";
 import type { ImportOptions } from "../idl/contract-writer.ts";
 import type { ContractModule } from "../idl/export.ts";
 import type { IdlFormat } from "../idl/format.ts";
@@ -109,25 +110,31 @@ function judgeChanges(
   const format = formatOf(path, options);
   const risksSince = (read: typeof readOld): readonly string[] =>
     matches ? format.risks(module, path, readIfThere, read) : [];
-  const isAccepted = acceptance(old, readFileSync(path), risksSince(readIfThere));
-  const isOpen = (finding: string): boolean => !isAccepted(finding);
-  const breaks = format.breaks(module, path, readIfThere, readOld);
+  const isAccepted = acceptance(old, readFileSync(path));
+  const isOpen = (finding: IdlFinding): boolean => !isAccepted(finding);
+  const breaks = format.breaks(module, path, readIfThere, readOld).map((text): IdlFinding => ({ text, kind: "break" }));
   const isBroken = breaks.some(isOpen);
+  const permanent = risksSince(readIfThere);
+  const asRisk = (text: string): IdlFinding => ({ text, kind: permanent.includes(text) ? "always" : "strict" });
   // Beside a break, warnings mostly repeat it. A strict check lists everything, so that one command can accept it.
-  const risks = strict || !isBroken ? risksSince(readOld) : [];
+  const risks = strict || !isBroken ? risksSince(readOld).map(asRisk) : [];
   const findings = [...breaks, ...risks];
   const failures = (strict ? findings : breaks).filter(isOpen);
   const lines = [
-    ...(strict ? [] : risks.filter(isOpen)).map((finding) => `warning: ${finding}`),
-    ...findings.filter(isAccepted).map((finding) => `accepted: ${finding}`),
-    ...failures,
+    ...(strict ? [] : risks.filter(isOpen)).map(({ text }) => `warning: ${text}`),
+    ...findings.filter(isAccepted).map(({ text }) => `accepted: ${text}`),
+    ...failures.map(({ text }) => text),
   ];
   if (failures.length === 0) return { passes: true, lines };
+  if (failures.some(({ text }) => isRenumbering(text))) {
+    const remedy = `A number must not change: restore ${path} from git, and export again`;
+    return { passes: false, lines: [...lines, `This breaks ${format.name} clients of ${against}. ${remedy}`] };
+  }
 
   const command = [
     `pipit export ${contract} ${path}`,
     ...includePaths.map((folder) => `-I ${folder}`),
-    ...new Set(failures.map((finding) => `--accept ${subjectOf(finding)}`)),
+    ...new Set(failures.map((finding) => `--accept ${nameOf(finding)}`)),
   ].join(" ");
   const verdict = isBroken
     ? `This breaks ${format.name} clients of ${against}. If that is intended`

@@ -7,6 +7,7 @@ import { moduleOfFile } from "../contracts/contracts.ts";
 import { isInGitHistory, readFromGit, readIfThere } from "../shell/node-files.ts";
 import { notJudgedInSnapshot } from "./not-judged.ts";
 import type { Terminal } from "../shell/terminal.ts";
+import { isStrictNameIn } from "../snapshot/accepted.ts";
 import { compareSnapshots } from "../snapshot/compare-snapshots.ts";
 import { describeMethods } from "../snapshot/describe-methods.ts";
 import { isBreaking } from "../snapshot/finding.ts";
@@ -26,8 +27,9 @@ export async function exportSnapshot(
   const counts = new Map(Object.entries(stored?.accepted ?? {}));
   const known = Object.keys({ ...methods, ...stored?.methods, ...stored?.accepted });
   for (const name of new Set(accept)) {
+    const isKnown = known.some((method) => method === name || isStrictNameIn(method, name));
     // An earlier export may already have dropped a removed method.
-    if (!known.includes(name) && !(name.includes("/") && isInGitHistory(JSON.stringify(name), path))) {
+    if (!isKnown && !(name.includes("/") && isInGitHistory(JSON.stringify(name), path))) {
       throw new UsageError(
         `--accept: no method "${name}" in ${contract}, ${path} or its git history. Available methods: ${known.join(", ")}`,
       );

@@ -3,7 +3,8 @@
  * which excuses findings only against revisions with a lower count. Each count is a comment in the file.
  *
  * A count belongs to the name with which a finding starts, and not to a method. So accepting a false alarm about one field
- * does not hide that a merge has renumbered another.
+ * does not hide that a merge has renumbered another. A finding that fails only a strict check has a prefix before that name,
+ * so that accepting it excuses no break of the same field.
  */
 import { decodeText } from "@pipit/idl/internal";
 import { UsageError } from "../support/usage-error.ts";
@@ -13,25 +14,30 @@ import { normalizeLineEnds } from "../text/text-edits.ts";
 const commentPattern = /\/\/ Pipit: accepted (\S+) \((\d+)\)/g;
 
 /** Returns the name with which a finding starts: `shop.Order.price` for `shop.Order.price = 1: was string, now bool`. */
-export function subjectOf(finding: string): string {
+function subjectOf(finding: string): string {
   return /^[\w./]*/.exec(finding)?.[0] ?? "";
 }
 
-/**
- * Returns a function that tells whether the file `now` accepts a finding against its version `old`.
- *
- * @param permanent the findings of `now` against itself. No revision ends them, so any count accepts them
- */
-export function acceptance(
-  old: Uint8Array,
-  now: Uint8Array,
-  permanent: readonly string[],
-): (finding: string) => boolean {
+/** A line of a check's output, and which checks it fails. */
+export interface IdlFinding {
+  readonly text: string;
+  /** A `break` fails any check. The others fail a strict one, and `always` does so even against the file itself. */
+  readonly kind: "break" | "strict" | "always";
+}
+
+/** Returns the narrowest name that accepts a finding, such as `strict:shop.Order.price`. */
+export function nameOf({ text, kind }: IdlFinding): string {
+  return kind === "break" ? subjectOf(text) : `${kind}:${subjectOf(text)}`;
+}
+
+/** Returns a function that tells whether the file `now` accepts a finding against its version `old`. */
+export function acceptance(old: Uint8Array, now: Uint8Array): (finding: IdlFinding) => boolean {
   const [oldCounts, counts] = [countsIn(decodeText(old)), countsIn(decodeText(now))];
+  const isRaised = (name: string): boolean => (counts.get(name) ?? 0) > (oldCounts.get(name) ?? 0);
   return (finding) => {
-    const name = subjectOf(finding);
-    const oldCount = permanent.includes(finding) ? 0 : (oldCounts.get(name) ?? 0);
-    return (counts.get(name) ?? 0) > oldCount;
+    // No revision ends such a finding, so any count accepts it.
+    if (finding.kind === "always") return counts.has(nameOf(finding));
+    return isRaised(nameOf(finding)) || isRaised(subjectOf(finding.text));
   };
 }
 
@@ -41,9 +47,11 @@ export function acceptance(
  * @throws UsageError for a name that no finding can have
  */
 export function withAccepted(file: string, names: readonly string[]): string {
-  const invalid = names.find((name) => name === "" || subjectOf(name) !== name);
+  const invalid = names.find((name) => !/^(?:strict:|always:)?[\w./]+$/.test(name));
   if (invalid !== undefined) {
-    throw new UsageError(`--accept takes the name that starts a finding, such as shop.Order.price, got "${invalid}"`);
+    throw new UsageError(
+      `--accept takes a name that a failed check prints, such as shop.Order.price, got "${invalid}"`,
+    );
   }
   const counts = countsIn(file);
   const commentOf = (name: string): string => `// Pipit: accepted ${name} (${(counts.get(name) ?? 0) + 1})`;

@@ -73,7 +73,7 @@ Options
   --against REF         for check: also fail on breaking changes since the git revision REF
   --strict              for check --against: also fail on changes that may lose or alter a value
   --accept NAME         for export: accept a change that fails the check; may be repeated. NAME is a method
-                        (SERVICE/NAME) for a snapshot, and the name that starts a finding for a .proto or .thrift
+                        (SERVICE/NAME) of a snapshot, or a name that the failed check prints
   --service-prefix      for export to a .proto: start new unnamed requests and responses with their service's name
   --cluster NAME        gossip cluster name (default pipit)
   --host IP             address to bind for gossip (default 127.0.0.1, which reaches only local members)

@@ -25,7 +25,7 @@ async function project(t: TestContext, name: string) {
     assert.equal(code, expected, out + errors);
     return out + errors;
   }
-  async function publish(fields: string, method = "buy"): Promise<void> {
+  async function publish(fields: string, method = "buy", expected = 0): Promise<string> {
     version++;
     writeFileSync(
       contract(),
@@ -33,7 +33,7 @@ async function project(t: TestContext, name: string) {
 export const Order = p.struct({ ${fields} });
 export const Shop = p.service("shop.Shop", { ${method}: p.unary(Order, p.bool) });`,
     );
-    await run(0, "export");
+    return run(expected, "export");
   }
   function commit(): void {
     git("add", ".");
@@ -49,6 +49,7 @@ export const Shop = p.service("shop.Shop", { ${method}: p.unary(Order, p.bool) }
     read,
     publish,
     commit,
+    restore: () => git("restore", name),
     check,
     edit: (from: string | RegExp, to: string) => writeFileSync(file, read().replace(from, to)),
     /** Exports with the flags that a failed check prints. */
@@ -56,12 +57,13 @@ export const Shop = p.service("shop.Shop", { ${method}: p.unary(Order, p.bool) }
   };
 }
 
-for (const [name, id, renumberedId] of [
-  ["api.proto", "id = 1", "id = 9"],
-  ["api.thrift", /1(: .*i32 id)/, "9$1"],
+for (const [name, subject, id, renumberedId] of [
+  ["api.proto", "shop.Order.id", "id = 1", "id = 9"],
+  ["api.thrift", "Order.id", /1(: .*i32 id)/, "9$1"],
 ] as const) {
   test(`--accept excuses a finding in ${name} only against revisions with a lower count`, async (t) => {
-    const { run, read, publish, commit, check, edit, accept } = await project(t, name);
+    const { run, read, publish, commit, check, edit } = await project(t, name);
+    const accept = () => run(0, "export", "--accept", subject);
     edit(id, renumberedId);
     await accept();
     assert.match(await check(0), /^accepted: \S*Order\.id = 1/m);
@@ -86,7 +88,8 @@ for (const [name, id, renumberedId] of [
     await check(0);
     edit(id, renumberedId);
     assert.match(await check(1), /^\S*Order\.id = 1: its number is now 9/m);
-    await accept();
+    assert.doesNotMatch(await check(1), /--accept/);
+    await run(0, "export", "--accept", subject);
     await check(0);
     await run(0, "check", "--against", "HEAD");
     await run(0, "export", "--accept", "shop.Shop/buy");
@@ -115,6 +118,53 @@ test("a lost zero that every revision shows stays accepted, unlike later changes
   await check(1);
 });
 
+test("no earlier acceptance of a field hides its lost zero", async (t) => {
+  const { run, publish, commit, check } = await project(t, "api.proto");
+  await run(0, "export", "--accept", "shop.Order.id", "--accept", "strict:shop.Order.id");
+  commit();
+  await publish(`id: p.optional(p.i32), ${optional("note")}`);
+  assert.match(await check(1), /--accept always:shop\.Order\.id"/);
+});
+
+test("an accepted possible rename does not let another field take the number", async (t) => {
+  const { publish, check, edit, accept } = await project(t, "api.proto");
+  await publish(`id: p.i32, ${optional("coupon")}`);
+  await accept();
+  edit(/reserved .*/, "");
+  edit("coupon = 3", "coupon = 2");
+  assert.match(await check(1), /^shop\.Order\.note = 2: was renamed to coupon/m);
+});
+
+test("an accepted false alarm in a snapshot hides no break, and no rename of another field", async (t) => {
+  const { run, publish, commit, check, accept } = await project(t, "api.json");
+  await publish(`id: p.i32, ${optional("coupon")}`);
+  assert.match(await check(1), /json --accept strict:shop\.Shop\/buy\.request\.note"/);
+  await run(2, "export", "--accept", "strict:shop.Shop/buyer.request.note");
+  await accept();
+  await check(0);
+  commit();
+  await publish(`id: p.i32, note: p.optional(p.bool), ${optional("coupon")}`);
+  assert.match(await check(1, "HEAD~"), /^breaking: \S+ request\.note/m);
+  await publish(optional("coupon"));
+  assert.match(await check(1, "HEAD~"), /json --accept strict:shop\.Shop\/buy\.request\.id"/);
+  await run(0, "export", "--accept", "shop.Shop/buy");
+  await check(0, "HEAD~");
+});
+
+test("the export says how to bring back a removed field or enum value", async (t) => {
+  const { publish, commit, check, restore } = await project(t, "api.proto");
+  const fields = `id: p.i32, ${optional("note")}, size: p.enumeration(["s", "m"])`;
+  await publish(fields);
+  commit();
+  await publish('id: p.i32, size: p.enumeration(["s"])');
+  const refusal = await publish(fields, "buy", 1);
+  assert.match(refusal, /note is reserved.*restore the file from git/);
+  assert.match(refusal, /SIZE_M is reserved.*restore the file from git/);
+  restore();
+  await publish(fields);
+  await check(0);
+});
+
 test("a strict check fails if the revision lacks the file, and --accept takes only a name", async (t) => {
   const { run, read, check } = await project(t, "api.proto");
   assert.match(await check(1, "HEAD~"), /does not exist in HEAD~\. Omit --strict/);
@@ -133,6 +183,6 @@ test("accepting keeps a file's line endings, and the reasons after its counts", 
 test("the highest count holds if a merge has kept several", () => {
   const fileOf = (...counts: number[]) =>
     Buffer.from(counts.map((count) => `// Pipit: accepted A (${count})\n`).join(""));
-  assert.equal(acceptance(fileOf(2, 1), fileOf(2), [])("A was removed"), false);
-  assert.equal(acceptance(fileOf(1), fileOf(2, 1), [])("A was removed"), true);
+  assert.equal(acceptance(fileOf(2, 1), fileOf(2))({ text: "A was removed", kind: "break" }), false);
+  assert.equal(acceptance(fileOf(1), fileOf(2, 1))({ text: "A was removed", kind: "break" }), true);
 });

@@ -116,7 +116,7 @@ test("check --against fails with what breaks clients of a version in git", async
     code: 1,
     out: `shop.FindRequest.id = 1: its number is now 2. Old clients read and write 1
 shop.FindResponse.id = 1: its number is now 2. Old clients read and write 1
-This breaks Protobuf clients of HEAD. If that is intended, run "pipit export ${name} d.proto --accept shop.FindRequest.id --accept shop.FindResponse.id"
+This breaks Protobuf clients of HEAD. A number must not change: restore d.proto from git, and export again
 ${judged("d.proto")}`,
     errors: "",
   });

@@ -3,6 +3,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { MessageSource, Method } from "@pipit/core";
 import * as p from "pipit";
+import * as z from "zod";
+import { notJudgedInIdl } from "../../src/commands/not-judged.ts";
 import type { IdlFormat } from "../../src/idl/format.ts";
 import { protoFormat } from "../../src/idl/proto/proto-format.ts";
 import { thriftFormat } from "../../src/idl/thrift/thrift-format.ts";
@@ -131,4 +133,25 @@ test("a field's sign, presence or default must not be edited in the file", () =>
   );
   const thrift = (value: number) => `struct R { 1: optional i32 n = ${value} } service Api { R run() }`;
   assert.match(risksOfFile(thriftFormat, methods, thrift(1), thrift(2)), /^R.n = 1: its default changed.*Restore/);
+});
+
+test("a Thrift exception must keep its id, and no other may take it", () => {
+  const throwing = (...names: string[]): Methods => ({
+    run: p.unary(p.struct({}), p.bool, {
+      errors: Object.fromEntries(names.map((name) => [name, p.struct({ [name]: p.string })])),
+    }),
+  });
+  const old = throwing("gone", "paid");
+  const inNewFile = (now: Methods): string =>
+    risksOfFile(thriftFormat, now, exported(thriftFormat, old), exported(thriftFormat, now));
+  assert.match(inNewFile(throwing("paid", "gone")), /^Api.run.gone = 1: its number is now 2/);
+  assert.match(inNewFile(throwing("gone", "late")), /^Api.run.paid = 2: is now .*Late.*Give it a new id$/);
+  assert.equal(risksOf(thriftFormat, old, throwing("late", "paid", "gone")), "");
+});
+
+test("a validator's field that is made optional by hand is printed as not judged", () => {
+  const old = exported(protoFormat, request(z.object({ n: z.number() })));
+  const now = old.replace("double n", "optional double n");
+  assert.equal(risksOfFile(protoFormat, request(z.object({ n: z.number().default(5) })), old, now), "");
+  assert.match(notJudgedInIdl("Protobuf"), /made optional by hand/);
 });

@@ -4,7 +4,7 @@ import { block, rejectImportedChange } from "../export.ts";
 import { upperCase } from "../names.ts";
 import { enumChanges, type NeededEnum } from "../type-collector.ts";
 import { clashingChoices } from "./enum-names.ts";
-import { type ExportTarget, freeNumbers, reserve } from "./export-target.ts";
+import { type ExportTarget, freeNumbers, reserve, reservedNameProblem } from "./export-target.ts";
 
 /** Declares a new enum, or updates an existing enum: adds the missing values, and reserves the removed values. */
 export function exportEnum(target: ExportTarget, type: NeededEnum<ProtoEnum>): void {
@@ -32,6 +32,8 @@ export function exportEnum(target: ExportTarget, type: NeededEnum<ProtoEnum>): v
     const bare = upperCase(choice);
     // Enum values belong to the scope around their enum, so they can collide with the values of another enum.
     const value = isPrefixed || target.declared.has(scope + bare) ? prefix + bare : bare;
+    if (existing.reserved.names.includes(value))
+      target.problems.push(reservedNameProblem(`${name}.${choice}`, value, "value"));
     target.declared.add(scope + value);
     return `${value} = ${given.get(choice) ?? numbers.next().value};`;
   });

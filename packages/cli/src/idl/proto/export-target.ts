@@ -40,3 +40,11 @@ export function reserve({ file, notes }: ExportTarget, owner: string, { name, nu
   notes.push(`${owner}.${name} was removed: its number ${number} is reserved`);
   return `reserved ${number}; reserved ${file.syntax.startsWith("proto") ? JSON.stringify(name) : name};`;
 }
+
+/** The error for the field or enum value at `path`, whose name in the file would be the reserved `name`. */
+export function reservedNameProblem(path: string, name: string, kind: "field" | "value"): string {
+  return (
+    `${path}: the name ${name} is reserved for a removed ${kind}. ` +
+    "To undo the removal, restore the file from git and export again. Otherwise choose another name"
+  );
+}

@@ -17,9 +17,7 @@ function write(contract: Service, old = ""): string {
     old || undefined,
     parse,
   );
-  const others = problems.filter(
-    (problem) => !problem.endsWith("is reserved for a removed field. Choose another name"),
-  );
+  const others = problems.filter((problem) => !problem.includes("is reserved for a removed field"));
   assert.deepEqual(others, [], text);
   return problems.length > 0 ? old : text;
 }

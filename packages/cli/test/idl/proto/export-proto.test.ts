@@ -272,7 +272,7 @@ test("a changed type is refused, and so is a reserved name", () => {
   ]);
   const without = fileWith(struct({ itemId: u32 }), byHand).text;
   assert.deepEqual(fileWith(struct({ itemId: u32, note: string }), without).problems, [
-    "Item.note: the name note is reserved for a removed field. Choose another name",
+    "Item.note: the name note is reserved for a removed field. To undo the removal, restore the file from git and export again. Otherwise choose another name",
   ]);
 });
 
