@@ -39,7 +39,7 @@ export function excuseFor(
     "integers that the file's type cannot hold":
       needsNoEdit && /expected [a-z]+(?:32|64)\b.*, got (?:bigint|number) -?\d+(?![\d.e])/.test(text),
     "what is not verified":
-      (change !== undefined || needsNoEdit) && unverified.includes(path.replaceAll(/\[.*?\]/g, "[]")),
+      (change !== undefined || needsNoEdit) && unverified.some((field) => field !== undefined && isWithin(path, field)),
     // A reply that the new server cannot send to anybody is still the edit's fault.
     "values that do not arrive between equal versions either":
       needsNoEdit && (change !== undefined || part === "request"),
@@ -51,6 +51,12 @@ export function excuseFor(
 
 /** Finds `.lines[].sku` in `shop.Shop/find request.lines[].sku: text`. */
 const unverifiedPath = /^\S+ [\w ]+(\S*): /;
+
+/** Whether `path` is `field` or a part of its value, as within a `google.protobuf.Value`. */
+function isWithin(path: string, field: string): boolean {
+  const general = path.replaceAll(/\[.*?\]/g, "[]");
+  return general === field || general.startsWith(`${field}.`) || general.startsWith(`${field}[`);
+}
 
 function changeLimits(
   { sent, got, written, read, isRequest, isUnwritten, presence }: Transfer,
