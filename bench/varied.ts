@@ -15,7 +15,7 @@ import { formats } from "./varied/formats.ts";
 import type { Sample } from "./varied/program.ts";
 
 const { values } = parseArgs({ options: { quick: { type: "boolean", default: false }, only: { type: "string" } } });
-const [rounds, warmUpMs] = values.quick ? [11, 10] : [41, 25];
+const [rounds, warmUpMs] = values.quick ? [11, 40] : [41, 80];
 const sampleMs = 3;
 
 const program = fileURLToPath(new URL("varied/program.ts", import.meta.url));
