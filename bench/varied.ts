@@ -20,7 +20,8 @@ const sampleMs = 3;
 
 const program = fileURLToPath(new URL("varied/program.ts", import.meta.url));
 // On a single core, a compiler thread would fall behind, and the time would look steady before the code is optimized.
-const nodeFlags = ["--no-concurrent-recompilation"];
+// The memory reducer would discard the optimized code of a process that waits for its turn.
+const nodeFlags = ["--no-concurrent-recompilation", "--no-memory-reducer"];
 
 const rows: string[][] = [];
 for (const format of choose(values.only, Object.keys(formats))) {
