@@ -10,7 +10,7 @@ import { runTsc } from "./surface.ts";
 
 /* The apps of earlier releases compile and run with today's packages. */
 
-for (const release of releasesSince("71e2556f")) {
+for (const release of releasesSince("0.2")) {
   const folder = copyApps(release);
 
   test(`the apps of ${release} compile`, async () => {

@@ -8,9 +8,9 @@ import { peersSince, type Release } from "./sources.ts";
 
 /* The commands of earlier releases work with today's servers, and today's commands with their servers. */
 
-const earlier = peersSince("0f752de4");
+const earlier = peersSince("1.4");
 /** The releases whose reflection describes no validators. */
-const withoutJsonSchemas: readonly string[] = ["0f752de4", "d9203413"];
+const withoutJsonSchemas: readonly string[] = ["1.4", "1.5"];
 const programs = ["cli-server.ts", "cli-contracts.ts"].map((name) => fileURLToPath(new URL(name, import.meta.url)));
 const releases = new Releases(earlier);
 after(() => releases[Symbol.asyncDispose]());

@@ -2,28 +2,25 @@ import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { isDeepStrictEqual } from "node:util";
 import { deserialize } from "node:v8";
-import { type ByVersion, differences, versions } from "./comparison/differences.ts";
+import { type ByVersion, differences } from "./comparison/differences.ts";
 import type { Observations } from "./comparison/program.ts";
 import { firstVersionOf, programs } from "./comparison/programs.ts";
 import { Releases } from "./releases.ts";
-import { peersSince, type Release } from "./sources.ts";
+import { peersSince, type Release, releasesSince } from "./sources.ts";
 
 /* Ordinary programs observe the same with every release since 1.0, except as listed in comparison/differences.ts. */
 
 function releasesOf(program: string): readonly Release[] {
-  return [...peersSince(versions[firstVersionOf(program)]), "today"];
+  return [...peersSince(firstVersionOf(program)), "today"];
 }
 
+const versions = [...releasesSince("1.0"), "today" as const];
 const tested = new Set(Object.keys(programs).flatMap(releasesOf));
-const compared = Object.entries(versions).filter(([, release]) => tested.has(release));
+const compared = versions.filter((version) => tested.has(version));
 const releases = new Releases([...tested].filter((release) => release !== "today"));
 after(() => releases[Symbol.asyncDispose]());
 const runners = await Promise.all(
-  compared.map(async ([version, release]) => ({
-    version,
-    release,
-    runner: await releases.start(release, "compared"),
-  })),
+  compared.map(async (version) => ({ version, runner: await releases.start(version, "compared") })),
 );
 
 function differsFromToday(values: Partial<ByVersion>): boolean {
@@ -32,7 +29,7 @@ function differsFromToday(values: Partial<ByVersion>): boolean {
 
 /** Runs a program with each version, and returns the observations on which they disagree. */
 async function observedDifferences(program: string, transport: string): Promise<Record<string, Partial<ByVersion>>> {
-  const selected = runners.filter(({ release }) => releasesOf(program).includes(release));
+  const selected = runners.filter(({ version }) => releasesOf(program).includes(version));
   const runs = await Promise.all(
     selected.map(async ({ version, runner }) => {
       const printed = (await runner.request([program, transport])) as string;
@@ -54,9 +51,9 @@ async function observedDifferences(program: string, transport: string): Promise<
 function inEachVersion(program: string, since: Readonly<Record<string, unknown>>): Partial<ByVersion> {
   const values: Record<string, unknown> = {};
   let value: unknown;
-  for (const [version, release] of Object.entries(versions)) {
+  for (const version of versions) {
     if (version in since) value = since[version];
-    if (releasesOf(program).includes(release)) values[version] = value;
+    if (releasesOf(program).includes(version)) values[version] = value;
   }
   return values;
 }

@@ -9,7 +9,7 @@ import { type Release, releasesSince } from "./sources.ts";
 
 /* Snapshots and `.proto` files that an earlier release exported stay valid after an upgrade. */
 
-const earlier = releasesSince("158ae519");
+const earlier = releasesSince("1.3");
 const releases = new Releases(earlier);
 after(() => releases[Symbol.asyncDispose]());
 const project = releases.folder("today");
@@ -98,7 +98,7 @@ for (const release of earlier) {
   });
 }
 
-for (const release of releasesSince("0f752de4")) {
+for (const release of releasesSince("1.4")) {
   describe(`the files with marks that ${release} exported`, () => {
     const { original } = testExportedFiles(release, "marked-api");
 
@@ -123,7 +123,7 @@ for (const release of releasesSince("0f752de4")) {
   });
 }
 
-for (const release of releasesSince("d9203413")) {
+for (const release of releasesSince("1.5")) {
   describe(`the files that ${release} exported with --service-prefix`, () => {
     const { pipit, proto, original } = testExportedFiles(release, "prefixed-api", ["--service-prefix"]);
 

@@ -6,7 +6,7 @@ import { pairsWithToday, peersSince, type Release } from "./sources.ts";
 
 /* A gateway that forwards over fetch works between callers and backends of another release. */
 
-const earlier = peersSince("3e1b1361");
+const earlier = peersSince("1.7");
 const releases = new Releases(earlier);
 after(() => releases[Symbol.asyncDispose]());
 const programs = new Map<Release, RunningProgram>();

@@ -5,7 +5,7 @@ import { pairsWithToday, peersSince } from "./sources.ts";
 
 /* Backends store the idempotency keys that `forward` sends. During a deployment, a retry can reach another release. */
 
-const earlier = peersSince("963290841c");
+const earlier = peersSince("1.6");
 const releases = new Releases(earlier);
 after(() => releases[Symbol.asyncDispose]());
 

@@ -13,7 +13,7 @@ import { assertCompiles, assertPublishable, writeDeclarations } from "./surface.
 
 /* Modules that an earlier release generated compile and run with today's packages, beside regenerated modules. */
 
-const earlier = releasesSince("3e163e48");
+const earlier = releasesSince("1.0");
 const releases = new Releases(earlier);
 /** The modules are below `today`, so that they find today's declarations. */
 const folder = mkdtempSync(join(tmpdir(), "pipit-generated-"));
@@ -90,7 +90,7 @@ for (const { release, modules, sourceOf, generators, programs } of prepared) {
   });
 
   // 1.1 corrected the Protobuf modules and the recursive types.
-  const isStale = release === "3e163e48";
+  const isStale = release === "1.0";
   test(`--check reports the modules of ${release} as ${isStale ? "stale" : "up to date"}`, async () => {
     for (const input of ["kinds.proto", "tree.thrift"]) {
       const args = [releases.command("today"), "generate", input, "--out", sourceOf(release, input), "--check"];

@@ -6,7 +6,7 @@ import { peersSince } from "./sources.ts";
 /** How often each client calls all methods in each stage. */
 const rounds = "4";
 
-for (const earlier of peersSince("c1c03c3")) {
+for (const earlier of peersSince("0.1")) {
   test(`no call of ${earlier} or today fails while servers go to a newer contract and back`, {
     timeout: 240_000,
   }, async () => {

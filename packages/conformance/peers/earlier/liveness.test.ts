@@ -3,9 +3,9 @@ import { after, test } from "node:test";
 import type { Search } from "./programs/liveness.ts";
 import { Releases } from "./releases.ts";
 
-/* The liveness simulation is able to find hangs: it finds those that 3e163e48 is known to have. */
+/* The liveness simulation is able to find hangs: it finds those that 1.0 is known to have. */
 
-const releases = new Releases(["3e163e48"]);
+const releases = new Releases(["1.0"]);
 after(() => releases[Symbol.asyncDispose]());
 
 const knownHangs: Readonly<Record<string, Search>> = {
@@ -15,8 +15,8 @@ const knownHangs: Readonly<Record<string, Search>> = {
 };
 
 for (const [name, search] of Object.entries(knownHangs)) {
-  test(`the simulation finds in 3e163e48 that ${name}`, async () => {
-    const simulation = await releases.start("3e163e48", "liveness");
+  test(`the simulation finds in 1.0 that ${name}`, async () => {
+    const simulation = await releases.start("1.0", "liveness");
     assert.equal(typeof (await simulation.request(search)), "number");
   });
 }

@@ -8,7 +8,7 @@ import { earlierReleases, pairsWithToday, peersSince, type Release, releasesBefo
 
 /* Processes of earlier releases and of today work with each other, and read what the other has stored. */
 
-const peers = peersSince("c1c03c3");
+const peers = peersSince("0.1");
 const pairs = pairsWithToday(peers);
 const releases = new Releases(earlierReleases);
 after(() => releases[Symbol.asyncDispose]());
@@ -77,7 +77,7 @@ for (const release of earlierReleases) {
   });
 }
 
-for (const [writer, reader] of pairsWithToday(releasesSince("c1c3c0d1"))) {
+for (const [writer, reader] of pairsWithToday(releasesSince("1.2"))) {
   test(`${reader} reads the values that ${writer} stored with versioned`, async () => {
     const { stored } = await startStoring(writer, "versioned");
     const { program, stored: storedByReader } = await startStoring(reader, "versioned");
@@ -85,8 +85,8 @@ for (const [writer, reader] of pairsWithToday(releasesSince("c1c3c0d1"))) {
     assert.deepEqual([own.first, own.second], [written.first, written.second]);
     const lines = [{ item: "Tee 🐦", count: 2 }];
     const { since13, ...values } = (await program.request(written)) as Record<string, unknown>;
-    // c1c3c0d1 does not store a computed default, and follows only the aliases of the current schema.
-    if (writer !== "c1c3c0d1" && reader !== "c1c3c0d1") {
+    // 1.2 does not store a computed default, and follows only the aliases of the current schema.
+    if (writer !== "1.2" && reader !== "1.2") {
       assert.equal(own.computed, written.computed);
       assert.deepEqual(since13, { stamped: { pid: written.pid }, renamedTwice: { mobile: "old" } });
     }
@@ -102,7 +102,7 @@ for (const [writer, reader] of pairsWithToday(releasesSince("c1c3c0d1"))) {
   });
 }
 
-for (const release of releasesSince("0f752de4")) {
+for (const release of releasesSince("1.4")) {
   test(`${release} and today store equal bytes with migrated, and convert what the other has stored`, async () => {
     const [earlier, today] = [await startStoring(release, "migrated"), await startStoring("today", "migrated")];
     assert.deepEqual(today.stored, earlier.stored);
@@ -120,7 +120,7 @@ for (const release of releasesSince("0f752de4")) {
   });
 }
 
-for (const release of releasesSince("3e1b1361")) {
+for (const release of releasesSince("1.7")) {
   test(`${release} and today write equal frames, and read each other's from a socket`, async () => {
     const [earlier, today] = [await releases.start(release, "framed"), await releases.start("today", "framed")];
     const [earlierPort, todayPort] = [String(earlier.last), String(today.last)];
@@ -162,7 +162,7 @@ for (const release of peers) {
   });
 }
 
-for (const release of releasesBefore("3e163e48")) {
+for (const release of releasesBefore("1.0")) {
   test(`a gossip member of ${release} passes a tag on, and its client never calls the tagged server`, async () => {
     const old = await releases.start(release, "member", "old");
     const seed = String(old.last);

@@ -69,14 +69,14 @@ for (const release of earlierReleases) {
 }
 
 for (const [first, file] of [
-  ["3e163e48", "mocks.ts"],
-  ["5b9d9de3", "mocks-1.1.ts"],
-  ["c1c3c0d1", "mocks-1.2.ts"],
-  ["158ae519", "mocks-1.3.ts"],
-  ["0f752de4", "mocks-1.4.ts"],
-  ["d9203413", "mocks-1.5.ts"],
-  ["963290841c", "mocks-1.6.ts"],
-  ["3e1b1361", "mocks-1.7.ts"],
+  ["1.0", "mocks.ts"],
+  ["1.1", "mocks-1.1.ts"],
+  ["1.2", "mocks-1.2.ts"],
+  ["1.3", "mocks-1.3.ts"],
+  ["1.4", "mocks-1.4.ts"],
+  ["1.5", "mocks-1.5.ts"],
+  ["1.6", "mocks-1.6.ts"],
+  ["1.7", "mocks-1.7.ts"],
 ] as const) {
   for (const release of [first, "today"]) {
     test(`the typed mocks of ${first} compile with ${release}`, async () => {
@@ -87,7 +87,7 @@ for (const [first, file] of [
   }
 }
 
-test("handlers and helpers of today work with the mocks of 3e163e48", async () => {
+test("handlers and helpers of today work with the mocks of 1.0", async () => {
   assert.deepEqual((await releases.start("today", "mocks")).last, {
     handler: "7 for ada",
     refusal: "soldOut",
@@ -97,7 +97,7 @@ test("handlers and helpers of today work with the mocks of 3e163e48", async () =
   });
 });
 
-test("helpers of today work with the mocks of 5b9d9de3", async () => {
+test("helpers of today work with the mocks of 1.1", async () => {
   assert.deepEqual((await releases.start("today", "mocks-1.1")).last, {
     isDraining: false,
     query: 3,
@@ -107,15 +107,15 @@ test("helpers of today work with the mocks of 5b9d9de3", async () => {
   });
 });
 
-test("versioned of today can replace its mock of c1c3c0d1", async () => {
+test("versioned of today can replace its mock of 1.2", async () => {
   assert.deepEqual((await releases.start("today", "mocks-1.2")).last, [{ name: "Ada" }, { name: "Ada" }]);
 });
 
-test("a server of today works with the observer and options of 158ae519", async () => {
+test("a server of today works with the observer and options of 1.3", async () => {
   assert.deepEqual((await releases.start("today", "mocks-1.3")).last, ["not_found", "no row"]);
 });
 
-test("a server of today works with the reply store, its options and the step keys of 0f752de4", async () => {
+test("a server of today works with the reply store, its options and the step keys of 1.4", async () => {
   assert.deepEqual((await releases.start("today", "mocks-1.4")).last, {
     replies: ["run 1 in a transaction", "run 1 in a transaction"],
     columns: [["body", "call", "digest", "error", "expires", "id"]],
@@ -124,7 +124,7 @@ test("a server of today works with the reply store, its options and the step key
   });
 });
 
-test("the guard and the shutdown of today work with the pool and options of d9203413", async () => {
+test("the guard and the shutdown of today work with the pool and options of 1.5", async () => {
   assert.deepEqual((await releases.start("today", "mocks-1.5")).last, {
     failedConnect: "No database",
     unusedPool: "TypeError",
@@ -132,7 +132,7 @@ test("the guard and the shutdown of today work with the pool and options of d920
   });
 });
 
-test("forward, afterCall and callLog of today work with the mocks of 963290841c", async () => {
+test("forward, afterCall and callLog of today work with the mocks of 1.6", async () => {
   assert.deepEqual((await releases.start("today", "mocks-1.6")).last, {
     forwarded: "7 for ada 1",
     codes: ["cancelled", "ok"],
@@ -140,7 +140,7 @@ test("forward, afterCall and callLog of today work with the mocks of 963290841c"
   });
 });
 
-test("frames, subscriptions and forward over fetch of today work with the mocks of 3e1b1361", async () => {
+test("frames, subscriptions and forward over fetch of today work with the mocks of 1.7", async () => {
   assert.deepEqual((await releases.start("today", "mocks-1.7")).last, {
     frames: [[2], [7, 8], [9]],
     placed: ["tea 1", "tea 1"],

@@ -10,7 +10,7 @@ import { pairsWithToday, peersSince } from "./sources.ts";
 
 /* Processes of earlier releases and of today call each other over every protocol. */
 
-const earlier = peersSince("71e2556f");
+const earlier = peersSince("0.2");
 const shops = startShops(earlier);
 after(() => shops[Symbol.asyncDispose]());
 
@@ -124,8 +124,8 @@ for (const [client, server] of pairsWithToday(earlier)) {
   });
 }
 
-test("native: a client and a server of 71e2556f get at most 8 KiB of metadata", async () => {
-  const release = "71e2556f";
+test("native: a client and a server of 0.2 get at most 8 KiB of metadata", async () => {
+  const release = "0.2";
   const raised = { maxMetadataBytes: 32 * 1024 };
   const command = { protocol: "native", scenario: "largeMetadata" } as const;
   const expected = ["invalid_argument", "internal", "8000"];

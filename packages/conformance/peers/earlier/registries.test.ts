@@ -9,7 +9,7 @@ import { peersSince, releasesSince } from "./sources.ts";
 
 /* Processes of earlier releases and of today read each other's entries in etcd, ZooKeeper, Consul and Nacos. */
 
-const earlier = releasesSince("71e2556f");
+const earlier = releasesSince("0.2");
 const releases = new Releases(earlier);
 const [etcd, zookeeper, consul] = await Promise.all([startEtcd(), startZooKeeper(), startConsul()]);
 const nacos = new FakeNacos();
@@ -22,12 +22,12 @@ after(async () => {
 const inZooKeeper = { servers: [`127.0.0.1:${zookeeper.port}`] };
 const inNacos = await nacos.listen();
 const registries = [
-  { kind: "etcd", since: "71e2556f", options: { endpoints: [`http://127.0.0.1:${etcd.port}`] } },
-  { kind: "zookeeper", since: "71e2556f", options: inZooKeeper },
-  { kind: "dubbo", since: "71e2556f", options: inZooKeeper },
-  { kind: "consul", since: "5b9d9de3", options: { agent: `http://127.0.0.1:${consul.port}`, token: managementToken } },
-  { kind: "nacos", since: "5b9d9de3", options: inNacos },
-  { kind: "dubbo-nacos", since: "5b9d9de3", options: inNacos },
+  { kind: "etcd", since: "0.2", options: { endpoints: [`http://127.0.0.1:${etcd.port}`] } },
+  { kind: "zookeeper", since: "0.2", options: inZooKeeper },
+  { kind: "dubbo", since: "0.2", options: inZooKeeper },
+  { kind: "consul", since: "1.1", options: { agent: `http://127.0.0.1:${consul.port}`, token: managementToken } },
+  { kind: "nacos", since: "1.1", options: inNacos },
+  { kind: "dubbo-nacos", since: "1.1", options: inNacos },
 ] as const;
 
 interface View {
@@ -58,7 +58,7 @@ for (const release of earlier) {
       await today.ask("true");
       assert.deepEqual(await old.ask("calls 2"), ["old", "today"], "back in rotation");
 
-      if (releasesSince("5b9d9de3").includes(release)) {
+      if (releasesSince("1.1").includes(release)) {
         await old.ask("false");
         assert.deepEqual(await today.ask("calls 1"), ["today"], "the old server is out of rotation");
       }
@@ -72,7 +72,7 @@ for (const release of earlier) {
   }
 
   // A release without tags sees the weight 0.
-  const oldView = release === "71e2556f" ? { tag: undefined, weight: 0 } : { tag: "canary", weight: 3 };
+  const oldView = release === "0.2" ? { tag: undefined, weight: 0 } : { tag: "canary", weight: 3 };
   for (const { kind, options } of supported.filter((registry) => !registry.kind.startsWith("dubbo"))) {
     test(`${kind} registry: a client of ${release} sees a tagged server, and never calls it without the tag`, async () => {
       const where = [kind, `${kind}-${release}-tagged`, JSON.stringify(options)];
@@ -92,7 +92,7 @@ for (const release of earlier) {
   }
 }
 
-for (const release of peersSince("c1c3c0d1")) {
+for (const release of peersSince("1.2")) {
   test(`nacos registry: ${release} and today read each other's state after the console has saved an older one`, async () => {
     // The console edits the default namespace.
     const where = ["nacos", "public", JSON.stringify(inNacos)];

@@ -6,7 +6,7 @@ import { pairsWithToday, type Release, releasesSince } from "./sources.ts";
 
 /* Since 1.7, a stored reply has its schema. Every release reads it, also if one deployment changes Pipit and the contract. */
 
-const earlier = releasesSince("3e1b1361");
+const earlier = releasesSince("1.7");
 const releases = new Releases(earlier);
 after(() => releases[Symbol.asyncDispose]());
 const programs = new Map<Release, RunningProgram>();

@@ -18,7 +18,7 @@ import {
 
 /* Servers of earlier releases and of today share the reply table in PostgreSQL, as in an upgrade or a rollback. */
 
-const earlier = releasesSince("71e2556f");
+const earlier = releasesSince("0.2");
 const shops = startShops(earlier);
 const postgres = await startDatabase();
 const database = postgres.connection;
@@ -39,9 +39,9 @@ type Caller = (typeof callers)[number];
 const createTable = `CREATE TABLE pipit_reply (id text PRIMARY KEY, call text NOT NULL, digest text NOT NULL,
   expires timestamptz NOT NULL, error text, body bytea)`;
 
-for (const [writer, reader] of upgradesAndRollbacks("71e2556f")) {
+for (const [writer, reader] of upgradesAndRollbacks("0.2")) {
   // Without the full matrix, each protocol and each kind of caller occurs once for a release between the first and the latest.
-  const takesAll = peersSince("71e2556f").some((release) => release === writer || release === reader);
+  const takesAll = peersSince("0.2").some((release) => release === writer || release === reader);
   for (const [i, protocol] of protocols.entries()) {
     for (const caller of takesAll ? callers : [callers[i] as Caller])
       testReplay(writer, reader, { protocol, caller, store: "postgresReplyStore" });
@@ -50,8 +50,8 @@ for (const [writer, reader] of upgradesAndRollbacks("71e2556f")) {
 
 // All stores get the same name and digests of a call, so here each protocol and each kind of caller occurs once.
 for (const [store, first] of [
-  ["databaseReplyStore", "0f752de4"],
-  ["guarded databaseReplyStore", "d9203413"],
+  ["databaseReplyStore", "1.4"],
+  ["guarded databaseReplyStore", "1.5"],
 ] as const) {
   for (const [writer, reader] of upgradesAndRollbacks(first)) {
     for (const [i, protocol] of protocols.entries()) {
@@ -60,7 +60,7 @@ for (const [store, first] of [
   }
 }
 
-for (const [failing, retrying] of pairsWithToday(peersSince("d9203413"))) {
+for (const [failing, retrying] of pairsWithToday(peersSince("1.5"))) {
   test(`the guard of ${failing} fails a call whose transaction was aborted, and ${retrying} runs its retry`, async () => {
     await sql.query(`DROP TABLE IF EXISTS pipit_reply; TRUNCATE placed; ${createTable}`);
     const place = async (release: Release, item: string): Promise<unknown> => {
@@ -79,13 +79,13 @@ type Deployed = readonly [Release, DeployedCommand["contract"]];
 
 for (const store of ["postgresReplyStore", "databaseReplyStore"] as const) {
   // The first of these releases stores no schemas, and the latest does.
-  for (const release of peersSince("0f752de4")) {
+  for (const release of peersSince("1.4")) {
     const old: Deployed = [release, "original"];
     const upgraded: Deployed = ["today", "original"];
 
     test(`${store}: retries get their first result in a rolling upgrade from ${release}, and its rollback`, async () => {
       await assertRollout(store, createTable, [[old], [old, upgraded], [upgraded], [upgraded, old], [old]]);
-      assert.deepEqual(await callLengths(), releasesSince("3e1b1361").includes(release) ? [5] : [4, 5]);
+      assert.deepEqual(await callLengths(), releasesSince("1.7").includes(release) ? [5] : [4, 5]);
     });
 
     if (!isTestedInFull(release)) continue;
@@ -96,7 +96,7 @@ for (const store of ["postgresReplyStore", "databaseReplyStore"] as const) {
     });
   }
 
-  for (const release of peersSince("3e1b1361")) {
+  for (const release of peersSince("1.7")) {
     test(`${store}: retries get their first result while an edited reply replaces ${release}, and is rolled back`, async () => {
       const original: Deployed = [release, "original"];
       const edited: Deployed = ["today", "edited"];
@@ -112,7 +112,7 @@ for (const store of ["postgresReplyStore", "databaseReplyStore"] as const) {
 }
 
 // Other services store these keys. If a retry reached an upgraded server and got another key, its step would run twice.
-for (const release of releasesSince("0f752de4")) {
+for (const release of releasesSince("1.4")) {
   for (const protocol of protocols) {
     test(`${protocol}: servers of ${release} and of today derive the same step keys`, async () => {
       const stepKeysOf = async (server: Release): Promise<string[]> => {

@@ -29,5 +29,5 @@ export function startShops(earlier: readonly EarlierRelease[]): Shops {
   };
 }
 
-/** Idempotency keys that an encoding could change. Over gRPC, 71e2556f carries only Latin-1. */
+/** Idempotency keys that an encoding could change. Over gRPC, 0.2 carries only Latin-1. */
 export const keys: readonly string[] = ["plain-1", "a b/c+d=", "50%25 off, 100%", "commandé", "k".repeat(200)];

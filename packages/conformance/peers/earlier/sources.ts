@@ -3,21 +3,21 @@ import { join } from "node:path";
 import { root } from "../../../../tooling/repository.ts";
 
 /**
- * The commits whose programs, stored data and processes work with every later one (docs/changing-contracts.md), oldest first.
+ * The commits whose programs, stored data and processes work with every later one (docs/upgrade-notes.md), oldest first.
  * They are part of this repository's history. To test against another release, add it here.
+ * The manifests of 0.1 and 0.2 both have the version 0.0.0.
  */
 export const commits = {
-  c1c03c3: "c1c03c349886e8521021db0c89fce277b57cdcad",
-  "71e2556f": "71e2556f6e30112523c9226ebe52c74d706f72c0",
-  "3e163e48": "3e163e48ceb019144082e51ce6bba06786a84169",
-  "5b9d9de3": "5b9d9de30e821a94dd32f8a2d76438b33c115aff",
-  c1c3c0d1: "c1c3c0d18157a3d3c657211f6132bffc5dd4ea1e",
-  "158ae519": "158ae5194df29d69eee42bfb99c6cbfb649434f4",
-  "0f752de4": "0f752de4d5d61c67f51b708723944ed5bcc925bc",
-  d9203413: "d92034133f5c460b5ff84eee8c90c34c33bdbf9e",
-  // With digits alone, this key would be an array index, which Object.keys lists first.
-  "963290841c": "963290841ce87102143a6bcb35ba43c15fdd888c",
-  "3e1b1361": "3e1b1361ba3a0f12557b0771e98083b002541328",
+  "0.1": "c1c03c349886e8521021db0c89fce277b57cdcad",
+  "0.2": "71e2556f6e30112523c9226ebe52c74d706f72c0",
+  "1.0": "3e163e48ceb019144082e51ce6bba06786a84169",
+  "1.1": "5b9d9de30e821a94dd32f8a2d76438b33c115aff",
+  "1.2": "c1c3c0d18157a3d3c657211f6132bffc5dd4ea1e",
+  "1.3": "158ae5194df29d69eee42bfb99c6cbfb649434f4",
+  "1.4": "0f752de4d5d61c67f51b708723944ed5bcc925bc",
+  "1.5": "d92034133f5c460b5ff84eee8c90c34c33bdbf9e",
+  "1.6": "963290841ce87102143a6bcb35ba43c15fdd888c",
+  "1.7": "3e1b1361ba3a0f12557b0771e98083b002541328",
 } as const;
 
 export type EarlierRelease = keyof typeof commits;

@@ -22,7 +22,7 @@ import { type EarlierRelease, isTestedInFull, type Release, releasesSince, sourc
  * So do the earlier apps after an upgrade of their packages. All data is written and read with the earlier contracts.
  */
 
-const earlier = releasesSince("71e2556f");
+const earlier = releasesSince("0.2");
 const releases = new Releases(earlier);
 const registries: GossipRegistry[] = [];
 after(async () => {

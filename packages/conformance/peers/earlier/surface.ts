@@ -18,7 +18,7 @@ const implemented =
  * equal. Only their names are checked here. The type tests, examples, apps and mocks of the release use them.
  */
 function notComparable(release: EarlierRelease): readonly string[] {
-  if (releasesBefore("3e163e48").includes(release)) return ["struct"];
+  if (releasesBefore("1.0").includes(release)) return ["struct"];
   const takingClients = ["broadcast", "failback", "failfast", "failover", "failsafe", "forking"];
   const factories = ["createServer", "createClient", "createFetchClient", "createLocalClient", "createQueries"];
   return ["struct", "message", "PipitClient", ...factories, ...takingClients];
@@ -105,7 +105,7 @@ export async function writeDeclarations(release: Release, folder: string): Promi
     mkdirSync(dirname(link), { recursive: true });
     symlinkSync(join(to, own), link);
   }
-  const isBefore1 = releasesBefore("3e163e48").some((earlier) => earlier === release);
+  const isBefore1 = releasesBefore("1.0").some((earlier) => earlier === release);
   // A class with private members fits only itself, and not the same class of another release.
   for (const file of declarationFiles(to)) {
     const text = readFileSync(file, "utf8").replaceAll("#private;", "");

@@ -9,7 +9,7 @@ import { pairsWithToday, type Release, peersSince } from "./sources.ts";
 
 /* Processes of earlier releases and of today call each other over HTTP, WebSocket and UDP, and send the same JSON. */
 
-const earlier = peersSince("3e163e48");
+const earlier = peersSince("1.0");
 const releases = new Releases(earlier);
 after(() => releases[Symbol.asyncDispose]());
 
@@ -60,8 +60,8 @@ for (const release of earlier) {
 }
 
 for (const listener of ["http", "mounted"] as const) {
-  test(`the ${listener} listener of 3e163e48 rejects a file, and the error says why`, async () => {
-    const web = createFetchClient(Web, { url: `http://127.0.0.1:${ports["3e163e48"][listener]}`, timeoutMs: 60_000 });
+  test(`the ${listener} listener of 1.0 rejects a file, and the error says why`, async () => {
+    const web = createFetchClient(Web, { url: `http://127.0.0.1:${ports["1.0"][listener]}`, timeoutMs: 60_000 });
     await assert.rejects(web.untyped(new File([new Uint8Array(3_000_000)], "cat.jpg")), {
       code: "unimplemented",
       handled: "no",

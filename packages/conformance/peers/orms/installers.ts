@@ -3,15 +3,16 @@ import { installLibraries } from "../../../../tooling/libraries.ts";
 import { installPostgres } from "../../../../tooling/postgres.ts";
 import { run } from "../../../../tooling/run.ts";
 import { installOnce } from "../../../../tooling/tools.ts";
+import { commits } from "../earlier/sources.ts";
 
 const prisma7Version = "7.10.1";
 /** It stays pinned in the stage `latest`, which otherwise tests Drizzle 1.0 as soon as that is released. */
 export const drizzleCandidate = "1.0.0-rc.6";
 
 /** The last release without `databaseReplyStore`. */
-const release13 = "158ae5194df29d69eee42bfb99c6cbfb649434f4";
+const release13 = commits["1.3"];
 /** The last release without `transactionGuard`. */
-const release14 = "0f752de4d5d61c67f51b708723944ed5bcc925bc";
+const release14 = commits["1.4"];
 
 /** Installs Prisma 7 with its adapters and other packages, and returns the folder whose `node_modules` has them. */
 export function installPrisma7(name: string, adapters: readonly string[], others: readonly string[]): Promise<string> {

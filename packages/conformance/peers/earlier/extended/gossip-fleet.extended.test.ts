@@ -7,7 +7,7 @@ import type { Release } from "../sources.ts";
 
 /* 200 members and 500 watchers gossip on real sockets, with keys. A fifth of each run release 1.7. */
 
-const earlier = "3e1b1361";
+const earlier = "1.7";
 const mix = ["today", "today", "today", "today", earlier] as const;
 /** Each poll waits for all processes, so a slow machine gets more time. */
 const maxPolls = 300;

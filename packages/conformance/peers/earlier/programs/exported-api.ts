@@ -1,4 +1,4 @@
-// A contract with what `pipit export` of 158ae519 takes. `MAX_NAME` makes a breaking change.
+// A contract with what `pipit export` of 1.3 takes. `MAX_NAME` makes a breaking change.
 import { array, bidi, checked, optional, serverStream, service, string, struct, u32, unary } from "pipit";
 import * as z from "zod";
 

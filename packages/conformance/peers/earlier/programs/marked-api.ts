@@ -1,4 +1,4 @@
-// A contract for which `pipit export` of 0f752de4 writes each kind of `Pipit:` mark.
+// A contract for which `pipit export` of 1.4 writes each kind of `Pipit:` mark.
 import { service, unary } from "pipit";
 import * as z from "zod";
 

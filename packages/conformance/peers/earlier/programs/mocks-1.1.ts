@@ -1,4 +1,4 @@
-// Fully typed mocks of what 5b9d9de3 added. They have exactly its required members, and must compile with every later
+// Fully typed mocks of what 1.1 added. They have exactly its required members, and must compile with every later
 // release: never add a member here. Prints what today's code does with them.
 import {
   type Client,

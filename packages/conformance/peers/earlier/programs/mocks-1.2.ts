@@ -1,4 +1,4 @@
-// Fully typed mocks of what c1c3c0d1 added. They have exactly its members, and must compile with every later release:
+// Fully typed mocks of what 1.2 added. They have exactly its members, and must compile with every later release:
 // never add a member here. Prints what today's code does with them.
 import { optional, string, struct, versioned, type VersionedCodec } from "pipit";
 import type { VersionedOptions } from "pipit/codec";

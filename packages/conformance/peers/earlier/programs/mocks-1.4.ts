@@ -1,4 +1,4 @@
-// Fully typed mocks of what 0f752de4 added. They have exactly its members, and must compile with every later release:
+// Fully typed mocks of what 1.4 added. They have exactly its members, and must compile with every later release:
 // never add a member here. Prints what today's code does with them.
 import {
   createServer,
@@ -47,7 +47,7 @@ const options: DatabaseReplyStoreOptions<Transaction> = {
     if (rows.has(inserted.id)) throw new Error("Duplicate key");
     rows.set(inserted.id, inserted);
   },
-  // Only the columns that 0f752de4 reads.
+  // Only the columns that 1.4 reads.
   find({ rows }, id) {
     const found = rows.get(id);
     return found === undefined

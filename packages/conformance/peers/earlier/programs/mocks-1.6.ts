@@ -1,4 +1,4 @@
-// Fully typed mocks of what 963290841c added. They have exactly its members, and must compile with every later release:
+// Fully typed mocks of what 1.6 added. They have exactly its members, and must compile with every later release:
 // never add a member here. Prints what today's code does with them.
 import {
   afterCall,

@@ -1,4 +1,4 @@
-// Fully typed mocks, as an application's unit tests have them. They have exactly the required members of 3e163e48, and
+// Fully typed mocks, as an application's unit tests have them. They have exactly the required members of 1.0, and
 // must compile with every later release: never add a member here. Prints what today's code does with them.
 import {
   type Client,

@@ -1,4 +1,4 @@
-// A contract for `pipit export --service-prefix` of d9203413. Both services have a method `list`, and the method
+// A contract for `pipit export --service-prefix` of 1.5. Both services have a method `list`, and the method
 // `order` is named like a message.
 import { service, unary } from "pipit";
 import * as z from "zod";

@@ -2,10 +2,10 @@
 // Argument: the name by which it signs the replies of `once` calls.
 import { createInterface } from "node:readline";
 import { Pool, type PoolClient, type PoolConfig } from "pg";
-// Not by name, since releases before 0f752de4 lack `databaseReplyStore` and `stepKey`.
+// Not by name, since releases before 1.4 lack `databaseReplyStore` and `stepKey`.
 import * as pipit from "pipit";
 import { createServer, type ReplyStore, RpcError, type ServerOptions } from "pipit";
-// Not by name, since releases before d9203413 lack `transactionGuard`.
+// Not by name, since releases before 1.5 lack `transactionGuard`.
 import * as postgres from "pipit/server/postgres";
 import { replyQueries } from "./reply-queries.ts";
 import {

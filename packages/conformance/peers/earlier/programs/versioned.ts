@@ -7,7 +7,7 @@ export interface StoredOrders {
   readonly first: string;
   readonly firstSchema: Schema;
   readonly second: string;
-  /** A record whose field has a computed default. c1c3c0d1 omits that field, and later releases store it. */
+  /** A record whose field has a computed default. 1.2 omits that field, and later releases store it. */
   readonly computed: string;
   /** Another such record, and the result of its default. */
   readonly stamped: string;
