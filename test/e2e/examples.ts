@@ -9,7 +9,7 @@ import { parseArgs } from "node:util";
 import { noBrowser, openPage, type Page } from "nodes/browser";
 import { freePort } from "../../tooling/free-port.ts";
 import { Shell } from "../../tooling/shell.ts";
-import { chargedCents, restoreCheckoutOf14 } from "./support/checkout-example.ts";
+import { chargedCents } from "./support/checkout-example.ts";
 import { temporaryFolder } from "./support/consumer.ts";
 import { followWebTutorial } from "./support/follow-web-tutorial.ts";
 import { addCookieRoutes, checkApp, checkCookieRoutes } from "./support/nextjs-example.ts";
@@ -31,8 +31,7 @@ const checks: Readonly<Record<string, (shell: Shell, project: string, t: TestCon
     const expected = /```text\n([^]*?)```/.exec(readFileSync(join(project, "README.md"), "utf8"))?.[1];
     const start = async (): Promise<unknown> => (await run("npm start")).match(/^\w+ orders .*\n/gm)?.join("");
     assert.equal(await start(), expected);
-    // With the files of 1.4, the demo's first three clicks are duplicates, which must not be charged again.
-    restoreCheckoutOf14(project);
+    // In a second run, all clicks are duplicates, which must not be charged again.
     assert.equal(await start(), expected);
     assert.deepEqual(chargedCents(project), [450, 450, 600]);
     await run("npm run types");

@@ -1,22 +1,10 @@
-// Reads and writes the SQLite files of an installed copy of examples/checkout, with that copy's driver.
-import { readFileSync, rmSync } from "node:fs";
+// Reads the SQLite files of an installed copy of examples/checkout, with that copy's driver.
 import { createRequire } from "node:module";
 import { join } from "node:path";
 
 interface Sqlite {
-  exec(sql: string): void;
   prepare(sql: string): { all(): { readonly cents: number }[] };
   close(): void;
-}
-
-/** Replaces the project's databases with those that the example of release 1.4 has left. */
-export function restoreCheckoutOf14(project: string): void {
-  for (const name of ["orders", "payments"]) {
-    rmSync(join(project, `${name}.db`), { force: true });
-    const database = open(project, name);
-    database.exec(readFileSync(new URL(`checkout-1.4/${name}.sql`, import.meta.url), "utf8"));
-    database.close();
-  }
 }
 
 /** Returns the amount of each payment, oldest first. */
