@@ -59,7 +59,7 @@ async function follow(t: TestContext, version: string): Promise<void> {
   const start = (line: string): Running => shell.start(`${prelude}\n${line}`, folder);
   const run = (line: string): Promise<string> => shell.run(`${prelude}\n${line}`, folder);
   const port = String(await freePort());
-  const manifest = codeBlock(page, '"scripts"');
+  const manifest = codeBlock(page, "tsx watch");
   const app = codeBlock(page, "// app.ts");
   writeFiles(folder, {
     "contract.ts": codeBlock("docs/tutorial.md", "// contract.ts"),
@@ -71,7 +71,7 @@ async function follow(t: TestContext, version: string): Promise<void> {
     "subscriber.mjs": subscriber,
   });
   // The tarball replaces the slow installation from git, which `test/e2e/toolchains.ts` tests.
-  const install = replaced(codeBlock(page, "npm install"), "git+URL#REF", `"${tarball}"`);
+  const install = replaced(codeBlock(page, "git+URL#REF"), "git+URL#REF", `"${tarball}"`);
   await run(replaced(install, /npm install/g, "$& --prefer-offline --no-audit"));
   assert.ok((await run("npm exec --call 'node --version'")).includes(`v${version}`));
 

@@ -10,7 +10,7 @@ import { noBrowser, openPage, type Page } from "nodes/browser";
 import { freePort } from "../../tooling/free-port.ts";
 import { Shell } from "../../tooling/shell.ts";
 import { chargedCents } from "./support/checkout-example.ts";
-import { temporaryFolder } from "./support/consumer.ts";
+import { temporaryFolder, writeFiles } from "./support/consumer.ts";
 import { followWebTutorial } from "./support/follow-web-tutorial.ts";
 import { addCookieRoutes, checkApp, checkCookieRoutes } from "./support/nextjs-example.ts";
 import { packPipit } from "../../scripts/support/packing.ts";
@@ -125,6 +125,25 @@ const checks: Readonly<Record<string, (shell: Shell, project: string, t: TestCon
       await checkApp(inner, origin, restart, values.screenshots);
       for (const line of ["ok ada", "invalid_argument ada", "unauthenticated -"]) await next.prints(`add ${line}`);
     });
+  },
+
+  // packages/pipit/peers/extended/recipes.test.ts tests cancellations, duplicates and the AI SDK.
+  async "mcp-tools"(shell, project) {
+    await shell.run("npm run types", project);
+    const port = await listening(shell, "PORT=0 npm start", project);
+    writeFiles(project, {
+      "order.mjs": `
+        import { Client } from "@modelcontextprotocol/sdk/client/index.js";
+        import { StreamableHTTPClientTransport } from "@modelcontextprotocol/sdk/client/streamableHttp.js";
+        const client = new Client({ name: "test", version: "1" });
+        const requestInit = { headers: { authorization: "Bearer " + process.argv[2] } };
+        await client.connect(new StreamableHTTPClientTransport(new URL("http://127.0.0.1:${port}/mcp"), { requestInit }));
+        const order = { sku: "tea", at: "2030-01-31T12:00:00Z" };
+        console.log((await client.callTool({ name: "example_Shop_order", arguments: order })).content[0].text);
+        await client.close();`,
+    });
+    assert.equal(await shell.run("node order.mjs s3cret", project), '"ada gets tea at 2030-01-31T12:00:00.000Z"\n');
+    assert.match(await shell.run("node order.mjs wrong", project), /unauthenticated/);
   },
 
   async "python-grpc"(shell, project) {

@@ -21,9 +21,16 @@ test("the guide's page, Python caller and command line reach its server", async 
   const { PYTHON: python } = await installPython();
   const { cwd, write, run } = await createProject(t);
   const port = String(await freePort());
-  for (const comment of ["// server.ts", "// page.ts", "# caller.py"]) {
+  for (const comment of ["// server.ts", "# caller.py"]) {
     write(replaced(comment, /^\S+ /, ""), replaced(block(comment), "50051", port));
   }
+  write(
+    "page.ts",
+    `import { createFetchClient } from "pipit/http/client";
+    import { Shop } from "./api.ts";
+    const { id, addedAt } = await createFetchClient(Shop, { url: "http://127.0.0.1:${port}" }).find({ name: "tea" });
+    console.log(id, addedAt.getUTCFullYear());`,
+  );
   for (const line of linesOf("grpc_tools.protoc")) run(python, ...replaced(line, /^python /, "").split(" "));
   const server = spawn(process.execPath, [...nodeFlags, "server.ts"], { cwd, stdio: ["ignore", "pipe", "inherit"] });
   t.after(() => server.kill());

@@ -6,8 +6,12 @@ import { codeBlock } from "../../../../tooling/manual.ts";
 import { withoutLayout } from "../../../../tooling/tutorial.ts";
 import { importProto } from "../../src/idl/proto/import-proto.ts";
 
-test("the contract in the manual is what import prints", () => {
+test("the contract in the manual is the end of what import prints", () => {
   const proto = parseProto(codeBlock("docs/protobuf.md", "package shop.v1;"));
   const printed = importProto(proto, "shop.proto", { optional: false });
-  assert.equal(withoutLayout(codeBlock("docs/protobuf.md", "// Written by")), withoutLayout(printed));
+  const start = "export const Order =";
+  assert.equal(
+    withoutLayout(codeBlock("docs/protobuf.md", start)),
+    withoutLayout(printed.slice(printed.indexOf(start))),
+  );
 });

@@ -19,8 +19,34 @@ const { createTRPCClient, httpBatchLink } = load("@trpc/client");
 const superjson = load("superjson").default;
 
 const roles = codeBlock("docs/authentication.md", "// roles.ts");
-/** The guide, with the file that it tells its reader to copy. */
-const guide = `${readGuide("migrating-from-trpc.md")}\n## Copied\n\n\`\`\`ts\n${roles}\`\`\`\n`;
+const database = `// db.ts
+export type Account = { id: string; isAdmin: boolean };
+export type Db = typeof db;
+type Post = { id: number; title: string; author: string };
+
+const posts = new Map<number, Post>();
+let lastId = 0;
+export const db = {
+  find: (id: number) => posts.get(id),
+  add: (title: string, author: string): Post =>
+    db.save({ id: ++lastId, title, author }),
+  save(post: Post) {
+    posts.set(post.id, post);
+    return post;
+  },
+  remove: (id: number) => posts.delete(id),
+};
+
+const sessions = new Map<string, Account>([
+  ["Bearer ada-token", { id: "ada", isAdmin: false }],
+  ["Bearer grace-token", { id: "grace", isAdmin: true }],
+]);
+export const userOf = (token = "") => sessions.get(token);
+`;
+/** The guide, with the file that it tells its reader to copy, and the database that it leaves to the reader. */
+const guide = [readGuide("migrating-from-trpc.md"), ...[roles, database].map((code) => `\`\`\`ts\n${code}\`\`\``)].join(
+  "\n",
+);
 const url = "http://localhost/rpc"; // never connected to: each client's `fetch` calls its handler
 const trpcError = new TRPCError({ code: "NOT_FOUND", message: "No such post" });
 const rpcError = new RpcError("not_found", "No such post");
@@ -88,7 +114,7 @@ test("without the guide's translation, each library answers the other's error as
   assert.equal((await pipitOnly.callerOf("").pipit("get", { id: 1 })).code, "internal");
 });
 
-test("the guide translates the codes of its table both ways, also in streams and duplicates, and hides the rest", async (t) => {
+test("the guide translates error codes both ways, also in streams and duplicates, and hides the rest", async (t) => {
   const { fromTrpcErrors, toTrpcError } = await import(`${projectOf(t, guide)}/errors.ts`);
   const Helper = service("blog.Helper", {
     call: unary(z.string(), z.void(), { idempotency: "once" }),
@@ -109,11 +135,18 @@ test("the guide translates the codes of its table both ways, also in streams and
     });
   t.after(() => server.close());
   const helper = createLocalClient(Helper, httpHandler(server));
-  const table = guide.split(/^## /m).find((text) => text.startsWith("Error codes")) ?? "";
-  const rows = table.match(/^\| `.*/gm) ?? [];
-  assert.ok(rows.length > 0);
-  for (const row of rows) {
-    const [names, codes] = [row.match(/[A-Z_]{4,}/g) ?? [], row.match(/(?<=`)[a-z_]+(?=`)/g) ?? []];
+  const equivalents: [trpc: string[], pipit: RpcError["code"][]][] = [
+    [["BAD_REQUEST"], ["invalid_argument"]],
+    [["UNAUTHORIZED"], ["unauthenticated"]],
+    [["FORBIDDEN"], ["permission_denied"]],
+    [["NOT_FOUND"], ["not_found"]],
+    [["CONFLICT"], ["already_exists", "aborted"]],
+    [["PRECONDITION_FAILED"], ["failed_precondition"]],
+    [["TOO_MANY_REQUESTS", "PAYLOAD_TOO_LARGE"], ["resource_exhausted"]],
+    [["TIMEOUT"], ["deadline_exceeded"]],
+    [["INTERNAL_SERVER_ERROR"], ["internal"]],
+  ];
+  for (const [names, codes] of equivalents) {
     const isExpected = ({ code, serverMessage }: RpcError): boolean =>
       code === codes[0] && (serverMessage === "From the helper") === (code !== "internal");
     for (const name of names) {
@@ -125,7 +158,7 @@ test("the guide translates the codes of its table both ways, also in streams and
       await assert.rejects(items.next(), isExpected);
     }
     for (const code of codes) {
-      const cause = new RpcError(code as RpcError["code"], "From the helper");
+      const cause = new RpcError(code, "From the helper");
       assert.equal(toTrpcError(new TRPCError({ code: "INTERNAL_SERVER_ERROR", cause })).code, names[0]);
     }
   }

@@ -76,7 +76,7 @@ const storage = mkdtempSync(join(tmpdir(), "pipit-durable-"));
 after(() => rmSync(storage, { recursive: true }));
 
 function start(client = printedClient): Promise<RunningWorker> {
-  const conditions = /=(.+)/.exec(codeBlock("docs/frameworks.md", "WRANGLER_BUILD_CONDITIONS"))?.[1]?.split(",");
+  const conditions = /=(.+)/.exec(codeBlock("docs/bundles.md", "WRANGLER_BUILD_CONDITIONS"))?.[1]?.split(",");
   const workers = [
     { name: "caller", source: caller(client), serviceBindings: { SHOP: "shop" } },
     { name: "shop", source: shop, durableObjects: { OBJECTS: { className: "ShopObject", useSQLite: true } } },

@@ -5,13 +5,14 @@ import { importCode } from "../../../../tooling/import-code.ts";
 import { codeBlock, replaced } from "../../../../tooling/manual.ts";
 import { collect } from "../support/outcome.ts";
 import { connect, listen, type Untyped } from "./support.ts";
+import { wholeProgram } from "./whole-program.ts";
 
 interface Usage {
   readonly user: string;
   readonly words: number;
 }
 
-const recipe = codeBlock("docs/calling-services.md", "afterCall(context");
+const recipe = wholeProgram("billing.ts", codeBlock("docs/calling-services.md", "afterCall(context"));
 const longQuestion = "word ".repeat(1000);
 
 /** Starts the recipe's servers without its client, and collects what it bills. */

@@ -1,4 +1,4 @@
-// Runs the manual's recipes for shared work and for fan-out. The test answers in the place of the dependency's handler.
+// Runs the manual's recipes for optional calls, shared work and fan-out.
 import assert from "node:assert/strict";
 import { EventEmitter, once } from "node:events";
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
@@ -6,10 +6,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { pathToFileURL } from "node:url";
-import { createClient, createServer, RpcError } from "pipit";
-import { freePort } from "../../../../tooling/free-port.ts";
+import { RpcError } from "pipit";
+import { importCode } from "../../../../tooling/import-code.ts";
 import { codeBlock, replaced } from "../../../../tooling/manual.ts";
 import { root } from "../../../../tooling/repository.ts";
+import { wholeProgram } from "./whole-program.ts";
 
 /** The recipes are loaded at run time, so their types are missing. */
 // oxlint-disable-next-line typescript/no-explicit-any
@@ -87,40 +88,32 @@ async function aborted(signal: AbortSignal) {
   if (!signal.aborted) await once(signal, "abort");
 }
 
-/** Each recipe for shared work gives `ask`, which calls its server, and the `reply` that the dependency's "1.08" becomes. */
-const sharedWork = {
-  async "a shared call"(t: TestContext) {
-    let code = codeBlock("docs/calling-services.md", "function currentRate");
-    code = replaced(code, '() => setTimeout(300, "1.08")', heldHandler);
-    const exported = "export const ends = [client, server, rates, rateServer]; export { price, server };";
-    const { price, server, dependency } = await load(t, replaced(code, /const impatient[^]*/, exported));
-    return { server, dependency, reply: "tea at 1.08", ask: (options = {}) => price("tea", { timeoutMs, ...options }) };
-  },
-  async "a shared cache"(t: TestContext) {
-    const port = await freePort();
-    const code = replaced(codeBlock("docs/recipes.md", "let cached"), "50051", String(port));
-    const shared = replaced(
-      code,
-      /const settings = (.*)\.service/,
-      "const client = $1;\nconst settings = client.service",
-    );
-    const { server, Settings, Shop, dependency } = await load(
-      t,
-      `${shared}export const ends = [client, server]; export { Settings, Shop };`,
-    );
-    const settings = createServer().handle(Settings, { load: dependency.handler });
-    t.after(() => settings.close({ graceMs: 0 }));
-    await settings.listen({ port });
-    const client = createClient({ target: `127.0.0.1:${(await server.listen()).port}` });
-    t.after(() => client.close({ graceMs: 0 }));
-    const shop: Untyped = client.service(Shop);
-    return { server, dependency, reply: "1.08", ask: (options = {}) => shop.currency({}, { timeoutMs, ...options }) };
-  },
-};
+test("a page appears although its optional call hangs", async () => {
+  const program = wholeProgram("optional-call.ts", codeBlock("docs/calling-services.md", "no ad"));
+  const lines: string[] = [];
+  await importCode(program, { given: { console: { log: (line: string) => lines.push(line) } } });
+  assert.deepEqual(lines, ["Hello, Ada (no ad)"]);
+});
 
-for (const [name, start] of Object.entries(sharedWork)) {
+const sharedCall = wholeProgram("shared-call.ts", codeBlock("docs/calling-services.md", "function currentRate"));
+/** The change that the manual describes in words. */
+const sharedCache = replaced(
+  sharedCall,
+  /\.finally\([^;]*/,
+  ".catch((error) => { loading = undefined; throw error; })",
+);
+
+/** Returns `ask`, which calls the program's server, and the `reply` that the dependency's "1.08" becomes. */
+async function startSharedWork(t: TestContext, program: string) {
+  const code = replaced(program, '() => setTimeout(300, "1.08")', heldHandler);
+  const exported = "export const ends = [client, server, rates, rateServer]; export { price, server };";
+  const { price, server, dependency } = await load(t, replaced(code, /const impatient[^]*/, exported));
+  return { server, dependency, reply: "tea at 1.08", ask: (options = {}) => price("tea", { timeoutMs, ...options }) };
+}
+
+for (const [name, program] of Object.entries({ "a shared call": sharedCall, "a shared cache": sharedCache })) {
   test(`${name} still answers the second user after the first has cancelled`, async (t) => {
-    const { server, dependency, reply, ask } = await start(t);
+    const { server, dependency, reply, ask } = await startSharedWork(t, program);
     const arrival = observe(server);
     const ada = new AbortController();
     const first = ask({ signal: ada.signal }).catch(codeOf);
@@ -134,7 +127,7 @@ for (const [name, start] of Object.entries(sharedWork)) {
   });
 
   test(`${name} fails for all who wait, and starts again for the next user`, async (t) => {
-    const { server, dependency, reply, ask } = await start(t);
+    const { server, dependency, reply, ask } = await startSharedWork(t, program);
     const arrival = observe(server);
     const waiting = [ask().catch(codeOf), ask().catch(codeOf)];
     await arrival(2);
@@ -149,7 +142,7 @@ for (const [name, start] of Object.entries(sharedWork)) {
 const [pagesAtOnce, callsPerPage] = [8, 4];
 
 async function startFanOut(t: TestContext) {
-  let code = codeBlock("docs/recipes.md", "maxConcurrentCalls: 8");
+  let code = wholeProgram("fan-out.ts", codeBlock("docs/recipes.md", "maxConcurrentCalls: 8"));
   code = replaced(code, "(item) => setTimeout(200, item)", heldHandler);
   const exported =
     "export const ends = [client, server, catalog, catalogServer]; export const { show } = client.service(Page);";

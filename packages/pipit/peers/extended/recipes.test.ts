@@ -1,8 +1,8 @@
 // Runs in its own process: msw replaces `fetch`.
-// Runs the files of docs/recipes.md with the libraries that they name.
+// Runs the files of docs/recipes.md and examples/mcp-tools with the libraries that they name.
 import assert from "node:assert/strict";
 import { EventEmitter, once } from "node:events";
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -18,13 +18,21 @@ import { run } from "../../../../tooling/run.ts";
 type Untyped = any;
 
 const libraries = process.env["RECIPE_LIBRARIES"] as string;
-const printed = (name: string): string =>
-  codeBlock(name === "mocks.ts" ? "docs/testing.md" : "docs/recipes.md", `// ${name}\n`);
+const pages: Record<string, string> = { "rest.ts": "docs/recipes.md", "mocks.ts": "docs/testing.md" };
+
+/** A file as the manual prints it, or else as the example has it. */
+function sourceOf(name: string): string {
+  const page = pages[name];
+  return page === undefined
+    ? readFileSync(join(root, "examples/mcp-tools", name), "utf8")
+    : codeBlock(page, `// ${name}\n`);
+}
+
 const files = ["shop", "rest", "tools", "mcp", "ai-tools", "mocks"].map((name) => `${name}.ts`);
 const folder = mkdtempSync(join(tmpdir(), "pipit-recipes-"));
 after(() => rmSync(folder, { recursive: true }));
 writeFileSync(join(folder, "package.json"), '{ "type": "module" }');
-for (const name of files) writeFileSync(join(folder, name), printed(name));
+for (const name of files) writeFileSync(join(folder, name), sourceOf(name));
 const modules = join(folder, "node_modules");
 mkdirSync(modules);
 for (const name of ["@modelcontextprotocol", "ai", "hono", "msw", "zod"])
@@ -37,12 +45,12 @@ const recipe = (name: string): Promise<Untyped> => import(pathToFileURL(join(fol
 /** Writes the recipes into a folder of their own, with some of their files replaced. */
 function variant(name: string, changed: Record<string, string>): void {
   mkdirSync(join(folder, name));
-  for (const file of files) writeFileSync(join(folder, name, file), changed[file] ?? printed(file));
+  for (const file of files) writeFileSync(join(folder, name, file), changed[file] ?? sourceOf(file));
 }
 
 /** Writes a variant whose shop has a second user, and lists the orders that it has run. */
 async function shopWithOrders(name: string): Promise<string[]> {
-  let shop = replaced(printed("shop.ts"), '"ada"]', '"ada"], ["Bearer b0b", "bob"]');
+  let shop = replaced(sourceOf("shop.ts"), '"ada"]', '"ada"], ["Bearer b0b", "bob"]');
   shop = replaced(shop, "{ user }) => ", "{ user }) => orders.push(user) && ");
   variant(name, { "shop.ts": `export const orders = [];\n${shop}` });
   return (await recipe(`${name}/shop.ts`)).orders;
@@ -83,7 +91,7 @@ test("the Hono route lets caches keep and revalidate replies, but not errors", a
 });
 
 test("the Hono route decodes its id, and cancels the call when its caller leaves", async () => {
-  variant("routes", { "shop.ts": replaced(printed("shop.ts"), '["tea", 450]', '["A 7", 700]') });
+  variant("routes", { "shop.ts": replaced(sourceOf("shop.ts"), '["tea", 450]', '["A 7", 700]') });
   const [{ app }, { server }] = [await recipe("routes/rest.ts"), await recipe("routes/shop.ts")];
   assert.deepEqual(await (await app.request("/prices/A%207?from=mail")).json(), { cents: 700 });
 
@@ -157,7 +165,7 @@ const Note = z.discriminatedUnion("kind", [z.object({ kind: z.literal("link") })
 const [Keys, Tags] = ["app.Keys", "app.Tags"].map((name) => service(name, { create: unary(Note, z.string()) }));
 export const offered = [Keys.methods.create, Tags.methods.create];
 export const rpc = httpHandler(createServer().handle(Keys, { create: () => "key" }).handle(Tags, { create: () => "tag" }));`;
-  const tools = replaced(replaced(printed("tools.ts"), /const offered = .*/, ""), "rpc, Shop }", "offered, rpc }");
+  const tools = replaced(replaced(sourceOf("tools.ts"), /const offered = .*/, ""), "rpc, Shop }", "offered, rpc }");
   variant("notes", { "shop.ts": notes, "tools.ts": tools });
   const client = await connectMcp(t, "notes/mcp.ts", {});
   const replies = [];
@@ -182,7 +190,7 @@ test("an MCP client that reconnects with a stored session id, and so repeats its
   assert.deepEqual(orders.toSorted(), ["ada", "ada", "ada", "bob"]);
 });
 
-test("an MCP request that is delivered twice orders twice, as the manual warns", async (t) => {
+test("an MCP request that is delivered twice orders twice, as the README warns", async (t) => {
   const orders = await shopWithOrders("mcp-duplicates");
   const client = await connectMcp(t, "mcp-duplicates/mcp.ts", { authorization: token }, { deliveries: 2 });
   await client.callTool({ name: "example_Shop_order", arguments: order });
@@ -250,7 +258,7 @@ test("an MCP client that has reconnected can cancel a call whose request id an o
   assert.equal(reused.signal.aborted, true);
 });
 
-test("an MCP client's cancellation does not stop a once method, as the manual warns", async (t) => {
+test("an MCP client's cancellation does not stop a once method, as the README warns", async (t) => {
   const start = await shopWithHeldCalls("mcp-cancel-once");
   const client = await connectMcp(t, "mcp-cancel-once/mcp.ts", { authorization: token });
   const [ordering, reading] = [await start(client, "order"), await start(client)];
