@@ -1,9 +1,8 @@
 // CPU time per call. Needs Linux. `npm run bench -- realistic [TABLE…] [--only ROW,…] [--rounds N] [--quick]`
 //
-// - `workloads`, the default: gRPC with generated contracts, tokens, request ids and deadlines, beside grpc-js, grpc-go and tonic
-//   (`--systems NAME,…`). Needs Go and Rust; `--quick` needs neither, and runs three rows beside grpc-js. `--runs N` takes the median
-//   of N runs in fresh processes. `--save` updates docs/benchmarks.md, and the README's chart and headline, without the rows
-//   that only Pipit and grpc-js run.
+// - `workloads`, the default: gRPC with tokens, request ids and deadlines, beside tonic, grpc-go and grpc-js (`--systems NAME,…`).
+//   Needs Go and Rust; `--quick` needs neither, and runs three rows beside grpc-js. `--runs N` takes the median of N runs in fresh
+//   processes. `--save` updates the tables in docs/benchmarks.md, and the README's chart and paragraph.
 // - `features`: what production features cost, with Pipit on both ends (`--protocol native|grpc|triple`).
 // - `protocols`: tiny calls, large messages and streams over each protocol, with Pipit on both ends.
 // - `tuning`: Pipit's server with and without the manual's performance advice. Needs Go.
@@ -17,25 +16,34 @@ import { writeFileSync } from "node:fs";
 import { loadavg } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { benchmarkFiles, type ResultRow, type Results, resultsPath } from "./support/benchmark-results.ts";
 import { root } from "../tooling/repository.ts";
 import { checkGeneratedContracts, nodePrograms, protoPath } from "./realistic/install.ts";
 import { type Measurement, measure, type Setup } from "./realistic/measure.ts";
 import { node, nodeFolder, setUpFeature, setUpWorkload } from "./realistic/systems.ts";
+import { rivalVersions } from "./realistic/versions.ts";
 import {
   type Feature,
   features,
   type Pace,
   protocols,
   type SystemName,
+  systemNames,
   tunings,
   type Workload,
   workloads,
 } from "./realistic/workloads.ts";
+import {
+  benchmarkFiles,
+  type Figures,
+  type ResultRow,
+  type Results,
+  resultsPath,
+} from "./support/benchmark-results.ts";
 import { choose } from "./support/choose.ts";
 import { machineLine } from "./support/machine.ts";
 import { median } from "./support/statistics.ts";
 import { printTable, short } from "./support/table.ts";
+import { versionsOf } from "./support/version.ts";
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -54,11 +62,10 @@ if (values.save && (values.only ?? values.systems ?? (values.quick || undefined)
   throw new Error("--save needs all rows and systems: leave out --only, --systems and --quick");
 }
 const effort = values.quick
-  ? { warmUpMs: 500, rounds: Number(values.rounds ?? 1), roundMs: 300 }
+  ? { quick: true, warmUpMs: 500, rounds: Number(values.rounds ?? 1), roundMs: 300 }
   : { warmUpMs: 2500, rounds: Number(values.rounds ?? 5), roundMs: 400 };
-// After a pause, V8 shrinks its heap and discards optimized code, which makes the first two rounds slow.
-const longer = values.quick ? effort : { ...effort, rounds: Number(values.rounds ?? 15) };
-const partner = values.quick ? "grpc-js" : "grpc-go";
+const longer = values.quick ? effort : { ...effort, rounds: Number(values.rounds ?? 9) };
+const partner = values.quick ? "default grpc-js" : "default grpc-go";
 const [protocol] = choose(values.protocol, ["native", "grpc", "triple"]) as ["native" | "grpc" | "triple"];
 const tables = {
   workloads: compareSystems,
@@ -77,44 +84,50 @@ else for (const table of chosenTables) await tables[table]();
 console.log(`\nLoad average at the end: ${loadavg()[0]?.toFixed(1)}`);
 
 async function compareSystems(): Promise<void> {
-  const all = ["Pipit", "grpc-js", "grpc-go", "tonic"];
-  const systems = choose(values.systems ?? (values.quick ? "Pipit,grpc-js" : undefined), all) as SystemName[];
+  const systems = choose(values.systems ?? (values.quick ? "Pipit,grpc-js" : undefined), systemNames) as SystemName[];
   const names = choose(values.only ?? (values.quick ? "a-meta,e,client-32" : undefined), Object.keys(workloads));
   const rows: string[][] = [];
   const saved: ResultRow[] = [];
+  const rivals = rivalVersions(systems);
+  console.log(`${rivals}\n`);
   for (const [name, workload] of Object.entries(workloads).filter(([name]) => names.includes(name))) {
-    const { about, anchor } = workload;
+    const { about } = workload;
     const compared = systems.filter((system) => canRun(system, workload));
     if (compared.length === 0) continue;
     const runs: Measurement[][] = [];
     while (runs.length < Number(values.runs)) runs.push(await runWorkload(workload, compared));
-    const ratios: Record<string, number> = {};
-    const p99Ms: Record<string, number> = {};
-    const peakMiB: Record<string, number> = {};
+    const results = compared.map((_, i) => mediansOf(runs.map((run) => run[i] as Measurement)));
+    const figures: Record<string, Figures> = {};
     for (const [i, system] of compared.entries()) {
-      const own = runs.map((run) => run[i] as Measurement);
-      const medianOf = (key: keyof Measurement): number => median(own.map((result) => result[key]));
-      // Without the anchor, `at(-1)` compares with the last system.
-      const cpuUs = (run: Measurement[], at: number): number => (run.at(at) as Measurement).cpuUs;
-      const ratio = median(runs.map((run) => cpuUs(run, i) / cpuUs(run, compared.indexOf(anchor))));
-      rows.push([
-        i === 0 ? `${name}: ${about}` : "",
-        system,
-        short(ratio),
-        ...cellsOf({ ...(own.at(-1) as Measurement), cpuUs: medianOf("cpuUs") }),
-      ]);
-      ratios[system] = Number(ratio.toFixed(2));
-      if (!workload.h2load) p99Ms[system] = Number(medianOf("p99Ms").toPrecision(2));
-      peakMiB[system] = Math.round(medianOf("peakMiB"));
+      const result = results[i] as Measurement;
+      const ratio = result.cpuUs / (results[0] as Measurement).cpuUs;
+      rows.push([i === 0 ? `${name}: ${about}` : "", system, short(ratio), ...cellsOf(result)]);
+      figures[system] = {
+        cpuUs: Number(result.cpuUs.toPrecision(3)),
+        p99Ms: Number(result.p99Ms.toPrecision(2)),
+        peakMiB: Math.round(result.peakMiB),
+      };
     }
-    if (!workload.hasClient) saved.push({ name, about, ratios, p99Ms, peakMiB });
+    saved.push({ name, about, figures });
   }
   printTable(["workload", "system", "ratio", "CPU µs", "spread", "kernel", "peak MiB", "p99 ms"], rows);
-  if (values.save) save({ machine, rows: saved });
+  if (values.save) save({ machine, rivals, rows: saved });
+}
+
+function mediansOf(runs: readonly Measurement[]): Measurement {
+  const of = (key: keyof Measurement): number => median(runs.map((run) => run[key]));
+  return {
+    cpuUs: of("cpuUs"),
+    spread: of("spread"),
+    kernelShare: of("kernelShare"),
+    peakMiB: of("peakMiB"),
+    writes: of("writes"),
+    p99Ms: of("p99Ms"),
+  };
 }
 
 function canRun(system: SystemName, { hasClient, side }: Workload): boolean {
-  if (hasClient) return system === "Pipit" || system === "grpc-js";
+  if (hasClient) return system === "Pipit" || system.endsWith("grpc-js");
   return side === "server" || system !== "tonic";
 }
 
@@ -155,7 +168,7 @@ async function compareTunings(): Promise<void> {
   const names = choose(values.only, Object.keys(tunings));
   const rows: string[][] = [];
   for (const [name, [workload, change]] of Object.entries(tunings).filter(([name]) => names.includes(name))) {
-    const setUp = (variant: Workload): Promise<Setup> => setUpWorkload(variant, "Pipit", "grpc-go");
+    const setUp = (variant: Workload): Promise<Setup> => setUpWorkload(variant, "Pipit", "default grpc-go");
     rows.push([name, ...(await comparePair([{ ...workload, ...change }, workload], setUp, workload))]);
   }
   printTable(["advice", "with it, CPU µs", "without", "median ratio", "each run", "peak MiB"], rows);
@@ -203,6 +216,7 @@ async function comparePair<T>(
 }
 
 function compareStartup(): void {
+  console.log(`${versionsOf("@grpc/grpc-js", "@grpc/proto-loader")}\n`);
   const once = (system: SystemName, loader: string): number =>
     Number(execFileSync(node, [join(nodeFolder, "first-reply.mjs"), system, protoPath, loader]));
   const loaders = [

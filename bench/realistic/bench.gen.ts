@@ -109,7 +109,7 @@ export interface Profile extends Infer<typeof ProfileStruct> {}
 export interface ProfileInput extends InferInput<typeof ProfileStruct> {}
 export const Profile: Codec<Profile, ProfileInput> = ProfileStruct;
 
-/** About 80 bytes, with the common kinds of field. */
+/** About 100 bytes, with the common kinds of field. */
 export const Small = message({ profile: optional(Profile) }, { idl: [idl, "bench.Small"] });
 export interface Small extends Infer<typeof Small> {}
 export interface SmallInput extends InferInput<typeof Small> {}
@@ -143,7 +143,7 @@ export interface BlobInput extends InferInput<typeof Blob> {}
 export const Bench = service("bench.Bench", {
   /** Replies at once. */
   echo: unary(Small, Small),
-  /** Reads the request id, yields to the scheduler once, and replies. */
+  /** Reads the request id, and replies. In Node.js, the handler awaits a promise first. */
   echoLater: unary(Small, Small),
   /** Returns `count` records, which were made at startup. */
   list: unary(Query, Page),

@@ -1,15 +1,16 @@
-// grpc-js with proto-loader, as in its guide, as a server or a client; see program.ts.
+// grpc-js as a server or a client; see program.ts.
 import { once } from "node:events";
 import { finished } from "node:stream/promises";
 import * as grpc from "@grpc/grpc-js";
-import { loadSync } from "@grpc/proto-loader";
-import { chunk, job, metadataSource, profile, readTls, runRounds, tlsChannelOptions } from "./program.ts";
+import { clientOptions, loadDefinitions, serverOptions } from "./grpc-js-setup.ts";
+import { chunk, cycle, job, metadataSource, readTls, runRounds } from "./program.ts";
+import { makeProtobufjsRequests } from "./protobufjs-requests.ts";
 import { makeRecords } from "./records.ts";
 
 type Unary<Request = unknown> = grpc.handleUnaryCall<Request, unknown>;
 type Query = { readonly count: number };
 
-const definitions = loadSync(job.proto, { longs: Number, enums: String, defaults: true, oneofs: true });
+const definitions = await loadDefinitions();
 const { bench } = grpc.loadPackageDefinition(definitions) as { bench: { Bench: grpc.ServiceClientConstructor } };
 
 if (job.ports === undefined) serve();
@@ -17,7 +18,7 @@ else await call(job.ports[0] as number);
 
 function connect(port: number) {
   const credentials = job.tls ? grpc.credentials.createSsl(readTls().cert) : grpc.credentials.createInsecure();
-  return new bench.Bench(`127.0.0.1:${port}`, credentials, job.tls ? tlsChannelOptions : {});
+  return new bench.Bench(`127.0.0.1:${port}`, credentials, clientOptions);
 }
 
 function serve(): void {
@@ -35,7 +36,7 @@ function serve(): void {
     }
     stream.end();
   };
-  const server = new grpc.Server();
+  const server = new grpc.Server(serverOptions);
   const streams = { watch: streamOf(records), download: streamOf([chunk]) };
   server.addService(bench.Bench.service, { echo, echoLater, list, bulk: echo, ...streams });
   const tls = job.tls ? readTls() : undefined;
@@ -52,11 +53,7 @@ function call(port: number): Promise<never> {
     return runRounds(() => finished((send({ count: job.count }) as grpc.ClientReadableStream<unknown>).resume()));
   }
   const nextMetadata = job.users === undefined ? undefined : metadataSource(job.users);
-  const items = [
-    { name: "First notes", kind: "BOOK" },
-    { name: "Punch cards", kind: "TOOL" },
-  ];
-  const request = job.method === "List" ? { count: job.count } : { profile: { ...profile, nick: "countes", items } };
+  const nextRequest = cycle(job.method === "List" ? [{ count: job.count }] : makeProtobufjsRequests());
   return runRounds(
     () =>
       new Promise((resolve, reject) => {
@@ -64,7 +61,8 @@ function call(port: number): Promise<never> {
         for (const [name, value] of Object.entries(nextMetadata?.() ?? {})) metadata.set(name, value);
         const signal = job.signal ? new AbortController().signal : undefined;
         const cancel = (): void => running.cancel();
-        const running = send(request, metadata, { deadline: Date.now() + 60_000 }, (error: Error, reply: unknown) => {
+        const deadline = Date.now() + 60_000;
+        const running = send(nextRequest(), metadata, { deadline }, (error: Error, reply: unknown) => {
           signal?.removeEventListener("abort", cancel);
           if (error) reject(error);
           else resolve(reply);

@@ -1,30 +1,8 @@
-import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
-import { installDebianPackages } from "../../tooling/debian-packages.ts";
+import { join } from "node:path";
 import { run } from "../../tooling/run.ts";
-import { protocPackages, protoPath } from "./install.ts";
 import { type Caller, coreOf } from "./processes.ts";
-import type { Load } from "./workloads.ts";
-
-const small = `profile { name: "Ada L." score: 3.25 weight: 61.5 active: true age: 36 serial: 123456789012 nick: "countes"
-  items { name: "First notes" kind: BOOK } items { name: "Punch cards" kind: TOOL } }`;
-
-/** Installs h2load, the load generator of nghttp2, and protoc, which encodes its request. */
-export function installH2load(): Promise<void> {
-  return installDebianPackages({ h2load: "nghttp2-client", ...protocPackages });
-}
-
-/** Calls `Echo` with h2load. It ignores `grpc-status`, so the bytes of the replies are counted instead. */
-export function h2load(port: number, { connections = 1, inFlight }: Load): Caller {
-  const options = { input: small, cwd: dirname(protoPath) };
-  const message = execFileSync("protoc", ["--encode=bench.Small", "bench.proto"], options);
-  const body = Buffer.concat([Buffer.of(0, 0, 0, 0, message.length), message]);
-  const headers = { "content-type": "application/grpc", te: "trailers" };
-  const flags = ["-c", connections, "-m", inFlight / connections].map(String);
-  return h2loadCaller(`http://127.0.0.1:${port}/bench.Bench/Echo`, { headers, body, replyBytes: body.length }, flags);
-}
 
 /** A POST request, and the size of the response body that it must get. */
 interface Exchange {

@@ -12,7 +12,7 @@ import { hashOf, installedTool, installOnce } from "../../tooling/tools.ts";
 const here = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
 
 /** The Debian packages of protoc and of the well-known types, by a file that each installs. */
-export const protocPackages: Readonly<Record<string, string>> = {
+const protocPackages: Readonly<Record<string, string>> = {
   protoc: "protobuf-compiler",
   "/usr/include/google/protobuf": "libprotobuf-dev",
 };
@@ -83,8 +83,8 @@ export async function goProgram(): Promise<string> {
 
 /** Returns the path of the server that is built on tonic. Needs Rust. */
 export async function tonicProgram(): Promise<string> {
-  const folder = await buildOnce("tonic", [["cargo", "build", "--quiet", "--release"]]);
-  return join(folder, "target/release/tonic-server");
+  const folder = await buildOnce("tonic", [["cargo", "install", "--quiet", "--locked", "--path", ".", "--root", "."]]);
+  return join(folder, "bin/tonic-server");
 }
 
 /** Runs `commands` in a copy of the folder `name`, and returns the copy. */

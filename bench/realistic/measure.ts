@@ -1,4 +1,5 @@
 import { median } from "../support/statistics.ts";
+import { warmUp } from "../support/warm-up.ts";
 import type { Caller, Program } from "./processes.ts";
 import type { Pace } from "./workloads.ts";
 
@@ -11,13 +12,18 @@ export interface Setup {
   readonly others: readonly Caller[];
   /** Multiplies the warm-up: compiled languages need less. */
   readonly warmUp: number;
+  /** The least number of calls in the warm-up. V8 optimizes by calls, so a limit in time alone would favor the faster system. */
+  readonly minCalls?: number;
   /** Runs after the last round, with the number of all calls. Throws if the system has skipped any work. */
   verify?(calls: number): Promise<void>;
 }
 
 /** How long to measure, in CPU time of the busiest process: a busy machine makes a run longer, not smaller. */
 export interface Effort {
+  /** The least time of the warm-up, which then goes on until the time per call is steady. */
   readonly warmUpMs: number;
+  /** Ends the warm-up after `warmUpMs`, for a run that only shows that the benchmark works. */
+  readonly quick?: boolean | undefined;
   readonly rounds: number;
   readonly roundMs: number;
   /** Runs the setups at the same time instead of in turns, so that changes in the machine's speed affect all alike. */
@@ -36,6 +42,13 @@ export interface Measurement {
   readonly p99Ms: number;
 }
 
+interface Run {
+  readonly setup: Setup;
+  /** The calls in a round. */
+  readonly calls: number;
+  readonly earlierCalls: number;
+}
+
 interface Sample {
   readonly cpuUs: number;
   readonly busiestUs: number;
@@ -48,26 +61,16 @@ interface Sample {
  * @throws Error if a call or a verification fails
  */
 export async function measure(setups: readonly Setup[], pace: Pace, effort: Effort): Promise<Measurement[]> {
-  const { warmUpCalls = 5000, rate, messages = 1 } = pace;
-  const runs = await Promise.all(
-    setups.map(async (setup) => {
-      let busiestUs = 0;
-      let earlierCalls = 0;
-      for (let ms = 0; ms < setup.warmUp * effort.warmUpMs; ms += (busiestUs * warmUpCalls) / 1000) {
-        ({ busiestUs } = await sample(setup, warmUpCalls));
-        earlierCalls += warmUpCalls;
-      }
-      const calls = Math.ceil(effort.roundMs * (rate === undefined ? 1000 / busiestUs : rate / 1000));
-      return {
-        setup,
-        calls,
-        earlierCalls,
-        ticks: setup.measured[0].ticks(),
-        writes: writesOf(setup),
-        samples: [] as Sample[],
-      };
-    }),
-  );
+  const { rate, messages = 1 } = pace;
+  const started = await Promise.all(setups.map((setup) => startWarmUp(setup, pace, effort)));
+  // A phase of its own, because V8 shrinks the heap of a process that has waited for the others.
+  const warm = effort.quick ? started : await Promise.all(started.map((run) => finishWarmUp(run, pace, effort)));
+  const runs = warm.map((run) => ({
+    ...run,
+    ticks: run.setup.measured[0].ticks(),
+    writes: writesOf(run.setup),
+    samples: [] as Sample[],
+  }));
   for (let i = 0; i < effort.rounds; i++) {
     const turns = runs.map(
       ({ setup, calls, samples }) =>
@@ -95,6 +98,33 @@ export async function measure(setups: readonly Setup[], pace: Pace, effort: Effo
     for (const each of new Set([setup.caller, ...setup.measured, ...setup.others])) each.stop();
   }
   return results;
+}
+
+/** Calls at full speed, for the least time and number of calls. */
+async function startWarmUp(setup: Setup, { warmUpCalls = 5000, rate }: Pace, effort: Effort): Promise<Run> {
+  const minCalls = effort.quick ? 0 : (setup.minCalls ?? 0);
+  let [busiestUs, earlierCalls, ms] = [0, 0, 0];
+  while (ms < setup.warmUp * effort.warmUpMs || earlierCalls < minCalls) {
+    ({ busiestUs } = await sample(setup, warmUpCalls));
+    earlierCalls += warmUpCalls;
+    ms += (busiestUs * warmUpCalls) / 1000;
+  }
+  return { setup, calls: callsPerRound(effort, busiestUs, rate), earlierCalls };
+}
+
+/** Runs rounds like the measured ones until their time is steady. */
+async function finishWarmUp({ setup, calls, earlierCalls }: Run, { rate }: Pace, effort: Effort): Promise<Run> {
+  await warmUp(async () => {
+    const { cpuUs, busiestUs } = await sample(setup, calls, rate);
+    earlierCalls += calls;
+    calls = callsPerRound(effort, busiestUs, rate);
+    return cpuUs;
+  });
+  return { setup, calls, earlierCalls };
+}
+
+function callsPerRound({ roundMs }: Effort, busiestUs: number, rate: number | undefined): number {
+  return Math.ceil(roundMs * (rate === undefined ? 1000 / busiestUs : rate / 1000));
 }
 
 function writesOf({ measured }: Setup): number {

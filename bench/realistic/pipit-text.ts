@@ -1,6 +1,7 @@
 // Pipit as a server or a client of a service that only echoes a text, over any protocol; see program.ts.
 import * as p from "pipit";
-import { job, runRounds } from "./program.ts";
+import { variedText } from "../support/varied-text.ts";
+import { cycle, job, runRounds } from "./program.ts";
 
 const Text = p.struct({ text: p.string });
 const Echo = p.service("Echo", { echo: p.unary(Text, Text) });
@@ -37,13 +38,13 @@ async function serve(): Promise<void> {
 
 function call(target: string): Promise<never> {
   const client = p.createClient({ target, transport });
-  const text = Buffer.alloc(job.textLength ?? 0, "hello").toString();
+  const nextText = cycle(Array.from({ length: 16 }, (_, i) => variedText(i, job.textLength ?? 0)));
   if (job.method === "Watch") {
     const { read } = client.service(Feed);
     return runRounds(async () => {
-      for await (const _ of read({ text }));
+      for await (const _ of read({ text: nextText() }));
     });
   }
   const { echo } = client.service(Echo);
-  return runRounds(() => echo({ text }));
+  return runRounds(() => echo({ text: nextText() }));
 }

@@ -1,8 +1,8 @@
 // Pipit as a server or a client; see program.ts.
 import * as p from "pipit";
 import { Bench as Generated, idl, type Query, Small, type SmallInput } from "./bench.gen.ts";
-import { chunk, job, metadataSource, profile, readTls, runRounds } from "./program.ts";
-import { makeRecords } from "./records.ts";
+import { chunk, cycle, job, metadataSource, readTls, runRounds } from "./program.ts";
+import { makeProfiles, makeRecords } from "./records.ts";
 
 const Echoed = job.zod ? ((await zodSmall()) as typeof Small) : Small;
 const echo = p.unary(Echoed, Echoed, job.once ? { idempotency: "once" } : {});
@@ -76,17 +76,12 @@ async function call(ports: readonly number[]): Promise<void> {
     metadata: nextMetadata?.(),
     signal: job.signal ? new AbortController().signal : undefined,
   });
-  const items = [
-    { name: "First notes", kind: "book" },
-    { name: "Punch cards", kind: "tool" },
-  ] as const;
-  const contact = job.zod ? {} : { contact: { type: "nick", value: "countes" } as const };
-  const small: SmallInput = { profile: { ...profile, ...contact, items: [...items] } };
+  const nextSmall = cycle<SmallInput>(makeProfiles().map((profile) => ({ profile })));
   const query = { count: job.count ?? 0 };
   if (job.method === "List") await runRounds(() => bench.list(query, options()));
-  if (job.method === "EchoLater") await runRounds(() => bench.echoLater(small, options()));
-  if (job.errors) await runRounds(() => bench.echo(small, options()).catch(ignoreNotFound));
-  await runRounds(() => bench.echo(small, options()));
+  if (job.method === "EchoLater") await runRounds(() => bench.echoLater(nextSmall(), options()));
+  if (job.errors) await runRounds(() => bench.echo(nextSmall(), options()).catch(ignoreNotFound));
+  await runRounds(() => bench.echo(nextSmall(), options()));
 }
 
 function ignoreNotFound(error: p.RpcError): void {
@@ -97,5 +92,9 @@ async function zodSmall(): Promise<unknown> {
   const { z } = await import("zod");
   const items = z.array(z.object({ name: z.string(), kind: z.enum(["none", "book", "tool"]) }));
   const numbers = { score: z.number(), weight: z.number(), age: z.int(), serial: z.int() };
-  return z.object({ profile: z.object({ name: z.string().min(1), active: z.boolean(), ...numbers, items }) });
+  const contact = z.discriminatedUnion("type", [
+    z.object({ type: z.literal("nick"), value: z.string() }),
+    z.object({ type: z.literal("hidden"), value: z.boolean() }),
+  ]);
+  return z.object({ profile: z.object({ name: z.string().min(1), active: z.boolean(), ...numbers, contact, items }) });
 }

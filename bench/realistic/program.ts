@@ -6,11 +6,15 @@ import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { percentile } from "../support/statistics.ts";
+import { withOrigin } from "../support/varied-text.ts";
+import type { DataFiles } from "./data-files.ts";
 import { newToken } from "./tokens.ts";
 import type { Load } from "./workloads.ts";
 
 /** The argument of a program. */
-export interface Job extends Load {
+export interface Job extends Load, DataFiles {
+  /** Whether grpc-go or grpc-js is set up for speed; see go/tuning.go and grpc-js-setup.ts. */
+  readonly tuned: boolean;
   /** The servers to call. Without any, the program is a server. */
   readonly ports?: readonly number[];
   /** The server that a server's handlers call. */
@@ -47,21 +51,21 @@ export const readTls = (): { cert: Buffer; key: Buffer } => ({
   key: readFileSync(job.key),
 });
 
-/** Without this option, grpc-js sends an IP address as the TLS server name, which RFC 6066 forbids. */
-export const tlsChannelOptions = { "grpc.ssl_target_name_override": "localhost" };
+/** Returns a function that gives the `items` in turn, without end. */
+export function cycle<T>(items: readonly T[]): () => T {
+  let count = 0;
+  return () => items[count++ % items.length] as T;
+}
 
-/** The scalar fields of the small message. */
-export const profile = { name: "Ada L.", score: 3.25, weight: 61.5, active: true, age: 36, serial: 123_456_789_012 };
 /** A message of the download. */
 export const chunk = { data: Buffer.alloc(65_536, 7) };
 
 /** Returns a function that gives the metadata of the next call. Ids repeat after 8,192 calls: no header table holds that many. */
 export function metadataSource(users: number): () => Record<string, string> {
   const hex = (bytes: number): string => randomBytes(bytes).toString("hex");
-  const flatten = (text: string): string => Buffer.from(text).toString();
-  const tokens = Array.from({ length: users }, () => flatten(newToken()));
+  const tokens = Array.from({ length: users }, (_, i) => withOrigin(i, newToken()));
   const ids = Array.from({ length: 8192 }, () => hex(16));
-  const traces = ids.map(() => flatten(`00-${hex(16)}-${hex(8)}-01`));
+  const traces = ids.map((_, i) => withOrigin(i, `00-${hex(16)}-${hex(8)}-01`));
   let count = 0;
   return () => ({
     authorization: tokens[++count % users] as string,

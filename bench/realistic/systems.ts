@@ -1,26 +1,27 @@
 /** Starts the processes of a system for a workload. */
 import { join } from "node:path";
+import { writeDataFiles } from "./data-files.ts";
 import { verifyGateway } from "./gateway/verify.ts";
-import { h2load, installH2load } from "./h2load.ts";
 import { certificateFiles, goProgram, nodeBinary, nodePrograms, protoPath, tonicProgram } from "./install.ts";
 import type { Setup } from "./measure.ts";
 import { type Program, startProgram } from "./processes.ts";
 import type { Job } from "./program.ts";
+import { verifyReplies } from "./verify.ts";
 import type { Feature, Load, SystemName, Workload } from "./workloads.ts";
 
-type JobOptions = Omit<Job, "proto" | "certificate" | "key">;
+type JobOptions = Omit<Job, "tuned" | keyof typeof files>;
 
 /** The folder of the compiled programs for Node.js. */
 export const nodeFolder = await nodePrograms();
 /** The path of the Node.js that runs them. */
 export const node = await nodeBinary();
-const files = { proto: protoPath, ...(await certificateFiles()) };
+const files = { proto: protoPath, ...writeDataFiles(nodeFolder), ...(await certificateFiles()) };
 
-async function commandOf(system: SystemName, job: Job, folder: string): Promise<string[]> {
-  if (system === "tonic") return [await tonicProgram(), ...(job.tls ? [job.certificate, job.key] : [])];
-  if (system === "grpc-go") return [await goProgram(), JSON.stringify(job)];
+async function commandOf(library: string, job: Job, folder: string): Promise<string[]> {
+  if (library === "tonic") return [await tonicProgram(), job.records, ...(job.tls ? [job.certificate, job.key] : [])];
+  if (library === "grpc-go") return [await goProgram(), JSON.stringify(job)];
   const flags = process.env["PIPIT_BENCH_NODE_FLAGS"]?.split(" ") ?? [];
-  const program = job.textLength === undefined ? system.toLowerCase() : "pipit-text";
+  const program = job.textLength === undefined ? library.toLowerCase() : "pipit-text";
   return [
     node,
     ...flags,
@@ -31,7 +32,8 @@ async function commandOf(system: SystemName, job: Job, folder: string): Promise<
 }
 
 async function start(system: SystemName, job: JobOptions, folder = nodeFolder, side?: "client"): Promise<Program> {
-  const command = await commandOf(system, { ...job, ...files }, folder);
+  const library = system.replace("default ", "");
+  const command = await commandOf(library, { ...job, ...files, tuned: library === system }, folder);
   return startProgram(side ?? (job.ports === undefined ? "server" : "client"), command);
 }
 
@@ -42,20 +44,22 @@ export async function setUpWorkload(
   partner: SystemName,
   folder = nodeFolder,
 ): Promise<Setup> {
-  const warmUp = system === "grpc-go" || system === "tonic" ? 0.1 : (workload.warmUp ?? 1);
+  const isCompiled = system === "tonic" || system.endsWith("grpc-go");
+  const warmUp = isCompiled ? { warmUp: 0.1 } : { warmUp: 1, minCalls: workload.minCalls ?? 30_000 };
   if (workload.side === "client") {
     const server = await start(partner, workload);
     const caller = await start(system, { ...workload, ports: [server.port], decode: true }, folder);
-    return { caller, measured: [caller], others: [server], warmUp };
+    return { caller, measured: [caller], others: [server], ...warmUp };
   }
-  if (workload.h2load) await installH2load();
   const partnerJob = { ...workload, gateway: false, nodeFlags: [] };
   const others = workload.hasClient ? [await start(partner, partnerJob, nodeFolder, "client")] : [];
   const server = await start(system, { ...workload, ...(others[0] && { backend: others[0].port }) }, folder);
-  const ports = [server.port];
-  const caller = workload.h2load ? h2load(server.port, workload) : await start(partner, { ...partnerJob, ports });
-  const verify = (calls: number): Promise<void> => verifyGateway(server, calls, files.certificate);
-  return { caller, measured: [server], others, warmUp, ...(workload.gateway && { verify }) };
+  const caller = await start(partner, { ...partnerJob, ports: [server.port] });
+  const verify = (calls: number): Promise<void> =>
+    workload.gateway
+      ? verifyGateway(server, calls, files.certificate)
+      : verifyReplies(server.port, workload.tls ? files.certificate : undefined);
+  return { caller, measured: [server], others, ...warmUp, verify };
 }
 
 /** Starts Pipit on both ends, by default with 64 calls in flight. `folder` has the compiled programs. */

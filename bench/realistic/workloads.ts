@@ -28,8 +28,11 @@ export interface Load {
   readonly telemetry?: number;
 }
 
-/** The systems that are compared. */
-export type SystemName = "Pipit" | "grpc-js" | "grpc-go" | "tonic";
+/** The systems that are compared. Pipit has its default options, and a rival is tuned unless its name says otherwise. */
+export const systemNames = ["Pipit", "tonic", "grpc-go", "grpc-js", "default grpc-go", "default grpc-js"] as const;
+
+/** One of {@link systemNames}. */
+export type SystemName = (typeof systemNames)[number];
 
 /** How a load is measured. */
 export interface Pace {
@@ -43,28 +46,25 @@ export interface Pace {
 
 /** A row of the comparison with other implementations. */
 export interface Workload extends Load, Pace {
+  /** The title of the row. For a server, it also completes "Pipit does best with …". */
   readonly about: string;
   /** Which end is measured. */
   readonly side: "server" | "client";
-  /** The load comes from h2load, whose headers never change, instead of grpc-go, whose calls have deadlines. */
-  readonly h2load?: boolean;
   /** The server has a client of another server, whose time is not counted. Only Pipit and grpc-js run such a row. */
   readonly hasClient?: boolean;
-  /** Multiplies the warm-up of Node.js. Default: 1. */
-  readonly warmUp?: number;
-  /** The cheapest other system. */
-  readonly anchor: SystemName;
+  /** The least number of calls that warm up a program for Node.js. Default: 30,000. */
+  readonly minCalls?: number;
 }
 
-const server = { side: "server", anchor: "tonic" } as const;
+const server = { side: "server" } as const;
 const busy = { ...server, connections: 50, inFlight: 1000 };
 const users = 1000;
 const metadata = { method: "EchoLater", users } as const;
 const steady = { ...server, ...metadata, connections: 20, inFlight: 20, rate: 2000 };
 const few = { ...server, connections: 4, inFlight: 4 };
-const records = { method: "List", count: 100, users } as const;
-const client = { side: "client", anchor: "grpc-go", signal: true } as const;
-const withClient = { side: "server", anchor: "grpc-js", hasClient: true } as const;
+const records = { method: "List", count: 100, users, minCalls: 40_000 } as const;
+const client = { side: "client", signal: true } as const;
+const withClient = { side: "server", hasClient: true } as const;
 const gateway = {
   ...withClient,
   gateway: true,
@@ -74,7 +74,7 @@ const gateway = {
   connections: 20,
   inFlight: 20,
   warmUpCalls: 1000,
-  warmUp: 4,
+  minCalls: 20_000,
 } as const;
 const bulk: Workload = {
   ...few,
@@ -82,47 +82,48 @@ const bulk: Workload = {
   method: "Bulk",
   count: 2 ** 20,
   warmUpCalls: 20,
-  anchor: "grpc-go",
+  minCalls: 200,
 };
 const stream: Workload = {
   ...few,
-  about: "server stream, per record",
+  about: "a stream of records",
   method: "Watch",
   count: 1000,
   messages: 1000,
   warmUpCalls: 20,
+  minCalls: 200,
 };
 
 /** The rows of the comparison, by name. */
 export const workloads: Readonly<Record<string, Workload>> = {
-  "a-h2load": {
-    ...busy,
-    about: "50 connections, 1,000 in flight, equal headers",
-    method: "Echo",
-    h2load: true,
-    warmUpCalls: 20_000,
-  },
-  a: { ...busy, about: "the same with deadlines", method: "Echo" },
-  "a-meta": { ...busy, ...metadata, about: "the same with metadata and an async handler" },
-  b: { ...server, ...metadata, about: "200 connections, one call each", connections: 200, inFlight: 200 },
-  c: { ...steady, about: "2,000 calls/s over 20 connections, metadata" },
-  d: { ...steady, about: "the same with TLS", tls: true },
-  e: { ...server, ...records, about: "10 kB reply of 100 records", connections: 20, inFlight: 20, warmUpCalls: 600 },
+  "a-meta": { ...busy, ...metadata, about: "1,000 calls in flight" },
+  b: { ...server, ...metadata, about: "200 busy connections", connections: 200, inFlight: 200 },
+  c: { ...steady, about: "2,000 calls/s" },
+  d: { ...steady, about: "2,000 calls/s over TLS", tls: true },
+  e: { ...server, ...records, about: "replies of 100 records", connections: 20, inFlight: 20, warmUpCalls: 600 },
   f: bulk,
   g: stream,
-  h: { ...few, about: "stream, per 64 KiB chunk", method: "Download", count: 100, messages: 100, warmUpCalls: 8 },
+  h: {
+    ...few,
+    about: "a stream of 64 KiB chunks",
+    method: "Download",
+    count: 100,
+    messages: 100,
+    warmUpCalls: 8,
+    minCalls: 200,
+  },
   "client-1": {
     ...client,
     ...metadata,
-    about: "client, one in flight: metadata, deadline, signal",
+    about: "client: one call in flight",
     inFlight: 1,
     warmUpCalls: 2000,
   },
-  "client-32": { ...client, ...metadata, about: "client, 32 in flight", inFlight: 32 },
-  "client-10k": { ...client, ...records, about: "client, 10 kB reply", inFlight: 8, warmUpCalls: 400 },
-  "g-client": { ...stream, ...withClient, about: "server stream in a process with a client" },
-  gateway: { ...gateway, about: "production gateway, 20 connections, one call each" },
-  "gateway-steady": { ...gateway, about: "the same at 1,000 calls/s", rate: 1000 },
+  "client-32": { ...client, ...metadata, about: "client: 32 calls in flight", inFlight: 32 },
+  "client-10k": { ...client, ...records, about: "client: replies of 100 records", inFlight: 8, warmUpCalls: 400 },
+  "g-client": { ...stream, ...withClient, about: "a stream of records, in a process with a client" },
+  gateway: { ...gateway, about: "gateway: 20 calls in flight" },
+  "gateway-steady": { ...gateway, about: "gateway: 500 calls/s", rate: 500 },
 };
 
 /** The manual's performance advice, by name: a workload, and the change that should make Pipit's server cheaper. */

@@ -2,11 +2,66 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { benchmarkFiles } from "../../bench/support/benchmark-results.ts";
+import {
+  benchmarkFiles,
+  chartOf,
+  paragraphOf,
+  type ResultRow,
+  type Results,
+  tablesOf,
+} from "../../bench/support/benchmark-results.ts";
 import { root } from "../../tooling/repository.ts";
 
-test("the chart, the headline and the table of gRPC on realistic work show the saved results", () => {
-  assert.match(benchmarkFiles().get("docs/benchmarks.md") ?? "", /<!-- results -->\n\n\| workload/);
-  assert.match(benchmarkFiles().get("README.md") ?? "", /<!-- results -->\n\nWith 1,000 calls/);
+test("the chart, the paragraph and the tables of gRPC on realistic work show the saved results", () => {
+  assert.match(benchmarkFiles().get("docs/benchmarks.md") ?? "", /<!-- results -->\n\n\| CPU time/);
+  assert.match(benchmarkFiles().get("README.md") ?? "", /<!-- results -->\n\nAgainst/);
   for (const [path, text] of benchmarkFiles()) assert.equal(readFileSync(join(root, path), "utf8"), text, path);
+});
+
+/** A system's memory is ten times its CPU time, and its latency a tenth. */
+function row(about: string, times: Readonly<Record<string, number>>): ResultRow {
+  const entries = Object.entries(times).map(([system, cpuUs]) => [
+    system,
+    { cpuUs, peakMiB: cpuUs * 10, p99Ms: cpuUs / 10 },
+  ]);
+  return { name: about, about, figures: Object.fromEntries(entries) };
+}
+
+const results: Results = {
+  machine: "Pipit 1.0.0",
+  rivals: "tonic 2.0.0",
+  rows: [
+    row("lists", { Pipit: 20, tonic: 10, "grpc-go": 40, "grpc-js": 80 }),
+    row("files", { Pipit: 30, tonic: 60, "grpc-go": 50, "default grpc-go": 10, "grpc-js": 70 }),
+    row("pings", { Pipit: 4, tonic: 5, "grpc-go": 8, "grpc-js": 40, "default grpc-js": 50 }),
+    row("clients", { Pipit: 1, "grpc-js": 1234 }),
+  ],
+};
+
+test("the paragraph ranks server workloads by the fastest rival, in the faster of its setups", () => {
+  const text = paragraphOf(results);
+  assert.match(text, /best with pings\.\n.* 0\.80 times .* tonic, 0\.50 times grpc-go's and 0\.10 times grpc-js's/);
+  assert.match(text, /worst with files, where those ratios are 0\.50, 3\.0 and 0\.43\./);
+  assert.match(text, /needs 40 to 300 MiB of memory, while tonic needs 50 to 600, and grpc-js 400 to 800\./);
+});
+
+test("the tables show both setups of a rival, mark the lowest time, and name the versions", () => {
+  const text = tablesOf(results);
+  for (const part of [
+    "| files | 30 | 60 | 50 (**10**) | 70 |",
+    "| clients | **1.0** |  |  | 1,200 |",
+    "| files | 300 / 3.0 | 600 / 6.0 | 500 / 5.0 (100 / 1.0) | 700 / 7.0 |",
+    results.machine,
+    results.rivals,
+  ])
+    assert.ok(text.includes(part), part);
+});
+
+test("the chart has every server workload, with bars in proportion to the times", () => {
+  const panels = chartOf(results).split("<g ").slice(1);
+  assert.deepEqual(
+    panels.map((panel) => />(\w+)</.exec(panel)?.[1]),
+    ["Lists", "Files", "Pings"],
+  );
+  assert.deepEqual(panels[1]?.match(/(?<=width=")\d+/g), ["90", "180", "30", "210"]);
 });

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"crypto/hmac"
 	cryptorand "crypto/rand"
@@ -9,6 +10,7 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"os"
 	"time"
 
 	"google.golang.org/grpc"
@@ -17,15 +19,16 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/mem"
 	"google.golang.org/grpc/metadata"
+	"google.golang.org/protobuf/encoding/protodelim"
 	"google.golang.org/protobuf/proto"
 	"pipit.test/bench/pb"
 )
 
 // rawCodec sends an encoded request and drops replies, which makes the load cheap.
-type rawCodec struct{ request mem.SliceBuffer }
+type rawCodec struct{}
 
 func (rawCodec) Name() string                           { return "proto" }
-func (c rawCodec) Marshal(any) (mem.BufferSlice, error) { return mem.BufferSlice{c.request}, nil }
+func (rawCodec) Marshal(v any) (mem.BufferSlice, error) { return mem.BufferSlice{v.(mem.Buffer)}, nil }
 func (rawCodec) Unmarshal(mem.BufferSlice, any) error   { return nil }
 
 // connect opens all connections before the load starts.
@@ -36,8 +39,12 @@ func connect(j job) (connections []*grpc.ClientConn) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
+	options := []grpc.DialOption{grpc.WithTransportCredentials(security)}
+	if j.Tuned {
+		options = append(options, tuneClient()...)
+	}
 	for range j.Connections {
-		c := must(grpc.NewClient(fmt.Sprint("passthrough:///127.0.0.1:", j.Ports[0]), grpc.WithTransportCredentials(security)))
+		c := must(grpc.NewClient(fmt.Sprint("passthrough:///127.0.0.1:", j.Ports[0]), options...))
 		c.Connect()
 		for state := c.GetState(); state != connectivity.Ready; state = c.GetState() {
 			if !c.WaitForStateChange(ctx, state) {
@@ -49,8 +56,8 @@ func connect(j job) (connections []*grpc.ClientConn) {
 	return connections
 }
 
-func messagesOf(j job) (request, reply proto.Message) {
-	query := &pb.Query{Count: int32(j.Count)}
+func messagesOf(j job) (requests []any, reply proto.Message) {
+	query := []any{&pb.Query{Count: int32(j.Count)}}
 	switch j.Method {
 	case "List":
 		return query, &pb.Page{}
@@ -59,23 +66,27 @@ func messagesOf(j job) (request, reply proto.Message) {
 	case "Download":
 		return query, &pb.Blob{}
 	case "Bulk":
-		return &pb.Blob{Data: make([]byte, j.Count)}, &pb.Blob{}
+		return []any{&pb.Blob{Data: make([]byte, j.Count)}}, &pb.Blob{}
 	}
-	return &pb.Small{Profile: &pb.Profile{
-		Name: "Ada L.", Score: 3.25, Weight: 61.5, Active: true, Age: 36, Serial: 123456789012,
-		Contact: &pb.Profile_Nick{Nick: "countes"},
-		Items:   []*pb.Item{{Name: "First notes", Kind: pb.Kind_BOOK}, {Name: "Punch cards", Kind: pb.Kind_TOOL}},
-	}}, &pb.Small{}
+	for file := bytes.NewReader(must(os.ReadFile(j.Requests))); file.Len() > 0; {
+		request := &pb.Small{}
+		check(protodelim.UnmarshalFrom(file, request))
+		requests = append(requests, request)
+	}
+	return requests, &pb.Small{}
 }
 
 // newCaller returns a function that makes one call of the job.
 func newCaller(j job) func(*grpc.ClientConn) error {
 	path := "/bench.Bench/" + j.Method
-	request, reply := messagesOf(j)
+	requests, reply := messagesOf(j)
 	newReply := func() any { return reply.ProtoReflect().New().Interface() }
 	var options []grpc.CallOption
 	if !j.Decode {
-		options = append(options, grpc.ForceCodecV2(rawCodec{must(proto.Marshal(request))}))
+		options = append(options, grpc.ForceCodecV2(rawCodec{}))
+		for i, request := range requests {
+			requests[i] = mem.SliceBuffer(must(proto.Marshal(request.(proto.Message))))
+		}
 		newReply = func() any { return reply }
 	}
 	tokens := make([]string, j.Users)
@@ -87,15 +98,20 @@ func newCaller(j job) func(*grpc.ClientConn) error {
 		signature.Write(claims)
 		tokens[i] = "Bearer " + base64.RawURLEncoding.EncodeToString(signature.Sum(claims))
 	}
+	// Made beforehand, as in ../program.ts.
+	var ids, traces [8192]string
+	for i := range ids {
+		a, b, c := rand.Uint64(), rand.Uint64(), rand.Uint64()
+		ids[i], traces[i] = fmt.Sprintf("%016x%016x", c, a), fmt.Sprintf("00-%016x%016x-%016x-01", a, b, c)
+	}
 	return func(connection *grpc.ClientConn) error {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 		defer cancel()
+		request := requests[rand.IntN(len(requests))]
 		if j.Users > 0 {
-			a, b, c := rand.Uint64(), rand.Uint64(), rand.Uint64()
+			id := rand.IntN(len(ids))
 			ctx = metadata.AppendToOutgoingContext(ctx,
-				"authorization", tokens[rand.IntN(j.Users)],
-				"x-request-id", fmt.Sprintf("%016x%016x", c, a),
-				"traceparent", fmt.Sprintf("00-%016x%016x-%016x-01", a, b, c))
+				"authorization", tokens[rand.IntN(j.Users)], "x-request-id", ids[id], "traceparent", traces[id])
 		}
 		if j.Method != "Watch" && j.Method != "Download" {
 			return connection.Invoke(ctx, path, request, newReply(), options...)

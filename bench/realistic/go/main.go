@@ -7,10 +7,10 @@ import (
 )
 
 type job struct {
-	Ports                               []int
-	Connections, InFlight, Count, Users int
-	Method, Certificate, Key            string
-	TLS, Decode                         bool
+	Ports                                       []int
+	Connections, InFlight, Count, Users         int
+	Method, Certificate, Key, Records, Requests string
+	TLS, Decode, Tuned                          bool
 }
 
 func main() {

@@ -6,12 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"runtime"
+	"os"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/metadata"
-	"google.golang.org/protobuf/types/known/timestamppb"
+	"google.golang.org/protobuf/proto"
 	"pipit.test/bench/pb"
 )
 
@@ -28,7 +28,6 @@ func (*bench) EchoLater(ctx context.Context, request *pb.Small) (*pb.Small, erro
 	if metadata.ValueFromIncomingContext(ctx, "x-request-id") == nil {
 		return nil, errors.New("the request id is missing")
 	}
-	runtime.Gosched()
 	return request, nil
 }
 
@@ -54,17 +53,13 @@ func sendAll[T any](stream grpc.ServerStreamingServer[T], items []*T, count int)
 }
 
 func serve(j job) {
-	service := &bench{chunks: []*pb.Blob{{Data: bytes.Repeat([]byte{7}, 65536)}}}
-	for i := range 100 {
-		service.records = append(service.records, &pb.Record{
-			Id:       fmt.Sprintf("rec-%012d", i*7919),
-			Title:    fmt.Sprintf("A title of the record %d", i),
-			Quantity: int32(i + 1),
-			Created:  &timestamppb.Timestamp{Seconds: 1_700_000_000 + int64(i), Nanos: 123_000_000},
-			Labels:   map[string]string{"region": "eu-west-1", "tier": "standard"},
-		})
-	}
+	var page pb.Page
+	check(proto.Unmarshal(must(os.ReadFile(j.Records)), &page))
+	service := &bench{records: page.Records, chunks: []*pb.Blob{{Data: bytes.Repeat([]byte{7}, 65536)}}}
 	var options []grpc.ServerOption
+	if j.Tuned {
+		options = tuneServer(j)
+	}
 	if j.TLS {
 		options = append(options, grpc.Creds(must(credentials.NewServerTLSFromFile(j.Certificate, j.Key))))
 	}

@@ -1,4 +1,9 @@
-//! tonic on one thread. Prints its port. For TLS, the arguments are the files of a certificate and of its key.
+//! tonic on one thread. Prints its port.
+//! The arguments are the file of the records and, for TLS, those of a certificate and of its key.
+mod record;
+
+use prost::Message;
+use record::Record;
 use std::pin::Pin;
 use tokio_stream::Stream;
 use tonic::transport::{server::TcpIncoming, Identity, Server, ServerTlsConfig};
@@ -6,10 +11,13 @@ use tonic::{Request, Response, Status};
 
 tonic::include_proto!("bench");
 
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 type Reply<T> = Result<Response<T>, Status>;
 type Replies<T> = Pin<Box<dyn Stream<Item = Result<T, Status>> + Send>>;
 
-/// prost's messages own their parts, so every reply is a copy of these.
+/// Cloning a record or a chunk only counts a reference; see build.rs.
 struct Service {
     records: &'static [Record],
     chunks: &'static [Blob],
@@ -33,7 +41,6 @@ impl bench_server::Bench for Service {
         if !request.metadata().contains_key("x-request-id") {
             return Err(Status::invalid_argument("The request id is missing"));
         }
-        tokio::task::yield_now().await;
         Ok(Response::new(request.into_inner()))
     }
 
@@ -54,24 +61,15 @@ impl bench_server::Bench for Service {
     }
 }
 
-fn record(i: i32) -> Record {
-    Record {
-        id: format!("rec-{:012}", i * 7919),
-        title: format!("A title of the record {i}"),
-        quantity: i + 1,
-        created: Some(prost_types::Timestamp { seconds: 1_700_000_000 + i64::from(i), nanos: 123_000_000 }),
-        labels: [("region".into(), "eu-west-1".into()), ("tier".into(), "standard".into())].into(),
-    }
-}
-
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<(), Box<dyn std::error::Error>> {
+    let arguments: Vec<_> = std::env::args().skip(1).collect();
     let service = Service {
-        records: (0..100).map(record).collect::<Vec<_>>().leak(),
-        chunks: vec![Blob { data: vec![7; 65536] }].leak(),
+        records: Page::decode(&std::fs::read(&arguments[0])?[..])?.records.leak(),
+        chunks: vec![Blob { data: vec![7; 65536].into() }].leak(),
     };
-    let mut server = Server::builder();
-    if let [certificate, key] = &std::env::args().skip(1).collect::<Vec<_>>()[..] {
+    let mut server = Server::builder().initial_stream_window_size(4 << 20).initial_connection_window_size(16 << 20);
+    if let [certificate, key] = &arguments[1..] {
         let identity = Identity::from_pem(std::fs::read(certificate)?, std::fs::read(key)?);
         server = server.tls_config(ServerTlsConfig::new().identity(identity))?;
     }
