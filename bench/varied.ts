@@ -20,8 +20,8 @@ const sampleMs = 3;
 
 const program = fileURLToPath(new URL("varied/program.ts", import.meta.url));
 // On a single core, a compiler thread would fall behind, and the time would look steady before the code is optimized.
-// The memory reducer would discard the optimized code of a process that waits for its turn.
-const nodeFlags = ["--no-concurrent-recompilation", "--no-memory-reducer"];
+// The memory reducer would discard the optimized code of a process that waits for its turn, and its young memory would shrink.
+const nodeFlags = ["--no-concurrent-recompilation", "--no-memory-reducer", "--min-semi-space-size=16"];
 
 const rows: string[][] = [];
 for (const format of choose(values.only, Object.keys(formats))) {
