@@ -28,10 +28,10 @@ const flag = { type: "boolean" } as const;
 const { values } = parseArgs({ options: { systems: text, only: text, rounds: text, quick: flag, together: flag } });
 // h2load reconnects for each round, so short rounds would measure the accepting of connections.
 const effort = values.quick
-  ? { warmUpMs: 2500, rounds: Number(values.rounds ?? 3), roundMs: 600 }
+  ? { warmUpMs: 2500, rounds: Number(values.rounds ?? 3), roundMs: 600, quick: true }
   : { warmUpMs: 2500, rounds: Number(values.rounds ?? 5), roundMs: 500 };
 // The table of rows has many cells, and its four connections need no long rounds.
-const rowsEffort = { warmUpMs: 2000, rounds: Number(values.rounds ?? 5), roundMs: 250, together: values.together };
+const rowsEffort = { ...effort, warmUpMs: 2000, roundMs: 250, together: values.together };
 const chosen = values.systems ?? (values.quick ? "pipit-struct,pipit-zod,pipit-hono" : undefined);
 const names = [...new Set(["node", ...choose(chosen, Object.keys(systems))])] as SystemName[];
 const workloads = choose(values.only, [...Object.keys(exchanges), "rows"]);
@@ -92,7 +92,7 @@ async function setUp(name: SystemName, method: MethodName): Promise<Setup> {
     return h2loadCaller(url, { headers, body, replyBytes: Buffer.byteLength(answer) }, flags);
   };
   const caller = sideBySide(await Promise.all(exchanges[method].map(callerOf)));
-  return { caller, measured: [server], others: [], warmUp: 1 };
+  return { caller, measured: [server], others: [], warmUp: 1, minCalls: 10_000 };
 }
 
 /** Divides the calls of each round among `callers`, because one h2load sends only one body. */

@@ -30,7 +30,7 @@ export async function printRowsTable(pageNames: readonly string[], effort: Effor
     const setUp = async (name: SystemName): Promise<Setup> => {
       const server = await startServer(name, pageName);
       const caller = await callerOf(systems[name], page, `http://127.0.0.1:${server.port}`);
-      return { caller, measured: [server], others: [], warmUp: 1 };
+      return { caller, measured: [server], others: [], warmUp: 1, minCalls: 10_000 / page.rows };
     };
     const pace = { warmUpCalls: page.rows === 1 ? 1000 : 5000 / page.rows };
     const results = await measure(await Promise.all(able.map(setUp)), pace, effort);
