@@ -1,17 +1,7 @@
-/** The releases that are compared, by version, oldest first. */
-export const versions = {
-  "1.0": "3e163e48",
-  "1.1": "5b9d9de3",
-  "1.2": "c1c3c0d1",
-  "1.3": "158ae519",
-  "1.4": "0f752de4",
-  "1.5": "d9203413",
-  "1.6": "963290841c",
-  "1.7": "3e1b1361",
-  today: "today",
-} as const;
+import type { Release } from "../sources.ts";
 
-export type Version = keyof typeof versions;
+/** The releases that are compared. */
+export type Version = Exclude<Release, "0.1" | "0.2">;
 export type ByVersion = Readonly<Record<Version, unknown>>;
 
 interface Difference {
