@@ -118,7 +118,7 @@ interface Side {
 function start(side: "server" | "client", name: string): Side {
   const flags = side === "server" ? (process.env["PIPIT_BENCH_NODE_FLAGS"]?.split(" ") ?? []) : [];
   const pin = canPin() ? ["taskset", ...coreOf(side)] : [];
-  const [command = "", ...args] = [...pin, node, "--expose-gc", ...flags, outfile, name];
+  const [command, ...args] = [...pin, node, "--expose-gc", ...flags, outfile, name];
   const child = spawn(command, args, { stdio: ["ignore", "inherit", "inherit", "ipc"] });
   // The other side would wait for this one without end.
   child.on("exit", (code) => code === 0 || fail(`The ${side} of ${name} has failed`));

@@ -1,4 +1,5 @@
 /** The servers and clients that are compared. Each imports its libraries only when it is used. */
+import assert from "node:assert/strict";
 import { once } from "node:events";
 import type { AddressInfo } from "node:net";
 import type { ServerWritableStream } from "@grpc/grpc-js";
@@ -105,7 +106,7 @@ const trpc: System = {
     return (onData) => {
       const client = createWSClient({ url: `ws://${host}:${port}`, WebSocket: WebSocket as never });
       const api = createTRPCClient<Awaited<ReturnType<typeof trpcRouter>>>({ links: [wsLink({ client })] });
-      api.watch.subscribe(request, { onData, onError: (error) => void Promise.reject(error) });
+      api.watch.subscribe(request, { onData, onError: assert.ifError });
     };
   },
 };

@@ -1,6 +1,6 @@
 /** Real servers and clients for both versions of some trials, on loopback sockets. */
 import type { Service, Transport } from "@pipit/core";
-import { type Client, createClient, createServer, forward, isRpcError, RpcError, type Server, tcp } from "pipit";
+import { createClient, createServer, forward, isRpcError, type PipitClient, RpcError, type Server, tcp } from "pipit";
 import { grpc } from "pipit/grpc";
 import { http } from "pipit/http";
 import { createFetchClient } from "pipit/http/client";
@@ -29,7 +29,7 @@ interface Api {
 export class Deployment implements AsyncDisposable {
   readonly #trials: readonly Trial[];
   readonly #servers = new Map<string, Promise<{ server: Server; target: string }>>();
-  readonly #clients = new Map<string, Client>();
+  readonly #clients = new Map<string, PipitClient>();
   readonly #apis = new Map<string, Promise<Api>>();
   /** What each trial's handler sends, and the request that it last got. */
   readonly #replies = new Map<Trial, unknown>();
@@ -102,7 +102,7 @@ export class Deployment implements AsyncDisposable {
     return { server, target: `127.0.0.1:${port}` };
   }
 
-  #clientOf(target: string, { route, client }: Link): Client {
+  #clientOf(target: string, { route, client }: Link): PipitClient {
     return cached(this.#clients, target, () =>
       createClient({
         target,
