@@ -18,7 +18,7 @@ async function callLogBytesOf(contents: string): Promise<number> {
     metafile: true,
   });
   const inputs = Object.values(metafile.outputs).flatMap((output) => Object.entries(output.inputs));
-  const ofCallLog = inputs.filter(([path]) => /core\/src\/interceptors\/.*call-log/.test(path));
+  const ofCallLog = inputs.filter(([path]) => /core\/src\/observers\/.*call-log/.test(path));
   return ofCallLog.reduce((sum, [, { bytesInOutput }]) => sum + bytesInOutput, 0);
 }
 
