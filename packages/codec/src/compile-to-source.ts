@@ -49,5 +49,5 @@ export function precompiled<C extends { readonly "~def": Declaration }>(codec: C
 
 function generateProgram(plan: Plan): Program {
   if (plan.foreign) throw new TypeError("compileToSource cannot compile a codec from codecFromSchema");
-  return generate(plan);
+  return generate(plan, { isSaved: true });
 }

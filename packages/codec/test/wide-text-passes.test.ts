@@ -23,7 +23,7 @@ function passCounter(): (names: string[]) => number {
 
 test("an encoder checks for wide text while it is frequent, and stops when it is rare", () => {
   const passesFor = passCounter();
-  const passes = [0, 0, 50, 50, 100, 0].map((narrowMessages) => {
+  const passes = [0, 0, 50, 50, 200, 0].map((narrowMessages) => {
     for (let i = 0; i < narrowMessages; i++) assert.equal(passesFor(["it's"]), 1);
     return passesFor(["it’s"]);
   });
@@ -31,9 +31,10 @@ test("an encoder checks for wide text while it is frequent, and stops when it is
 });
 
 test("small narrow messages do not cost a large wide one a second pass", () => {
-  const passesFor = passCounter();
-  const large = Array.from({ length: 100 }, () => "it’s");
-  assert.equal(passesFor(large), 2);
-  for (let i = 0; i < 1000; i++) passesFor(["it's"]);
-  assert.equal(passesFor(large), 1);
+  for (const large of [Array.from({ length: 100 }, () => "it’s"), ["a".repeat(10_000), "it’s"]]) {
+    const passesFor = passCounter();
+    assert.equal(passesFor(large), 2);
+    for (let i = 0; i < 1000; i++) passesFor(["it's"]);
+    assert.equal(passesFor(large), 1);
+  }
 });

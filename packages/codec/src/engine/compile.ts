@@ -27,15 +27,15 @@ export interface Program {
 export type Factory = (externals: readonly unknown[]) => Compiled;
 
 /** Generates the source of a schema's encoder and decoder, as a function body that returns a {@link Compiled}. */
-export function generate({ node, hasText }: Plan): Program {
+export function generate({ node, hasText }: Plan, { isSaved = false }: { readonly isSaved?: boolean } = {}): Program {
   const externals = new Map<unknown, string>();
-  const encoder = new Generator(true, externals);
+  const encoder = new Generator(true, externals, isSaved);
   const writeStatements = encoder.capture(() => {
     encoder.reserved = encoder.maxBytes(node) + Math.ceil(node.headBits / 8);
     encoder.reserve(0);
     encoder.encodeWithHead(node, "v");
   });
-  const decoder = new Generator(false, externals);
+  const decoder = new Generator(false, externals, isSaved);
   const readStatements = decoder.capture(() => decoder.line(`const v=${decoder.decodeWithHead(node)};`));
   const encode = encoderSource(encoder, writeStatements, hasText);
   const decode = decoderSource(decoder, readStatements, hasText);
@@ -58,16 +58,18 @@ function encoderSource(g: Generator, body: string, hasText: boolean): string {
   // - 2: check all characters, in this pass only. `again` sets this mode for all strings
   // - 4: check all characters, because a wide string had a narrow first character
   // Checking can double the time. So all modes return to 0 once the narrow messages since the last wide one are 64
-  // times its size, not counting text, which makes the cost of another second pass small. `due` counts down to that.
-  const forget = "if(X)due=64*(p-start);else if(due>0&&(due-=p-start)<=0)M.fill(0);";
-  return `var w,B,V,L,X,Z,busy=0,due=0;
+  // times its size, which makes the cost of another second pass small. `due` counts down to that.
+  const forgets = hasText && !g.isSaved;
+  const end = hasText ? `${g.external(writeText)}(w,p,t,X,Z)` : "p";
+  const forget = "if(p>0){if(X)due=64*(p-start);else if(due>0&&(due-=p-start)<=0)M.fill(0);}";
+  return `var w,B,V,L,X,Z,busy=0${forgets ? ",due=0" : ""};
 const M=new Uint8Array(${g.stringCount});
 function G(p,n){w.pos=p;w.reserve(n);B=w.bytes;V=w.view;L=B.length;}
 function F(t){(Z||=[]).push(t);return"";}
 ${g.functions.join("\n")}
 function write(v,p,t){
-const start=p;${g.functions.length > 0 ? 'const d=0,S={t:""};' : "let X;"}\
-${body}${hasText ? `${forget}return ${g.external(writeText)}(w,p,t,X,Z)` : "return p"};
+${forgets ? "const start=p;" : ""}${g.functions.length > 0 ? 'const d=0,S={t:""};' : "let X;"}\
+${body}${forgets ? `p=${end};${forget}return p` : `return ${end}`};
 }
 function encode(writer,v){
 if(busy)bad();
@@ -120,7 +122,7 @@ if(b>sb){
 if(b===te||n>=2048)return ${latin1}(B,a,b);
 sa=a;sb=Math.min(a+4096,te);s=${latin1}(B,a,sb);
 }
-return String.prototype.substring.call(s,a-sa,b-sa);
+return ${g.stringCall("s", "substring", "a-sa,b-sa")};
 }
 `;
 }

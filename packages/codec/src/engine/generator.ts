@@ -68,10 +68,22 @@ export class Generator extends Source {
   /** The variable of the generated encoder that collects the message's Latin-1 strings. */
   textName: "t" | "S.t" = "t";
 
-  constructor(isEncoder: boolean, externals: Map<unknown, string>) {
+  /**
+   * Whether the code is for `compileToSource`. Users keep those modules, and `precompiled` accepts one only if it would
+   * generate the same text. So that text must not change, and lacks the optimizations that came later.
+   */
+  readonly isSaved: boolean;
+
+  constructor(isEncoder: boolean, externals: Map<unknown, string>, isSaved: boolean) {
     super();
+    this.isSaved = isSaved;
     this.externals = externals;
     this.#isEncoder = isEncoder;
+  }
+
+  /** Returns the source of a call of a string's method. code-units.ts explains the longer form. */
+  stringCall(text: string, method: string, args: string): string {
+    return this.isSaved ? `${text}.${method}(${args})` : `String.prototype.${method}.call(${text},${args})`;
   }
 
   /** Adds a statement that the decoder runs at the start of each message. Ignores duplicates. */

@@ -40,8 +40,8 @@ const stringSpec: LeafSpec = {
   genEncode(g, v) {
     const n = g.newName();
     const mark = `M[${g.stringCount++}]`;
-    g.line(`if(typeof ${v}!=="string")bad();let ${n}=(""+${v}).length<<1;
-if(${mark}&&(String.prototype.charCodeAt.call(${v},0)>255?${mark}|=1:${mark}>1&&${g.external(wideCharacter)}.test(${v})&&(${mark}=4)))\
+    g.line(`if(typeof ${v}!=="string")bad();let ${n}=${g.isSaved ? v : `(""+${v})`}.length<<1;
+if(${mark}&&(${g.stringCall(v, "charCodeAt", "0")}>255?${mark}|=1:${mark}>1&&${g.external(wideCharacter)}.test(${v})&&(${mark}=4)))\
 {(X||=[]).push(${v});${n}|=1;}else ${g.textName}+=${v};
 ${g.writeVarint(n)}`);
   },
