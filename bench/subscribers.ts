@@ -4,7 +4,7 @@
  *
  *   --only websocket,trpc     the systems; see subscribers/systems.ts
  *   --connections 1000,10000  the numbers of subscribers
- *   --deliveries 200000       events times subscribers for each figure, after half as many to warm up
+ *   --deliveries 100000       events times subscribers for each figure
  *   --quick                   few of both, to check that the benchmark runs
  */
 import { execFileSync, spawn } from "node:child_process";
@@ -22,7 +22,8 @@ import { machineLine } from "./support/machine.ts";
 import { ask } from "./support/messages.ts";
 import { canPin } from "./support/pinned-process.ts";
 import { printTable } from "./support/table.ts";
-import { versionOf } from "./support/version.ts";
+import { versionsOf } from "./support/version.ts";
+import { warmUp } from "./support/warm-up.ts";
 
 /** Subscribers that connect at once, which is below a listening socket's backlog. The first batch is the baseline. */
 const batchSize = 100;
@@ -36,7 +37,7 @@ const { values } = parseArgs({
 });
 const names = choose(values.only, Object.keys(systems));
 const crowds = (values.connections ?? (values.quick ? "200" : "1000,10000")).split(",").map(Number);
-const deliveries = Number(values.deliveries ?? (values.quick ? 1000 : 200_000));
+const deliveries = Number(values.deliveries ?? (values.quick ? 1000 : 100_000));
 if (!crowds.every((count, i) => Number.isInteger(count) && count > (crowds[i - 1] ?? batchSize)))
   fail(`--connections: expected rising integers above ${batchSize}, such as 1000,10000`);
 if (!(deliveries > 0)) fail("--deliveries: expected a positive number");
@@ -58,7 +59,7 @@ const entryPoints = [fileURLToPath(new URL("subscribers/program.ts", import.meta
 await build({ entryPoints, outfile, bundle: true, packages: "external", platform: "node", format: "esm" });
 
 console.log(machineLine(execFileSync(node, ["--version"], { encoding: "utf8" }).trim()));
-console.log(["@trpc/server", "@grpc/grpc-js", "ws"].map((name) => `${name} ${versionOf(name)}`).join(", "));
+console.log(versionsOf("@trpc/server", "@grpc/grpc-js", "ws"));
 const rows: string[][] = [];
 for (const name of names) rows.push(...(await measure(name)));
 printTable(["server", "subscribers", "heap, KiB", "resident, KiB", "100 B event, µs", "3 kB event, µs"], rows);
@@ -90,14 +91,14 @@ async function measure(name: string): Promise<string[][]> {
 
   await client.call("connect", await server.call("serve", credentials), credentials);
   await growTo(batchSize);
-  for (const bytes of eventSizes) await deliver(deliveries / 10, bytes);
+  for (const bytes of eventSizes) await warmUp(() => deliver(deliveries / 20, bytes));
   const baseline = await server.call("memory");
   const rows: string[][] = [];
   for (const count of crowds) {
     await growTo(count);
     const times: number[] = [];
     for (const bytes of eventSizes) {
-      await deliver(deliveries / 2, bytes);
+      await deliver(deliveries / 5, bytes);
       times.push(await deliver(deliveries, bytes));
     }
     const { heapUsed, rss } = await server.call("memory");
