@@ -4,7 +4,7 @@
  *
  *   --only websocket,trpc     the systems; see subscribers/systems.ts
  *   --connections 1000,10000  the numbers of subscribers
- *   --deliveries 100000       events times subscribers for each figure
+ *   --seconds 10              the time for each figure. A shorter one would include all keepalive pings, or none
  *   --quick                   few of both, to check that the benchmark runs
  */
 import { execFileSync, spawn } from "node:child_process";
@@ -15,6 +15,7 @@ import { parseArgs } from "node:util";
 import { build } from "esbuild";
 import { certificateFiles, nodeBinary } from "./realistic/install.ts";
 import { coreOf } from "./realistic/processes.ts";
+import { textKinds } from "./subscribers/events.ts";
 import type { Commands } from "./subscribers/program.ts";
 import { systems } from "./subscribers/systems.ts";
 import { choose } from "./support/choose.ts";
@@ -33,14 +34,14 @@ const eventSizes = [100, 3000];
 
 const text = { type: "string" } as const;
 const { values } = parseArgs({
-  options: { only: text, connections: text, deliveries: text, quick: { type: "boolean" } },
+  options: { only: text, connections: text, seconds: text, quick: { type: "boolean" } },
 });
 const names = choose(values.only, Object.keys(systems));
 const crowds = (values.connections ?? (values.quick ? "200" : "1000,10000")).split(",").map(Number);
-const deliveries = Number(values.deliveries ?? (values.quick ? 1000 : 100_000));
+const measuredMs = 1000 * Number(values.seconds ?? (values.quick ? 0.1 : 10));
 if (!crowds.every((count, i) => Number.isInteger(count) && count > (crowds[i - 1] ?? batchSize)))
   fail(`--connections: expected rising integers above ${batchSize}, such as 1000,10000`);
-if (!(deliveries > 0)) fail("--deliveries: expected a positive number");
+if (!(measuredMs > 0)) fail("--seconds: expected a positive number");
 
 const neededFiles = Math.max(...crowds) + spareFiles;
 const fileLimit = Number(execFileSync("sh", ["-c", "ulimit -n"], { encoding: "utf8" }));
@@ -77,11 +78,12 @@ async function measure(name: string): Promise<string[][]> {
     }
   }
 
-  /** Returns the server's CPU time per delivery, in microseconds. */
-  async function deliver(count: number, bytes: number): Promise<number> {
-    const events = Math.ceil(count / subscribers);
+  /** Publishes for at least `ms`. Returns the server's CPU time per event and subscriber, in microseconds. */
+  async function deliver(ms: number, bytes: number): Promise<number> {
+    const endMs = performance.now() + ms;
+    let events = 0;
     const startUs = await server.call("cpuUs");
-    for (let i = 0; i < events; i++) {
+    for (; performance.now() < endMs || events % textKinds !== 0; events++) {
       await client.call("expect", ++lastId, bytes);
       await server.call("publish", lastId, bytes);
       await client.call("received");
@@ -91,15 +93,15 @@ async function measure(name: string): Promise<string[][]> {
 
   await client.call("connect", await server.call("serve", credentials), credentials);
   await growTo(batchSize);
-  for (const bytes of eventSizes) await warmUp(() => deliver(deliveries / 20, bytes));
+  for (const bytes of eventSizes) await warmUp(() => deliver(measuredMs / 50, bytes));
   const baseline = await server.call("memory");
   const rows: string[][] = [];
   for (const count of crowds) {
     await growTo(count);
     const times: number[] = [];
     for (const bytes of eventSizes) {
-      await deliver(deliveries / 5, bytes);
-      times.push(await deliver(deliveries, bytes));
+      await deliver(measuredMs / 20, bytes);
+      times.push(await deliver(measuredMs, bytes));
     }
     const { heapUsed, rss } = await server.call("memory");
     const sizes = [heapUsed - baseline.heapUsed, rss - baseline.rss].map((bytes) => bytes / (count - batchSize) / 1024);

@@ -21,6 +21,9 @@ service Chat { rpc Watch(Room) returns (stream Post); }`;
 const words = "the order has left our warehouse and will reach you before noon on Friday unless it snows".split(" ");
 const endings = [".", "!", " in Zürich.", "?", " 👍"];
 
+/** The kinds of text repeat after this many events. */
+export const textKinds: number = endings.length;
+
 /** Returns an event whose JSON has about `bytes` bytes. Two in five have text that is not ASCII. */
 export function createPost(id: number, bytes: number): Post {
   const post = { id, author: `user${id % 97}`, text: "", sentAtMs: 1.8e12 + id };
