@@ -77,7 +77,7 @@ for (const release of earlier) prepared.push(await prepare(release));
 
 for (const { release, modules, sourceOf, generators, programs } of prepared) {
   test(`the modules that ${release} generated compile`, () =>
-    assertCompiles(folder, { include: [join(modules, release)] }));
+    assertCompiles(folder, { include: [join(modules, release, "**/*")] }));
 
   test(`regenerating the modules of ${release} keeps their exported names`, () => {
     for (const input of [...idlFiles, "shop.jar"]) {

@@ -60,7 +60,7 @@ for (const release of earlierReleases) {
     const files = new Map(steps.flatMap((step) => (step.kind === "file" ? [[step.name, step.text]] : [])));
     writeExample(programs, { title: tutorial, files, entry: "" });
     cpSync(join(from, "packages/pipit/test/types.test-d.ts"), join(programs, "types.test-d.ts"));
-    await assertCompiles(folder, { include: [programs] });
+    await assertCompiles(folder, { include: [join(programs, "**/*")] });
   });
 
   test(`everything that ${release} exports is still there, with a compatible type`, async () => {
