@@ -45,3 +45,4 @@ export { Http2ClientConnection } from "./http2/client-connection.ts";
 export type { ResponseHeaders } from "./http2/headers.ts";
 export { minCompressedBytes } from "./rules/compression-queue.ts";
 export { isSendable } from "./rules/metadata.ts";
+export { firstOutputLimit } from "./rules/first-output-limit.ts";

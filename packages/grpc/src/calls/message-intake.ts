@@ -4,6 +4,7 @@ import { Queue, warn } from "@pipit/core/internal";
 import type { Http2Session } from "../http2/http2-session.ts";
 import type { Http2Stream } from "../http2/http2-stream.ts";
 import { minWindowBytes } from "../http2/receive-window.ts";
+import { firstOutputLimit } from "../rules/first-output-limit.ts";
 import { declaredSize } from "../rules/compression.ts";
 import { messagePrefixBytes, type MessageSink, type PartialMessage, readMessages } from "../rules/envelope.ts";
 import type { ConnectionContext, InboundFlow } from "./connection-context.ts";
@@ -14,9 +15,6 @@ const maxUnreservedBytes = minWindowBytes / 2;
 
 /** While a stream has unread messages, consumed ones are released in batches of this many bytes. */
 const minReleasedBytes = minWindowBytes / 8;
-
-/** The output limit of the first attempt to decompress a short message, which needs only this much memory. */
-const firstOutputBytes = 64 * 1024;
 
 /** An upper bound on the compression ratio of DEFLATE, which is 1032:1. */
 const maxRatio = 1100;
@@ -312,8 +310,7 @@ export class MessageIntake implements MessageSink, AwaitedMessage {
       this.#blocked = () => this.#decompress(compressed);
       return;
     }
-    const isShort = compressed.length < firstOutputBytes / 2;
-    this.#inflate(compressed, Math.min(this.maxMessageBytes, isShort ? firstOutputBytes : Number.POSITIVE_INFINITY));
+    this.#inflate(compressed, firstOutputLimit(compressed, this.maxMessageBytes));
   }
 
   #inflate(compressed: Uint8Array, maxBytes: number): void {
