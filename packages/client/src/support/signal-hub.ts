@@ -33,11 +33,12 @@ class Subscription {
     return this.#first !== undefined || (this.#others?.size ?? 0) > 0;
   }
 
-  handleEvent(): void {
+  /** A function, because some polyfills of `AbortSignal` reject an object with `handleEvent`. */
+  readonly onAbort = (): void => {
     const fired = [this.#first, ...(this.#others ?? [])];
     this.#first = this.#others = undefined;
     for (const each of fired) each?.onSignal(this.#signal.reason);
-  }
+  };
 }
 
 /**
@@ -51,7 +52,7 @@ export class SignalHub {
     const known = this.#subscriptions.get(signal);
     if (known !== undefined) return known.add(listener);
     const subscription = new Subscription(signal, listener);
-    memberOf(signal, "addEventListener").call(signal, "abort", subscription);
+    memberOf(signal, "addEventListener").call(signal, "abort", subscription.onAbort);
     this.#subscriptions.set(signal, subscription);
   }
 
@@ -60,7 +61,7 @@ export class SignalHub {
     if (subscription === undefined || subscription.remove(listener)) return;
     // Entries that are left to the garbage collector make each of its runs slower.
     this.#subscriptions.delete(signal);
-    memberOf(signal, "removeEventListener").call(signal, "abort", subscription);
+    memberOf(signal, "removeEventListener").call(signal, "abort", subscription.onAbort);
   }
 }
 
