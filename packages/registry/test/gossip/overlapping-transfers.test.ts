@@ -88,6 +88,22 @@ test("a member in the middle of a reset does not make its peer remove live recor
   assert.ok(b.view.has("k0"));
 });
 
+test("a reset that has passed the forgotten deletion outlasts its owner's false death", () => {
+  const [owner, a, b] = replicas();
+  owner.put(0, 21);
+  b.pull(owner);
+  owner.forget("k20");
+  owner.put(21, 100);
+  owner.put(0, 20, 1);
+  a.pull(owner, 1);
+  a.loseOwnerBriefly();
+  b.pull(a);
+  assert.ok(b.view.has("k0"));
+  a.pull(owner);
+  b.pull(a);
+  assert.equal(b.view.size, 99);
+});
+
 test("a lagging member does not bring a deleted record back during a reset", () => {
   const [owner, a, b] = replicas();
   owner.put(0, 100);

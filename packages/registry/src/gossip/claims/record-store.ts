@@ -195,7 +195,9 @@ export class RecordStore {
     change: "left" | "failed",
   ): void {
     const all = new Map([...(this.#beforeReset.get(owner) ?? []), ...records]);
-    this.#beforeReset.delete(owner);
+    // The owner may turn out to be alive. Its reset then goes on, because the copy is still partial.
+    if (generation === owner.generation) this.#beforeReset.get(owner)?.clear();
+    else this.#beforeReset.delete(owner);
     for (const { key, value } of all.values()) {
       if (value === undefined) continue;
       this.#node.effects.event({ type: "record", owner: owner.id, generation, key, value: undefined, change });
@@ -235,7 +237,7 @@ export class RecordStore {
       if (!reader.ok) return;
       if (owner === undefined || owner.recordVersion <= version) continue;
       // During a reset the copy is partial, and the peer would take the missing records for deleted.
-      if (this.#beforeReset.has(owner) || owner.recordVersion < owner.forgottenVersion) continue;
+      if (this.#beforeReset.has(owner)) continue;
       this.#sendSince(owner, version, from, salt);
     }
   }
