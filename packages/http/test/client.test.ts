@@ -5,7 +5,7 @@ import { createServer, type RequestListener } from "node:http";
 import { createServer as createHttpsServer } from "node:https";
 import { type AddressInfo, createServer as createNetServer, type Server, type Socket } from "node:net";
 import { test, type TestContext } from "node:test";
-import { gunzipSync, gzipSync } from "node:zlib";
+import zlib, { gunzipSync, gzipSync } from "node:zlib";
 import { type ClientOptions, createClient } from "@pipit/client";
 import { string, struct } from "@pipit/codec";
 import { type ByteTransport, type RpcError, serverStream, service, systemClock, unary } from "@pipit/core";
@@ -229,6 +229,18 @@ test("the size limit holds for a reply of unknown length, and after decompressio
     const { say } = await start(t, respond, { limits });
     await assert.rejects(say(hello), { code: "resource_exhausted", handled: "yes" });
   }
+});
+
+test("a long reply is decompressed once, or twice if its gzip trailer understates its size", async (t) => {
+  const long = { text: "x".repeat(100_000) };
+  const text = JSON.stringify(long);
+  const bodies = [gzipSync(text), Buffer.concat([gzipSync(text.slice(0, -1)), gzipSync("}")])];
+  const { say } = await start(t, (_, response) =>
+    response.writeHead(200, { ...json, "content-encoding": "gzip" }).end(bodies.shift()),
+  );
+  const { mock } = t.mock.method(zlib, "gunzip");
+  assert.deepEqual([await say(hello), mock.callCount()], [long, 1]);
+  assert.deepEqual([await say(hello), mock.callCount()], [long, 3]);
 });
 
 test("only long requests of methods with compress are compressed, once the server has announced gzip", async (t) => {

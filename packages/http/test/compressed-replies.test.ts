@@ -19,7 +19,7 @@ test("a short reply is first decompressed with a low limit, which bounds how man
   for (const length of [2000, 100_000]) assert.equal((await texts.get(length)).length, length);
   assert.deepEqual(
     gunzip.mock.calls.map(({ arguments: [, options] }) => options),
-    [65_536, 65_536, 200_000].map((maxOutputLength) => ({ maxOutputLength })),
+    [65_536, 100_002].map((maxOutputLength) => ({ maxOutputLength })),
   );
   await assert.rejects(texts.get(300_000), { code: "resource_exhausted" });
 });
