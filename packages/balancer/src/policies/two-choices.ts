@@ -10,8 +10,8 @@ const maxRedraws = 4;
 const maxTries = 8;
 
 /**
- * In a list up to this length, that fallback takes the next eligible backend after a random one. The bias is small
- * there, and an even draw serves fewer users in a simulated outage of three servers.
+ * In a list up to this length, that fallback takes the next eligible backend after a random one. That is biased,
+ * but an even draw serves fewer users in a simulated outage of three servers.
  */
 const maxShortList = 8;
 
