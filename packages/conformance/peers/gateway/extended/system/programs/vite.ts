@@ -1,4 +1,5 @@
 // Vite's development server: it serves the page, and proxies its calls to the gateways.
+import { randomInt } from "node:crypto";
 import type { IncomingMessage } from "node:http";
 import { followParent, notifyParent } from "nodes/parent";
 import type { Untyped } from "../../../../../test/recipes/support.ts";
@@ -18,15 +19,15 @@ const vitePackage: string = "vite";
 const vite: Untyped = await import(vitePackage);
 
 const rewrite = (path: string): string => path.replace(/^\/gateway-\d+/, "");
-/** A proxy rule has one target. So each gateway gets a path, and requests to `/rpc` take these paths in turn. */
+/** A proxy rule has one target. So each gateway gets a path, and each request to `/rpc` takes one of them. */
 const proxy = Object.fromEntries(
   gateways.map((address, i) => [`/gateway-${i}/`, { target: `http://${address}`, rewrite }]),
 );
-let requests = 0;
 
+/** Chooses at random. With round robin, the first of two users who order in step would always get the same gateway. */
 function balance(request: IncomingMessage, _response: unknown, next: () => void): void {
   if (request.url?.startsWith("/rpc/"))
-    request.url = request.url.replace("rpc", `gateway-${requests++ % gateways.length}`);
+    request.url = request.url.replace("rpc", `gateway-${randomInt(gateways.length)}`);
   next();
 }
 
