@@ -41,6 +41,19 @@ test("a message that any rpc of its service shadows is fully qualified", () => {
   ]);
 });
 
+test("the comment of an rpc names the messages that are sent for its errors", () => {
+  const [shared, GoneError, HTTPError] = [struct({ id: string }), struct({ id: string }), struct({ id: string })];
+  const errors = { lost: shared, late: shared, gone: GoneError, httpError: HTTPError };
+  const contracts = [service("shop.Users", { find: unary(shared, string, { errors }) })];
+  const options = { named: { GoneError, HTTPError } };
+  const { text } = exported(contracts, options);
+  const listed = /Errors: (.*)/.exec(text)?.[1]?.split(", ");
+  assert.deepEqual(listed, ["Lost", "Late", "Gone", "HTTPError"]);
+  for (const name of listed) assert.ok(text.includes(`message ${name} {`), name);
+  const earlier = text.replace("Errors: Lost", "Errors: FindRequest");
+  assert.equal(exported(contracts, { ...options, files: { "a.proto": earlier } }).text, earlier);
+});
+
 test("an export repairs the shadowed types of an earlier export", () => {
   const contracts = [service("shop.Users", { createUser })];
   const { text } = exported(contracts, { named });
