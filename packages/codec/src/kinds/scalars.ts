@@ -40,9 +40,12 @@ const stringSpec: LeafSpec = {
   genEncode(g, v) {
     const n = g.newName();
     const mark = `M[${g.stringCount++}]`;
+    // Joining copies a string on the heap, in a broadcast once for each subscriber. So one of 1 to 32 KiB stays apart.
+    // After a longer one, the next string could double the output buffer.
+    const keepApart = `if(${n}>2047&&${n}<65536){F(${g.textName});${g.textName}=F(${v});}else `;
     g.line(`if(typeof ${v}!=="string")bad();let ${n}=${g.isSaved ? v : `(""+${v})`}.length<<1;
 if(${mark}&&(${g.stringCall(v, "charCodeAt", "0")}>255?${mark}|=1:${mark}>1&&${g.external(wideCharacter)}.test(${v})&&(${mark}=4)))\
-{(X||=[]).push(${v});${n}|=1;}else ${g.textName}+=${v};
+{(X||=[]).push(${v});${n}|=1;}else ${g.isSaved ? "" : keepApart}${g.textName}+=${v};
 ${g.writeVarint(n)}`);
   },
   genDecode: (g) => g.bind(`S(${g.readVarint()})`),
