@@ -1,6 +1,7 @@
 import { CodecError, Reader, Writer } from "@pipit/codec";
 import { beginDecoding, DeferredItem, endDecoding, notDecoded } from "@pipit/core/internal";
 import { type OutgoingCall, RpcError } from "@pipit/core";
+import { processPool } from "../output/slab-pool.ts";
 
 /** Encodes and decodes one type of message. Every codec implements this interface. */
 export interface MessageFormat {
@@ -78,14 +79,16 @@ export function encodeWhole(
   message: unknown,
   code: "invalid_argument" | "internal" = "invalid_argument",
 ): Uint8Array {
-  const writer = new Writer(256);
+  const writer = processPool.take(0);
   try {
     format.encodeTo(writer, message);
+    return writer.take();
   } catch (error) {
     if (!(error instanceof CodecError)) throw error;
     throw new RpcError(code, error.message, { cause: error, handled: "no" });
+  } finally {
+    processPool.give(writer);
   }
-  return writer.take();
 }
 
 /** Encodes a message and decodes it again. @throws CodecError */
