@@ -4,8 +4,9 @@
  *
  *   --only websocket,trpc     the systems; see subscribers/systems.ts
  *   --connections 1000,10000  the numbers of subscribers
- *   --seconds 10              the time for each figure. A shorter one would include all keepalive pings, or none
- *   --quick                   few of both, to check that the benchmark runs
+ *   --seconds 10              the least time for each figure. A shorter one would include all keepalive pings, or none
+ *   --events 50               the fewest events for each figure. Among ten, one major garbage collection would decide it
+ *   --quick                   few of each, to check that the benchmark runs
  */
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -34,14 +35,16 @@ const eventSizes = [100, 3000];
 
 const text = { type: "string" } as const;
 const { values } = parseArgs({
-  options: { only: text, connections: text, seconds: text, quick: { type: "boolean" } },
+  options: { only: text, connections: text, seconds: text, events: text, quick: { type: "boolean" } },
 });
 const names = choose(values.only, Object.keys(systems));
 const crowds = (values.connections ?? (values.quick ? "200" : "1000,10000")).split(",").map(Number);
 const measuredMs = 1000 * Number(values.seconds ?? (values.quick ? 0.1 : 10));
+const measuredEvents = Number(values.events ?? (values.quick ? 1 : 50));
 if (!crowds.every((count, i) => Number.isInteger(count) && count > (crowds[i - 1] ?? batchSize)))
   fail(`--connections: expected rising integers above ${batchSize}, such as 1000,10000`);
 if (!(measuredMs > 0)) fail("--seconds: expected a positive number");
+if (!(measuredEvents > 0)) fail("--events: expected a positive number");
 
 const neededFiles = Math.max(...crowds) + spareFiles;
 const fileLimit = Number(execFileSync("sh", ["-c", "ulimit -n"], { encoding: "utf8" }));
@@ -78,12 +81,12 @@ async function measure(name: string): Promise<string[][]> {
     }
   }
 
-  /** Publishes for at least `ms`. Returns the server's CPU time per event and subscriber, in microseconds. */
-  async function deliver(ms: number, bytes: number): Promise<number> {
+  /** Publishes for at least `ms` and `minEvents`. Returns the server's CPU time per event and subscriber, in microseconds. */
+  async function deliver(ms: number, bytes: number, minEvents = 0): Promise<number> {
     const endMs = performance.now() + ms;
     let events = 0;
     const startUs = await server.call("cpuUs");
-    for (; performance.now() < endMs || events % textKinds !== 0; events++) {
+    for (; performance.now() < endMs || events < minEvents || events % textKinds !== 0; events++) {
       await client.call("expect", ++lastId, bytes);
       await server.call("publish", lastId, bytes);
       await client.call("received");
@@ -101,12 +104,13 @@ async function measure(name: string): Promise<string[][]> {
     const times: number[] = [];
     for (const bytes of eventSizes) {
       await deliver(measuredMs / 20, bytes);
-      times.push(await deliver(measuredMs, bytes));
+      times.push(await deliver(measuredMs, bytes, measuredEvents));
     }
     const { heapUsed, rss } = await server.call("memory");
     const sizes = [heapUsed - baseline.heapUsed, rss - baseline.rss].map((bytes) => bytes / (count - batchSize) / 1024);
     const figures = [...sizes, ...times].map((figure) => figure.toFixed(1));
     rows.push([systems[name]?.title ?? name, count.toLocaleString("en"), ...figures]);
+    console.error(`Measured: ${rows.at(-1)?.join("; ")}`);
   }
   await client.stop();
   await server.stop();
