@@ -19,6 +19,8 @@ export interface HeartbeatTarget {
   readonly limitsPings?: boolean;
   /** Sends a ping with the counter `traffic.mark`, if allowed. The pong must copy it to `traffic.acknowledgedMark`. */
   ping(): unknown;
+  /** Sends a heartbeat that the peer need not answer. Default: `ping`. */
+  sendHeartbeat?(): void;
 }
 
 /**
@@ -83,6 +85,8 @@ export class Heartbeat {
   #beat(): void {
     const target = this.#target;
     // Unsent bytes reach the peer before a heartbeat would.
-    if (target.limitsPings !== true && target.traffic.unsentBytes === 0) target.ping();
+    if (target.limitsPings === true || target.traffic.unsentBytes > 0) return;
+    if (target.sendHeartbeat === undefined) target.ping();
+    else target.sendHeartbeat();
   }
 }
