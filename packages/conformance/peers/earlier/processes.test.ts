@@ -42,6 +42,7 @@ for (const [client, server] of pairs) {
       "left early": 10,
       sum: 6,
       chat: [{ text: "A" }, { text: "B" }],
+      feed: 4,
       noted: ["noted"],
     });
   });

@@ -34,6 +34,7 @@ results["left early"] = await (async () => {
 })();
 results["sum"] = await kinds.sum([1, 2, 3]);
 results["chat"] = await listOf(kinds.chat([{ text: "a" }, { text: "b" }]));
+results["feed"] = (await listOf(kinds.feed({ text: "a" }))).length;
 await kinds.note({ text: "noted" });
 results["noted"] = await kinds.noted({ text: "" });
 console.log(JSON.stringify(results));

@@ -28,6 +28,12 @@ server.handle(Kinds, {
   async *chat(messages) {
     for await (const { text } of messages) yield { text: text.toUpperCase() };
   },
+  async *feed({ text }) {
+    for (let count = 0; count < 4; count++) {
+      yield { text: text.repeat(2000) };
+      await new Promise((resolve) => setTimeout(resolve, 400));
+    }
+  },
   note: ({ text }) => void notes.push(text),
   noted: () => notes,
 });

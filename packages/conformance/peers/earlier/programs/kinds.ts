@@ -26,6 +26,8 @@ export const Kinds = service("earlier.Kinds", {
   count: serverStream(u32, u32),
   sum: clientStream(u32, u32),
   chat: bidi(Text, Text),
+  /** Sends long items for more than a second, so that its client sends a heartbeat. */
+  feed: serverStream(Text, Text),
   note: oneway(Text),
   noted: unary(Text, array(string)),
 });
