@@ -86,7 +86,9 @@ export class Heartbeat {
     const target = this.#target;
     // Unsent bytes reach the peer before a heartbeat would.
     if (target.limitsPings === true || target.traffic.unsentBytes > 0) return;
-    if (target.sendHeartbeat === undefined) target.ping();
+    // Only a pong acknowledges a burst, and a peer that was behind may have skipped the ping that followed it.
+    const needsPong = target.traffic.mark !== target.traffic.acknowledgedMark;
+    if (needsPong || target.sendHeartbeat === undefined) target.ping();
     else target.sendHeartbeat();
   }
 }

@@ -40,6 +40,18 @@ test("while reading is paused, heartbeats are sent and the peer does not time ou
   assert.equal(seen.timeouts, 1);
 });
 
+test("heartbeats are pings until the peer has acknowledged a burst", async (t) => {
+  const { clock, seen, stream, traffic, target } = silentPeer();
+  const { sendHeartbeat } = Object.assign(target, { sendHeartbeat: t.mock.fn() });
+  stream.write(new Uint8Array(100_000));
+  traffic.endBurst();
+  stream.pause();
+  await clock.advance(2500);
+  traffic.acknowledgedMark = traffic.mark;
+  await clock.advance(3000);
+  assert.deepEqual([seen.pings, sendHeartbeat.mock.callCount()], [2, 3]);
+});
+
 test("a silent peer does not time out while the socket keeps sending queued data", async () => {
   const { clock, seen, socket, stream } = silentPeer();
   stream.write(new Uint8Array(1000));
