@@ -1,4 +1,9 @@
 import { Session } from "node:inspector/promises";
+import { setFlagsFromString } from "node:v8";
+
+// Optimized functions do not count their calls, so the result would depend on what V8 has optimized so far.
+setFlagsFromString("--no-turbofan");
+setFlagsFromString("--no-maglev");
 
 const session = new Session();
 session.connect();
