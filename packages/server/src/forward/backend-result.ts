@@ -1,7 +1,7 @@
 /* What a gateway's caller gets of the backend's result. Tested in packages/conformance/test/calls/forward.test.ts. */
 import { completeForm, hasForms } from "@pipit/codec/internal";
 import { type CallEnd, type Code, isRpcError, Metadata, type Method, RpcError } from "@pipit/core";
-import { isSealed } from "@pipit/core/internal";
+import { isSealed, subscriptionExpired } from "@pipit/core/internal";
 import { withEnumRemedy } from "../call/enum-remedy.ts";
 import { filterMetadata } from "../call/response-metadata.ts";
 import type { ServerCall } from "../call/server-call.ts";
@@ -106,7 +106,10 @@ export function errorForSubscriber(call: ServerCall, thrown: unknown, passing: P
   if (!isRpcError(thrown) || thrown.code !== "unavailable") return errorForCaller(call, thrown, passing);
   const isFromHandler = thrown.serverMessage !== undefined && thrown.handled === "yes";
   if (!isFromHandler || isAnswer(thrown)) return errorForCaller(call, thrown, passing);
-  return new RpcError("unavailable", "The backend has ended the subscription", { retryAfterMs: thrown.retryAfterMs });
+  // The caller recognizes an expiry by its message. Any other text may be confidential.
+  const hasExpired = thrown.serverMessage === subscriptionExpired;
+  const message = hasExpired ? subscriptionExpired : "The backend has ended the subscription";
+  return new RpcError("unavailable", message, { retryAfterMs: thrown.retryAfterMs });
 }
 
 /** Whether the backend meant an error for the caller. The text of any other error may be confidential. */
