@@ -82,6 +82,14 @@ for (const policy of [leastRequest, peakEwma]) {
   });
 }
 
+test("random applies slow start while most endpoints are excluded, and still ignores weights", () => {
+  const balancer = random({ random: seeded(2), now: () => 0, slowStart: {} });
+  balancer.update(fleet(146));
+  balancer.update(fleet(156, (index) => ({ weight: index < 146 ? 1 : 1_000 })));
+  const toNew = take(balancer, 2_000, { exclude: ({ id }) => Number(id) < 136 }).filter((id) => Number(id) >= 146);
+  assert.ok(toNew.length < 300, `the new half got ${toNew.length} of 2,000 calls`);
+});
+
 const inThreeZones = fleet(4, (index) => ({ zone: "abcc".charAt(index) }));
 const zone = { local: "a", clientShare: 0.1 };
 const isLocal = (endpoint: Endpoint) => endpoint.zone === "a";

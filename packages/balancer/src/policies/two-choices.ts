@@ -1,6 +1,6 @@
 import { AliasTable } from "../numbers/alias.ts";
 import type { Endpoint } from "../contract.ts";
-import { type PickCriteria, type Selector, anyAdmitted, firstAdmitted, scanByWeight } from "../selection/selector.ts";
+import { type PickCriteria, type Selector, drawAdmitted, firstAdmitted, scanByWeight } from "../selection/selector.ts";
 import type { Backend } from "../pool/backend.ts";
 
 /** How often power of two choices redraws its second candidate if weighted sampling returns the first one again. */
@@ -46,17 +46,11 @@ export class TwoChoicesSelector<E extends Endpoint> implements Selector<E> {
       const backend = this.#better(criteria);
       if (backend !== undefined && criteria.admits(backend)) return backend;
     }
-    if (this.#table === undefined && backends.length <= maxShortList) {
+    if (criteria.exclude === undefined || (this.#table === undefined && backends.length <= maxShortList)) {
       return firstAdmitted(backends, criteria.rng.below(backends.length), criteria);
     }
     // Excluded backends are idle, and so win most of their pairs.
-    const areEqual = this.#table === undefined && criteria.slowStart === undefined;
-    if (areEqual || criteria.exclude === undefined) return anyAdmitted(backends, criteria);
-    for (let left = criteria.drawsBeforeScan(backends.length); left > 0; left -= 1) {
-      const backend = backends[this.#table?.draw(criteria.rng) ?? criteria.rng.below(backends.length)] as Backend<E>;
-      if (criteria.rng.chance(criteria.chanceOf(backend))) return backend;
-    }
-    return scanByWeight(backends, criteria);
+    return drawAdmitted(backends, criteria, this.#table) ?? scanByWeight(backends, criteria);
   }
 
   #better(criteria: PickCriteria<E>): Backend<E> | undefined {

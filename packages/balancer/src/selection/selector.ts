@@ -1,4 +1,5 @@
 import type { Endpoint } from "../contract.ts";
+import type { AliasTable } from "../numbers/alias.ts";
 import type { Rng } from "../numbers/rng.ts";
 import { avalanche } from "../numbers/hash.ts";
 import type { PoolCore } from "../pool/pool.ts";
@@ -124,30 +125,20 @@ export function firstAdmitted<E extends Endpoint>(
 }
 
 /**
- * Returns a random backend that `criteria` admits. The scan starts at an eligible backend, or the first one after a
- * range of excluded backends would get all their calls. Slow start causes no further draw, which would weaken it.
+ * Draws backends until `criteria` admits one (rejection sampling). Returns undefined once a scan is the better choice.
+ *
+ * @param table draws by weight; without it, all backends are equally likely
  */
-export function anyAdmitted<E extends Endpoint>(
+export function drawAdmitted<E extends Endpoint>(
   backends: readonly Backend<E>[],
   criteria: PickCriteria<E>,
+  table?: AliasTable,
 ): Backend<E> | undefined {
-  const start = anyEligible(backends, criteria);
-  return start < 0 ? undefined : firstAdmitted(backends, start, criteria);
-}
-
-/** Returns the index of a random eligible backend, or −1. If the draws find none, it uses reservoir sampling. */
-function anyEligible<E extends Endpoint>(backends: readonly Backend<E>[], criteria: PickCriteria<E>): number {
-  for (let left = 1 + criteria.drawsBeforeScan(backends.length); left > 0; left -= 1) {
-    const at = criteria.rng.below(backends.length);
-    if (criteria.isEligible(backends[at] as Backend<E>)) return at;
+  for (let left = criteria.drawsBeforeScan(backends.length); left > 0; left -= 1) {
+    const backend = backends[table?.draw(criteria.rng) ?? criteria.rng.below(backends.length)] as Backend<E>;
+    if (criteria.rng.chance(criteria.chanceOf(backend))) return backend;
   }
-  let chosen = -1;
-  for (let at = 0, count = 0; at < backends.length; at += 1) {
-    if (!criteria.isEligible(backends[at] as Backend<E>)) continue;
-    count += 1;
-    if (count === 1 || criteria.rng.below(count) === 0) chosen = at;
-  }
-  return chosen;
+  return undefined;
 }
 
 /**
