@@ -226,25 +226,25 @@ const corrections: readonly Difference[] = [
     reason: "One zone got all calls of the client's lost zone, and the others none",
     programs: ["the loss of the client's zone"],
     observations: ["zones of roundRobin"],
-    since: { "1.7": 1, today: 2 },
+    since: { "1.7": 1, "1.8": 2 },
   },
   {
     reason: "A broadcast resolved although it had missed the servers outside the subset",
     programs: ["a broadcast with a subset"],
     observations: ["servers reached"],
-    since: { "1.7": 2, today: 4 },
+    since: { "1.7": 2, "1.8": 4 },
   },
   {
     reason: "A routine expiry counted as a fault of the server, and moved its subscribers away",
     programs: ["the error of an expired subscription"],
     observations: ["may be renewed at once"],
-    since: { "1.7": false, today: true },
+    since: { "1.7": false, "1.8": true },
   },
   {
     reason: "The code internal looked like a rollback, although the call had committed",
     programs: ["a retry after its reply's schema has changed"],
     observations: ["retry"],
-    since: { "1.7": "internal", today: "data_loss" },
+    since: { "1.7": "internal", "1.8": "data_loss" },
   },
 ];
 
