@@ -1,14 +1,15 @@
 // Handlers inside another server. peers/frameworks mounts them in real Express, Fastify and Hono.
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { createServer, type RequestListener, type ServerResponse } from "node:http";
-import { createServer as createHttp2Server } from "node:http2";
-import { type AddressInfo, connect } from "node:net";
+import { Agent, createServer, request as post, type RequestListener, type ServerResponse } from "node:http";
+import { connect as connectHttp2, createServer as createHttp2Server } from "node:http2";
+import { type AddressInfo, connect, type Socket } from "node:net";
+import type { Readable } from "node:stream";
 import { buffer, text } from "node:stream/consumers";
 import { test, type TestContext } from "node:test";
 import { deflateSync, gzipSync } from "node:zlib";
 import { createClient } from "@pipit/client";
-import type { Context } from "@pipit/core";
+import { type Context, RpcError } from "@pipit/core";
 import { virtualClock } from "@pipit/simulation";
 import { http, httpHandler } from "../../src/index.ts";
 import { collect, createShop, enveloped, json, messagesOf, Shop, signal, summary } from "./adapters.ts";
@@ -22,6 +23,24 @@ async function startApp(t: TestContext, listener: RequestListener): Promise<stri
   t.after(() => app.close().closeAllConnections());
   await once(app.listen(0, "127.0.0.1"), "listening");
   return `http://127.0.0.1:${(app.address() as AddressInfo).port}/shop.Shop/echo`;
+}
+
+/** Calls `watch` with a client that keeps its connection open. Returns the response, once its first item is there. */
+async function openStream(t: TestContext, port: number, httpVersion: string): Promise<Readable> {
+  const [url, headers] = [`http://127.0.0.1:${port}`, { "content-type": "application/connect+json" }];
+  let items: Readable;
+  if (httpVersion === "2") {
+    const session = connectHttp2(url).on("error", () => undefined);
+    t.after(() => session.destroy());
+    items = session.request({ ...headers, ":method": "POST", ":path": "/shop.Shop/watch" }).end(enveloped("a"));
+  } else {
+    const agent = new Agent({ keepAlive: true });
+    t.after(() => agent.destroy());
+    const sent = post(`${url}/shop.Shop/watch`, { method: "POST", headers, agent }).end(enveloped("a"));
+    [items] = (await once(sent, "response")) as [Readable];
+  }
+  await once(items, "readable");
+  return items;
 }
 
 test("a request whose body a parser has consumed fails with a message that says so", async (t) => {
@@ -132,6 +151,63 @@ test("a reply is dropped without an error if timeout middleware has answered fir
   assert.equal(await summary(fetch(url, init)), "503 Too slow");
   assert.equal(onError.mock.callCount(), 0);
   await server.close({ graceMs: 600_000 });
+});
+
+for (const [httpVersion, createApp] of [
+  ["1.1", createServer],
+  ["2", createHttp2Server as never as typeof createServer],
+] as const) {
+  for (const next of ["an item", "its end", "an error", "the server's close", "nothing"]) {
+    test(`a stream over HTTP/${httpVersion} is cancelled if the application ends its response, and ${next} follows`, async (t) => {
+      const [loggedOut, logOut] = signal();
+      const [cancelled, onCancel] = signal<RpcError>();
+      const server = createShop(t, {
+        handlers: {
+          async *watch(item, context) {
+            context.signal.addEventListener("abort", () => onCancel(context.signal.reason as RpcError));
+            yield item;
+            await loggedOut;
+            if (next === "an item") yield item;
+            if (next === "an error") throw new RpcError("aborted", "No");
+            if (next !== "its end") await cancelled;
+          },
+        },
+      });
+      const rpc = httpHandler(server);
+      const app = createApp(rpc.node);
+      // The idle connection must stay open, since its close would cancel the call too.
+      app.keepAliveTimeout = 0;
+      app.on("connection", (socket) => t.after(() => socket.destroy()));
+      t.after(() => app.close());
+      await once(app.listen(0, "127.0.0.1"), "listening");
+      const requested = once(app, "request");
+      const { port } = app.address() as AddressInfo;
+      const items = await openStream(t, port, httpVersion);
+      const [, response] = (await requested) as [unknown, ServerResponse];
+      response.end();
+      if (next === "the server's close") void server.close({ graceMs: 0 });
+      logOut();
+      await once(items.resume(), "end");
+      // A handler that has ended by itself needs no cancellation.
+      if (next === "an item" || next === "nothing") assert.equal((await cancelled).code, "cancelled");
+      await server.close({ graceMs: 600_000 });
+    });
+  }
+}
+
+test("an upgrade that no handler claims can be reset", async (t) => {
+  const server = createShop(t);
+  const app = createServer().listen(0, "127.0.0.1");
+  for (const basePath of ["/v1", "/v2"]) app.on("upgrade", httpHandler(server, { basePath }).upgrade);
+  t.after(() => app.close());
+  await once(app, "listening");
+  const client = connect((app.address() as AddressInfo).port, "127.0.0.1");
+  client.write("GET /other HTTP/1.1\r\nhost: a\r\nconnection: upgrade\r\nupgrade: websocket\r\n\r\n");
+  const [, socket] = (await once(app, "upgrade")) as [unknown, Socket];
+  assert.equal(socket.writable, true);
+  client.resetAndDestroy();
+  // `once` would listen for the error itself.
+  assert.equal(await new Promise((resolve) => socket.on("close", resolve)), true);
 });
 
 test("a WebSocket whose client left while the application checked it is not counted", async (t) => {

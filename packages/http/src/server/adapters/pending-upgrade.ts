@@ -5,7 +5,10 @@ import { httpStatusOf } from "../../rules/codes.ts";
 import { type Rejection, rejectUpgrade } from "../../websocket/upgrade.ts";
 import type { Abortable } from "./node-connection.ts";
 
-/** A WebSocket handshake that waits for the application's hook, for at most `limits.handshakeTimeoutMs`. */
+/**
+ * A WebSocket handshake that waits for the application's hook, for at most `limits.handshakeTimeoutMs`. It stays pending
+ * if its socket closes, so that a client cannot start any number of hooks by disconnecting.
+ */
 export class PendingUpgrade implements Abortable {
   readonly #socket: Duplex;
   readonly #onEnd: (isAccepted: boolean) => void;
@@ -23,8 +26,6 @@ export class PendingUpgrade implements Abortable {
     this.#onEnd = onEnd;
     const timeout = { status: 503, message: "Timed out while checking the request (limits.handshakeTimeoutMs)" };
     this.#stopTimer = startPeerTimeout(clock, limits.handshakeTimeoutMs, () => this.#end(timeout));
-    // node:http has removed its listeners, so a reset by the client would end the process.
-    socket.on("error", this.#onError);
     new Promise((resolve) => resolve(hook()))
       .then(() => undefined, toRejection)
       .then((rejection) => this.#end(rejection))
@@ -35,18 +36,12 @@ export class PendingUpgrade implements Abortable {
     this.#end({ status: 503, message: "The server is shutting down" });
   }
 
-  /** The handshake stays pending, so that a client cannot start any number of hooks by disconnecting. */
-  readonly #onError = (): void => {
-    this.#socket.destroy();
-  };
-
   #end(rejection: Rejection | undefined): void {
     if (!this.#isPending) return;
     this.#isPending = false;
     this.#stopTimer();
     const socket = this.#socket;
     if (socket.destroyed) return this.#onEnd(false);
-    socket.off("error", this.#onError);
     if (rejection !== undefined) rejectUpgrade(socket, rejection);
     this.#onEnd(rejection === undefined);
   }
