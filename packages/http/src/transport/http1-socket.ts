@@ -134,7 +134,9 @@ export class Http1Socket extends BaseClientConnection {
       sending.end(body);
       return;
     }
-    sending.on("drain", () => exchange.handler?.onWritable()).flushHeaders();
+    sending.on("drain", () => exchange.handler?.onWritable());
+    // Sends the headers. `flushHeaders()` would encode them as UTF-8, which changes a Latin-1 idempotency key.
+    sending.write("", "latin1");
     this.options.clock.soon(() => exchange.handler?.onOpen());
   }
 
