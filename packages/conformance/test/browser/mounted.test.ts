@@ -8,6 +8,7 @@ import { text } from "node:stream/consumers";
 import { describe, test, type TestContext } from "node:test";
 import { inspect } from "node:util";
 import {
+  type Context,
   createClient,
   createServer,
   Metadata,
@@ -246,35 +247,56 @@ test("an interceptor guards a stored reply with the duplicate's own locals, whic
   assert.match(warnings.join(), /Account\/name has locals, but the server does not know its user/);
 });
 
-test("a browser gets set-cookie only as a header, since its script could read trailers", async (t) => {
-  const server = createServer().handle(Named, {
-    name({ text: outcome }, { replyMetadata, trailers }) {
-      replyMetadata.set("set-cookie", "header=1");
-      const metadata = new Metadata({ "set-cookie": "secret=1; HttpOnly" });
-      if (outcome === "error") throw new RpcError("aborted", "No", { metadata });
-      return (trailers.setAll(metadata), "");
-    },
-  });
-  t.after(() => server.close({ graceMs: 0 }));
-  const rpc = httpHandler(server);
-  const post = async (outcome: string, type: string, from: Record<string, string>): Promise<string> => {
-    const json = JSON.stringify({ text: outcome });
-    const body = type === "json" ? json : `\0\0\0\0${String.fromCharCode(json.length)}${json}`;
-    const headers = { "content-type": `application/${type}`, ...from };
-    const response = await rpc.fetch(new Request("http://app.test/Account/name", { method: "POST", headers, body }));
-    assert.equal(response.headers.get("set-cookie"), "header=1");
-    return [...response.headers].join() + (await response.text());
-  };
-  const warnings = await warningsOf(async () => {
-    for (const outcome of ["reply", "error"]) {
-      for (const type of ["json", "grpc-web+json"]) {
-        assert.doesNotMatch(await post(outcome, type, { origin: "http://app.test" }), /secret/);
-        assert.doesNotMatch(await post(outcome, type, { "sec-fetch-site": "same-origin" }), /secret/);
-        assert.match(await post(outcome, type, {}), /secret/);
-      }
+describe("a browser gets set-cookie only as a header, since its script could read trailers", () => {
+  const envelope = '\0\0\0\0\x0c{"text":"a"}';
+  const requests = {
+    Connect: ["application/json", '{"text":"a"}'],
+    "a Connect stream": ["application/connect+json", envelope],
+    "gRPC-Web": ["application/grpc-web+json", envelope],
+    "a gRPC-Web stream": ["application/grpc-web+json", envelope],
+    Thrift: ["application/x-thrift", Buffer.from("822100046e616d6518016100", "hex")],
+  } as const;
+  for (const [protocol, [type, body]] of Object.entries(requests)) {
+    const isStream = protocol.endsWith("stream");
+    for (const outcome of ["trailers", "trailers before an error", "an error's metadata"]) {
+      test(`${protocol}, ${outcome}`, async (t) => {
+        const logIn = ({ replyMetadata, trailers }: Context): string => {
+          const metadata = new Metadata({ "set-cookie": "secret=1; HttpOnly", kept: "visible" });
+          replyMetadata.set("set-cookie", "header=1");
+          if (outcome === "an error's metadata") throw new RpcError("aborted", "No", { metadata });
+          trailers.setAll(metadata);
+          if (outcome !== "trailers") throw new RpcError("aborted", "No");
+          return "";
+        };
+        // The warning comes once per method, so each test has its own contract.
+        const server = isStream
+          ? createServer().handle(service("Account", { name: serverStream(Text, string) }), {
+              name: (_, context) => [logIn(context)],
+            })
+          : createServer().handle(service("Account", { name: unary(Text, string) }), {
+              name: (_, context) => logIn(context),
+            });
+        t.after(() => server.close({ graceMs: 0 }));
+        const rpc = httpHandler(server, isStream ? {} : { thrift: thrift() });
+        const post = async (from: Record<string, string>): Promise<string> => {
+          const headers = { "content-type": type, ...from };
+          const response = await rpc.fetch(
+            new Request("http://app.test/Account/name", { method: "POST", headers, body }),
+          );
+          assert.equal(response.headers.get("set-cookie"), "header=1");
+          const seen = [...response.headers].join() + (await response.text());
+          assert.match(seen, /visible/);
+          return seen;
+        };
+        const warnings = await warningsOf(async () => {
+          assert.doesNotMatch(await post({ origin: "http://app.test" }), /secret/);
+          assert.doesNotMatch(await post({ "sec-fetch-site": "same-origin" }), /secret/);
+          assert.match(await post({}), /secret/);
+        });
+        assert.match(warnings.join(), /set-cookie of Account\/name was not sent.*replyMetadata/);
+      });
     }
-  });
-  assert.match(warnings.join(), /set-cookie of Account\/name was not sent.*replyMetadata/);
+  }
 });
 
 test("locals do not run for preflights, probes or other origins", async (t) => {

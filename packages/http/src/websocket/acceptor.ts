@@ -1,6 +1,6 @@
 import { type CallAcceptor, Metadata } from "@pipit/core";
 import type { CallEnvironment } from "@pipit/core/internal";
-import { withholdCookies } from "./withhold-cookies.ts";
+import { withholdCookies } from "../server/access/cookies.ts";
 
 /** Headers that a browser or a proxy vouches for. A script cannot set them with `fetch`, so no call may either. */
 const reservedNames = /^(?:origin|referer|host|forwarded|via|x-real-ip|(?:x-forwarded|sec|proxy)-.*)$/;
