@@ -9,10 +9,11 @@ import { getHeapStatistics } from "node:v8";
 import { createContext, Script } from "node:vm";
 import type { Cost, Family, Input, Report, Task } from "./growth.ts";
 
-/** Smaller costs are mostly noise. */
-const floors = { cpuMs: 2, memoryBytes: 8 * 2 ** 20 };
+/** Smaller costs are mostly noise. The garbage of any decoder can fill V8's young generation. */
+const floors = { cpuMs: 2, memoryBytes: 64 * 2 ** 20 };
 const caps = { cpuMs: 2000, memoryBytes: 256 * 2 ** 20 };
 const measures = ["cpuMs", "memoryBytes"] as const;
+type Measure = (typeof measures)[number];
 const repeats = 3;
 /** Stops a blocked decoder. This is wall time, so it is far above the cap. */
 const timeoutMs = 60_000;
@@ -33,44 +34,47 @@ function report(message: Report): void {
 async function check({ moduleUrl, seed }: Task): Promise<Cost[]> {
   const module = (await import(moduleUrl)) as { readonly family: (seed: number) => Family };
   const family = module.family(seed);
-  let previous = measure(family, family.size);
-  const costs = [previous];
-  for (let factor = 10; measures.every((name) => previous[name] <= caps[name]); factor = 4) {
-    const cost = measure(family, previous.size * factor);
-    costs.push(cost);
-    if (!growsTooFast(previous, cost)) return costs;
-    previous = cost;
+  const first = measure(family, family.size, ({ cpuMs }) => cpuMs < 100);
+  const costs = [first];
+  let isBounded = measures.every((name) => first[name] <= caps[name]);
+  for (let factor = 10; isBounded; factor = 4) {
+    const small = costs.at(-1) as Cost;
+    const isInDoubt = (cost: Cost): boolean => growingTooFast(small, cost).length > 0 && cost.cpuMs < 2 * caps.cpuMs;
+    const large = measure(family, small.size * factor, isInDoubt);
+    costs.push(large);
+    const growing = growingTooFast(small, large);
+    if (growing.length === 0) return costs;
+    // A limit may itself be proportional to the input, so the time of a first refusal is judged by the next size.
+    const isFirstRefusal = small.refusal === undefined && large.refusal !== undefined;
+    isBounded = growing.every((name) => large[name] <= caps[name] || (name === "cpuMs" && isFirstRefusal));
   }
   throw new Error(`The cost is not bounded by the input:\n${costs.map(describe).join("\n")}`);
 }
 
-/** Whether a cost grew faster than the input to the power of 1.5, which is halfway between linear and quadratic. */
-function growsTooFast(small: Cost, large: Cost): boolean {
+/** The measures that grew faster than the input to the power of 1.5, which is halfway between linear and quadratic. */
+function growingTooFast(small: Cost, large: Cost): Measure[] {
   const allowed = Math.max(2, (large.bytes / small.bytes) ** 1.5);
-  return measures.some((name) => large[name] > floors[name] && large[name] > allowed * small[name]);
+  return measures.filter((name) => large[name] > Math.max(floors[name], allowed * small[name]));
 }
 
 /** Takes the least time, since noise only adds to it, and the most memory, since a garbage collection hides some. */
-function measure(family: Family, size: number): Cost {
+function measure(family: Family, size: number, isInDoubt: (cost: Cost) => boolean): Cost {
   const input = family.build(size);
   report({ decoding: `${family.name}, size ${size}` });
-  const runs: Run[] = [];
-  const run = (): void => {
-    do runs.push(decodeOnce(family, input));
-    while (runs.length < repeats && runs.every(({ cpuMs }) => cpuMs < 2 * caps.cpuMs));
-  };
-  context["run"] = run;
-  callRun.runInContext(context, { timeout: timeoutMs });
-  return {
-    size,
-    bytes: input.bytes,
-    cpuMs: Math.min(...runs.map(({ cpuMs }) => cpuMs)),
-    memoryBytes: Math.max(0, ...runs.map(({ memoryBytes }) => memoryBytes)),
-    refusal: runs[0]?.refusal,
-  };
+  let cost: Cost = { size, bytes: input.bytes, ...decodeInTime(family, input) };
+  for (let i = 1; i < repeats && isInDoubt(cost); i++) {
+    const { cpuMs, memoryBytes } = decodeInTime(family, input);
+    cost = { ...cost, cpuMs: Math.min(cost.cpuMs, cpuMs), memoryBytes: Math.max(cost.memoryBytes, memoryBytes) };
+  }
+  return cost;
 }
 
 type Run = Omit<Cost, "size" | "bytes">;
+
+function decodeInTime(family: Family, input: Input): Run {
+  context["run"] = () => decodeOnce(family, input);
+  return callRun.runInContext(context, { timeout: timeoutMs, displayErrors: false }) as Run;
+}
 
 function decodeOnce(family: Family, input: Input): Run {
   const memoryBefore = usedMemory();
@@ -83,7 +87,7 @@ function decodeOnce(family: Family, input: Input): Run {
     refusal = String(error).slice(0, 200);
   }
   const { user, system } = process.cpuUsage(cpuBefore);
-  return { cpuMs: (user + system) / 1000, memoryBytes: usedMemory() - memoryBefore, refusal };
+  return { cpuMs: (user + system) / 1000, memoryBytes: Math.max(0, usedMemory() - memoryBefore), refusal };
 }
 
 function usedMemory(): number {
