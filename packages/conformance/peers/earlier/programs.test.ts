@@ -77,6 +77,7 @@ for (const [first, file] of [
   ["1.5", "mocks-1.5.ts"],
   ["1.6", "mocks-1.6.ts"],
   ["1.7", "mocks-1.7.ts"],
+  ["1.8", "mocks-1.8.ts"],
 ] as const) {
   for (const release of [first, "today"]) {
     test(`the typed mocks of ${first} compile with ${release}`, async () => {
@@ -146,5 +147,13 @@ test("frames, subscriptions and forward over fetch of today work with the mocks 
     placed: ["tea 1", "tea 1"],
     headers: ["x-listed"],
     watched: "tea",
+  });
+});
+
+test("forward and interceptors of today work with the hash key and reply metadata of 1.8", async () => {
+  assert.deepEqual((await releases.start("today", "mocks-1.8")).last, {
+    backendsOfRoom: 1,
+    refusal: "not_found",
+    repliers: ["gateway", "gateway"],
   });
 });
