@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { run } from "../../../../tooling/run.ts";
+import type { Round } from "./programs/chunked.ts";
 import type { StoredContacts } from "./programs/migrated.ts";
 import type { StoredOrders } from "./programs/versioned.ts";
 import { Releases, type RunningProgram } from "./releases.ts";
@@ -147,6 +148,22 @@ for (const [first, second] of pairs) {
     await a.stop();
     for (const member of [b, c]) assert.deepEqual(await member.ask("2"), ["b", "c"]);
     await Promise.all([b.stop(), c.stop()]);
+  });
+}
+
+// 1.7 is the last release whose chunks do not say which version they continue.
+for (const [owner, receiver] of pairsWithToday(peersSince("1.7"))) {
+  test(`a gossip member of ${receiver} gets the instances of ${owner} in chunks, at its join and after a change`, async () => {
+    const idsOf = (prefix: string): string[] => Array.from({ length: 100 }, (_, i) => prefix + i).sort();
+    const [first, second] = [idsOf("first"), idsOf("second")];
+    const a = await releases.start(owner, "chunked", "a");
+    const seed = String(a.last);
+    await a.request({ action: "register", ids: first } satisfies Round);
+    const b = await releases.start(receiver, "chunked", "b", seed);
+    assert.deepEqual(await b.request({ action: "await", ids: first } satisfies Round), first);
+    await a.request({ action: "register", ids: second } satisfies Round);
+    assert.deepEqual(await b.request({ action: "await", ids: second } satisfies Round), second);
+    await Promise.all([a.kill(), b.kill()]);
   });
 }
 
