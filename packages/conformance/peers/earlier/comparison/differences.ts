@@ -246,6 +246,56 @@ const corrections: readonly Difference[] = [
     observations: ["retry"],
     since: { "1.7": "internal", "1.8": "data_loss" },
   },
+  {
+    reason: "A queued call sent the metadata, idempotency key or one-way request of a later call",
+    programs: ["a loop that reuses its objects for queued calls"],
+    observations: ["metadata", "idempotency keys", "one-way requests"],
+    since: { "1.8": ["a", "c", "c"], today: ["a", "b", "c"] },
+  },
+  {
+    reason: "A call that failed inside authorize revealed an internal address, and its outage was not logged",
+    programs: ["a call that fails inside authorize"],
+    observations: ["a denial hides the target", "an outage hides the target", "an outage reaches onError"],
+    since: { "1.8": false, today: true },
+  },
+  {
+    reason: "After an interceptor's timeout, the handler took a part of an upload for all of it",
+    programs: ["an upload that an interceptor ends"],
+    observations: ["the loop of an ended upload"],
+    since: { "1.8": 1, today: "cancelled" },
+  },
+  {
+    reason: "The valueOf of Object.prototype served a method without a handler, and sent the fields of the handlers",
+    programs: ["methods that are named like those of Object.prototype"],
+    observations: ["without a handler"],
+    since: { "1.8": { password: "secret" }, today: "unimplemented" },
+  },
+  {
+    reason: "The result of toJsonSchema shared its arrays with the codec, so that sorting one changed decoded values",
+    programs: ["an edited JSON Schema"],
+    observations: ["a stored value"],
+    since: { "1.8": "open", today: "paid" },
+  },
+  {
+    reason: "A Duration that Pipit cannot parse was sent as zero",
+    programs: ["Java durations"],
+    observations: ["-PT5M"],
+    since: { "1.8": "PT0S", today: "CodecError" },
+  },
+  {
+    reason:
+      "A compressed request sent a Latin-1 idempotency key as UTF-8, so that the call ran again under another key",
+    programs: ["a Latin-1 idempotency key"],
+    over: ["HTTP"],
+    observations: ["keys that ran"],
+    since: { "1.8": ["müller-1", "mÃ¼ller-1"], today: ["müller-1"] },
+  },
+  {
+    reason: "Thrift over HTTP sent a trailer's HttpOnly cookie in a header that scripts can read",
+    programs: ["a cookie in the trailers"],
+    observations: ["a script can read the cookie"],
+    since: { "1.8": true, today: false },
+  },
 ];
 
 /** Every difference between the releases. One that is missing here, or is not observed as listed, fails the test. */
