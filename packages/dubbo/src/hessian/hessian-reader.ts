@@ -22,6 +22,9 @@ import { findCachedClass, cacheClass } from "./known-classes.ts";
  */
 export const maxContainers = 500_000;
 
+/** A list repeats its type name for one byte, and writing it again compares all of the name. */
+const maxTypeChars = 4096;
+
 /** The Hessian2 byte ("Z") that terminates a map or a variable-length list. */
 const endByte = 0x5a;
 
@@ -240,7 +243,7 @@ export class HessianReader {
   #natural(): number {
     const value = this.#plain();
     const isNatural = typeof value === "number" && Number.isInteger(value) && value >= 0;
-    return isNatural ? value : fail("malformed", "expected a non-negative count of elements or fields");
+    return isNatural ? value : fail("malformed", "expected a non-negative count or index");
   }
 
   /** Reads a count of elements of at least one byte each, and rejects an impossible count before allocating. */
@@ -253,6 +256,8 @@ export class HessianReader {
   #type(): string {
     const type = this.#plain();
     if (typeof type === "string") {
+      if (type.length > maxTypeChars)
+        fail("limit", `the type name of a list or map exceeds ${maxTypeChars} characters`);
       this.#types.push(type);
       return type;
     }
@@ -279,9 +284,8 @@ export class HessianReader {
   }
 
   #reference(): JavaContainer {
-    const index = this.#plain();
     const found =
-      this.#containers[index as number] ??
+      this.#containers[this.#natural()] ??
       fail("malformed", "Hessian back-reference to an object that is not earlier in the message");
     if (found.converted === undefined) {
       chargeMemory(heavyWords + objectWords);
