@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { type Context, memoryRegistry } from "pipit";
+import { type Context, memoryRegistry, RpcError } from "pipit";
 import { Probe } from "../support/contracts.ts";
 import type { Guarantee } from "../support/suite.ts";
 import { isVerbose } from "../support/world.ts";
-import { deferred, failure, outcome } from "../support/outcome.ts";
+import { collect, deferred, failure, outcome } from "../support/outcome.ts";
 
 const never = (): Promise<never> => new Promise(() => undefined);
 
@@ -195,6 +195,29 @@ export const cancellationGuarantee: Guarantee = (it) => {
     controller.abort();
     assert.equal((await world.run(end)).code, "cancelled");
     assert.equal(await world.run(innermost.promise), "cancelled");
+  });
+
+  it("an upload that an interceptor ends does not look complete to its handler", {
+    needs: ["streams"],
+  }, async (world) => {
+    const timeout = deferred<never>();
+    const loop = deferred<Awaited<ReturnType<typeof collect>>>();
+    const server = world.server().use((request, next) => Promise.race([next(request), timeout.promise]));
+    server.handle(Probe, {
+      async sum(requests: AsyncIterable<unknown>) {
+        timeout.reject(new RpcError("deadline_exceeded", "Too slow"));
+        loop.resolve(await collect(requests));
+        return { text: "saved" };
+      },
+    } as never);
+    async function* chunks() {
+      yield { text: "1" };
+      await loop.promise;
+      yield { text: "2" };
+    }
+    const { sum } = world.client(await world.listen(server)).service(Probe);
+    assert.equal((await world.run(failure(sum(chunks())))).code, "deadline_exceeded");
+    assert.equal((await world.run(loop.promise)).error?.code, "cancelled");
   });
 
   it("a call settles once if its cancel and its reply come at the same time", async (world) => {
