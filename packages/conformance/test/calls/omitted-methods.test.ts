@@ -1,4 +1,4 @@
-// HTTP's option `services`, with a contract that has fewer methods than the server's.
+// Methods without a handler, and HTTP's option `services` with a contract that has fewer methods than the server's.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createServer, service, string, unary } from "pipit";
@@ -53,4 +53,18 @@ test("an omitted method causes no warning if it has no handler, or another liste
   await using complete = createServer().handle(Full, { find, refund });
   httpHandler(complete, { services: [Smaller, service(Full.name, { refund: method })] });
   assert.deepEqual(await warnings.messages(), []);
+});
+
+test("a function that every object inherits is no handler, but one that overrides it is", async () => {
+  const Assets = service("inherited.Assets", { valueOf: unary(), toString: unary() });
+  class Handlers {
+    password = "secret";
+    toString = (): string => "own";
+  }
+  for (const handlers of [new Handlers(), { toString: (): string => "own" }]) {
+    await using server = createServer().handle(Assets, handlers as never);
+    const assets = createLocalClient(Assets, httpHandler(server));
+    await assert.rejects(assets.valueOf(1), { code: "unimplemented" });
+    assert.equal(await assets.toString(1), "own");
+  }
 });

@@ -20,6 +20,22 @@ for (const [name, { transport }] of Object.entries(protocols)) {
     await world.end();
   });
 
+  test(`a client beyond maxConnections runs no call if a shutdown begins before its first bytes [${name}]`, async () => {
+    const world = makeWorld();
+    const ran: string[] = [];
+    let peerCount = 0;
+    const authenticate = (): string => (peerCount++ === 0 ? "friend" : assert.fail("rejected"));
+    const server = world.server({ maxConnections: 1, authenticate });
+    server.handle(Probe, { plain: ({ text }: { text: string }) => (ran.push(text), { text }) } as never);
+    const address = await world.listen(server);
+    await world.run(world.client(address).service(Probe).plain({ text: "friend" }));
+    const rejected = failure(world.client(address).service(Probe).plain({ text: "intruder" }));
+    await world.until(() => server.stats().connections === 2);
+    const [error] = await world.run(Promise.all([rejected, server.close()]));
+    assert.deepEqual([error.handled, ran], ["no", ["friend"]]);
+    await world.end();
+  });
+
   test(`a client with a raised metadata limit does not keep reconnecting when it is rejected [${name}]`, async () => {
     const world = makeWorld();
     const authenticate = (): never => assert.fail("rejected");

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { Metadata } from "@pipit/core";
+import { acceptsGzip } from "./compression.ts";
 import { fieldsToMetadata, metadataToFields } from "./metadata.ts";
 import { type MessageSink, type PartialMessage, readMessages } from "./envelope.ts";
 import { readStatus, statusToFields } from "./status.ts";
@@ -144,4 +145,11 @@ test("a message above the limit is refused by its head, before memory is taken f
     code: "resource_exhausted",
   });
   assert.throws(() => readMessages(undefined, message("", 2), 0, 5, recorder(20)), { code: "internal" });
+});
+
+test("grpc-accept-encoding is a list with optional whitespace, whose length is not squared", () => {
+  const accepts = (list: string): boolean => acceptsGzip(["grpc-accept-encoding", list]);
+  for (const list of ["gzip", "identity,gzip", "identity , gzip , br", "identity,\tgzip"])
+    assert.ok(accepts(list), list);
+  for (const list of ["", "identity", "x-gzip", `identity${" ".repeat(4_000_000)}gzip`]) assert.ok(!accepts(list));
 });
