@@ -74,6 +74,16 @@ test("removed records disappear when all remaining ones have arrived, even if a 
   assert.deepEqual([...seen].sort(), ["b", "c"]);
 });
 
+test("a transfer that starts again does not copy the records that earlier attempts have saved", (t) => {
+  const { seen, receive } = watchOwner();
+  const attempts = 100;
+  const set = t.mock.method(Map.prototype, "set");
+  for (let i = 0; i < attempts; i++) receive(reset, [`k${i}`, 20 + i]);
+  set.mock.restore();
+  assert.equal(seen.size, 2 + attempts);
+  assert.ok(set.mock.callCount() < 10 * attempts, `${set.mock.callCount()} entries were stored`);
+});
+
 test("all records of an owner disappear with it, even during a transfer that replaces them", () => {
   const { seen, recordStore, owner, receive } = watchOwner();
   receive(reset, ["c", 20]);
