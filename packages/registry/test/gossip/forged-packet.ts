@@ -58,7 +58,7 @@ export function forgedRumor(
 }
 
 /** What `write` wrote. */
-function written(write: (w: Writer) => void): Uint8Array {
+export function written(write: (w: Writer) => void): Uint8Array {
   const w = new Writer(1_000, 1 << 24);
   write(w);
   return new Uint8Array(w.bytes.subarray(0, w.pos));
