@@ -68,6 +68,48 @@ test("an idle connection that the server closes just then is replaced", async (t
   for (let count = 0; count < 3; count += 1) assert.equal((await client.request(check)).text, "hello");
 });
 
+test("a request is not sent again after its response has begun", async (t) => {
+  const requests: (string | undefined)[] = [];
+  let reset = (): void => {};
+  const { url } = await start(t, (request, response) => {
+    requests.push(request.url);
+    if (request.url !== "/watch") return void response.end();
+    response.write("one\n");
+    reset = () => request.socket.resetAndDestroy();
+  });
+  const client = open(t, [url]);
+  await client.request(check); // only a request on a reused connection is ever sent again
+  const lines = client.lines({ method: "GET", path: "/watch" }, new AbortController().signal);
+  await lines.next();
+  reset();
+  await assert.rejects(lines.next(), { code: "ECONNRESET" });
+  await client.request(check);
+  assert.deepEqual(requests, ["/version", "/watch", "/version"]);
+});
+
+test("a closed client does not send an open request again, and sends no new one", async (t) => {
+  let requests = 0;
+  const { url } = await start(t, (_, response) => (++requests === 2 ? client.close() : response.end()));
+  const client = open(t, [url]);
+  await client.request(check);
+  await assert.rejects(client.request(check), /closed/);
+  await assert.rejects(client.request(check), /closed/);
+  assert.equal(requests, 2);
+});
+
+test("each character of a stream is scanned for line ends once", async (t) => {
+  // Node reads at most 64 KiB at a time.
+  const expected = ["short", "é".repeat(1 << 20), "", "last"];
+  const text = expected.join("\n");
+  const { url } = await start(t, (_, response) => response.end(text));
+  const split = t.mock.method(String.prototype, "split");
+  const lines: string[] = [];
+  for await (const line of open(t, [url]).lines(check, new AbortController().signal)) lines.push(line);
+  const scanned = split.mock.calls.map((call) => String(call.this)).filter((part) => part.includes("é"));
+  assert.deepEqual(lines, expected);
+  assert.ok(scanned.reduce((sum, part) => sum + part.length, 0) <= text.length);
+});
+
 test("a server may be below a path of a proxy", async (t) => {
   const { url } = await start(t, (request, response) => response.end(request.url));
   for (const [path, expected] of [
