@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Registry } from "@pipit/core";
+import { warningsOf } from "../../../../tooling/warnings.ts";
 import { consulRegistry } from "../consul/index.ts";
+import { etcdRegistry } from "../etcd/index.ts";
+import { kubernetesRegistry } from "../kubernetes/index.ts";
 import { nacosRegistry } from "../nacos/index.ts";
 
 type Open = (host: string, options?: { readonly allowPlaintext?: boolean; readonly tls?: object }) => Registry;
@@ -22,5 +25,21 @@ for (const [option, open] of Object.entries(registries)) {
       await open(host, { allowPlaintext: true }).close();
       await open(host, { tls: {} }).close();
     }
+  });
+}
+
+const withUrls: Readonly<Record<string, (url: string, tls?: object) => Registry>> = {
+  etcdRegistry: (url, tls) =>
+    etcdRegistry({ endpoints: ["https://127.0.0.1:2", url], user: "ada", password: "secret", tls }),
+  kubernetesRegistry: (server, tls) => kubernetesRegistry({ server, namespace: "shop", token: "secret", tls }),
+};
+
+for (const [name, open] of Object.entries(withUrls)) {
+  test(`${name} warns once that it ignores tls for an http: URL, and shows no secret`, async () => {
+    assert.deepEqual(await warningsOf(() => open("http://127.0.0.1:1/secret?key=secret", {}).close()), [
+      `${name} ignores the option tls for http://127.0.0.1:1, and sends its requests and any credentials unencrypted. Use https: URLs`,
+    ]);
+    assert.deepEqual(await warningsOf(() => open("https://127.0.0.1:1", {}).close()), []);
+    assert.deepEqual(await warningsOf(() => open("http://127.0.0.1:1").close()), []);
   });
 }
