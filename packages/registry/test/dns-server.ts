@@ -11,23 +11,26 @@ export async function openDnsServer(
   records: Readonly<Record<string, readonly string[]>>,
 ): Promise<{ port: number; close(): void }> {
   const socket = createSocket("udp4");
-  socket.on("message", (query, from) => {
-    const { name, nextOffset } = readName(query, 12);
-    const type = typeCodes[query.readUInt16BE(nextOffset)] ?? "other";
-    const texts = records[`${name} ${type}`] ?? [];
-    const exists = Object.keys(records).some((key) => key.startsWith(`${name} `));
-    const code = name.startsWith("servfail.") ? 2 : exists ? 0 : 3;
-    const header = Buffer.alloc(12);
-    query.copy(header, 0, 0, 2);
-    header.writeUInt16BE(0x8180 | code, 2);
-    header.writeUInt16BE(1, 4);
-    header.writeUInt16BE(texts.length, 6);
-    const question = query.subarray(12, nextOffset + 4);
-    const answers = texts.map((text) => Buffer.concat([query.subarray(12, nextOffset), writeRecord(type, text)]));
-    socket.send(Buffer.concat([header, question, ...answers]), from.port, from.address);
-  });
+  socket.on("message", (query, from) => socket.send(answerQuery(records, query), from.port, from.address));
   await new Promise<void>((resolve) => socket.bind(0, "127.0.0.1", resolve));
   return { port: socket.address().port, close: () => socket.close() };
+}
+
+/** The response of {@link openDnsServer} to a query. */
+export function answerQuery(records: Readonly<Record<string, readonly string[]>>, query: Buffer): Buffer {
+  const { name, nextOffset } = readName(query, 12);
+  const type = typeCodes[query.readUInt16BE(nextOffset)] ?? "other";
+  const texts = records[`${name} ${type}`] ?? [];
+  const exists = Object.keys(records).some((key) => key.startsWith(`${name} `));
+  const code = name.startsWith("servfail.") ? 2 : exists ? 0 : 3;
+  const header = Buffer.alloc(12);
+  query.copy(header, 0, 0, 2);
+  header.writeUInt16BE(0x8180 | code, 2);
+  header.writeUInt16BE(1, 4);
+  header.writeUInt16BE(texts.length, 6);
+  const question = query.subarray(12, nextOffset + 4);
+  const answers = texts.map((text) => Buffer.concat([query.subarray(12, nextOffset), writeRecord(type, text)]));
+  return Buffer.concat([header, question, ...answers]);
 }
 
 function writeRecord(type: string, text: string): Buffer {

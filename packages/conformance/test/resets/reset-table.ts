@@ -69,7 +69,7 @@ async function resetEachResponse(row: ResetRow): Promise<void> {
         // Chunks can merge, so a life may end before the last points.
         if ((await live(row, point)).hasReset) resets++;
       } catch (cause) {
-        failures.push(new Error(`Failed with a reset ${point.moment} response ${point.response}`, { cause }));
+        failures.push(new Error(`Reset ${point.moment} response ${point.response}: ${String(cause)}`, { cause }));
       }
     }
   };

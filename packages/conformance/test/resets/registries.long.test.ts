@@ -1,0 +1,4 @@
+import { longRegistryRows } from "./registry-rows.ts";
+import { testResets } from "./reset-table.ts";
+
+testResets(longRegistryRows);
