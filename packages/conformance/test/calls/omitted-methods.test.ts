@@ -62,9 +62,9 @@ test("a function that every object inherits is no handler, but one that override
     toString = (): string => "own";
   }
   for (const handlers of [new Handlers(), { toString: (): string => "own" }]) {
-    await using server = createServer().handle(Assets, handlers as never);
+    await using server = createServer().handle(Assets, handlers);
     const assets = createLocalClient(Assets, httpHandler(server));
     await assert.rejects(assets.valueOf(1), { code: "unimplemented" });
-    assert.equal(await assets.toString(1), "own");
+    assert.equal(await assets.toString("a"), "own");
   }
 });
