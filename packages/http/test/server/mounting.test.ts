@@ -4,13 +4,15 @@ import { once } from "node:events";
 import { Agent, createServer, request as post, type RequestListener, type ServerResponse } from "node:http";
 import { connect as connectHttp2, createServer as createHttp2Server } from "node:http2";
 import { type AddressInfo, connect, type Socket } from "node:net";
-import type { Readable } from "node:stream";
+import type { Duplex, Readable } from "node:stream";
 import { buffer, text } from "node:stream/consumers";
 import { test, type TestContext } from "node:test";
 import { deflateSync, gzipSync } from "node:zlib";
 import { createClient } from "@pipit/client";
 import { type Context, RpcError } from "@pipit/core";
+import type { Server } from "@pipit/server";
 import { virtualClock } from "@pipit/simulation";
+import { warningsOf } from "../../../../tooling/warnings.ts";
 import { http, httpHandler } from "../../src/index.ts";
 import { collect, createShop, enveloped, json, messagesOf, Shop, signal, summary } from "./adapters.ts";
 
@@ -41,6 +43,16 @@ async function openStream(t: TestContext, port: number, httpVersion: string): Pr
   }
   await once(items, "readable");
   return items;
+}
+
+/** Mounts a server in node:http2, and starts a request for one of its methods. */
+async function postOverHttp2(t: TestContext, server: Server, method: string, type: string): Promise<Duplex> {
+  const app = createHttp2Server(httpHandler(server).node as never).listen(0, "127.0.0.1");
+  await once(app, "listening");
+  const session = connectHttp2(`http://127.0.0.1:${(app.address() as AddressInfo).port}`);
+  t.after(() => (session.destroy(), app.close()));
+  const headers = { "content-type": type, "accept-encoding": "gzip" };
+  return session.request({ ...headers, ":method": "POST", ":path": `/shop.Shop/${method}` });
 }
 
 test("a request whose body a parser has consumed fails with a message that says so", async (t) => {
@@ -246,6 +258,43 @@ test("the node handler also serves the compatibility API of node:http2", async (
   aborter.abort();
   await Promise.all([call, cancelled]);
 });
+
+test("an upload that a client of node:http2 resets with NO_ERROR is cancelled, and not taken as complete", async (t) => {
+  const [started, onStart] = signal();
+  const [ended, onEnd] = signal<unknown>();
+  const upload = async (items: AsyncIterable<unknown>) => {
+    try {
+      for await (const _ of items) onStart();
+      onEnd("complete");
+    } catch (error) {
+      onEnd((error as RpcError).code);
+    }
+    return { text: "" };
+  };
+  const stream = await postOverHttp2(t, createShop(t, { handlers: { upload } }), "upload", "application/connect+json");
+  stream.write(enveloped("a"));
+  await started;
+  stream.destroy();
+  assert.equal(await ended, "cancelled");
+});
+
+// An equal warning is emitted only once, so each method has its own header.
+for (const [method, header] of Object.entries({ echo: "etag", zip: "location", watch: "age" })) {
+  test(`headers that node:http2 refuses end the request with a warning [${method}]`, async (t) => {
+    const reply = (_: unknown, { replyMetadata }: Context) => {
+      replyMetadata.append(header, "1").append(header, "2");
+      return { text: "x".repeat(200_000) };
+    };
+    const server = createShop(t, { handlers: { echo: reply, zip: reply, watch: (...args) => [reply(...args)] } });
+    const isStream = method === "watch";
+    const warnings = await warningsOf(async () => {
+      const stream = await postOverHttp2(t, server, method, isStream ? "application/connect+json" : "application/json");
+      await once(stream.end(isStream ? enveloped("a") : json("a")).resume(), "close");
+    });
+    assert.match(warnings.join(), new RegExp(`"${header}" must only have a single value`));
+    await server.close({ graceMs: 600_000 });
+  });
+}
 
 test("a mounted handler has no address, is not registered, and cannot be added to a closed server", async (t) => {
   const server = createShop(t, { server: { registry: { register: () => assert.fail("Registered") } as never } });
