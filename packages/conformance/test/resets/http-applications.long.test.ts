@@ -1,0 +1,5 @@
+import { applications } from "./http-mounts.ts";
+import { longHttpRows } from "./http-rows.ts";
+import { testResets } from "./reset-table.ts";
+
+testResets(longHttpRows(applications));
