@@ -16,7 +16,7 @@ const measures = ["cpuMs", "memoryBytes"] as const;
 type Measure = (typeof measures)[number];
 const repeats = 3;
 /** Stops a blocked decoder. This is wall time, so it is far above the cap. */
-const timeoutMs = 60_000;
+const timeoutMs = 180_000;
 const callRun = new Script("run()");
 const context = createContext();
 
@@ -43,7 +43,7 @@ async function check({ moduleUrl, seed }: Task): Promise<Cost[]> {
     const large = measure(family, small.size * factor, isInDoubt);
     costs.push(large);
     const growing = growingTooFast(small, large);
-    if (growing.length === 0) return costs;
+    if (growing.length === 0 && !(small === first && mayHideGrowth(small, large))) return costs;
     // A limit may itself be proportional to the input, so the time of a first refusal is judged by the next size.
     const isFirstRefusal = small.refusal === undefined && large.refusal !== undefined;
     isBounded = growing.every((name) => large[name] <= caps[name] || (name === "cpuMs" && isFirstRefusal));
@@ -55,6 +55,11 @@ async function check({ moduleUrl, seed }: Task): Promise<Cost[]> {
 function growingTooFast(small: Cost, large: Cost): Measure[] {
   const allowed = Math.max(2, (large.bytes / small.bytes) ** 1.5);
   return measures.filter((name) => large[name] > Math.max(floors[name], allowed * small[name]));
+}
+
+/** At small sizes, the linear work can hide a fast quadratic loop. Another step is cheap if the time is still short. */
+function mayHideGrowth(small: Cost, large: Cost): boolean {
+  return large.cpuMs > floors.cpuMs && large.cpuMs < 100 && large.cpuMs / small.cpuMs > large.bytes / small.bytes;
 }
 
 /** Takes the least time, since noise only adds to it, and the most memory, since a garbage collection hides some. */
