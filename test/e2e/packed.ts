@@ -17,6 +17,7 @@ import {
 } from "./support/consumer.ts";
 import { readManifest } from "../../scripts/support/manifest.ts";
 import { packPackages, packPipit, withDependencies } from "../../scripts/support/packing.ts";
+import { checkLayouts } from "./support/check-layouts.ts";
 import { checkPublicResults } from "./support/public-results.ts";
 import { bytesIn } from "../../tooling/folder-size.ts";
 import { examplesIn, writeExample } from "../../tooling/readme-examples.ts";
@@ -92,6 +93,8 @@ if (await report("pipit: install", install(project, [tarball]))) {
   await checkConvertedToCommonJs();
   await checkWorker();
   await checkCommand();
+  await checkLayouts(project);
+  await checkLayouts(project, { node: "24" });
   await checkPlugin();
   await checkContractPackage();
   await checkPicks();
