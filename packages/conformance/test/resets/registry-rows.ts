@@ -7,7 +7,7 @@ import net, { createServer, type TcpNetConnectOpts } from "node:net";
 import { dubbo } from "@pipit/dubbo";
 import { dubboNacosRegistry } from "@pipit/dubbo/nacos";
 import { dubboRegistry } from "@pipit/dubbo/zookeeper";
-import { dnsRegistry, gossipRegistry, type Registry } from "@pipit/registry";
+import { dnsRegistry, gossipRegistry, type GossipRegistryOptions, type Registry } from "@pipit/registry";
 import { consulRegistry } from "@pipit/registry/consul";
 import { etcdRegistry } from "@pipit/registry/etcd";
 import { kubernetesRegistry } from "@pipit/registry/kubernetes";
@@ -215,11 +215,16 @@ function gossipRow(): ResetRow {
       using _toSeed = routeThroughRelay(seedPort, await relay.to(seedPort));
       using _toMember = routeThroughRelay(port, await relay.to(port));
       const seeds = [`127.0.0.1:${seedPort}`];
+      // The system clock, because joining ends with a peer timeout.
+      const openWith =
+        (role: GossipRegistryOptions): Open =>
+        ({ onEvent, emptyProtection }) =>
+          gossipRegistry({ ...role, onEvent, emptyProtection, timing: quickTiming });
       await gossipLife(
         relay,
-        (options) => gossipRegistry({ ...options, timing: quickTiming, port: seedPort }),
-        (options) => gossipRegistry({ ...options, timing: quickTiming, port, seeds }),
-        (options) => gossipRegistry({ ...options, timing: quickTiming, member: false, seeds }),
+        openWith({ port: seedPort }),
+        openWith({ port, seeds }),
+        openWith({ member: false, seeds }),
       );
     },
   };
