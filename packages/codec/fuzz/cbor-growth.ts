@@ -1,12 +1,12 @@
 // CBOR that grows in width or in depth, with every kind of container, tag and key: decoding it, finding the path of an error, and
 // choosing its form for a validator take work in proportion to its length.
 import assert from "node:assert/strict";
-import type { Family } from "../../../tooling/growth.ts";
+import { checkGrowth, type Family } from "../../../tooling/growth.ts";
 import type { StandardSchemaV1 } from "../src/engine/types.ts";
 import { any, isCodecError } from "../src/index.ts";
 import { exactAny } from "../src/kinds/any.ts";
 import { runSchema } from "../src/validators/run-schema.ts";
-import { asInCall, checkValidFamily, times } from "./support/growth.ts";
+import { asInCall, times, warmedUp } from "./support/growth.ts";
 import { below, pick, type Random, seededRandom } from "./support/random.ts";
 
 const Major = { uint: 0, bytes: 2, text: 3, array: 4, map: 5, tag: 6 } as const;
@@ -96,13 +96,13 @@ export function family(seed: number): Family {
   const [receiverName, receiver] = pick(random, Object.entries(receivers));
   const isDeep = below(random, 3) === 0;
   const outerNames = outers.map(([name]) => name).join(" and ");
-  return {
+  return warmedUp({
     name: `${leafName} in ${innerName}, ${isDeep ? "deep " : ""}in ${outerNames}, ${receiverName}`,
     size: 1,
     isRefusal: isCodecError,
     build(size) {
       // Nesting is limited, so it multiplies the work noticeably only for a long content.
-      const content = isDeep ? [...times(20, leaf), bytes(new Uint8Array(100_000 * size))] : times(500 * size, leaf);
+      const content = isDeep ? [...times(20, leaf), bytes(new Uint8Array(100_000 * size))] : times(1000 * size, leaf);
       let item = inner(content);
       for (let level = 0; level < (isDeep ? 3 * size : outers.length); level++) {
         item = outers[level % outers.length]![1]([item, array([])]);
@@ -110,10 +110,10 @@ export function family(seed: number): Family {
       const receive = receiver(item);
       return { bytes: item.length, decode: () => asInCall(receive) };
     },
-  };
+  });
 }
 
 /** Checks one family. */
-export function round(random: Random): Promise<void> {
-  return checkValidFamily(import.meta.url, random);
+export async function round(random: Random): Promise<void> {
+  await checkGrowth(import.meta.url, random.u32());
 }

@@ -23,8 +23,8 @@ import {
   u8,
   union,
 } from "@pipit/codec";
-import type { Family } from "../../../tooling/growth.ts";
-import { asInCall, checkValidFamily, times } from "../../codec/fuzz/support/growth.ts";
+import { checkGrowth, type Family } from "../../../tooling/growth.ts";
+import { asInCall, times, warmedUp } from "../../codec/fuzz/support/growth.ts";
 import { below, pick, type Random, seededRandom } from "../../codec/fuzz/support/random.ts";
 import { KnownSchema } from "../src/session/bindings/known-schema.ts";
 
@@ -128,7 +128,7 @@ export function family(seed: number): Family {
   const [fieldsName, fieldsOf] = pick(random, Object.entries(zeroSizeFields));
   const skipsAll = below(random, 2) === 0;
   const typeSeed = random.u32();
-  return {
+  return warmedUp({
     name: `${fieldsName} zero-size fields of ${emptyName}, for a reader that knows ${skipsAll ? "nothing" : "the rest"}`,
     size: 1,
     isRefusal: isCodecError,
@@ -149,10 +149,10 @@ export function family(seed: number): Family {
         },
       };
     },
-  };
+  });
 }
 
 /** Checks one family. */
-export function round(random: Random): Promise<void> {
-  return checkValidFamily(import.meta.url, random);
+export async function round(random: Random): Promise<void> {
+  await checkGrowth(import.meta.url, random.u32());
 }

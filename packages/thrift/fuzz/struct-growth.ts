@@ -2,8 +2,8 @@
 // splitting the stream, decoding, and sending the value on take work in proportion to its length.
 import assert from "node:assert/strict";
 import { isCodecError, Reader, Writer } from "@pipit/codec";
-import type { Family } from "../../../tooling/growth.ts";
-import { asInCall, checkValidFamily, times } from "../../codec/fuzz/support/growth.ts";
+import { checkGrowth, type Family } from "../../../tooling/growth.ts";
+import { asInCall, times, warmedUp } from "../../codec/fuzz/support/growth.ts";
 import { below, pick, type Random, seededRandom } from "../../codec/fuzz/support/random.ts";
 import { StructCodec } from "../src/codec/struct-codec.ts";
 import type { MemberPlan, StructPlan, ValuePlan } from "../src/match/plan.ts";
@@ -12,7 +12,7 @@ import { MessageType, mostHeadBytes, writeHead } from "../src/protocol/message-h
 import { binary, compact, type Protocol } from "../src/protocol/protocol.ts";
 import { randomStruct } from "./support/random-struct.ts";
 
-const bytesPerSize = 10_000;
+const bytesPerSize = 20_000;
 const i32: ValuePlan = { kind: "scalar", wire: "i32", type: "i32" };
 const string: ValuePlan = { kind: "scalar", wire: "string", type: "string" };
 
@@ -134,7 +134,7 @@ export function family(seed: number): Family {
     return encode(writer, node);
   };
   const names = path.map(({ name }) => name).join();
-  return {
+  return warmedUp({
     name: `${protocol.name}, ${growth} of ${names}, ${keepsUnknown ? "keeps" : "skips"} [${omitted.join()}], compile ${compile}`,
     size: 1,
     isRefusal: isCodecError,
@@ -149,10 +149,10 @@ export function family(seed: number): Family {
         },
       };
     },
-  };
+  });
 }
 
 /** Checks one family. */
-export function round(random: Random): Promise<void> {
-  return checkValidFamily(import.meta.url, random);
+export async function round(random: Random): Promise<void> {
+  await checkGrowth(import.meta.url, random.u32());
 }
