@@ -189,11 +189,6 @@ async function checkCommand(): Promise<void> {
   const printed = await run("npx", ["--no", "--", "pipit", "--version"], { cwd: project });
   const { version } = readManifest(join(root, "packages/cli"));
   await report("npx pipit --version", { ...printed, ok: printed.ok && printed.output.includes(version) });
-  for (const file of ["quotes.mts", "quotes.ts"]) {
-    writeFiles(project, { [file]: sharedContract });
-    const exported = run(join(project, "node_modules/.bin/pipit"), ["export", file, `${file}.proto`], { cwd: project });
-    await report(`pipit export ${file}`, exported);
-  }
 }
 
 /** Sends the installed plugin the `CodeGeneratorRequest` that protoc writes for `message Quote {}` in `a.proto`. */

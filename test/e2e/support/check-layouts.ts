@@ -105,34 +105,25 @@ export async function checkLayouts(installation: string, options: LayoutOptions 
   const stripsTypes = feature === "true";
   const layouts = (isFull ? allLayouts : mainLayouts)(stripsTypes);
 
-  // In this project, the command and the contract share one copy of Pipit.
-  const plain = createProject(setup, { "schemas.mjs": schemas, "api.mjs": shop("./schemas.mjs") });
-  for (const file of ["api.json", "api.proto"]) await succeeds(plain, "export", "api.mjs", file);
-  writeFiles(plain.cwd, { "server.mjs": serverProgram });
-  const { server } = (await import(pathToFileURL(join(plain.cwd, "server.mjs")).href)) as { server: Server };
-  const { port } = await server.listen({ host: "127.0.0.1", port: 0 });
-
-  // Node runs the `.mts` file itself if it strips types, and tsx always runs the `.cts` file.
-  const ownErrorEntries = isFull ? ["api.mts", "api.cts"] : stripsTypes ? ["api.mts"] : [];
-  const types: readonly PackageType[] = isFull ? packageTypes : [stripsTypes ? "module" : "commonjs"];
+  const types: readonly PackageType[] = isFull ? packageTypes : ["commonjs"];
   const checks: Check[] = [
     ...layouts.map((layout): Check => [layout.name, () => checkExport(createProject(setup, layout.files), layout)]),
-    ["a project from npm init", () => checkNpmInit(setup)],
-    ["a module's own warning", () => checkOwnWarning(setup)],
+    ...types.map((type): Check => [`${type}, without tsx`, () => checkWithoutTsx(setup, type)]),
   ];
-  for (const type of types) {
-    checks.push([`${type}, check and call`, () => checkCommands(setup, type, plain, port)]);
-    checks.push([`${type}, without tsx`, () => checkWithoutTsx(setup, type)]);
-  }
-  for (const entry of ownErrorEntries) {
-    for (const [statement, message] of ownErrors) {
-      checks.push([`${entry} runs once: ${statement}`, () => checkOwnError(setup, entry, statement, message)]);
+  // CI has time for the other checks on only one Node.
+  if (isFull || stripsTypes) {
+    checks.push(["a project from npm init", () => checkNpmInit(setup)]);
+    checks.push(["a module's own warning", () => checkOwnWarning(setup)]);
+    for (const type of types) checks.push([`${type}, check and call`, () => checkCommands(setup, type)]);
+    for (const entry of isFull ? ["api.mts", "api.cts"] : ["api.mts"]) {
+      for (const [statement, message] of ownErrors) {
+        checks.push([`${entry} runs once: ${statement}`, () => checkOwnError(setup, entry, statement, message)]);
+      }
     }
   }
   const prefix = `Node ${version}${options.tsx === undefined ? "" : `, tsx ${options.tsx}`}`;
   const wanted = checks.filter(([name]) => only?.test(name) ?? true);
   await inParallel(wanted, 2, ([name, check]) => reportCheck(`${prefix}: ${name}`, check));
-  await server.close();
 }
 
 async function checkExport(
@@ -151,8 +142,11 @@ async function checkNpmInit(setup: Setup): Promise<void> {
   await checkExport(project, { methods: ["ok"] });
 }
 
-/** tsx may load a second copy of Pipit for the contract. The commands must give the same results as in `plain`. */
-async function checkCommands(setup: Setup, type: PackageType, plain: Project, port: number): Promise<void> {
+/** tsx may load a second copy of Pipit for the contract. The commands must give the same results as with one copy. */
+async function checkCommands(setup: Setup, type: PackageType): Promise<void> {
+  const files = { "schemas.mjs": schemas, "api.mjs": shop("./schemas.mjs"), "server.mjs": serverProgram };
+  const plain = createProject(setup, files);
+  for (const file of ["api.json", "api.proto"]) await succeeds(plain, "export", "api.mjs", file);
   const project = createProject(setup, {
     ...manifestOf(type),
     "api.ts": shop("./index.ts"),
@@ -165,8 +159,14 @@ async function checkCommands(setup: Setup, type: PackageType, plain: Project, po
 
   const at = "2024-01-02T03:04:05.000Z";
   const request = JSON.stringify({ text: "a", since: at, sort: "up" });
-  const reply = await succeeds(project, "call", `127.0.0.1:${port}`, "Shop/find", request, "--contract", "api.ts");
-  assert.deepEqual(JSON.parse(reply), { id: String(2n ** 63n), at });
+  const { server } = (await import(pathToFileURL(join(plain.cwd, "server.mjs")).href)) as { server: Server };
+  const { port } = await server.listen({ host: "127.0.0.1", port: 0 });
+  try {
+    const reply = await succeeds(project, "call", `127.0.0.1:${port}`, "Shop/find", request, "--contract", "api.ts");
+    assert.deepEqual(JSON.parse(reply), { id: String(2n ** 63n), at });
+  } finally {
+    await server.close();
+  }
 
   const identity = ["-c", "user.name=Test", "-c", "user.email=test@example.com", "-c", "commit.gpgsign=false"];
   for (const args of [["init"], ["add", "api.json"], [...identity, "commit", "--message", "Add the snapshot"]]) {

@@ -197,14 +197,14 @@ export function allLayouts(stripsTypes: boolean): Layout[] {
  * all. But Node's first error decides whether tsx runs, so each kind of error has a project of its own.
  */
 export function mainLayouts(stripsTypes: boolean): Layout[] {
-  const common = [
-    ...packageTypes.map(combined),
-    ...tsconfigLayouts("module").slice(2),
-    ...tsconfigLayouts("commonjs").slice(2, 3),
-  ];
-  if (!stripsTypes) return common;
+  const common = packageTypes.map(combined);
+  const withTsconfig = (type: PackageType, name: string): Layout[] =>
+    tsconfigLayouts(type).filter((layout) => layout.name.includes(name));
+  if (!stripsTypes) return [...common, ...withTsconfig("module", "working directory only")];
   return [
     ...common,
+    ...withTsconfig("module", "beside another"),
+    ...withTsconfig("commonjs", "beside another"),
     inContract("module", "an import of a folder"),
     inContract("module", "paths with an alias that is no package name"),
     inContract("module", "JSON without an import attribute"),
