@@ -64,6 +64,18 @@ export const ports: readonly Mount[] = [
   { ...secureHttp2, name: "HTTP/2 on Pipit's TLS port", start: onOwnPort(tls) },
 ];
 
+/** With TLS, `node:http2` of Node 20 sometimes emits no event for a reset: its socket, session and stream stay open. */
+const missesResets = Number.parseInt(process.versions.node, 10) < 24;
+
+const secureHttp2Servers: readonly Mount[] = [
+  {
+    ...secureHttp2,
+    name: "node:http2 with TLS",
+    start: inApp((rpc) => http2.createSecureServer(tls, rpc.node as never)),
+  },
+  { ...secureHttp2, name: "HTTP/2 in node:http2 with allowHTTP1", start: inApp(withAllowHttp1) },
+];
+
 /** Node's servers, with the handler as their listener. */
 export const nodeServers: readonly Mount[] = [
   { ...plain, name: "node:http", start: inApp((rpc) => http1.createServer(rpc.node).on("upgrade", rpc.upgrade)) },
@@ -73,13 +85,8 @@ export const nodeServers: readonly Mount[] = [
     start: inApp((rpc) => https.createServer(tls, rpc.node).on("upgrade", rpc.upgrade)),
   },
   { ...plainHttp2, name: "node:http2", start: inApp((rpc) => http2.createServer(rpc.node as never)) },
-  {
-    ...secureHttp2,
-    name: "node:http2 with TLS",
-    start: inApp((rpc) => http2.createSecureServer(tls, rpc.node as never)),
-  },
   { ...secure, name: "HTTP/1.1 in node:http2 with allowHTTP1", start: inApp(withAllowHttp1) },
-  { ...secureHttp2, name: "HTTP/2 in node:http2 with allowHTTP1", start: inApp(withAllowHttp1) },
+  ...(missesResets ? [] : secureHttp2Servers),
 ];
 
 /** Applications that do something before they pass a request on, or that have several handlers. */
