@@ -59,7 +59,9 @@ function growingTooFast(small: Cost, large: Cost): Measure[] {
 
 /** At small sizes, the linear work can hide a fast quadratic loop. Another step is cheap if the time is still short. */
 function mayHideGrowth(small: Cost, large: Cost): boolean {
-  return large.cpuMs > floors.cpuMs && large.cpuMs < 100 && large.cpuMs / small.cpuMs > large.bytes / small.bytes;
+  const excess = large.cpuMs / small.cpuMs / (large.bytes / small.bytes);
+  if (large.cpuMs < 100) return large.cpuMs > floors.cpuMs && excess > 1;
+  return large.cpuMs < 500 && large.refusal === undefined && excess > 2;
 }
 
 /** Takes the least time, since noise only adds to it, and the most memory, since a garbage collection hides some. */
