@@ -107,6 +107,12 @@ export class ZooKeeperClient {
     return known?.owner === this.#session.id && known.data === data;
   }
 
+  /** Removes an ephemeral znode, unless another session has replaced it. */
+  async removeEphemeral(path: string): Promise<void> {
+    const known = await this.read(path);
+    if (known?.owner === this.#session.id) await this.remove(path);
+  }
+
   /**
    * Replaces the data of a znode.
    *
