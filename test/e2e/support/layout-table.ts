@@ -168,6 +168,16 @@ export function tsconfigLayouts(type: PackageType): Layout[] {
   }));
 }
 
+/** A project whose contract and schemas import each other, as recursive types do. */
+function cycle(type: PackageType): Layout {
+  const files = {
+    ...manifestOf(type),
+    "api.ts": `import { schema } from "./schemas.js"; ${contractWith("schema.name")}`,
+    "schemas.ts": 'import { Shop } from "./api.js"; export const schema = { name: "ok", owner: () => Shop };',
+  };
+  return { name: `${type}, an import cycle`, files, methods: ["ok"] };
+}
+
 /** A project that uses every feature. One tsconfig.json cannot have both kinds of decorators. */
 function combined(type: PackageType): Layout {
   const omitted = type === "module" ? "an experimental decorator" : "a standard decorator";
@@ -182,6 +192,7 @@ export function allLayouts(stripsTypes: boolean): Layout[] {
       ...featuresOf(type).map((name) => inContract(type, name)),
       ...tsconfigLayouts(type),
       combined(type),
+      cycle(type),
       inContract(type, "a top-level await", "api.mts"),
       inContract(type, "an import without an extension", "api.mts"),
       inContract(type, "an import without an extension", "api.cts"),
@@ -205,6 +216,7 @@ export function mainLayouts(stripsTypes: boolean): Layout[] {
     ...common,
     ...withTsconfig("module", "beside another"),
     ...withTsconfig("commonjs", "beside another"),
+    cycle("commonjs"),
     inContract("module", "an import of a folder"),
     inContract("module", "paths with an alias that is no package name"),
     inContract("module", "JSON without an import attribute"),
