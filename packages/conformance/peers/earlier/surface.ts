@@ -48,14 +48,16 @@ export function writeSurfaceCheck(release: EarlierRelease, folder: string): stri
     "type Keys<T> = T extends unknown ? keyof T : never;",
   ];
   const [earlier, today] = [entriesIn(sources[release]), entriesIn(sources.today)];
-  const typesOf = (specifier: string): string[] => {
-    const declarations = readFileSync(join(folder, release, `${earlier.get(specifier)}.d.ts`), "utf8");
-    const reexported = [...declarations.matchAll(/^export \* from "(.+)"/gmu)].map(([, from = ""]) => from);
+  const typesOf = (file: string): string[] => {
+    const declarations = readFileSync(join(folder, release, `${file}.d.ts`), "utf8");
+    const reexported = [...declarations.matchAll(/^export \* from "(.+)"/gmu)].map(
+      ([, from = ""]) => earlier.get(from) ?? join(dirname(file), from.replace(/\.[jt]s$/u, "")),
+    );
     return [...exportedTypes(declarations), ...reexported.flatMap(typesOf)];
   };
   for (const [i, [specifier, file]] of [...earlier].entries()) {
     if (internal.test(specifier)) continue;
-    const types = typesOf(specifier);
+    const types = typesOf(file);
     const [old, now] = [`./${release}/${file}.js`, `./today/${today.get(specifier)}.js`];
     lines.push(
       `// ${specifier}`,
