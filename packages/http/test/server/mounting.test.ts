@@ -165,6 +165,29 @@ test("a reply is dropped without an error if timeout middleware has answered fir
   await server.close({ graceMs: 600_000 });
 });
 
+test("each quiet stream that timeout middleware answers is cancelled, although its socket is reused", async (t) => {
+  let pending: ServerResponse;
+  const signals: AbortSignal[] = [];
+  async function* watch(item: { text: string }, context: Context): AsyncGenerator<{ text: string }> {
+    signals.push(context.signal);
+    setImmediate(() => pending.writeHead(503).end());
+    await once(context.signal, "abort");
+    yield item;
+  }
+  const rpc = httpHandler(createShop(t, { handlers: { watch } }));
+  const url = await startApp(t, (request, response) => rpc.node(request, (pending = response)));
+  const agent = new Agent({ keepAlive: true, maxSockets: 1 });
+  t.after(() => agent.destroy());
+  const options = { method: "POST", headers: { "content-type": "application/connect+json" }, agent };
+  for (const isReused of [false, true, true]) {
+    const sent = post(new URL("watch", url), options).end(enveloped("a"));
+    const [response] = (await once(sent, "response")) as [Readable];
+    await text(response);
+    assert.equal(sent.reusedSocket, isReused);
+  }
+  assert.deepEqual([signals[0]?.aborted, signals[1]?.aborted], [true, true]);
+});
+
 for (const [httpVersion, createApp] of [
   ["1.1", createServer],
   ["2", createHttp2Server as never as typeof createServer],
