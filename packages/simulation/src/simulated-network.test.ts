@@ -55,6 +55,32 @@ describe("simulated network:", () => {
     assert.deepEqual(written, text);
   });
 
+  test("a timer that became due during a freeze can still be cancelled after the thaw", async () => {
+    const clock = virtualClock();
+    const host = simulatedNetwork({ clock }).host("a");
+    const fired: string[] = [];
+    const cancel = host.clock.after(20, () => fired.push("cancelled"));
+    host.clock.after(10, cancel);
+    host.clock.after(30, () => fired.push("kept"));
+    host.freeze();
+    await clock.advance(100);
+    host.thaw();
+    await clock.advance(100);
+    assert.deepEqual(fired, ["kept"]);
+  });
+
+  test("a host that crashes while it connects leaves no connection at the server", async () => {
+    const clock = virtualClock();
+    const network = simulatedNetwork({ clock, latencyMs: 10 });
+    let acceptedCount = 0;
+    await network.host("server").listen({ port: 7 }, () => acceptedCount++);
+    void network.host("client").connect("server:7", connectOptions(clock));
+    await clock.advance(5);
+    network.host("client").crash();
+    await clock.advance(1_000);
+    assert.deepEqual([acceptedCount, network.links.length], [0, 0]);
+  });
+
   test("one seed gives one trace, another seed another", async () => {
     assert.deepEqual(await trace(5), await trace(5));
     assert.notDeepEqual(await trace(5), await trace(6));
