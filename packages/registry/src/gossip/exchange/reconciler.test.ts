@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
+import { GossipCore } from "../core.ts";
 import type { Member } from "../node/members.ts";
 import { Rank, emptyUpdate } from "../wire/messages.ts";
 import { Node } from "../node/node.ts";
@@ -74,3 +75,21 @@ test("once a peer has the same view, an exchange without an answer is not repeat
   differs(2, 7_500);
   assert.deepEqual(asked, ["10.0.0.2:1"]);
 });
+
+for (const member of [true, false]) {
+  test(`${member ? "a member" : "an observer"} retries a seed that refused it, while another seed hangs`, () => {
+    const refusing = "10.0.0.2:1";
+    const hanging = "10.0.0.3:1";
+    const tried: string[] = [];
+    const core = new GossipCore(
+      { id: "a", address: "10.0.0.1:1", generation: 1, seeds: [refusing, hanging], member },
+      { u32: () => 0, bytes: (n) => new Uint8Array(n) },
+      { datagram() {}, stream: (to) => void tried.push(to), wake() {}, event() {} },
+    );
+    core.start(0);
+    core.tick(0);
+    core.streamFailed(refusing, "refused", 1);
+    for (let nowMs = 100; nowMs < 30_000; nowMs += 100) core.tick(nowMs);
+    assert.deepEqual(tried.slice(0, 4), [refusing, hanging, refusing, hanging]);
+  });
+}
