@@ -82,6 +82,21 @@ test("after all servers restart at their addresses, each gets calls again", { ti
   await assertAllAnswer(t, ports.length, call);
 });
 
+test("first lists succeed while two of three servers are down", { timeout: 60_000 }, async (t) => {
+  const ports = [await freePort(), await freePort(), etcd.port];
+  const endpoints = ports.map((port) => `http://127.0.0.1:${port}`);
+  // Each registry tries the servers in a random order.
+  for (let round = 0; round < 10; round++) {
+    const registry = etcdRegistry({ endpoints, onEvent: () => {} });
+    t.after(() => registry.close());
+    const lists = await Promise.all(["a", "b", "c"].map((name) => registry.list(name)));
+    assert.deepEqual(
+      lists.flatMap(({ instances }) => instances),
+      [],
+    );
+  }
+});
+
 test("a learner among the endpoints fails no request", { timeout: 60_000 }, async (t) => {
   const learner = await startEtcd(etcd);
   t.after(() => learner.process.close());

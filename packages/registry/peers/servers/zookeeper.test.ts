@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Registry } from "@pipit/core";
+import { freePort } from "../../../../tooling/free-port.ts";
 import { zookeeperRegistry } from "../../src/zookeeper/index.ts";
 import { openZooKeeper } from "../../src/zookeeper/open-client.ts";
 import { openWritable, registrySuite, suiteService } from "../../test/registry-suite.ts";
@@ -74,4 +75,19 @@ test("one who stops to follow a node does not end the watch of others", { timeou
   staying.abort();
   await client.closeSession();
   client.close();
+});
+
+test("first lists succeed while two of three servers are down", { timeout: 60_000 }, async (t) => {
+  const ports = [await freePort(), await freePort(), zooKeeper.port];
+  const servers = ports.map((port) => `127.0.0.1:${port}`);
+  // Each registry tries the servers in a random order.
+  for (let round = 0; round < 10; round++) {
+    const registry = zookeeperRegistry({ servers, onEvent: () => {} });
+    t.after(() => registry.close());
+    const lists = await Promise.all(["a", "b", "c"].map((name) => registry.list(name)));
+    assert.deepEqual(
+      lists.flatMap(({ instances }) => instances),
+      [],
+    );
+  }
 });
