@@ -17,6 +17,7 @@ import { onceGuarantee } from "./5-once.ts";
 import { onceReplayGuarantee } from "./5-once-replays.ts";
 import { backpressureGuarantee } from "./6-backpressure.ts";
 import { progressGuarantee } from "./6-progress.ts";
+import { closingGuarantee } from "./7-closing.ts";
 import { drainGuarantee } from "./7-drain.ts";
 import { errorDetailsGuarantee } from "./8-error-details.ts";
 import { unexpectedErrorGuarantee } from "./9-unexpected-errors.ts";
@@ -34,6 +35,7 @@ export const guarantees: readonly Guarantee[] = [
   backpressureGuarantee,
   progressGuarantee,
   drainGuarantee,
+  closingGuarantee,
   errorDetailsGuarantee,
   unexpectedErrorGuarantee,
   afterCallGuarantee,
