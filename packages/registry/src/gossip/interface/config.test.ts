@@ -69,3 +69,8 @@ test("a bad configuration is refused with the field, its value and what was expe
   ] as const)
     assert.throws(() => resolveTiming({ ...good, ...change }), message);
 });
+
+test("a timing or a switch that is undefined has its default", () => {
+  const timing = { probePeriodMs: undefined, confirmBeforeKill: undefined } as never;
+  assert.deepEqual(resolveTiming({ id: "a", address: "127.0.0.1:1", generation: 1, timing }), defaultTiming);
+});
