@@ -60,7 +60,9 @@ test("long replies arrive after the application has raised Node's high-water mar
   // The clock stands still, so no keepalive ping resumes a stalled connection.
   const clock = fakeClock();
   await using server = createServer({ clock }).handle(Files, { get: (letter) => letter.repeat(2e6) });
-  const { port } = await server.listen({ transport: tcp({ tls: { cert: pem("server.pem"), key: pem("server.key") } }) });
+  const { port } = await server.listen({
+    transport: tcp({ tls: { cert: pem("server.pem"), key: pem("server.key") } }),
+  });
   const transport = tcp({ tls: { ca: pem("authority.pem"), serverName: "localhost" } });
   await using client = createClient({ target: `127.0.0.1:${port}`, transport, clock });
   const { get } = client.service(Files);

@@ -1,4 +1,4 @@
-import { describeValue } from "../support/check-options.ts";
+import { describeValue } from "../support/describe-value.ts";
 import type { Idempotency, Method, Service } from "./contract.ts";
 
 /** The options of a method that one end may override without the other end's knowledge. */

@@ -1,4 +1,4 @@
-import { describeValue } from "../support/check-options.ts";
+import { describeValue } from "../support/describe-value.ts";
 
 /** Returns `text` if it is a well-formed routing tag. A malformed tag from a peer counts as absent. */
 export function parseTag(text: unknown): string | undefined {

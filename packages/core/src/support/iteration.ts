@@ -1,4 +1,4 @@
-import { describeValue } from "./check-options.ts";
+import { describeValue } from "./describe-value.ts";
 
 /**
  * Whether a value is a promise in the sense of `await`. Never throws: a `then` getter that throws counts as a promise

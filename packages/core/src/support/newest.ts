@@ -1,4 +1,4 @@
-import { describeValue } from "./check-options.ts";
+import { describeValue } from "./describe-value.ts";
 
 /** Checks the `newest` option. @throws RangeError unless it is a positive integer or Infinity */
 export function checkedNewest(newest: number): number {

@@ -1,0 +1,41 @@
+// Configuration yields values that types forbid, such as "false" and NaN. Running programs may pass them, so they get a
+// warning instead of an error. packages/conformance/test/options tries such values for every option.
+import { printWarning } from "../runtime/system-runtime.ts";
+import { describeValue } from "./describe-value.ts";
+
+type TypeName = "boolean" | "string" | "number" | "function" | "object";
+
+/** The values that an option takes besides `undefined`, as a union of `typeof` results and literals: `object | true`. */
+export type OptionType = TypeName | `${TypeName} | ${string}`;
+
+const warnedNames = /* @__PURE__ */ new Set<string>();
+
+/** Warns that an option has an unexpected value, once per process for each `name`. */
+export function warnOfValue(name: string, expected: string, value: unknown): void {
+  if (warnedNames.has(name)) return;
+  warnedNames.add(name);
+  const got = typeof value === "boolean" ? value : describeValue(value);
+  printWarning(`Option ${name}: expected ${expected}, got ${got}`);
+}
+
+/** Warns unless an option is undefined or has the given type. */
+export function warnUnlessType(name: string, type: OptionType, value: unknown): void {
+  const actual = value === null ? "null" : typeof value;
+  if (value === undefined || actual === type) return;
+  const members = type.split(" | ");
+  const isLiteral = typeof value === "boolean" || typeof value === "string";
+  if (members.includes(actual) || (isLiteral && members.includes(JSON.stringify(value)))) return;
+  warnOfValue(name, `${type} | undefined`, value);
+}
+
+/**
+ * Returns a numeric option, or `fallback` if it is unset, no number, or less than `least`. Unlike `??`, it converts
+ * numeric strings, and warns of `NaN`, `""` and negative numbers.
+ */
+export function numberOr<F>(name: string, value: unknown, fallback: F, least: number = -Infinity): number | F {
+  if (value === undefined || value === null) return fallback;
+  const number = value === "" ? Number.NaN : Number(value);
+  const leastExpected = Math.max(least, 0);
+  if (!(number >= leastExpected)) warnOfValue(name, `a number of at least ${leastExpected}`, value);
+  return number >= least ? number : fallback;
+}
