@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { memoryRegistry, type Registry } from "pipit";
 import { Probe } from "../support/contracts.ts";
-import { deferred, failure } from "../support/outcome.ts";
+import { deferred, failure, outcome } from "../support/outcome.ts";
 import type { Guarantee } from "../support/suite.ts";
 
 /** A client or server that closes while a call is still on its way either finishes the call, or ends it. */
@@ -35,9 +35,7 @@ export const closingGuarantee: Guarantee = (it) => {
     }
   });
 
-  it("no handler starts after close, although a slow registry has used up the grace period", {
-    only: "simulated network",
-  }, async (world) => {
+  it("no handler starts after close, although a slow registry has used up the grace period", async (world) => {
     const [registry, drained] = [memoryRegistry(), deferred()];
     const register: Registry["register"] = registry.register.bind(registry);
     registry.register = async (instance) => ({ ...(await register(instance)), drain: () => drained.promise });
@@ -47,9 +45,29 @@ export const closingGuarantee: Guarantee = (it) => {
     } as never);
     const probe = world.client(await world.listen(server)).service(Probe);
     await world.run(probe.plain({ text: "before" }));
-    await world.run(server.close({ graceMs: 100 }).then(() => failure(probe.plain({ text: "after" }))));
+    await world.run(
+      server.close({ graceMs: 100 }).then(() => failure(probe.plain({ text: "after" }, { timeoutMs: 100 }))),
+    );
     drained.resolve();
     await world.pass(100);
     assert.deepEqual(ran, ["before"]);
+  });
+
+  it("a shutdown answers or refuses a call whose connection is still in authenticate", {
+    needs: ["go-away"],
+  }, async (world) => {
+    const [asked, approval] = [deferred(), deferred<string>()];
+    const server = world.server({ authenticate: () => (asked.resolve(), approval.promise) });
+    server.handle(Probe, { plain: (request: object) => request } as never);
+    const call = outcome(world.client(await world.listen(server)).call(Probe.methods.plain, { text: "a" }));
+    await world.run(asked.promise);
+    await world.pass(20);
+    const closed = server.close();
+    await world.pass(20);
+    assert.equal(server.stats().state, "draining");
+    approval.resolve("friend");
+    const end = await world.run(call);
+    if ("error" in end) assert.equal(end.error.handled, "no", end.error.message);
+    await world.run(closed);
   });
 };
