@@ -255,4 +255,22 @@ export const cancellationGuarantee: Guarantee = (it) => {
     }
     assert.equal(client.stats().endpoints[0]?.openCalls, 0);
   });
+
+  it("the observer sees running and queued calls as cancelled if their caller disconnects", {
+    needs: ["connections", "cancels"],
+    only: "simulated network",
+  }, async (world) => {
+    const codes: unknown[] = [];
+    const server = world.server({
+      maxConcurrentCalls: 1,
+      observer: { serverCall: () => ({ onEnd: (_, code) => void codes.push(code) }) },
+    });
+    const client = world.client(await world.listen(server.handle(Probe, { plain: never } as never)));
+    const calls = ["running", "queued"].map((text) => failure(client.call(Probe.methods.plain, { text })));
+    await world.until(() => server.stats().queued === 1);
+    world.faults.reset();
+    await world.run(Promise.all(calls));
+    await world.until(() => codes.length === 2);
+    assert.deepEqual(codes, ["cancelled", "cancelled"]);
+  });
 };
