@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { virtualClock } from "@pipit/simulation";
+import type { Waiter } from "../endpoints/waiters.ts";
 import { ConcurrencyLimit } from "./concurrency-limit.ts";
 
 test("a free slot goes to the oldest waiting call, and only the others time out", async () => {
@@ -14,4 +15,28 @@ test("a free slot goes to the oldest waiting call, and only the others time out"
   limit.exit();
   await clock.advance(200);
   assert.deepEqual(events, ["first runs", "second times out"]);
+});
+
+test("handovers do not search the queue from its start, and keep its order while calls leave and join", (t) => {
+  const limit = new ConcurrencyLimit(virtualClock(), { max: 1, maxQueued: 10 });
+  let order = "";
+  function join(name: string): Waiter {
+    const waiter: Waiter = { resume: () => void (order += name), giveUp: assert.ifError };
+    limit.wait(waiter);
+    return waiter;
+  }
+  assert.ok(limit.tryEnter());
+  for (const name of "abc") join(name);
+  const leaving = join("d");
+  const searches = t.mock.method(Map.prototype, "keys").mock;
+  for (const name of "efg") {
+    limit.exit();
+    join(name);
+  }
+  searches.restore();
+  assert.equal(searches.callCount(), 1);
+  limit.leave(leaving);
+  for (let count = 0; count < 4; count++) limit.exit();
+  assert.equal(order, "abcefg");
+  assert.ok(limit.tryEnter());
 });
