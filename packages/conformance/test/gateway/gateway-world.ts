@@ -66,7 +66,12 @@ export function gatewayWorld(route: GatewayRoute): World {
       if (client !== undefined) return;
       const { host, port } = await front.run(backend.listen({ transport: back.server }));
       client = backendClient(`${host}:${port}`, back.client, options);
-      for (const contract of contracts) {
+      forwardNewContracts();
+    }
+
+    function forwardNewContracts(): void {
+      if (client === undefined) return;
+      for (const contract of contracts.splice(0)) {
         const overFetch = route.back === "fetch" && forwardOverFetch(backend, contract, { metadata });
         gateway.handle(contract, { ...forward(client, contract, { metadata }), ...overFetch });
       }
@@ -77,6 +82,7 @@ export function gatewayWorld(route: GatewayRoute): World {
       handle(contract, implementation, handleOptions) {
         backend.handle(contract, implementation, handleOptions);
         contracts.push(implementedPart(contract, implementation));
+        forwardNewContracts();
         return this;
       },
       use(interceptor) {
