@@ -1,10 +1,10 @@
 // Handlers inside another server. peers/frameworks mounts them in real Express, Fastify and Hono.
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { Agent, createServer, request as post, type RequestListener, type ServerResponse } from "node:http";
+import { Agent, createServer, IncomingMessage, request as post, type RequestListener, ServerResponse } from "node:http";
 import { connect as connectHttp2, createServer as createHttp2Server } from "node:http2";
 import { type AddressInfo, connect, type Socket } from "node:net";
-import type { Duplex, Readable } from "node:stream";
+import { type Duplex, PassThrough, type Readable } from "node:stream";
 import { buffer, text } from "node:stream/consumers";
 import { test, type TestContext } from "node:test";
 import { deflateSync, gzipSync } from "node:zlib";
@@ -138,6 +138,36 @@ test("headers survive middleware that wraps writeHead without support for a flat
     rpc.node(request, response);
   });
   assert.equal((await fetch(url, init)).headers.get("content-type"), "application/json");
+});
+
+test("a host finds the reply's headers with getHeaders()", async (t) => {
+  const rpc = httpHandler(createShop(t));
+  const [finished, onFinish] = signal<unknown>();
+  const url = await startApp(t, (request, response) => {
+    response.on("finish", () => onFinish(response.getHeaders()["content-type"]));
+    rpc.node(request, response);
+  });
+  await summary(fetch(url, init));
+  assert.equal(await finished, "application/json");
+});
+
+test("a stream is served if the socket is a plain object, and write() returns nothing, as in peers/lambda", async (t) => {
+  const request = new IncomingMessage({} as Socket);
+  const headers = { "content-type": "application/connect+json" };
+  Object.assign(request, { method: "POST", url: "/shop.Shop/watch", headers, complete: true });
+  request.push(enveloped("a"));
+  request.push(null);
+  const chunks: Uint8Array[] = [];
+  const [ended, onEnd] = signal();
+  const response = Object.assign(new ServerResponse(request), {
+    write: (chunk: Uint8Array) => void chunks.push(chunk),
+    end: (chunk: Uint8Array) => onEnd(void chunks.push(chunk)),
+  });
+  response.assignSocket(new PassThrough() as Duplex as Socket);
+  const items = ["a", "b", "c"].map((letter) => ({ text: letter.repeat(100_000) }));
+  httpHandler(createShop(t, { handlers: { watch: () => items } })).node(request, response);
+  await ended;
+  assert.deepEqual(await messagesOf(new Response(Buffer.concat(chunks))), [...items, {}]);
 });
 
 test("a call does not run if middleware has already answered its request", async (t) => {
