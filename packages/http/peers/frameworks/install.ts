@@ -5,6 +5,7 @@ const packages = [
   "express@5.3.0",
   "express-session@1.19.0",
   "fastify@5.12.10",
+  "@fastify/compress@9.2.1",
   "@fastify/cookie@11.1.6",
   "@fastify/cors@11.4.3",
   "@fastify/session@11.2.2",
