@@ -103,6 +103,11 @@ export class ItemStream<T> implements AsyncIterableIterator<T> {
     return this.#aborted;
   }
 
+  /** @internal The flag of Vue's `markRaw`. Through Vue's proxy, methods could not reach private fields. */
+  get __v_skip(): boolean {
+    return true;
+  }
+
   [Symbol.asyncIterator](): this {
     if (this.#over) throw new TypeError("A stream can be iterated only once");
     return this;
