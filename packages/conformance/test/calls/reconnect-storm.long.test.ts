@@ -28,7 +28,7 @@ const port = 1000;
 
 const Station = service("fleet.Station", { commands: serverStream(struct({}), string) });
 
-/** Like a TLS server, runs one handshake at a time, also for a client that has given up meanwhile. */
+/** Like a TLS proxy, runs one handshake at a time, also for a client that has given up meanwhile. */
 class HandshakeQueue {
   readonly #clock: Clock;
   #busyUntilMs = 0;
