@@ -25,8 +25,32 @@ const duplicateKey = "INSERT INTO counters VALUES (1, 0)";
 const addOrder = (item: string): string =>
   `INSERT INTO orders (item) SELECT '${item}' WHERE NOT EXISTS (SELECT FROM orders WHERE item = '${item}')`;
 
+/**
+ * Lets a server's calls fail on a read-only database. Its open connections then stay read-only, like those to a former
+ * primary, while new ones can write.
+ */
+export async function failOver(database: Database, server: Server, item: string): Promise<void> {
+  const setReadOnly = (value: boolean): Promise<unknown> =>
+    database.query(`BEGIN READ WRITE; ALTER DATABASE postgres SET default_transaction_read_only = ${value}; COMMIT`);
+  await setReadOnly(true);
+  try {
+    await database.cutConnections();
+    // More calls than the pool has connections, in case each call meets one that was cut.
+    for (let call = 0; call < 25; call++) assert.equal(await server.buy(item), "unavailable");
+  } finally {
+    await setReadOnly(false);
+  }
+}
+
 /** Defines the tests of a failed query in a store that has no guard, as in the manual of 1.4. */
-export function testWithoutGuard({ shops, first }: Setting): void {
+export function testWithoutGuard({ database, shops, first }: Setting): void {
+  test("without the guard, calls fail after a failover until the read-only connections are closed", async () => {
+    await failOver(database, first, "pears");
+    for (let call = 0; call < 25; call++) assert.equal(await first.buy("pears"), "unavailable");
+    await database.cutConnections();
+    assert.match(await first.insist("pears"), reply);
+  });
+
   test("without the guard, a violated constraint is retried, which wins a race to create a row", async () => {
     shops.script("race", ({ run }) => (run === 1 ? duplicateKey : "reply"));
     assert.match(await shops.buyWithRetries([first], "race"), reply);
@@ -51,6 +75,12 @@ export function testGuard({ database, shops, first }: Setting): void {
       assert.equal(await shops.ordersOf(fault), 1);
     });
   }
+
+  test("calls resume after the database was read-only", async () => {
+    await failOver(database, first, "pears");
+    assert.match(await first.insist("pears"), reply);
+    assert.deepEqual([shops.runsOf("pears"), await shops.ordersOf("pears")], [1, 1]);
+  });
 
   test("a call is retried if its connection is lost before a savepoint undoes a violation", async () => {
     const aborted = "SELECT pg_terminate_backend(pid, 30000) FROM pg_stat_activity WHERE state LIKE '%(aborted)'";
