@@ -135,7 +135,7 @@ async function openSqlite(): Promise<Database> {
     const connection = new Sqlite(file);
     try {
       connection.exec("PRAGMA busy_timeout = 30000");
-      return sql.startsWith("SELECT") ? connection.prepare(sql).all() : (connection.exec(sql), []);
+      return /^(SELECT|EXPLAIN)/.test(sql) ? connection.prepare(sql).all() : (connection.exec(sql), []);
     } finally {
       connection.close();
     }

@@ -12,6 +12,7 @@ const Shop = service("example.Shop", {
   buy: unary(string, string, { idempotency: "once", timeoutMs: 120_000 }),
   repeat: unary(string, string, { idempotency: "once", timeoutMs: 120_000 }),
   note: unary(string, string, { timeoutMs: 120_000 }),
+  sql: unary(string, string, { timeoutMs: 120_000 }),
   buyers: unary(string, string, { timeoutMs: 120_000 }),
 });`;
 
@@ -45,6 +46,7 @@ export class ShopObject {
       },
       repeat: (encoded) => decodeURIComponent(encoded).repeat(40),
       note: (item, { user }) => store.transaction(async (tx) => (insert(tx, item, user), item)),
+      sql: (statement) => store.transaction(async (tx) => [...tx.exec(statement).raw()].join()),
       buyers: (item) =>
         store.transaction(async (tx) => [...tx.exec("SELECT user FROM orders WHERE item = ? ORDER BY 1", item).raw()].join()),
     });
@@ -141,6 +143,21 @@ test("a retry after a cancellation, or after the object's crash, orders once", a
   assert.match(await call(worker, "buy", "cup", "ada", "crash"), /^unavailable/);
   assert.match(await call(worker, "buy", "cup"), /^[\da-f]{8}$/);
   for (const item of ["slow", "cup"]) assert.equal(await call(worker, "buyers", item), "ada");
+});
+
+test("an object's first call deletes at most 10,000 expired replies, and keeps the others", async () => {
+  let stored: string;
+  {
+    await using worker = await start();
+    stored = await call(worker, "buy", "bread");
+    const numbers = "WITH n(i) AS (SELECT 1 UNION SELECT i+1 FROM n LIMIT 10007)";
+    assert.equal(await call(worker, "sql", `${numbers} INSERT INTO reply (id, expires) SELECT i, 0 FROM n`), "");
+  }
+  for (const left of ["7", "0"]) {
+    await using worker = await start();
+    assert.equal(await call(worker, "buy", "bread"), stored);
+    assert.equal(await call(worker, "sql", "SELECT count(*) FROM reply WHERE expires = 0"), left);
+  }
 });
 
 test("a binding's fetch fails unless it is wrapped", async () => {

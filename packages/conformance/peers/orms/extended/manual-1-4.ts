@@ -6,5 +6,5 @@ import type { Library } from "../libraries.ts";
 /** A library with the store that the manual of 1.4 printed, which users have copied. It has no guard. */
 export function withStoreOf14(library: Library, file: string): Library {
   const page = relative(root, process.env["MANUAL_1_4"] as string);
-  return { ...library, store: codeBlock(page, `// ${file}`), isGuarded: false };
+  return { ...library, store: codeBlock(page, `// ${file}`), isGuarded: false, prunesAll: true };
 }

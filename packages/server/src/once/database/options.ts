@@ -25,7 +25,12 @@ export interface DatabaseReplyStoreOptions<Transaction> {
   ): Awaitable<(Pick<ReplyRow, "call" | "digest" | "error"> & { readonly body: Uint8Array | null }) | null | undefined>;
   /** Sets the columns `error` and `body` of the row with this id. */
   update(transaction: Transaction, id: string, reply: Pick<ReplyRow, "error" | "body">): Awaitable<unknown>;
-  /** Deletes the rows with `expires < now`. Runs in the background, at the first call and then once in 1,000 calls. */
+  /**
+   * Deletes rows with `expires < now`. Runs in the background, at the first call and then once in 1,000 calls. Limit it
+   * to about 10,000 rows, so that a backlog does not block calls.
+   *
+   * Keep the servers' clocks in sync, because one that is ahead deletes replies early, and a retry can then run again.
+   */
   prune(transaction: Transaction, now: Date): Awaitable<unknown>;
   /**
    * How long a reply is kept, in milliseconds, and always past the call's deadline. Default 86,400,000: a day.
