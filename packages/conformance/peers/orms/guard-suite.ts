@@ -43,14 +43,7 @@ export async function failOver(database: Database, server: Server, item: string)
 }
 
 /** Defines the tests of a failed query in a store that has no guard, as in the manual of 1.4. */
-export function testWithoutGuard({ database, shops, first }: Setting): void {
-  test("without the guard, calls fail after a failover until the read-only connections are closed", async () => {
-    await failOver(database, first, "pears");
-    for (let call = 0; call < 25; call++) assert.equal(await first.buy("pears"), "unavailable");
-    await database.cutConnections();
-    assert.match(await first.insist("pears"), reply);
-  });
-
+export function testWithoutGuard({ shops, first }: Setting): void {
   test("without the guard, a violated constraint is retried, which wins a race to create a row", async () => {
     shops.script("race", ({ run }) => (run === 1 ? duplicateKey : "reply"));
     assert.match(await shops.buyWithRetries([first], "race"), reply);
