@@ -1,0 +1,13 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { descriptorOf } from "./descriptor.ts";
+import { parseProto } from "./parse-proto.ts";
+
+test("the option targets is a list, even of one value", () => {
+  for (const targets of [["TARGET_TYPE_FIELD"], ["TARGET_TYPE_FIELD", "TARGET_TYPE_FILE", "TARGET_TYPE_ENUM"]]) {
+    const options = targets.map((target) => `targets = ${target}`).join(", ");
+    const { files } = parseProto(`syntax = "proto3"; message Rules { bool secret = 1 [${options}]; }`);
+    const messages = descriptorOf(files[0] ?? assert.fail())["messageType"] as { field: { options: unknown }[] }[];
+    assert.deepEqual(messages[0]?.field[0]?.options, { targets });
+  }
+});
