@@ -60,3 +60,25 @@ test("in a .proto this is so for fields whose absence has no meaning of its own"
     `Line.kind: ${advice}`,
   ]);
 });
+
+test("the message that replaces an empty request may need no field", () => {
+  const file = (request: string, types = "") => `syntax = "proto2"; import "google/protobuf/empty.proto"; ${types}
+    service Orders { rpc List(${request}) returns (google.protobuf.Empty); }`;
+  const old = file("google.protobuf.Empty");
+  const now = (label: string) => file("Query", `message Query { ${label} string id = 1; }`);
+  const Needs = service("Orders", { list: unary(struct({ id: string }), struct({})) });
+  const Takes = service("Orders", { list: unary(struct({ id: optional(string) }), struct({})) });
+  assert.deepEqual(breaks(protoFormat, Needs, old, now("optional")), [`Query.id = 1: ${advice}`]);
+  assert.deepEqual(breaks(protoFormat, Needs, old, now("required")), [
+    "Query.id = 1: is new and required, and old clients do not send it",
+  ]);
+  assert.deepEqual(breaks(protoFormat, Takes, old, now("optional")), []);
+});
+
+test("the optional parts of such a message may need fields, since old clients never send those parts", () => {
+  const file = (request: string, field: string) => `syntax = "proto3"; message None {} message Cursor { ${field} }
+    message Query { Cursor after = 1; } service Orders { rpc List(${request}) returns (Cursor); }`;
+  const Cursor = struct({ at: string });
+  const Orders = service("Orders", { list: unary(struct({ after: optional(Cursor) }), Cursor) });
+  assert.deepEqual(breaks(protoFormat, Orders, file("None", ""), file("Query", "optional string at = 1;")), []);
+});
