@@ -1,0 +1,56 @@
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { test } from "node:test";
+import { parseProto } from "@pipit/protobuf";
+import { createServer } from "pipit";
+import { grpc } from "pipit/grpc";
+import { thrift } from "pipit/thrift";
+import { modulesFolder } from "../peers/modules-folder.ts";
+import { assertEmbeds, generated } from "./idl/generated.ts";
+import { pipit } from "./pipit.ts";
+import { writeIn } from "./project.ts";
+
+const folder = modulesFolder();
+
+test("a contract that is also the default export counts once", async () => {
+  const source = `import { service, string, unary } from "pipit";
+    export const Shop = service("shop.Shop", { find: unary(string, string) });
+    export default Shop;`;
+  const contract = writeIn(folder, "twice.mjs", source);
+  for (const file of ["twice.proto", "twice.thrift", "twice.json"]) {
+    const { code, errors } = await pipit(["export", contract, join(folder, file)]);
+    assert.equal(code, 0, errors);
+  }
+});
+
+test("call reaches the service of each generated module that --contract re-exports, in its protocol", async () => {
+  const proto = (name: string): string =>
+    `syntax = "proto3"; package ${name}; message M { string id = 1; } service ${name} { rpc Echo(M) returns (M); }`;
+  const services = [
+    ["A", "a.proto", proto("A"), grpc()],
+    ["B", "b.proto", proto("B"), grpc()],
+    ["C", "c.thrift", "struct M { 1: string id } service C { M echo(1: string id) }", thrift()],
+  ] as const;
+  const exports = services.map(([name]) => `export { ${name} } from "./${name}.ts";`);
+  const index = writeIn(folder, "index.ts", exports.join("\n"));
+  const modules = await Promise.all(
+    services.map(([name, file, text]) =>
+      generated<typeof name>(join(folder, `${name}.ts`), writeIn(folder, file, text)),
+    ),
+  );
+  for (const [i, [name, , , transport]] of services.entries()) {
+    await using server = createServer().handle(modules[i]?.[name] ?? assert.fail(), {
+      echo: () => ({ id: name }),
+    } as never);
+    const { port } = await server.listen({ host: "127.0.0.1", port: 0, transport });
+    const result = await pipit(["call", `127.0.0.1:${port}`, `${name}/echo`, '{"id":"1"}', "--contract", index]);
+    assert.deepEqual(result, { code: 0, out: `{"id":"${name}"}`, errors: "" });
+  }
+});
+
+test("a generated module keeps the option that allows conflicting JSON names", async () => {
+  const text = `syntax = "proto2"; message Legacy { optional Kind kind = 1; }
+    enum Kind { option deprecated_legacy_json_field_conflicts = true; KIND_A = 0; A = 1; }`;
+  const { idl } = await generated(join(folder, "legacy.ts"), writeIn(folder, "legacy.proto", text));
+  assertEmbeds(idl, parseProto(text));
+});
