@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { gossipRegistry } from "pipit";
+import { createServer, gossipRegistry, service, string, struct, tcp, unary } from "pipit";
+import { grpc } from "pipit/grpc";
+import { parseProto } from "pipit/protobuf";
 import { nacosRegistry } from "pipit/registry/nacos";
 import { FakeNacos } from "../../registry/test/remote/fake-nacos.ts";
 import { isRegistry } from "../src/shell/registries.ts";
@@ -28,6 +30,28 @@ test("every command finds servers that register in Nacos under another name", as
   const address = `nacos:127.0.0.1:${Number(login.port) + options.grpcPortOffset - 1_000}`;
   const environment = { PIPIT_REGISTRY_USER: options.user, PIPIT_REGISTRY_PASSWORD: options.password };
   await checkCommands(address, ["--login-url", login.href], environment);
+});
+
+test("a full name selects only its service, and an ambiguous name gets one warning", async () => {
+  await using registry = gossipRegistry({ host: "127.0.0.1", onEvent: () => undefined });
+  const address = `gossip:127.0.0.1:${(await registry.open()).port}`;
+  async function serve(packageName: string): Promise<AsyncDisposable> {
+    const Orders = service(`${packageName}.Orders`, { find: unary(struct({}), struct({ by: string })) });
+    const proto = parseProto(`syntax = "proto3"; package ${packageName};
+      message M { string by = 1; } service Orders { rpc Find(M) returns (M); }`);
+    const server = createServer({ registry, reflection: true }).handle(Orders, { find: () => ({ by: packageName }) });
+    await server.listen({ host: "127.0.0.1", port: 0, transport: [tcp(), grpc({ proto, reflection: true })] });
+    return { [Symbol.asyncDispose]: () => server.close({ graceMs: 0 }) };
+  }
+  await using _shop = await serve("shop");
+  await using _staging = await serve("staging.shop");
+  assert.equal((await pipit(["stats", address, "shop.Orders"])).out.split("\n").length, 1);
+  assert.deepEqual(await pipit(["call", address, "shop.Orders/find"]), { code: 0, out: '{"by":"shop"}', errors: "" });
+  const warning = '"Orders" matches shop.Orders and staging.shop.Orders. Give the full name to choose';
+  const { code, out, errors } = await pipit(["stats", address, "Orders"]);
+  assert.deepEqual([code, out.split("\n").length, errors], [0, 2, warning]);
+  const overGrpc = await pipit(["describe", `grpc://${address}`, "Orders"]);
+  assert.equal(overGrpc.errors.split("\n").filter((line) => line === warning).length, 1);
 });
 
 test("a host may have the name of a registry", () => {
