@@ -132,3 +132,13 @@ export function partsOf(root: ValidatorSchema): Map<ValidatorSchema, string> {
   visit(root, "$");
   return parts;
 }
+
+/** Collects the items that `itemsOf` finds in each part of a schema, by the paths of {@link partsOf}. */
+export function collectByPath<T>(
+  root: ValidatorSchema,
+  itemsOf: (part: ValidatorSchema) => readonly T[],
+): Record<string, T[]> {
+  const items: Record<string, T[]> = {};
+  for (const [part, path] of partsOf(root)) for (const item of itemsOf(part)) (items[path] ??= []).push(item);
+  return items;
+}

@@ -5,7 +5,7 @@ import { after, before, describe, test } from "node:test";
 import { run } from "../../../../tooling/run.ts";
 import { patches } from "./programs/marked-api.ts";
 import { Releases } from "./releases.ts";
-import { type Release, releasesSince } from "./sources.ts";
+import { peersSince, type Release, releasesSince } from "./sources.ts";
 
 /* Snapshots and `.proto` files that an earlier release exported stay valid after an upgrade. */
 
@@ -147,5 +147,26 @@ for (const release of releasesSince("1.5")) {
       const replies = [{ orders: [{ item: "Tee 🐦", count: 2 }] }, { total: 6 }, { urls: ["/hooks/paid"] }];
       assert.deepEqual([await old.ask(todayAddress), await today.ask(oldAddress)], [replies, replies]);
     });
+  });
+}
+
+for (const release of peersSince("1.3")) {
+  test(`${release} and today accept each other's snapshots of numeric enums`, async () => {
+    const pipit = commandFor("numbered-api.js");
+    const snapshot = join(project, `numbered-api-${release}.json`);
+    const check = ["check", snapshot, "--against", "HEAD"] as const;
+    async function publish(exporter: Release): Promise<void> {
+      await succeeds(pipit(exporter, ["export", snapshot]));
+      await git("add", snapshot);
+      await git("commit", "--no-verify", "--allow-empty", "--message", exporter);
+    }
+    await git("init");
+    await publish(release);
+    await succeeds(pipit("today", [...check, "--strict"]));
+    await publish("today");
+    await succeeds(pipit(release, check));
+    const { ok, output } = await pipit("today", [...check, "--strict"], { RENUMBERED: "1" });
+    assert.match(output, /breaking: earlier\.Orders\/find reply\.state: the number of "Paid" changed/u);
+    assert.equal(ok, false);
   });
 }

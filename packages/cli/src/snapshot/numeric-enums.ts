@@ -1,0 +1,53 @@
+/** The members of numeric enums. Only their numbers are sent, and a JSON Schema does not show their names. */
+import type { ZodSchema } from "@pipit/codec/internal";
+import type { ValidatorSchema } from "../messages/validator-schema.ts";
+import type { Finding } from "./finding.ts";
+import { renumberedValue } from "./risks.ts";
+import type { MessageSnapshot, NumericEnum } from "./snapshot.ts";
+
+/** Holds an enum's members during a conversion. It is never stored. */
+const membersKeyword = "x-members";
+
+/** Adds the numeric members of a `z.enum` to its JSON Schema. */
+export function annotateNumericEnum(part: object, schema: ValidatorSchema): void {
+  const { def } = (part as ZodSchema)._zod;
+  if (def.type !== "enum") return;
+  // The object of a TypeScript enum also maps each number back to its name.
+  const members = Object.entries(def["entries"] as object).filter(([, value]) => Number.isFinite(value));
+  if (members.length > 0) schema[membersKeyword] = Object.fromEntries(members);
+}
+
+/** Returns the enum that {@link annotateNumericEnum} has added to a part, unless the part only refers to it. */
+export function numericEnumsOf(part: ValidatorSchema): NumericEnum[] {
+  const members = part[membersKeyword] as NumericEnum | undefined;
+  return members === undefined || part.$ref !== undefined ? [] : [members];
+}
+
+/** Warns of each member that has different numbers in two versions of a message. */
+export function compareNumericEnums(written: MessageSnapshot, read: MessageSnapshot, root: string): Finding[] {
+  return Object.entries(written.numericEnums ?? {}).flatMap(([path, writtenEnums]) => {
+    const readEnums = read.numericEnums?.[path] ?? [];
+    const names = new Set(writtenEnums.flatMap((members) => Object.keys(members)));
+    return [...names]
+      .filter((name) => isRenumbered(numbersOf(name, writtenEnums), numbersOf(name, readEnums)))
+      .map((name) => renumberedValue(root + path.slice(1), name));
+  });
+}
+
+/**
+ * Whether a name has lost one number and gained another. It has a number for each case of a union that uses it, so
+ * repeated numbers are counted. A case that only comes or goes renumbers nothing.
+ */
+function isRenumbered(written: readonly number[], read: readonly number[]): boolean {
+  const isLost = (number: number): boolean => countOf(number, written) > countOf(number, read);
+  const isGained = (number: number): boolean => countOf(number, read) > countOf(number, written);
+  return [...new Set(written)].some(isLost) && read.some(isGained);
+}
+
+function countOf(number: number, numbers: readonly number[]): number {
+  return numbers.filter((each) => each === number).length;
+}
+
+function numbersOf(name: string, enums: readonly NumericEnum[]): number[] {
+  return enums.filter((members) => Object.hasOwn(members, name)).map((members) => members[name] as number);
+}
