@@ -19,6 +19,8 @@ export interface Leaf extends Sources {
   readonly values: readonly unknown[];
   /** For an open enumeration: the number that each name stands for. */
   readonly numbers?: Readonly<Record<string, number>>;
+  /** For a numeric enum, whose values are numbers: the name that each number stands for. */
+  readonly names?: readonly string[];
 }
 
 /** A field, a case of a union, or a value of an enum. Its `id` survives a rename. */

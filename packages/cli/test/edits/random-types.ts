@@ -13,6 +13,10 @@ const open = (numbers: Record<string, number>): Leaf => ({
   ...codec(`openEnumeration(${JSON.stringify(numbers)})`, ...Object.keys(numbers), 9),
   numbers,
 });
+const numeric = (...names: string[]): Leaf => ({
+  ...narrowed("u8", `enum({ ${names.map((name, number) => `${name}: ${number}`).join(", ")} })`, ...names.keys()),
+  names,
+});
 
 const long = "X!".repeat(10);
 const safe = Number.MAX_SAFE_INTEGER;
@@ -73,6 +77,7 @@ const families: readonly (readonly Leaf[])[] = [
     text,
   ],
   [codec("i32", 0, 9), open({ a: 0 }), open({ a: 0, b: 1 }), open({ a: 0, b: 2 })],
+  [numeric("a", "b"), numeric("b", "a"), numeric("a", "b", "c"), numeric("a", "c", "b")],
 ];
 
 const list = { form: "list", lengths: [0, 1, 3] } as const;

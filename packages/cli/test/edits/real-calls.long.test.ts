@@ -8,6 +8,7 @@ import { assertSearch } from "./assert-search.ts";
 import { routes } from "./deployment.ts";
 import { drawsOf } from "./draws.ts";
 import { excuseFor, type Harm } from "./excuses.ts";
+import { assertHandwrittenSearch } from "./handwritten/search.ts";
 import type { Enum, Field, Library, Struct, Type } from "./model.ts";
 import type { History } from "./random-edits.ts";
 import { RandomTypes, text } from "./random-types.ts";
@@ -37,6 +38,10 @@ function trialFor(edit: Pick<History, "seed" | "library" | "part" | "old" | "now
 
 test("no edit that passes the strict check fails a call or changes a value", async (t) => {
   await assertSearch(t, 1, 400);
+});
+
+test("in handwritten files, exports keep every number, and no edit that passes the strict check does harm", async (t) => {
+  await assertHandwrittenSearch(t, 1, 200);
 });
 
 test("an optional field may come or go, and an enum with a fallback may gain a value, at any depth", () => {

@@ -127,7 +127,9 @@ function counterpart<T extends Member>(member: Member, others: readonly T[]): T 
   return others.find(({ id }) => id === member.id) ?? others.find(({ name }) => name === member.name);
 }
 
-function isSameValue({ sent, got, read }: Transfer): boolean {
+function isSameValue({ sent, got, written, read }: Transfer): boolean {
+  const name = written.kind === "leaf" && typeof sent === "number" ? written.names?.[sent] : undefined;
+  if (name !== undefined && read.kind === "leaf" && read.names?.includes(name)) return got === read.names.indexOf(name);
   if (typeof sent === "number" && read.kind === "leaf" && read.numbers?.[String(got)] === sent) return true;
   return isDeepStrictEqual(comparable(sent), comparable(got));
 }

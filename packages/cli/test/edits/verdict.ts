@@ -1,5 +1,6 @@
 /** Runs the exports and checks of the manual's CI job on a history, without files or git. */
 import { type Service, service } from "@pipit/core";
+import type { ContractModule } from "../../src/idl/export.ts";
 import type { IdlFormat } from "../../src/idl/format.ts";
 import { protoFormat } from "../../src/idl/proto/proto-format.ts";
 import { thriftFormat } from "../../src/idl/thrift/thrift-format.ts";
@@ -58,8 +59,14 @@ export function trialOf(history: History): Trial | undefined {
   };
 }
 
-const moduleOf = (contract: Service) => ({ contracts: [contract], names: new Map() });
-const reader = (text: string | undefined) => () => (text === undefined ? undefined : Buffer.from(text));
+export function moduleOf(contract: Service): ContractModule {
+  return { contracts: [contract], names: new Map() };
+}
+
+/** Reads `text` from any path. */
+export function reader(text: string | undefined): () => Uint8Array | undefined {
+  return () => (text === undefined ? undefined : Buffer.from(text));
+}
 
 /** Exports each version over the one before, and checks the last against the client's. */
 function checkedFile(
