@@ -18,11 +18,11 @@ export interface Transaction {
 
 /** A database for several servers, with PostgreSQL's "read committed": an insert waits for an uncommitted equal id. */
 export class Database {
-  readonly #environment: Environment;
+  readonly #environment: Pick<Environment, "sleep" | "onMoment">;
   readonly #rows = new Map<string, ReplyRow>();
   readonly #open = new Set<Transaction>();
 
-  constructor(environment: Environment) {
+  constructor(environment: Pick<Environment, "sleep" | "onMoment">) {
     this.#environment = environment;
   }
 

@@ -1,7 +1,7 @@
 // Searches for exceptions to "exactly once". A seed draws a scenario (scenario.ts), in which customers place orders at a
 // cluster while faults strike, on a simulated network and in virtual time. The resulting history must keep the
 // guarantees (checks.ts), except where the manual warns that it does not (exceptions.ts).
-import { type Clock, systemClock } from "@pipit/core";
+import { replaceSystemClock } from "../support/replace-system-clock.ts";
 import { Cluster } from "./cluster.ts";
 import { Customer } from "./customer.ts";
 import { Environment } from "./environment.ts";
@@ -54,19 +54,4 @@ async function visit(
   for (const call of history.calls) call.hangs ??= call.reply === undefined && call.error === undefined;
   await clock.advance(aftermathMs);
   await clock.runUntil(Promise.all(customers.map((customer) => customer.close())));
-}
-
-/** `databaseReplyStore` and the fetch client take no clock, and a row expires by the date. */
-function replaceSystemClock(clock: Clock): Disposable {
-  const original = { ...systemClock };
-  const virtual: Pick<Clock, "now" | "after"> = { now: () => clock.now(), after: (...timer) => clock.after(...timer) };
-  Object.assign(systemClock, virtual);
-  const realDateNow = Date.now;
-  Date.now = () => Math.floor(clock.now());
-  return {
-    [Symbol.dispose]() {
-      Object.assign(systemClock, original);
-      Date.now = realDateNow;
-    },
-  };
 }

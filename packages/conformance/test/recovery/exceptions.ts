@@ -1,0 +1,90 @@
+import { longPushbacksOf } from "./checks/calls.ts";
+import type { Failure, History } from "./history.ts";
+import type { Scenario } from "./scenario.ts";
+
+export interface Exception {
+  readonly rule: string;
+  readonly page: string;
+  /** The words with which that page of the manual admits it. A test looks them up. */
+  readonly sentence: string;
+  readonly admits: (failure: Failure, scenario: Scenario) => boolean;
+  /** A scenario that needs the exception. */
+  readonly example: Scenario;
+}
+
+/** Where the manual admits that a rule of the search is broken. */
+export const exceptions: readonly Exception[] = [
+  {
+    rule: "a call ignores retryAfterMs",
+    page: "retry-rules.md",
+    sentence: "is sent again every 200 ms while servers reject it as `unavailable`, whatever their `retryAfterMs`",
+    admits: ({ call }) => call !== undefined && longPushbacksOf(call).every(({ code }) => code === "unavailable"),
+    example: {
+      seed: 1,
+      options: { waitForReady: true, method: "plain" },
+      events: [{ kind: "pushback", variant: 2, callsAfter: 1 }],
+    },
+  },
+  {
+    rule: "the registry differs from a lease",
+    page: "registries.md",
+    sentence: "Metadata that the registry's server has refused stays in the lease",
+    admits: ({ hasRefusedMetadata }) => hasRefusedMetadata === true,
+    example: {
+      seed: 1,
+      options: { registry: "remote" },
+      events: [
+        { kind: "lease", variant: 5 },
+        { kind: "lease", variant: 1, gapMs: 100 },
+      ],
+    },
+  },
+  {
+    rule: "a call needs a retry after healing",
+    page: "call-rules.md",
+    sentence:
+      "such a client's next call of that method makes it reconnect. That call and others in transit are retried",
+    admits: ({ call }, { options }) =>
+      options.lateService === true &&
+      call !== undefined &&
+      call.attempts.slice(0, -1).every(({ message }) => message?.includes("has added the method")),
+    example: {
+      seed: 1,
+      options: { lateService: true, method: "plain" },
+      events: [
+        { kind: "crash", forMs: 50 },
+        { kind: "reset", gapMs: 1000, callsAfter: 1 },
+      ],
+    },
+  },
+  {
+    rule: "a handler starts after close()",
+    page: "shutdown-and-health.md",
+    sentence: "one-way calls that were in transit may start for 2 s after `close()` has resolved",
+    admits: ({ call, lateMs = Number.POSITIVE_INFINITY }, { options: { protocol = "native" } }) =>
+      call?.method === "tell" && lateMs <= 2000 && (protocol === "native" || protocol === "websocket"),
+    example: { seed: 1, options: { method: "tell" }, events: [{ kind: "close", variant: 1, callsAfter: 1 }] },
+  },
+  {
+    rule: "a client keeps surplus connections",
+    page: "dubbo.md",
+    sentence:
+      "the second connection that a client opens to a stalled server can stay open for as long as that server gets calls",
+    admits: ({ surplusCount = 0 }, { options: { protocol, servers = 1, connectionsPerEndpoint = 1 } }) =>
+      protocol === "dubbo" && connectionsPerEndpoint === 1 && surplusCount <= servers,
+    example: {
+      seed: 1,
+      options: { protocol: "dubbo", method: "plain", handlerMs: 0 },
+      events: [{ kind: "partition", callsAfter: 1 }],
+    },
+  },
+];
+
+export function exceptionFor(failure: Failure, scenario: Scenario): Exception | undefined {
+  return exceptions.find(({ rule, admits }) => rule === failure.rule && admits(failure, scenario));
+}
+
+/** The failures of a run that the manual does not admit. */
+export function unexcused({ failures }: History, scenario: Scenario): Failure[] {
+  return failures.filter((failure) => exceptionFor(failure, scenario) === undefined);
+}

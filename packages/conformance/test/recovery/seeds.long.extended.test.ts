@@ -1,0 +1,3 @@
+import { testRecovery } from "./suite.ts";
+
+testRecovery(20_000);
