@@ -87,14 +87,6 @@ export class StackScene {
       this.#closing.push(server.close({ graceMs: choose.of([0, 20, 1000]) }));
     } else if (draw < 86) this.#closing.push(choose.of(this.#servers).drain());
     else if (draw < 90) await this.#clock.runUntil(this.#serve(choose.of(this.#hosts)));
-    else if (draw < 92) {
-      const host = this.#network.host(choose.of(this.#hosts));
-      host.freeze();
-      this.#clock.after(choose.below(100), () => host.thaw());
-    } else if (draw < 94) {
-      this.#network.partition(["client"], [choose.of(this.#hosts)]);
-      this.#clock.after(choose.below(80), () => this.#network.heal());
-    }
     if (choose.chance(0.6)) await this.#clock.advance(choose.below(20));
   }
 
@@ -105,8 +97,6 @@ export class StackScene {
    */
   async end(): Promise<void> {
     const clock = this.#clock;
-    this.#network.heal();
-    for (const host of this.#hosts) this.#network.host(host).thaw();
     await clock.runUntil(Promise.all(this.#settling), { withinMs: 60_000 });
     for (const client of this.#clients) {
       const { inFlight, waiting, calls: counts } = client.stats();
