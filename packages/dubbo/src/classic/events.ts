@@ -19,13 +19,24 @@ type Pinger = FrameSender & Pick<KeepaliveTarget, "traffic">;
 const eventFlags = Flag.event | hessian2;
 const writeNull = (out: Writer): void => new HessianWriter(out).null();
 
+/** An event is no message. If the limit on messages refused one, no call would catch the error. */
+function withoutLimit({ output }: FrameSender): FrameSender {
+  return { output, maxSendBytes: Infinity };
+}
+
 export function sendEvent(sender: FrameSender, event: string, id = 0n): void {
-  sendFrame(sender, Flag.request | eventFlags, 0, id, (out) => new HessianWriter(out).text(event));
+  sendFrame(withoutLimit(sender), Flag.request | eventFlags, 0, id, (out) => new HessianWriter(out).text(event));
 }
 
 /** Sends a Dubbo heartbeat. Its id marks the output sent so far, so the response shows what the peer has received. */
 export function sendHeartbeat(sender: Pinger, idFlags = 0n): void {
-  sendFrame(sender, Flag.request | Flag.twoWay | eventFlags, 0, BigInt(sender.traffic.mark) | idFlags, writeNull);
+  sendFrame(
+    withoutLimit(sender),
+    Flag.request | Flag.twoWay | eventFlags,
+    0,
+    BigInt(sender.traffic.mark) | idFlags,
+    writeNull,
+  );
 }
 
 /** Handles a Dubbo event frame: replies if required, and returns its text. Undefined for heartbeats and responses. */
@@ -36,7 +47,7 @@ export function receiveEvent(sender: Pinger, frame: Frame): string | undefined {
     return undefined;
   }
   const isTwoWay = (flags & Flag.twoWay) !== 0;
-  if (isTwoWay) sendFrame(sender, eventFlags, Status.ok, id, writeNull);
+  if (isTwoWay) sendFrame(withoutLimit(sender), eventFlags, Status.ok, id, writeNull);
   // An unreadable one-way event is almost certainly Java's shutdown notice. If it is not, a client merely reconnects.
   return readText(frame) ?? (isTwoWay || unsupportedSerialization(frame) === undefined ? undefined : readOnlyEvent);
 }
