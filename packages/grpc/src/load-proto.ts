@@ -22,7 +22,7 @@ export interface LoadProtoOptions {
  * const kv = createClient({ target, transport: grpc() }).service(loadProto("rpc.proto")["etcdserverpb.KV"]);
  */
 export function loadProto(source: ProtoSource, options: LoadProtoOptions = {}): Record<string, UntypedService> {
-  checkOptions("loadProto", options, { includePaths: 1, int64: 1 });
+  checkOptions("loadProto", options, { includePaths: "object", int64: 1 });
   const { includePaths, int64 } = options;
   if (![undefined, "bigint", "number", "string"].includes(int64)) {
     throw new TypeError(`loadProto({ int64 }): expected "bigint", "number" or "string", got ${describeValue(int64)}`);

@@ -49,7 +49,7 @@ export interface LoadThriftOptions {
  * @throws Error if a file does not exist; SyntaxError with line and column if a file cannot be parsed
  */
 export function loadThrift(source: ThriftSource, options: LoadThriftOptions = {}): Record<string, UntypedService> {
-  checkOptions("loadThrift", options, { includePaths: 1, int64: 1 });
+  checkOptions("loadThrift", options, { includePaths: "object", int64: 1 });
   const i64 = new Map<unknown, AnyCodec>([
     ["bigint", int64],
     ["number", int],

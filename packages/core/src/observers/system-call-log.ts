@@ -16,7 +16,7 @@ export interface CallLogOptions {
 
 type ClientMethod = (request: unknown, options?: CallOptions) => unknown;
 
-const optionNames: OptionNames<CallLogOptions> = { errorText: 1 };
+const optionNames: OptionNames<CallLogOptions> = { errorText: "boolean" };
 
 /**
  * Creates an observer that prints a line with `console.log` for each call that ends, for development. Pass it to

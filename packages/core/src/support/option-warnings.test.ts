@@ -25,7 +25,7 @@ test("a number below the minimum gets the fallback, and a warning", async () => 
   assert.deepEqual(warnings, ["Option most: expected a number of at least 1, got 0"]);
 });
 
-test("only values outside an option's type get a warning", async () => {
+test("only values outside an option's type get a warning, which quotes no string", async () => {
   const warnings = await warningsOf(() => {
     for (const value of [undefined, {}, true, "all"]) warnUnlessType("valid", 'object | true | "all"', value);
     for (const [name, value] of Object.entries({ a: null, b: false, c: "true" }))
@@ -34,6 +34,6 @@ test("only values outside an option's type get a warning", async () => {
   assert.deepEqual(warnings, [
     "Option a: expected object | true | undefined, got null",
     "Option b: expected object | true | undefined, got false",
-    'Option c: expected object | true | undefined, got string "true"',
+    "Option c: expected object | true | undefined, got string",
   ]);
 });

@@ -1,12 +1,11 @@
 // Configuration yields values that types forbid, such as "false" and NaN. Running programs may pass them, so they get a
 // warning instead of an error. packages/conformance/test/options tries such values for every option.
 import { printWarning } from "../runtime/system-runtime.ts";
-import { describeValue } from "./describe-value.ts";
 
 type TypeName = "boolean" | "string" | "number" | "function" | "object";
 
 /** The values that an option takes besides `undefined`, as a union of `typeof` results and literals: `object | true`. */
-export type OptionType = TypeName | `${TypeName} | ${string}`;
+export type OptionType = TypeName | `${string} | ${string}`;
 
 const warnedNames = /* @__PURE__ */ new Set<string>();
 
@@ -14,7 +13,8 @@ const warnedNames = /* @__PURE__ */ new Set<string>();
 export function warnOfValue(name: string, expected: string, value: unknown): void {
   if (warnedNames.has(name)) return;
   warnedNames.add(name);
-  const got = typeof value === "boolean" ? value : describeValue(value);
+  // A misplaced string may be a key, or a URL with a password.
+  const got = value === null || typeof value === "boolean" || typeof value === "number" ? value : typeof value;
   printWarning(`Option ${name}: expected ${expected}, got ${got}`);
 }
 

@@ -1,4 +1,4 @@
-import { describeValue } from "@pipit/core/internal";
+import { describeValue, type OptionNames } from "@pipit/core/internal";
 import type { ServiceSelector } from "./dubbo-url.ts";
 
 /** How providers register, which Java calls `dubbo.application.register-mode`. */
@@ -20,11 +20,11 @@ export interface DubboServiceOptions {
 }
 
 /** The names of {@link DubboServiceOptions}. */
-export const dubboServiceOptionNames: Readonly<Record<keyof DubboServiceOptions, 1>> = {
-  application: 1,
+export const dubboServiceOptionNames: OptionNames<DubboServiceOptions> = {
+  application: "string",
   registerMode: 1,
-  version: 1,
-  group: 1,
+  version: "string",
+  group: "string",
 };
 
 /** {@link DubboServiceOptions} with their defaults. */

@@ -1,6 +1,6 @@
 /// <reference types="node" preserve="true" />
 import type { Registry } from "@pipit/core";
-import { describeValue } from "@pipit/core/internal";
+import { describeValue, type OptionNames } from "@pipit/core/internal";
 import { remoteRegistry, type RemoteRegistryOptions } from "../driver/index.ts";
 import { nameIn, type ServiceNames } from "../instances/service-names.ts";
 import type { RenamingDriver } from "../remote/driver.ts";
@@ -47,12 +47,12 @@ export interface ConsulRegistryOptions extends RemoteRegistryOptions {
   readonly maxBlockingQueries?: number | undefined;
 }
 
-const ownOptionNames: Readonly<Record<Exclude<keyof ConsulRegistryOptions, keyof RemoteRegistryOptions>, 1>> = {
+const ownOptionNames: OptionNames<Omit<ConsulRegistryOptions, keyof RemoteRegistryOptions>> = {
   agent: 1,
   token: 1,
   tls: 1,
-  allowPlaintext: 1,
-  names: 1,
+  allowPlaintext: "boolean",
+  names: "object | function",
   tags: 1,
   requiredTags: 1,
   ttlMs: 1,

@@ -29,7 +29,10 @@ export interface NacosRegistryOptions extends RemoteRegistryOptions, NacosServer
  * @throws TypeError or RangeError that names the invalid option
  */
 export function nacosRegistry(options: NacosRegistryOptions = {}): Registry {
-  const shared = checkRemoteOptions("nacosRegistry", options, { ...nacosServerOptionNames, names: 1 });
+  const shared = checkRemoteOptions("nacosRegistry", options, {
+    ...nacosServerOptionNames,
+    names: "object | function",
+  });
   const names = bindContext(options.names);
   const driver = nacosDriver(openNacos(options), (service) => nameIn(names, service));
   return remoteRegistry(driver, shared);

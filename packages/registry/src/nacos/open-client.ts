@@ -1,5 +1,5 @@
 import { systemRandom } from "@pipit/core";
-import { describeValue, formatAddress } from "@pipit/core/internal";
+import { describeValue, formatAddress, type OptionNames } from "@pipit/core/internal";
 import { parseEndpoint } from "../remote/http-client.ts";
 import type { RemoteRegistryOptions } from "../remote/options.ts";
 import { assertProtected } from "../remote/plaintext.ts";
@@ -40,7 +40,7 @@ export interface NacosServerOptions {
 }
 
 /** The names of {@link NacosServerOptions}. */
-export const nacosServerOptionNames: Readonly<Record<keyof NacosServerOptions, 1>> = {
+export const nacosServerOptionNames: OptionNames<NacosServerOptions> = {
   servers: 1,
   grpcPortOffset: 1,
   namespace: 1,
@@ -48,8 +48,8 @@ export const nacosServerOptionNames: Readonly<Record<keyof NacosServerOptions, 1
   user: 1,
   password: 1,
   loginUrls: 1,
-  tls: 1,
-  allowPlaintext: 1,
+  tls: "object",
+  allowPlaintext: "boolean",
 };
 
 /** A Nacos client with the settings that a driver needs. */

@@ -13,7 +13,7 @@ export interface SaslOptions {
   readonly allowPlaintext?: boolean | undefined;
 }
 
-const optionNames: OptionNames<SaslOptions> = { username: 1, password: 1, allowPlaintext: 1 };
+const optionNames: OptionNames<SaslOptions> = { username: 1, password: 1, allowPlaintext: "boolean" };
 
 const Status = { start: 1, ok: 2, bad: 3, error: 4, complete: 5 } as const;
 const headerBytes = 5;

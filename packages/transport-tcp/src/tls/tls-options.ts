@@ -57,13 +57,13 @@ export interface TlsOptions {
 
 /** The names of all {@link TlsOptions}, for rejecting unknown options. */
 const tlsOptionNames: OptionNames<TlsOptions> = {
-  ca: 1,
-  cert: 1,
-  key: 1,
+  ca: "string | object | function",
+  cert: "string | object | function",
+  key: "string | object | function",
   passphrase: 1,
   serverName: 1,
   verifyServer: 1,
-  names: 1,
+  names: "object",
   requestClientCert: 1,
   minVersion: 1,
   alpn: 1,
