@@ -2,11 +2,29 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { optionSources, typesWithoutTable } from "../../scripts/support/option-sources.ts";
 import { optionsPage, readOptions } from "../../scripts/support/option-tables.ts";
-import { root } from "../../tooling/repository.ts";
+import { publicPackages, root } from "../../tooling/repository.ts";
 
 test("docs/options.md agrees with the sources", () => {
   assert.equal(readFileSync(join(root, "docs/options.md"), "utf8"), optionsPage(), "Run: npm run options");
+});
+
+/** The types that public entry points export, and whose names say that they hold options. */
+function exportedOptionTypes(): Set<string> {
+  const entries = publicPackages().flatMap(({ entries }) => entries);
+  const code = entries
+    .filter((entry) => !entry.endsWith("/internal"))
+    .map((entry) => readFileSync(new URL(import.meta.resolve(entry)), "utf8"))
+    .join("\n");
+  const exports = code.match(/^export (?:(?:type )?\{[^}]*\}|(?:interface|type) \w+)/gm) ?? [];
+  return new Set(exports.join().match(/\b[A-Z]\w*(?:Options|Limits|Timing|Config|Settings)\b/g));
+}
+
+test("every exported type of options has a table, or a reason to have none", () => {
+  const tables = new Set(optionSources.flatMap(({ name, base }) => [name, base]));
+  const others = [...exportedOptionTypes()].filter((name) => !tables.has(name));
+  assert.deepEqual(others.sort(), Object.values(typesWithoutTable).flat().sort());
 });
 
 test("every option in the page says what it does", () => {
