@@ -4,11 +4,13 @@ import { Socket } from "node:dgram";
 import dns from "node:dns";
 import { test } from "node:test";
 import {
+  broadcast,
   type ClientOptions,
   createClient,
   createServer,
   dnsRegistry,
   failback,
+  forking,
   forward,
   RpcError,
   type ServerOptions,
@@ -143,6 +145,27 @@ test("failback's maxPending of NaN warns, and sets no limit", async () => {
   await clock.runUntil(Promise.all(Array.from({ length: 1001 }, () => sender.call("tea"))));
   assert.equal(sender.pending, 1001);
   assert.match((await warnings.messages()).join(), /^Option maxPending/);
+});
+
+test("a quorum of NaN warns, and is never met", async () => {
+  await using warnings = await captureWarnings();
+  const { clock, client } = await cluster(echo);
+  await assert.rejects(clock.runUntil(broadcast(client, Shop.methods.look, "tea", { quorum: Number.NaN })), RpcError);
+  assert.match((await warnings.messages()).join(), /^Option quorum/);
+});
+
+test("forks of NaN has the default, and null still calls one server", async (t) => {
+  await using warnings = await captureWarnings();
+  for (const [forks, expected] of [
+    [Number.NaN, 2],
+    [null as never, 1],
+  ]) {
+    const look = t.mock.fn(echo);
+    const { clock, client } = await cluster(look);
+    await clock.runUntil(forking(client, Shop.methods.look, "tea", { forks }));
+    assert.equal(look.mock.callCount(), expected);
+  }
+  assert.match((await warnings.messages()).join(), /^Option forks/);
 });
 
 test("a registry whose maxInstances is NaN or -1 warns, and lists every instance", async () => {

@@ -6,12 +6,12 @@ import { numberOr, warnUnlessType } from "./option-warnings.ts";
 test("a numeric option takes numeric strings, and has its fallback for what is no number", async () => {
   for (const [value, expected, warningCount] of [
     [undefined, 7, 0],
-    [null, 7, 0],
+    [null, 0, 1],
     ["30", 30, 0],
     [0, 0, 0],
     [Infinity, Infinity, 0],
     [Number.NaN, 7, 1],
-    ["", 7, 1],
+    ["", 0, 1],
     ["30s", 7, 1],
     [-1, -1, 1],
   ] as const) {

@@ -29,13 +29,14 @@ export function warnUnlessType(name: string, type: OptionType, value: unknown): 
 }
 
 /**
- * Returns a numeric option, or `fallback` if it is unset, no number, or less than `least`. Unlike `??`, it converts
- * numeric strings, and warns of `NaN`, `""` and negative numbers.
+ * Converts an option to a number. Returns `fallback` if it is undefined, no number, or less than `least`. Warns of such
+ * a value, of a negative one, and of `null` and `""`, which count as 0.
  */
 export function numberOr<F>(name: string, value: unknown, fallback: F, least: number = -Infinity): number | F {
-  if (value === undefined || value === null) return fallback;
-  const number = value === "" ? Number.NaN : Number(value);
+  if (value === undefined) return fallback;
+  const number = Number(value);
   const leastExpected = Math.max(least, 0);
-  if (!(number >= leastExpected)) warnOfValue(name, `a number of at least ${leastExpected}`, value);
+  const isExpected = number >= leastExpected && value !== null && value !== "";
+  if (!isExpected) warnOfValue(name, `a number of at least ${leastExpected}`, value);
   return number >= least ? number : fallback;
 }
