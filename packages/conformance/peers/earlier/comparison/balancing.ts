@@ -40,6 +40,19 @@ async function lostZone(): Promise<Observations> {
   return { "zones of roundRobin": zonesUsed(b.roundRobin), "zones of pickFirst": zonesUsed(b.pickFirst) };
 }
 
+/** Zone `a` has one server, `b` and `c` have four each, and the client is in `d`. */
+async function zoneWithoutServers(): Promise<Observations> {
+  const fleet = fleetOf(12).filter(({ id, zone }) => zone !== "a" || id === "s0");
+  const options = { random: seededRandom(1), zone: { local: "d" } };
+  const [rotating, hashing] = [b.roundRobin(options), b.maglev(options)];
+  rotating.update(fleet);
+  hashing.update(fleet);
+  return {
+    "the small zone gets calls": pick(rotating).some((endpoint) => endpoint?.zone === "a"),
+    "owners of keys": Array.from({ length: 60 }, (_, i) => hashing.pick({ hashKey: `k${i}` })?.endpoint.id),
+  };
+}
+
 const broadcastWithSubset = simulated(async (simulation) => {
   const hosts = ["a", "b", "c", "d"];
   for (const host of hosts) await simulation.serve(host, Names, { get: () => host });
@@ -51,5 +64,6 @@ const broadcastWithSubset = simulated(async (simulation) => {
 export const balancingPrograms: Readonly<Record<string, Program>> = {
   "seeded picks of a healthy fleet": { memory: seededPicks },
   "the loss of the client's zone": { memory: lostZone },
+  "a client whose zone has no server": { memory: zoneWithoutServers },
   "a broadcast with a subset": broadcastWithSubset,
 };

@@ -296,6 +296,36 @@ const corrections: readonly Difference[] = [
     observations: ["a script can read the cookie"],
     since: { "1.8": true, today: false },
   },
+  {
+    reason: "A connection remembered that a method was missing",
+    programs: ["a service that is added after listen"],
+    observations: ["after it is added"],
+    since: { "1.8": "unimplemented", today: "ok" },
+  },
+  {
+    reason: "A stalled server whose last connection had closed cleanly was never called again",
+    programs: ["a freeze that outlasts idleTimeoutMs"],
+    observations: ["servers that answer afterwards"],
+    since: { "1.8": ["b"], today: ["a", "b"] },
+  },
+  {
+    reason: "A shutdown reset connections in authenticate, so that their calls could not be retried",
+    programs: ["a shutdown during authenticate"],
+    observations: ["whether the call was handled"],
+    since: { "1.8": "maybe", today: "no" },
+  },
+  {
+    reason: "One server's outage hid the answer of another server's handler",
+    programs: ["forking while one server is down"],
+    observations: ["errors"],
+    since: { "1.8": ["not_found", "unavailable"], today: ["not_found"] },
+  },
+  {
+    reason: "A client in a zone without servers sent no calls to a small zone",
+    programs: ["a client whose zone has no server"],
+    observations: ["the small zone gets calls"],
+    since: { "1.7": false, today: true },
+  },
 ];
 
 /** Every difference between the releases. One that is missing here, or is not observed as listed, fails the test. */

@@ -13,6 +13,7 @@ import { overloadPrograms } from "./overload.ts";
 import type { Program } from "./program.ts";
 import { proxyPrograms } from "./proxies.ts";
 import { queuedCallPrograms } from "./queued-calls.ts";
+import { recoveryPrograms } from "./recovery.ts";
 import { replayPrograms } from "./replays.ts";
 import { resiliencePrograms } from "./resilience.ts";
 import { shutdownPrograms } from "./shutdown.ts";
@@ -27,7 +28,7 @@ const since17 = {
   ...replayPrograms,
   ...subscriptionPrograms,
 };
-const since18 = { ...codecPrograms, ...handlerPrograms, ...headerPrograms, ...queuedCallPrograms };
+const since18 = { ...codecPrograms, ...handlerPrograms, ...headerPrograms, ...queuedCallPrograms, ...recoveryPrograms };
 
 /** The programs whose observations are compared between releases, by name. */
 export const programs: Readonly<Record<string, Program>> = {
