@@ -1,6 +1,6 @@
 import { longPushbacksOf } from "./checks/calls.ts";
 import type { Failure, History } from "./history.ts";
-import type { Scenario } from "./scenario.ts";
+import { type EventKind, families, type Scenario } from "./scenario.ts";
 
 export interface Exception {
   readonly rule: string;
@@ -18,7 +18,7 @@ export const exceptions: readonly Exception[] = [
     rule: "a call ignores retryAfterMs",
     page: "retry-rules.md",
     sentence: "is sent again every 200 ms while servers reject it as `unavailable`, whatever their `retryAfterMs`",
-    admits: ({ call }) => call !== undefined && longPushbacksOf(call).every(({ code }) => code === "unavailable"),
+    admits: isWaitingForServer,
     example: {
       seed: 1,
       options: { waitForReady: true, method: "plain" },
@@ -87,4 +87,15 @@ export function exceptionFor(failure: Failure, scenario: Scenario): Exception | 
 /** The failures of a run that the manual does not admit. */
 export function unexcused({ failures }: History, scenario: Scenario): Failure[] {
   return failures.filter((failure) => exceptionFor(failure, scenario) === undefined);
+}
+
+/** A call waits if it has `waitForReady`, or if its client has lost a server. */
+function isWaitingForServer({ call }: Failure, { options, events }: Scenario): boolean {
+  if (call?.result === undefined) return false;
+  const losses: readonly EventKind[] = [...families.network, ...families.lifecycle];
+  if (!options.waitForReady && !events.some(({ kind }) => losses.includes(kind))) return false;
+  const pushbacks = longPushbacksOf(call);
+  const isHedged = call.attempts.some(({ reason }) => reason === "hedge");
+  const maxCount = (options.servers ?? 1) + Math.ceil(call.result.tookMs / 200) * (isHedged ? 2 : 1);
+  return pushbacks.length <= maxCount && pushbacks.every(({ code }) => code === "unavailable");
 }
