@@ -5,7 +5,7 @@ import { scenarioOf } from "./draw.ts";
 import type { Scenario } from "./scenario.ts";
 import { Search } from "./search.ts";
 import { simulate } from "./simulation.ts";
-import { RegistryServer } from "./system/registry-server.ts";
+import { Registries } from "./system/registries.ts";
 
 test("a seed always has the same history", async () => {
   for (let seed = 1; seed <= 50; seed++) {
@@ -15,7 +15,7 @@ test("a seed always has the same history", async () => {
 });
 
 test("a registry that keeps crashed servers is found, and shrinks to one event that the command replays", async (t) => {
-  const planted = t.mock.method(RegistryServer.prototype, "onCrash", () => undefined);
+  const planted = t.mock.method(Registries.prototype, "onCrash", () => undefined);
   const search = new Search();
   let report: string | undefined;
   for (let seed = 1; seed <= 200 && report === undefined; seed++) report = await search.run(seed);

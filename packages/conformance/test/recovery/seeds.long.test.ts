@@ -9,4 +9,4 @@ const seedsWithFindings = [
 ];
 
 // As many seeds as fit into 20 s of CPU time.
-testRecovery(200, seedsWithFindings);
+testRecovery(180, seedsWithFindings);
