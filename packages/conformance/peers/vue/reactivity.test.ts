@@ -66,6 +66,13 @@ const states: Readonly<Record<string, <T extends object>(value: T) => T>> = {
 
 for (const [name, stored] of Object.entries(states)) {
   describe(`in ${name}`, () => {
+    test("a client makes calls, and closes", async (t) => {
+      const client = stored((await start(t)).client);
+      assert.deepEqual(await client.service(Shop).echo(tea), tea);
+      assert.deepEqual(await client.call(Shop.methods.echo, tea), tea);
+      await client.close();
+    });
+
     test("a service's client, the fetch client, their requests and their errors work", async (t) => {
       const { client, fetchClient } = await start(t);
       for (const shop of [stored(client.service(Shop)), stored(fetchClient)]) {
