@@ -1,6 +1,7 @@
 /** The commands that work on `.proto` and `.thrift` files: `pipit import`, `export` and `check`. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { basename } from "node:path";
+import type { ReadFile } from "@pipit/idl/internal";
 import { type CommandOptions, UsageError } from "../shell/command-line.ts";
 import { moduleOfFile } from "../contracts/contracts.ts";
 import { notJudgedInIdl } from "./not-judged.ts";
@@ -10,7 +11,7 @@ import { isRenumbering } from "../idl/breaks.ts";
 import type { ImportOptions } from "../idl/contract-writer.ts";
 import type { ContractModule } from "../idl/export.ts";
 import type { IdlFormat } from "../idl/format.ts";
-import { readFromGit, readIfThere } from "../shell/node-files.ts";
+import { isUnversioned, readFromGit, readIfThere } from "../shell/node-files.ts";
 import { protoFormat } from "../idl/proto/proto-format.ts";
 import { thriftFormat } from "../idl/thrift/thrift-format.ts";
 
@@ -95,20 +96,27 @@ interface Comparison {
   readonly against: string;
 }
 
+/** Extends a revision with today's content of the files that the repository of `beside` does not version. */
+function withUnversioned(readRevision: ReadFile, beside: string): ReadFile {
+  return (path) => readRevision(path) ?? (isUnversioned(path, beside) ? readIfThere(path) : undefined);
+}
+
 /** Judges what has changed for the clients of a revision, and returns the lines to print. */
 function judgeChanges(
   { contract, module, path, matches, against }: Comparison,
   options: CommandOptions,
 ): { readonly passes: boolean; readonly lines: readonly string[] } {
   const { strict, includePaths } = options;
-  const readOld = readFromGit(against, path);
-  const old = readOld(path);
+  const readRevision = readFromGit(against, path);
+  const old = readRevision(path);
   if (old === undefined) {
     const advice = strict ? ". Omit --strict until that revision has the file" : "";
     return { passes: !strict, lines: [`${path} does not exist in ${against}${advice}`] };
   }
   const format = formatOf(path, options);
-  const risksSince = (read: typeof readOld): readonly string[] =>
+  // An unversioned import could hide the revision's own version in a later folder of the search.
+  const readOld = format.canParse(path, readRevision) ? readRevision : withUnversioned(readRevision, path);
+  const risksSince = (read: ReadFile): readonly string[] =>
     matches ? format.risks(module, path, readIfThere, read) : [];
   const isAccepted = acceptance(old, readFileSync(path));
   const isOpen = (finding: IdlFinding): boolean => !isAccepted(finding);

@@ -4,7 +4,6 @@ import { renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { modulesFolder } from "../../peers/modules-folder.ts";
-import { readFromGit } from "../../src/shell/node-files.ts";
 import { pipit } from "../pipit.ts";
 import { git, writeIn } from "../project.ts";
 
@@ -52,12 +51,19 @@ test("an import whose folder has moved is read from the revision", async () => {
   assert.match((await check(folder)).out, /Money\.cents = 1: its number is now 2/);
 });
 
-test("today's file never stands in for an import that is new, or that git cannot list", () => {
+test("today's file never stands in for an import that is new, or that git cannot list", async () => {
   const folder = repository("partial", { "api.proto": api("types/money.proto"), "types/money.proto": money() });
-  const read = readFromGit("HEAD", join(folder, "api.proto"));
-  assert.equal(read(writeIn(folder, "added.proto", money())), undefined);
+  writeIn(folder, "added/types/money.proto", money());
   // A partial clone may lack the tree of a folder.
   const tree = git(folder, "rev-parse", "HEAD:types");
   rmSync(join(folder, ".git/objects", tree.slice(0, 2), tree.slice(2)), { force: true });
-  assert.equal(read(join(folder, "types/money.proto")), undefined);
+  assert.match((await check(folder, "-I", join(folder, "added"))).errors, /"types\/money.proto" was not found/);
+});
+
+test("an ignored import does not hide the version that the revision has in another folder", async () => {
+  const files = { "api.proto": api("money.proto"), ".gitignore": "vendor/", "money.proto": money() };
+  const folder = repository("vendored", files);
+  rmSync(join(folder, "money.proto"));
+  writeIn(folder, "vendor/money.proto", money(2));
+  assert.match((await check(folder, "-I", join(folder, "vendor"))).out, /Money\.cents = 1: its number is now 2/);
 });
