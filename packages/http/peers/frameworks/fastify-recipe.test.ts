@@ -57,7 +57,7 @@ async function start(t: TestContext, setup: Setup = {}, port = 0) {
 test("two users get the items of their open streams, and one who leaves cancels only their own", async (t) => {
   const signals = new Map<string, AbortSignal>();
   async function* watch(_: unknown, { metadata, signal }: Context): AsyncGenerator<{ text: string }> {
-    const cookie = metadata.get("cookie") ?? "";
+    const cookie = String(metadata.get("cookie"));
     signals.set(cookie, signal);
     yield { text: cookie };
     await once(signal, "abort");

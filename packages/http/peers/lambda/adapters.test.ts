@@ -74,7 +74,7 @@ function testRecipe(recipe: string, version: PayloadVersion, app: "rpc.node" | "
       return { text: String(user) };
     }
     const { post } = await coldStart(t, {
-      server: { identify: ({ metadata }) => /; user=(\w+)/.exec(metadata.get("cookie") ?? "")?.[1] },
+      server: { identify: ({ metadata }) => /; user=(\w+)/.exec(String(metadata.get("cookie")))?.[1] },
       handlers: { echo },
     });
     const callAs = async (user: string): Promise<string[]> => {
