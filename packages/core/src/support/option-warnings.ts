@@ -20,11 +20,9 @@ export function warnOfValue(name: string, expected: string, value: unknown): voi
 
 /** Warns unless an option is undefined or has the given type. */
 export function warnUnlessType(name: string, type: OptionType, value: unknown): void {
-  const actual = value === null ? "null" : typeof value;
-  if (value === undefined || actual === type) return;
-  const members = type.split(" | ");
+  if (value === undefined || type.includes(value === null ? "null" : typeof value)) return;
   const isLiteral = typeof value === "boolean" || typeof value === "string";
-  if (members.includes(actual) || (isLiteral && members.includes(JSON.stringify(value)))) return;
+  if (isLiteral && type.includes(JSON.stringify(value))) return;
   warnOfValue(name, `${type} | undefined`, value);
 }
 
