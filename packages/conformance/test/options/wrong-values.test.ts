@@ -22,6 +22,7 @@ import {
 import { roundRobin } from "pipit/balancer";
 import { dubbo } from "pipit/dubbo";
 import { grpc } from "pipit/grpc";
+import { etcdRegistry } from "pipit/registry/etcd";
 import { createTransport, fakeClock, seededRandom, simulatedNetwork } from "pipit/testing";
 import { udp } from "pipit/transport-udp";
 import { captureWarnings, warningsOf } from "../../../../tooling/warnings.ts";
@@ -71,7 +72,7 @@ test("valid values give no warning, even if they look like mistakes", async () =
     await outage({ defaults: { hashKey: "false" }, ejection: false, connection }).client.close({ graceMs: 0 });
     grpc({ reflection: "authorized", tls: true });
     tcp({ compression: null, tls: undefined });
-    roundRobin({ slowStart: {}, subset: undefined });
+    roundRobin({ slowStart: {}, subset: undefined, zone: { local: "a" }, ejection: { successRate: false } });
   });
   assert.deepEqual(warnings, []);
 });
@@ -84,6 +85,10 @@ for (const [name, create] of Object.entries({
   tls: () => grpc({ tls: false as never }),
   version: () => dubbo({ version: 1 as never }),
   slowStart: () => roundRobin({ slowStart: false as never }),
+  zone: () => roundRobin({ zone: false as never }),
+  successRate: () => roundRobin({ ejection: { successRate: "false" as never } }),
+  failurePercentage: () => roundRobin({ ejection: { failurePercentage: 0 as never } }),
+  emptyProtection: () => etcdRegistry({ emptyProtection: false as never }),
 })) {
   test(`a misleading value for ${name} gets one warning, and no error`, async () => {
     const warnings = await warningsOf(() => [create(), create()]);
@@ -104,6 +109,13 @@ test('sharedReplyStore: "false" keeps a once call on its server, and a gateway s
   assert.equal(runs, 1);
   assert.doesNotThrow(() => forward(client, Shop));
   assert.match((await warnings.messages()).join(), /^Option sharedReplyStore/);
+});
+
+test("an idempotencyKey of NaN warns, because all calls would share it", async () => {
+  const { clock, shop } = await cluster(echo);
+  const buy = (key: unknown) => warningsOf(() => clock.runUntil(shop.buy("tea", { idempotencyKey: key as string })));
+  for (const key of ["NaN", "false", 0, 7n, null]) assert.deepEqual(await buy(key), []);
+  assert.deepEqual(await buy(Number.NaN), ["Option idempotencyKey: expected a string, got NaN"]);
 });
 
 test("authenticate: false warns, and admits nobody", async () => {

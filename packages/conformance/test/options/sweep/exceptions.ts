@@ -23,7 +23,7 @@ const primitives = [...truthy, ...falsy];
 
 /** The values that the sweep judges wrong, and that stay as they are, by reason and option. */
 export const exceptions: Readonly<Record<string, Readonly<Record<string, readonly unknown[]>>>> = {
-  "The value is valid, and applies literally": {
+  "The value applies literally, as a number or as a label": {
     "CallOptions.timeoutMs": [-1],
     "EjectionOptions.baseMs": [0],
     "NacosServerOptions.grpcPortOffset": [-1, false],
@@ -38,8 +38,7 @@ export const exceptions: Readonly<Record<string, Readonly<Record<string, readonl
     "PoolOptions.ejection": [Infinity, -1, "3", "true"],
     "WeightedRoundRobinOptions.reported": [Infinity, -1],
   },
-  "The value turns the feature off: no zone is preferred, no proxy or TLS is used, or the call goes to one server": {
-    "BalancerOptions.zone": [Number.NaN, Infinity, 0, -1, false],
+  "The value turns the feature off: no proxy or TLS is used, or the call goes to one server": {
     "ClientOptions.proxy": [""],
     "ForkingOptions.forks": [0, false],
     "ZooKeeperServerOptions.tls": [false],
@@ -58,7 +57,7 @@ export const exceptions: Readonly<Record<string, Readonly<Record<string, readonl
     "ServerListenOptions.path": [null, Number.NaN, "", false],
     "ZooKeeperServerOptions.ttlMs": [2 ** 31],
   },
-  "It is no object, so the first use throws a TypeError, and a better message would enlarge a page's bundle": {
+  "It is no object, so the first use throws a TypeError, whose message does not name the option": {
     "BalancerOptions.zone": [null],
     "CallOptions.context": primitives,
     "CallOptions.metadata": [null, ...primitives],
@@ -77,8 +76,5 @@ export const exceptions: Readonly<Record<string, Readonly<Record<string, readonl
     "ConnectionLimits.maxMessageBytes": [0],
     "DubboServiceOptions.group": [null, Number.NaN, Infinity, 0, -1, false],
     "DubboServiceOptions.version": [null, Number.NaN, Infinity, 0, -1, false],
-  },
-  "Codecs print no warnings. Only true turns it on, and otherwise an unknown field is an error": {
-    "ProtoJsonOptions.ignoreUnknownFields": ["false", "true"],
   },
 };

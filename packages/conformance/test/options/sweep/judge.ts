@@ -35,9 +35,9 @@ export async function judge(
   if (outcome.isStuck) return wrong("hangs or spins");
   if (isCorrect(option, value)) return { type: "works" };
 
-  const meanings = meaningsOf(option, value);
   // A use may set the option itself, so that only `undefined` gives the default.
-  if (meanings.includes(omitted) && isSetByUse(option)) meanings.push(undefined);
+  const unset = isSetByUse(option) ? undefined : omitted;
+  const meanings = meaningsOf(option, value).map((meaning) => (meaning === omitted ? unset : meaning));
   for (const meaning of meanings) {
     if (differenceOf(outcome, await outcomeOf(meaning)) === undefined) return { type: "works" };
   }

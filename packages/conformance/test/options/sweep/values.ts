@@ -66,7 +66,8 @@ export function meaningsOf({ name, types }: Option, value: unknown): unknown[] {
   }
   if (types.includes("string") && (value === 0 || value === -1 || value === Infinity)) return [omitted, String(value)];
   if (types.includes("null")) return [omitted, null];
-  return types.includes("false") ? [omitted, false] : [omitted];
+  if (!types.includes("false")) return [omitted];
+  return value === "false" || value === 0 ? [] : [omitted, false];
 }
 
 function numericMeanings(name: string, value: unknown): unknown[] {
