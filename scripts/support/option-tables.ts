@@ -35,7 +35,7 @@ const introduction = `# Options
 For [tests](testing.md), clients, servers, \`tcp\` and network registries also take a \`clock\`, and most a \`random\` number generator. With gossip
 \`keys\`, that generator must be cryptographically secure.
 
-Convert environment variables before you pass them: the text \`"false"\` is not \`false\`, and \`Number()\` of an unset variable is \`NaN\`. Such
+Convert environment variables before you pass them: the text \`"false"\` is not \`false\`, and \`Number()\` of an unset variable is \`NaN\`. Most such
 values get an error, or one warning per process, that names the option. The switches of codecs and the simulated network are not checked.
 Pass \`undefined\` for the default. To lift a limit, pass \`Infinity\` where it is accepted, and not 0 or -1.`;
 
