@@ -31,6 +31,9 @@ export interface Server {
   takeErrors(): Promise<string>;
 }
 
+/** SQLite's drivers are synchronous. On a slow machine, a burst of calls blocks a shop for longer than keepalive allows. */
+const limits = { keepaliveMs: 60_000 };
+
 /** The processes of a test file, which share a database and follow the test's scripts. */
 export class Deployment {
   readonly #database: Database;
@@ -39,7 +42,7 @@ export class Deployment {
   readonly #runs = new Map<string, number>();
   readonly #clients: PipitClient[] = [];
   readonly #kills: (() => Promise<unknown>)[] = [];
-  readonly #director = createServer({ overloadProtection: false }).handle(Director, {
+  readonly #director = createServer({ overloadProtection: false, limits }).handle(Director, {
     next: ({ item, step }) => {
       if (step === 0) this.#runs.set(item, this.runsOf(item) + 1);
       // A script's own calls must not be cancelled with this one.
@@ -104,7 +107,12 @@ export class Deployment {
   }
 
   #serverAt(address: string): Server {
-    const client = createClient({ target: address, retry: { maxAttempts: 1 }, defaults: { timeoutMs: 60_000 } });
+    const client = createClient({
+      target: address,
+      retry: { maxAttempts: 1 },
+      defaults: { timeoutMs: 60_000 },
+      limits,
+    });
     this.#clients.push(client);
     const shop = client.service(Shop);
     const buy: Server["buy"] = (item, { key = item, user = "ada", timeoutMs } = {}) =>
