@@ -103,13 +103,13 @@ export class ClassicServerConnection
   }
 
   /** Sends a response whose body `write` appends. @throws whatever `write` throws */
-  respond(id: bigint, status: number, write: (out: Writer) => void): void {
-    if (!this.closed) sendFrame(this, hessian2, status, id, write);
+  respond(id: bigint, status: number, isError: boolean, write: (out: Writer) => void): void {
+    if (!this.closed) sendFrame(isError ? this.errorSender : this, hessian2, status, id, write);
   }
 
   /** Responds with an error status instead of a result. */
   refuse(id: bigint, { code, message }: RpcError): void {
-    this.respond(id, statuses[code] ?? Status.serviceError, (out) => new HessianWriter(out).text(message));
+    this.respond(id, statuses[code] ?? Status.serviceError, true, (out) => new HessianWriter(out).text(message));
   }
 
   override onCallEnd(call: ClassicServerCall): void {

@@ -87,7 +87,8 @@ export class ThriftServerConnection extends UnaryServerConnection<ThriftServerCa
 
   /** Sends a Thrift message, unless the connection is closed. @throws RpcError `internal` if it cannot be encoded */
   write(type: MessageType, owner: MessageOwner, format: MessageFormat, value: unknown): void {
-    if (!this.closed) writeMessage(this, this.style, type, owner, format, value);
+    const sender = type === MessageType.exception ? this.errorSender : this;
+    if (!this.closed) writeMessage(sender, this.style, type, owner, format, value);
   }
 
   override onCallEnd(call: ThriftServerCall): void {

@@ -73,7 +73,6 @@ export const exceptions: Readonly<Record<string, Readonly<Record<string, readonl
     "ResumeOptions.onRestart": primitives,
   },
   "One warning names the option, and another reports the consequence": {
-    "ConnectionLimits.maxMessageBytes": [0],
     "DubboServiceOptions.group": [null, Number.NaN, Infinity, 0, -1, false],
     "DubboServiceOptions.version": [null, Number.NaN, Infinity, 0, -1, false],
   },
