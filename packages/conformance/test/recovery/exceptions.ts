@@ -1,6 +1,6 @@
 import { longPushbacksOf } from "./checks/calls.ts";
 import type { Failure, History } from "./history.ts";
-import { type EventKind, families, type Scenario } from "./scenario.ts";
+import { eventDefaults, type EventKind, families, type Scenario } from "./scenario.ts";
 
 export interface Exception {
   readonly rule: string;
@@ -42,8 +42,7 @@ export const exceptions: readonly Exception[] = [
   {
     rule: "a call needs a retry after healing",
     page: "call-rules.md",
-    sentence:
-      "such a client's next call of that method makes it reconnect. That call and others in transit are retried",
+    sentence: "such a client's next call of that method makes it reconnect",
     admits: ({ call }, { options }) =>
       options.lateService === true &&
       call !== undefined &&
@@ -60,9 +59,9 @@ export const exceptions: readonly Exception[] = [
   {
     rule: "a handler starts after close()",
     page: "shutdown-and-health.md",
-    sentence: "one-way calls that were in transit may start for 2 s after `close()` has resolved",
-    admits: ({ call, lateMs = Number.POSITIVE_INFINITY }, { options: { protocol = "native" } }) =>
-      call?.method === "tell" && lateMs <= 2000 && (protocol === "native" || protocol === "websocket"),
+    sentence:
+      "one-way calls that were in transit may start for 2 s after `close()` has resolved, or later if the process is frozen meanwhile",
+    admits: isOneWayInTransit,
     example: { seed: 1, options: { method: "tell" }, events: [{ kind: "close", variant: 1, callsAfter: 1 }] },
   },
   {
@@ -98,4 +97,11 @@ function isWaitingForServer({ call }: Failure, { options, events }: Scenario): b
   const isHedged = call.attempts.some(({ reason }) => reason === "hedge");
   const maxCount = (options.servers ?? 1) + Math.ceil(call.result.tookMs / 200) * (isHedged ? 2 : 1);
   return pushbacks.length <= maxCount && pushbacks.every(({ code }) => code === "unavailable");
+}
+
+function isOneWayInTransit({ call, lateMs }: Failure, { options: { protocol = "native" }, events }: Scenario): boolean {
+  if (call?.method !== "tell" || lateMs === undefined) return false;
+  const freezes = events.filter(({ kind }) => kind === "freeze");
+  const frozenMs = freezes.reduce((sum, { forMs = eventDefaults.forMs }) => sum + forMs, 0);
+  return (protocol === "native" || protocol === "websocket") && lateMs <= 2000 + frozenMs;
 }
