@@ -12,8 +12,13 @@ export class DescribedFiles {
   readonly #encoded = new Map<string, Uint8Array>();
 
   constructor(protos: readonly Proto[]) {
-    for (const [index, { files }] of protos.entries()) {
-      for (const file of files) this.add(file, file === files[0] ? this.#mainName(file, index) : file.path);
+    const imported = new Map(
+      protos.flatMap(({ files }) => files.slice(1)).map((file) => [symbolsOf(file)[0], file.path]),
+    );
+    for (const [index, proto] of protos.entries()) {
+      const main = proto.files[0] as ProtoFile;
+      const [symbol = ""] = symbolsOf(main);
+      this.addModule(proto, imported.get(symbol) ?? this.#mainName(main, index));
     }
   }
 
@@ -30,15 +35,20 @@ export class DescribedFiles {
   }
 
   /**
-   * Adds the files of a generated module. Each module names its files on its own, so a file that the index already has
-   * keeps its first name, and another file with a name that is taken gets a new one.
+   * Adds a configured file or a generated module, with its imports. Each names its files on its own, so a file that the
+   * index already has keeps its first name, and another file with a name that is taken gets a new one.
+   *
+   * @param mainName the name for a configured file
    */
-  addModule({ files }: Proto): void {
+  addModule({ files }: Proto, mainName?: string): void {
     const names = new Map<string, string>();
-    for (const { path, types, services } of files) {
-      const known = new Set([...types, ...services].map(({ name }) => this.#symbols.get(name)));
-      let name = path;
+    for (const file of files) {
+      const { path } = file;
+      const known = new Set(symbolsOf(file).map((symbol) => this.#symbols.get(symbol)));
+      let name = file === files[0] ? (mainName ?? path) : path;
       while (this.#files.has(name) || [...names.values()].includes(name)) name = `other/${name}`;
+      // Two copies of one import may differ a little, and a client rejects a symbol that two files declare.
+      if (mainName !== undefined && file !== files[0] && known.has(path)) name = path;
       names.set(path, (known.size === 1 ? [...known][0] : undefined) ?? name);
     }
     for (const file of files) {
@@ -88,9 +98,18 @@ export class DescribedFiles {
 
   #addExtensions(extensions: readonly ProtoExtension[], scope: string, file: string): void {
     for (const { name, number, extendee } of extensions) {
-      this.#symbols.set(scope === "" ? name : `${scope}.${name}`, file);
+      this.#symbols.set(fullName(scope, name), file);
       const known = this.#extensions.get(extendee) ?? new Map<number, string>();
       this.#extensions.set(extendee, known.set(number, file));
     }
   }
+}
+
+/** The full names of a file's top-level declarations. */
+function symbolsOf({ types, services, extensions, package: scope }: ProtoFile): string[] {
+  return [...types, ...services].map(({ name }) => name).concat(extensions.map(({ name }) => fullName(scope, name)));
+}
+
+function fullName(scope: string, name: string): string {
+  return scope === "" ? name : `${scope}.${name}`;
 }
