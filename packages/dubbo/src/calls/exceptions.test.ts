@@ -67,3 +67,9 @@ test("the fields of an undeclared exception are its error's data, except those t
   const data = dataOf({ code, owed: new WholeDouble(10), args: list });
   assert.deepEqual(data, { code: { name: "NO_CREDIT" }, owed: 10 });
 });
+
+test("an exception's own field `status` is not the error's code", () => {
+  const thrown = new JavaObject(new JavaClass("org.acme.NotFoundException", ["id", "status"]), [7, "unavailable"]);
+  const { code, error } = toRpcError(thrown, readReplyAttachments(new Map()), types, 100);
+  assert.deepEqual([code, error], ["failed_precondition", "notFound"]);
+});
