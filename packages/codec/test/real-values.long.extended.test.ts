@@ -44,6 +44,7 @@ describe("an object with a toJSON, in any", () => {
   it("may have it from anywhere: a URL, a plain object, one that returns itself or another such object", () => {
     assert.equal(sent(new URL("http://x/y")), "http://x/y");
     assert.equal(sent({ amount: 5, toJSON: () => "5 EUR" }), "5 EUR");
+    assert.equal(sent({ amount: 5, twice: () => 10, toJSON: () => "5 EUR" }), "5 EUR");
     assert.equal(sent({ amount: 5, toJSON: () => "5 EUR" }, cbor({ deterministic: true })), "5 EUR");
     class Same {
       a = 1;

@@ -170,6 +170,11 @@ function toJsonOf(value: object): (() => unknown) | undefined {
   return usesToJson && typeof toJSON === "function" ? (toJSON as () => unknown) : undefined;
 }
 
+/** Whether one of the object's own enumerable properties is a `toJSON` method. */
+function hasToJsonField(value: object): boolean {
+  return "toJSON" in value && Object.keys(value).includes("toJSON") && toJsonOf(value) !== undefined;
+}
+
 /** Encodes the result of an object's `toJSON` as CBOR, for library types such as ids, whose fields are private. */
 function writeJson(value: object, depth: number, node: KeyNode): void {
   const toJson = toJsonOf(value) ?? expected("a serializable value", value);
@@ -226,6 +231,7 @@ function writeFields(value: object, depth: number, node: KeyNode, inherits: bool
   let count = 0;
   let last: KeyNode | undefined = innerNode(node);
   let key = "";
+  let mayHaveToJson = usesToJson;
   try {
     for (key in value) {
       if (inherits && !Object.hasOwn(value, key)) continue;
@@ -239,7 +245,9 @@ function writeFields(value: object, depth: number, node: KeyNode, inherits: bool
       // The most frequent types first, without the call of `writeItem`.
       if (typeof field === "string") writeText(out, field);
       else if (typeof field === "number") writeNumber(field);
-      else if (typeof field === "function" && key === "toJSON" && usesToJson) {
+      // A field that `toJSON` omits may be a method, or lead back to this object. Flat objects skip the slow lookup.
+      else if (mayHaveToJson && typeof field !== "boolean" && (mayHaveToJson = hasToJsonField(value))) {
+        key = "toJSON";
         out.pos = head;
         return writeJson(value, depth, node);
       } else writeItem(field, depth - 1, at ?? node);
