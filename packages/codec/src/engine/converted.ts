@@ -33,6 +33,7 @@ export function converted<C>(codec: AnyCodec, { send, receive, list, describe, z
     ...node,
     denseList,
     sent: send,
+    received: receive,
     encode(out, value, head) {
       const sent = send(value);
       // `is` accepts only what decoding returns.

@@ -24,18 +24,19 @@ export function widens(from: string, to: string): boolean {
   return widerTypes[from]?.split(" ").includes(to) === true;
 }
 
-/** Returns a decoder that reads the writer's numbers as the reader's wider type, converting to bigint if needed. */
-export function widened(writer: Node, { kind }: Node): Node {
-  if (kind !== "u64" && kind !== "i64") return writer;
-  const list = denseListOf(writer) as DenseList;
+/** Returns a decoder that reads the writer's numbers as the reader's wider type: as numbers, bigints or enum names. */
+export function widened(writer: Node, { kind, received }: Node): Node {
   const words = boxedWords(kind);
-  const toBigint = (value: number): bigint => {
+  const toBigint = (value: unknown): bigint => {
     chargeMemory(words);
-    return BigInt(value);
+    return BigInt(value as number);
   };
+  const convert = kind === "u64" || kind === "i64" ? toBigint : received;
+  if (convert === undefined) return writer;
+  const list = denseListOf(writer) as DenseList;
   return {
     ...writer,
-    decode: (from, head) => toBigint(writer.decode(from, head) as number),
-    denseList: { ...list, read: (from, n) => (list.read(from, n) as number[]).map(toBigint) },
+    decode: (from, head) => convert(writer.decode(from, head)),
+    denseList: { ...list, read: (from, n) => list.read(from, n).map(convert) },
   };
 }
