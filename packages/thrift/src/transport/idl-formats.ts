@@ -1,8 +1,10 @@
 import { isVoidSchema, type MaybeChecked, withValidation } from "@pipit/codec/internal";
 import { type CallAcceptor, type Method, RpcError, type Service } from "@pipit/core";
+import { warn } from "@pipit/core/internal";
 import { lastPart } from "@pipit/idl/internal";
 import { acceptingUndefined, type MessageFormat } from "@pipit/connection/unstable";
 import { StructCodec } from "../codec/struct-codec.ts";
+import { contractName } from "../idl/contract-name.ts";
 import type { Thrift } from "../idl/model.ts";
 import { embeddedThrift } from "../idl/parse-thrift.ts";
 import { findService, matchService, type MethodPlan } from "../match/match-service.ts";
@@ -62,6 +64,11 @@ export class IdlFormats implements Formats {
     const file =
       this.#files.find((one) => findService(service.name, one) !== undefined) ??
       embeddedThrift(Object.values(service.methods).find(({ idl }) => idl !== undefined)?.idl);
+    const named = this.#files.find((one) => hasFullName(one, service.name));
+    if (named !== undefined && named !== file) {
+      const text = `${service.name} is encoded by the first .thrift file that has a service ${lastPart(service.name)}`;
+      warn(`${text}, not by the one with its namespace. Give each of these files its own transport`);
+    }
     return file === undefined ? undefined : matchService(service, file);
   }
 
@@ -105,6 +112,12 @@ export class IdlFormats implements Formats {
       ),
     };
   }
+}
+
+/** Whether a file declares the service in the contract's own namespace, which tells `v1.Orders` from `v2.Orders`. */
+function hasFullName(thrift: Thrift, name: string): boolean {
+  const service = findService(name, thrift);
+  return thrift.files.some((file) => file.path === service?.file && contractName(file, service.name) === name);
 }
 
 /** Returns the layout of a Thrift reply struct that holds only `field`, or nothing for a `void` function. */
