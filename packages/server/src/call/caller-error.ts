@@ -1,21 +1,34 @@
 // Tested in packages/conformance/test/guarantees/9-unexpected-errors.test.ts.
 import { isRpcError, RpcError } from "@pipit/core";
-import { isError } from "@pipit/core/internal";
-import { asPassedOn, mapHandlerError } from "./handler-error.ts";
+import { isError, isFromCall } from "@pipit/core/internal";
+import { asPassedOn } from "./handler-error.ts";
 import type { ServerCall } from "./server-call.ts";
 
 /** Converts a value thrown by a handler to the caller's error. Reports unexpected errors to `onError`. */
 export function toCallerError(call: ServerCall, thrown: unknown): RpcError {
-  const reply = mapAndReport(call, thrown);
+  const reply = mapAndReport(call, call.core.drainSignals.unwrap(call, thrown));
   // Handlers often reword the error of a nested call, so that only its code shows where it came from.
   const isPassedOn = call.hasNestedFailure(reply.code) || (isRpcError(thrown) && thrown.record !== undefined);
   return isPassedOn ? asPassedOn(reply) : reply;
 }
 
+/**
+ * An `RpcError` created by the handler is sent unchanged. Anything else is a bug: the caller gets `internal` and an id,
+ * but no message or stack, which may be confidential.
+ *
+ * An `RpcError` from a nested call keeps its code, since the caller can act on it. Its message names internal
+ * addresses, so it is only logged.
+ */
 function mapAndReport(call: ServerCall, thrown: unknown): RpcError {
-  const { core } = call;
-  const { reply, unexpected, id } = mapHandlerError(core.drainSignals.unwrap(call, thrown), () => core.createId());
-  if (!unexpected) return reply;
+  if (isRpcError(thrown) && thrown.record === undefined) {
+    // A copy made by `RpcError.with` has the nested call's `handled`, which does not apply to this call.
+    return isFromCall(thrown) ? RpcError.with(thrown, thrown.message, { handled: "yes" }) : thrown;
+  }
+  const id = call.core.createId();
+  const what = isRpcError(thrown)
+    ? `A nested call failed: ${thrown.service}/${thrown.method} with ${thrown.code}`
+    : "The handler failed";
+  const reply = new RpcError(isRpcError(thrown) ? thrown.code : "internal", `${what}, error id ${id}`);
   // Handlers commonly throw after a cancellation or at the deadline, which a nested call may hit first.
   if (call.cancelled !== undefined || isOwnDeadline(call, thrown)) {
     if (call.claim?.storesErrors() !== true) return reply;
@@ -25,7 +38,7 @@ function mapAndReport(call: ServerCall, thrown: unknown): RpcError {
       return new RpcError(reply.code, text);
     }
   }
-  core.reportError(call, thrown, id);
+  call.core.reportError(call, thrown, id);
   return reply;
 }
 
