@@ -1,7 +1,7 @@
 import { type InterceptorReply, RpcError, streamsOutput } from "@pipit/core";
 import { contextEnabled, isThenable, orEmptyStruct, runInContext, type Validator } from "@pipit/core/internal";
 import { decodeAndCharge, mustWaitToDecode, waitToDecode } from "./call/request-memory.ts";
-import { endStream, endWithReply, endWith } from "./call/end-call.ts";
+import { endWithReply, endWith } from "./call/end-call.ts";
 import { flushAtFirstWait } from "./call/flush-headers.ts";
 import { hasInterceptors, intercept, resultOf } from "./call/interceptor-chain.ts";
 import { ReplyPump } from "./call/reply-pump.ts";
@@ -157,10 +157,7 @@ function pump(call: ServerCall, items: unknown): void {
   if (call.entry.builtIn !== undefined) call.freeSlot();
   else if (call.entry.isSubscription) call.core.subscriptions.start(call);
   try {
-    new ReplyPump(call, items, {
-      onDone: () => endStream(call),
-      onError: (error) => finishWithError(call, error),
-    }).start();
+    new ReplyPump(call, items).start();
   } catch (error) {
     finishWithError(call, error);
   }

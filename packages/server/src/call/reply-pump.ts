@@ -1,14 +1,8 @@
 import { assertIterable, assertStep, isThenable, iterateSource } from "@pipit/core/internal";
 import { replyToSend } from "./validate-reply.ts";
-import { failUnsent } from "./end-call.ts";
+import { endStream, endWithThrown, failUnsent } from "./end-call.ts";
 import { activityOf, type StreamActivity } from "./request-memory.ts";
 import type { ServerCall } from "./server-call.ts";
-
-/** Completion callbacks of a {@link ReplyPump}. Exactly one of them is called, once. */
-export interface ReplyPumpEnd {
-  onDone(): void;
-  onError(error: unknown): void;
-}
 
 /**
  * Sends the items of a streaming handler with backpressure: it pulls the next item only while the stream is writable,
@@ -20,7 +14,6 @@ export interface ReplyPumpEnd {
  */
 export class ReplyPump {
   readonly #call: ServerCall;
-  readonly #end: ReplyPumpEnd;
   readonly #iterator: AsyncIterator<unknown> | Iterator<unknown>;
   readonly #activity: StreamActivity | undefined;
   #state: "idle" | "asking" | "over" = "idle";
@@ -28,9 +21,8 @@ export class ReplyPump {
   #held: IteratorResult<unknown> | undefined = undefined;
 
   /** Prepares to send `items`, a streaming handler's result. @throws TypeError if `items` is not iterable */
-  constructor(call: ServerCall, items: unknown, end: ReplyPumpEnd) {
+  constructor(call: ServerCall, items: unknown) {
     this.#call = call;
-    this.#end = end;
     this.#activity = activityOf(call);
     this.#iterator = call.run(() => iteratorOf(items));
   }
@@ -110,12 +102,12 @@ export class ReplyPump {
 
   #finish(): void {
     this.#state = "over";
-    this.#end.onDone();
+    endStream(this.#call);
   }
 
   #fail(error: unknown): void {
     this.#state = "over";
-    this.#end.onError(error);
+    endWithThrown(this.#call, error);
   }
 
   /**
@@ -125,8 +117,8 @@ export class ReplyPump {
   #leave(failure?: unknown): void {
     this.#state = "over";
     if (failure !== undefined) failUnsent(this.#call, failure);
-    const settle = (): void => this.#end.onDone();
-    const threw = (error: unknown): void => (failure === undefined ? this.#end.onError(error) : settle());
+    const settle = (): void => endStream(this.#call);
+    const threw = (error: unknown): void => (failure === undefined ? endWithThrown(this.#call, error) : settle());
     try {
       const left = this.#call.run(this.#return);
       if (isThenable(left)) Promise.resolve(left).then(settle, threw);
