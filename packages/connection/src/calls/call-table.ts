@@ -16,9 +16,6 @@ export class CallTable<T> {
   #ids: number[] = filled(initialSlots, 0);
   #newestSlot = 0;
   #overflow: Map<CallId, T> | undefined = undefined;
-  /** The call id of the last map lookup. Cached, because frames of the same call often arrive back to back. */
-  #cachedId: CallId | undefined = undefined;
-  #cached: T | undefined = undefined;
 
   /** Creates an empty call table. @param step the difference between consecutive ids: 2 for HTTP/2 */
   constructor(step: 1 | 2 = 1) {
@@ -27,10 +24,7 @@ export class CallTable<T> {
 
   get(id: CallId): T | undefined {
     const slot = this.#find(id);
-    if (slot >= 0) return this.#slots[slot];
-    if (this.#cached !== undefined && this.#cachedId === id) return this.#cached;
-    this.#cachedId = id;
-    return (this.#cached = this.#overflow?.get(id));
+    return slot >= 0 ? this.#slots[slot] : this.#overflow?.get(id);
   }
 
   /** Adds an entry. The id must not be in the table. */
@@ -81,7 +75,6 @@ export class CallTable<T> {
     const entry = this.#overflow?.get(id);
     if (entry === undefined) return undefined;
     this.#overflow?.delete(id);
-    this.#cached = undefined;
     this.count--;
     return entry;
   }

@@ -1,4 +1,5 @@
 import { CodecError, Reader, Writer } from "@pipit/codec";
+import { appendBytes } from "@pipit/codec/internal";
 import { beginDecoding, DeferredItem, endDecoding, notDecoded } from "@pipit/core/internal";
 import { type OutgoingCall, RpcError } from "@pipit/core";
 import { processPool } from "../output/slab-pool.ts";
@@ -102,12 +103,7 @@ export function roundTrip(format: MessageFormat, message: unknown): unknown {
 
 /** A pass-through codec for messages that are already encoded: it copies their bytes unchanged. */
 export const rawMessages: MessageFormat = {
-  encodeTo(writer: Writer, value) {
-    const bytes = value as Uint8Array;
-    writer.reserve(bytes.length);
-    writer.bytes.set(bytes, writer.pos);
-    writer.pos += bytes.length;
-  },
+  encodeTo: (writer, value) => appendBytes(writer, value as Uint8Array),
   decodeFrom: ({ bytes, pos, end }: Reader) => new Uint8Array(bytes.subarray(pos, end)),
 };
 
