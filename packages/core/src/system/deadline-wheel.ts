@@ -80,13 +80,6 @@ export class DeadlineWheel {
   #dueMs = 0;
   #disarm: (() => void) | undefined;
   #size = 0;
-  /**
-   * The deadline most recently added to the timer wheel. The next entry often has the same deadline, and then skips the
-   * bucket lookup.
-   */
-  #lastMs = Number.NaN;
-  #lastSlot: WheelSlot = { first: undefined };
-  #lastTick = 0;
 
   constructor(options: DeadlineWheelOptions) {
     this.#clock = options.clock;
@@ -108,10 +101,9 @@ export class DeadlineWheel {
     // of the wheel, and moves to a finer level later.
     if (entry.wheelSlot !== undefined) this.remove(entry);
     if (entry.deadlineMs === Number.POSITIVE_INFINITY) return;
-    if (entry.deadlineMs === this.#lastMs) link(this.#lastSlot, entry);
-    else this.#lastTick = this.#place(entry);
+    const tick = this.#place(entry);
     this.#size++;
-    if (this.#lastTick < this.#armedTick) this.#arm(this.#lastTick);
+    if (tick < this.#armedTick) this.#arm(tick);
   }
 
   /** Removes an entry. Does nothing if it is not in the wheel. */
@@ -162,9 +154,7 @@ export class DeadlineWheel {
     // A ring holds the next 255 of its slots; the current one must stay empty.
     while (level < outermost && slotIndex(level, tick) - slotIndex(level, now) >= slotCount) level++;
     const index = slotIndex(level, tick);
-    this.#lastMs = entry.deadlineMs;
-    this.#lastSlot = this.#slot(level, index);
-    link(this.#lastSlot, entry);
+    link(this.#slot(level, index), entry);
     return index * (slotTicks[level] as number);
   }
 
@@ -200,22 +190,17 @@ export class DeadlineWheel {
     while (this.#size > 0 && this.#expiring > 0) {
       const next = this.#nextTick();
       if (next > target) break;
-      this.#moveTo(next);
+      this.#tick = next;
       this.#visit(next);
     }
     if (this.#expiring === 0) {
       this.#armedTick = Number.NEGATIVE_INFINITY;
       return this.#advanceNextTurn();
     }
-    this.#moveTo(Math.max(this.#tick, target));
+    this.#tick = Math.max(this.#tick, target);
     if (this.#size === 0) return;
     const next = this.#nextTick();
     if (next < this.#armedTick) this.#arm(next);
-  }
-
-  #moveTo(tick: number): void {
-    this.#tick = tick;
-    this.#lastMs = Number.NaN;
   }
 
   /** Processes one tick of the timer wheel: moves entries from coarser levels to finer, then expires those due. */
