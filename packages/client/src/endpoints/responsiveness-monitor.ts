@@ -1,5 +1,6 @@
 import type { AsyncScope, ClientConnection, Clock } from "@pipit/core";
 import { afterReads, getOrInsert } from "@pipit/core/internal";
+import type { EndpointChannel } from "./endpoint-channel.ts";
 
 /** Interval between stall checks of the connections that have open calls, in milliseconds. */
 const checkEveryMs = 500;
@@ -54,27 +55,6 @@ export function isStalled({ isPinged, quietChecks }: StallState): boolean {
   return isPinged && quietChecks >= checksUntilStalled;
 }
 
-/** The endpoint whose connections a {@link ResponsivenessMonitor} monitors. */
-export interface MonitoredEndpoint {
-  /** @internal Active and draining connections. */
-  readonly openConnections: readonly ClientConnection[];
-  /** Total attempts sent to the endpoint. `answerCount` is the total of answered attempts. */
-  readonly callCount: number;
-  /** @internal Total attempts that the endpoint answered successfully. */
-  readonly answerCount: number;
-  /** @internal Called when the monitor's `isUnresponsive` changes. */
-  onResponsivenessChange(): void;
-  /**
-   * @internal Called at each check while this connection is stalled.
-   *
-   * @param waitedMs undefined after an unanswered ping. Otherwise only calls that have waited this long count
-   * @returns whether there are calls that should be hedged
-   */
-  onStall(connection: ClientConnection, waitedMs: number | undefined): boolean;
-  /** @internal Called when a connection that was suspected of having stalled receives data again. */
-  onRecovered(connection: ClientConnection): void;
-}
-
 /** An empty map of connection states, shared by all stopped monitors since most endpoints are idle. */
 const noConnections: Map<ClientConnection, StallState> = new Map();
 
@@ -88,7 +68,7 @@ export class ResponsivenessMonitor {
   /** Whether a connection is stalled, and the server has not responded on any other connection. */
   isUnresponsive = false;
   isRunning = false;
-  readonly #endpoint: MonitoredEndpoint;
+  readonly #endpoint: EndpointChannel;
   readonly #clock: Clock;
   readonly #home: AsyncScope;
   #known = noConnections;
@@ -98,7 +78,7 @@ export class ResponsivenessMonitor {
   #thresholdFactor = 1;
   #cancelCheck = (): void => {};
 
-  constructor(endpoint: MonitoredEndpoint, clock: Clock, home: AsyncScope) {
+  constructor(endpoint: EndpointChannel, clock: Clock, home: AsyncScope) {
     this.#endpoint = endpoint;
     this.#clock = clock;
     this.#home = home;
