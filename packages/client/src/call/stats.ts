@@ -1,4 +1,5 @@
 import type { Ejection } from "@pipit/balancer";
+import { getOrInsert } from "@pipit/core/internal";
 import type { ChannelState } from "../endpoints/endpoint-channel.ts";
 import type { Route } from "../endpoints/route.ts";
 import type { ClientCore } from "./client-core.ts";
@@ -75,8 +76,7 @@ export function statsOf(core: ClientCore): ClientStats {
 function servicesOf(routes: Iterable<Route>): ServiceStats[] {
   const services = new Map<string, Map<string, ServiceStats["endpoints"][number]>>();
   for (const { text, endpoints, ejections } of routes) {
-    const known = services.get(text) ?? new Map<string, ServiceStats["endpoints"][number]>();
-    services.set(text, known);
+    const known = getOrInsert(services, text, () => new Map());
     for (const { id, address, channel, tag } of endpoints) {
       if (known.get(id)?.isEjected === true) continue;
       const [isEjected, ejection] = [ejections.has(id), ejections.get(id)];

@@ -23,8 +23,7 @@ export function latencyOf(core: object, { service, name }: Method, percentile: n
 export class LatencyTracker {
   readonly #percentile: number;
   readonly #samples: number[] = [];
-  #next = 0;
-  #since = 0;
+  #count = 0;
   #valueMs: number | undefined;
 
   /** Creates a tracker of the given latency percentile. @throws RangeError unless 0 < percentile < 1 */
@@ -41,11 +40,8 @@ export class LatencyTracker {
   }
 
   record(elapsedMs: number): void {
-    this.#samples[this.#next] = elapsedMs;
-    this.#next = (this.#next + 1) % sampleCount;
-    this.#since++;
-    if (this.#since < refreshEvery) return;
-    this.#since = 0;
+    this.#samples[this.#count++ % sampleCount] = elapsedMs;
+    if (this.#count % refreshEvery !== 0) return;
     const sorted = [...this.#samples].sort((a, b) => a - b);
     this.#valueMs = sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * this.#percentile))];
   }

@@ -19,7 +19,6 @@ export class WheelTimer implements WheelEntry {
   }
 
   start(deadlineMs: number): void {
-    this.#wheel.remove(this);
     this.deadlineMs = deadlineMs;
     this.#wheel.add(this);
   }
