@@ -32,12 +32,6 @@ export class HeaderAssembly {
   }
 
   take(): Uint8Array {
-    const block = new Uint8Array(this.#bytes);
-    let pos = 0;
-    for (const part of this.#parts) {
-      block.set(part, pos);
-      pos += part.length;
-    }
-    return block;
+    return Buffer.concat(this.#parts);
   }
 }
