@@ -3,11 +3,11 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { bytes, u32 } from "@pipit/codec";
 import { serverStream, service, unary } from "@pipit/protocol";
+import { fieldOf } from "@pipit/connection/unstable";
 import { ErrorCode, Flag, FrameType } from "../src/http2/frames.ts";
 import { HpackDecoder } from "../src/http2/hpack-decoder.ts";
 import { HeaderBlock } from "../src/http2/hpack-encoder.ts";
 import { Setting } from "../src/http2/settings.ts";
-import { fieldOf } from "../src/rules/header-fields.ts";
 import { grpcWorld } from "./support/grpc-world.ts";
 import { frame, number32 } from "./support/raw-http2.ts";
 

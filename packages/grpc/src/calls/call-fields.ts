@@ -3,6 +3,7 @@ import {
   assertMetadataSize,
   type CallHeaders,
   type FailureHeaders,
+  fieldOf,
   formatHandled,
   neverRetryMs,
   parseCount,
@@ -15,7 +16,6 @@ import {
 } from "@pipit/connection/unstable";
 import { isFieldValue } from "../http2/headers.ts";
 import { fieldOverheadBytes } from "../http2/hpack-decoder.ts";
-import { fieldOf } from "../rules/header-fields.ts";
 import { fieldsToMetadata, metadataToFields } from "../rules/metadata.ts";
 import type { ConnectionContext } from "./connection-context.ts";
 

@@ -1,7 +1,7 @@
+import { fieldOf } from "@pipit/connection/unstable";
 import { type Metadata, RpcError } from "@pipit/core";
 import { httpStatusError } from "@pipit/core/internal";
 import type { ResponseHeaders } from "../http2/headers.ts";
-import { fieldOf } from "../rules/header-fields.ts";
 import { unsupportedFormat } from "../rules/message-format.ts";
 import { fieldsToMetadata } from "../rules/metadata.ts";
 

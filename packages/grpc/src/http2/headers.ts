@@ -1,4 +1,4 @@
-import { fieldOf } from "../rules/header-fields.ts";
+import { fieldOf } from "@pipit/connection/unstable";
 import type { HeaderFields } from "./hpack-decoder.ts";
 import { connectionNames, fieldName } from "./field-names.ts";
 

@@ -1,5 +1,5 @@
+import { fieldOf } from "@pipit/connection/unstable";
 import { acceptedEncodings } from "./compression.ts";
-import { fieldOf } from "./header-fields.ts";
 
 /** The content types whose messages are Protobuf. Triple wraps Hessian2 values in Protobuf messages. */
 const protobuf = /^application\/(?:grpc(?:\+(?:proto|protobuf|hessian2))?|triple\+wrapper)\s*(?:$|;)/i;

@@ -1,6 +1,6 @@
 import { toUnpaddedBase64 } from "@pipit/codec/internal";
+import { fieldOf } from "@pipit/connection/unstable";
 import { type Code, codeFromNumber, codeToNumber } from "@pipit/core";
-import { fieldOf } from "./header-fields.ts";
 import { decodeStatusText, encodeStatusText } from "./status-text.ts";
 import { fromBase64 } from "./metadata.ts";
 

@@ -23,9 +23,7 @@ export function roundTimeout(ms: number): number {
 /** Parses `grpc-timeout` to milliseconds; undefined if it is malformed. */
 export function parseTimeout(text: string): number | undefined {
   if (!/^\d{1,8}[HMSmun]$/.test(text)) return undefined;
-  let count = 0;
-  for (let i = 0; i < text.length - 1; i++) count = count * 10 + text.charCodeAt(i) - 0x30;
-  return count * (unitMs[text.charAt(text.length - 1)] as number);
+  return Number.parseInt(text, 10) * (unitMs[text.charAt(text.length - 1)] as number);
 }
 
 /** Rounds up to two significant digits. */

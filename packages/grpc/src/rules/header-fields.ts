@@ -1,1 +1,0 @@
-export { fieldOf } from "@pipit/connection/unstable";
