@@ -333,7 +333,6 @@ export class Suspicions {
     const generation = member.generation;
     const sequence = node.nextSequence();
     const endMs = nowMs + timeoutMs * answerFraction;
-    let pinged = 1;
     let refused = false;
     let ended = false;
     this.#checksForPeers++;
@@ -347,10 +346,10 @@ export class Suspicions {
     };
     const deadline = new Deadline((at) => {
       const known = member.generation !== generation || member.incarnation !== incarnation || !member.live;
-      if (known || at >= endMs) end(refused ? CheckResult.refused : CheckResult.unreached);
-      else if (refused) end(CheckResult.refused);
+      if (refused) end(CheckResult.refused);
+      else if (known || at >= endMs) end(CheckResult.unreached);
       else {
-        if (pinged++ === 1) pinger.ping(member, sequence);
+        pinger.ping(member, sequence);
         node.heap.set(deadline, endMs);
       }
     }, false);

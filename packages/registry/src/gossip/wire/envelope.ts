@@ -67,18 +67,16 @@ export interface Peer {
 
 /** Result of decoding a received packet ({@link Envelope.open}): its body, or a key or cluster mismatch. */
 export type Opened =
-  /** An accepted packet: its body and, if it was encrypted, its sender and whether it is bound to this process. */
-  | Readonly<MutableOpened>
+  | Accepted
   /** A packet rejected for a wrong key or cluster name, with an error reply (never larger) and an event to emit. */
   | { readonly notice: Uint8Array | undefined; readonly event: GossipEvent | undefined };
 
-/** The body and sender of a successfully decoded packet. One object is reused for all packets. */
-interface MutableOpened {
-  bytes: Uint8Array;
-  start: number;
-  end: number;
-  peer: Peer | undefined;
-  addressed: boolean;
+/** An accepted packet: its body and, if it was encrypted, its sender and whether it is bound to this process. */
+interface Accepted {
+  readonly bytes: Uint8Array;
+  readonly start: number;
+  readonly peer: Peer | undefined;
+  readonly addressed: boolean;
 }
 
 export class Envelope {
@@ -98,7 +96,6 @@ export class Envelope {
   readonly #random: Random;
   #lastEventMs = Number.NEGATIVE_INFINITY;
   #lastNoticeMs = Number.NEGATIVE_INFINITY;
-  readonly #opened: MutableOpened = { bytes: noSalt, start: 0, end: 0, peer: undefined, addressed: false };
 
   constructor(
     cluster: string,
@@ -148,10 +145,7 @@ export class Envelope {
 
   /** Positions the writer at the packet body, reserving space for the header. */
   begin(writer: Writer): void {
-    writer.pos = 0;
-    const head = this.headerBytes;
-    while (writer.bytes.length < head) writer.u8(0);
-    writer.pos = head;
+    writer.pos = this.headerBytes;
   }
 
   /** Adds the header and, with keys, encrypts the packet for the receiver. The next call overwrites the result. */
@@ -177,7 +171,7 @@ export class Envelope {
     return out.subarray(0, total);
   }
 
-  /** Verifies and decrypts a packet into a reused result. Undefined if malformed, not authentic or replayed. */
+  /** Verifies and decrypts a packet. Undefined if malformed, not authentic or replayed. */
   open(from: string, bytes: Uint8Array, nowMs: number): Opened | undefined {
     if (bytes.length < plainHeaderBytes || bytes[0] !== formatVersion) return undefined;
     const flags = bytes[1] as number;
@@ -185,7 +179,7 @@ export class Envelope {
     if ((flags & noticeFlag) !== 0) return this.#onNotice(from, bytes, flags, nowMs);
     if (get32(bytes, clusterAt) !== this.#clusterTag) return this.#refuse(from, bytes, Mismatch.cluster, 0, nowMs);
     if (this.salt === undefined) {
-      if (flags === 0) return this.#result(bytes, plainHeaderBytes, undefined, true);
+      if (flags === 0) return { bytes, start: plainHeaderBytes, peer: undefined, addressed: true };
       const keyId = bytes.length >= keyIdAt + 4 ? get32(bytes, keyIdAt) >>> 0 : 0;
       return this.#refuse(from, bytes, Mismatch.key, keyId, nowMs);
     }
@@ -216,18 +210,7 @@ export class Envelope {
     if (!peer.counters.accept(counter)) return undefined;
     if (peer.trusted && addressed) peer.counters.anchor();
     peer.lastKeyId = keyId;
-    return this.#result(body, 0, peer, addressed);
-  }
-
-  /** Returns a decoded packet's body and sender in a reused object, to avoid an allocation per packet. */
-  #result(bytes: Uint8Array, start: number, peer: Peer | undefined, addressed: boolean): Opened {
-    const opened = this.#opened;
-    opened.bytes = bytes;
-    opened.start = start;
-    opened.end = bytes.length;
-    opened.peer = peer;
-    opened.addressed = addressed;
-    return opened;
+    return { bytes: body, start: 0, peer, addressed };
   }
 
   /** Returns the key that decrypts this sender's packets, derived from the cluster key and its salt on first use. */
