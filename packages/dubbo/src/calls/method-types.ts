@@ -65,8 +65,7 @@ export class MethodTypes {
    */
   writeArguments(to: HessianWriter, request: unknown, around: (write: () => void) => void = run): void {
     encoding("invalid_argument", () => {
-      const { schema } = this.#request;
-      if (typeof schema === "object" && schema.type === "tuple") this.#request.writeElements(to, request, around);
+      if (this.isTuple) this.#request.writeElements(to, request, around);
       else if (!isEmpty(this.#request)) around(() => this.#request.write(to, request));
     });
   }
@@ -75,12 +74,7 @@ export class MethodTypes {
   toRequest(given: readonly unknown[], messageBytes: number, isGeneric = false): unknown {
     const generic = isGeneric ? "request" : undefined;
     return decoding("invalid_argument", "Request", () => {
-      const { schema } = this.#request;
-      if (typeof schema === "object" && schema.type === "tuple") {
-        const list = new JavaList(undefined);
-        for (const argument of given) list.items.push(argument);
-        return this.#request.convert(list, messageBytes, generic);
-      }
+      if (this.isTuple) return this.#request.convert(new JavaList(undefined, [...given]), messageBytes, generic);
       if (isEmpty(this.#request)) return {};
       if (given.length === 1) return this.#request.convert(given[0], messageBytes, generic);
       throw new CodecError("type", `expected 1 argument, got ${given.length}; use a tuple for several`);

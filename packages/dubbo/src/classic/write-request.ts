@@ -1,4 +1,5 @@
 import type { Writer } from "@pipit/codec";
+import { appendBytes } from "@pipit/codec/internal";
 import type { Method, OutgoingCall } from "@pipit/core";
 import { requestAttachments, writeAttachments } from "../calls/attachments.ts";
 import type { DubboContext } from "../calls/dubbo-context.ts";
@@ -61,10 +62,6 @@ export function writeRequest(out: Writer, context: DubboContext, call: OutgoingC
   to.text(types === undefined ? genericMethod : name);
   to.text(types === undefined ? genericDescriptor : descriptorOf(types));
   if (requestBytes === undefined) writeArguments(out, context, method, request);
-  else {
-    out.reserve(requestBytes.length);
-    out.bytes.set(requestBytes, out.pos);
-    out.pos += requestBytes.length;
-  }
+  else appendBytes(out, requestBytes);
   writeAttachments(to, attachments, context.attachments);
 }

@@ -1,5 +1,5 @@
 import type { Writer } from "@pipit/codec";
-import { fail, failTruncated, readLatin1 } from "@pipit/codec/internal";
+import { appendBytes, fail, failTruncated, readLatin1, writeVarint32 } from "@pipit/codec/internal";
 
 /*
  * The Protobuf messages in which Triple wraps Java values:
@@ -20,11 +20,7 @@ export function writeSerialization(out: Writer): void {
 }
 
 export function writeText(out: Writer, number: number, text: Uint8Array): void {
-  writeField(out, number, () => {
-    out.reserve(text.length);
-    out.bytes.set(text, out.pos);
-    out.pos += text.length;
-  });
+  writeField(out, number, () => appendBytes(out, text));
 }
 
 /** Writes a length-delimited field, whose content `write` appends. */
@@ -42,11 +38,7 @@ export function writeField(out: Writer, number: number, write: () => void): void
     out.bytes.copyWithin(start + more, start, out.pos);
     out.pos += more;
   }
-  let rest = size;
-  for (let pos = start - 1; ; pos++, rest >>>= 7) {
-    out.bytes[pos] = rest > 0x7f ? (rest & 0x7f) | 0x80 : rest;
-    if (rest <= 0x7f) return;
-  }
+  writeVarint32(out.bytes, start - 1, size);
 }
 
 /** The byte range of a value within a message. */
