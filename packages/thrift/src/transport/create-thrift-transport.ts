@@ -1,7 +1,8 @@
 import type { ByteTransport, Transport, Wire } from "@pipit/core";
 import { openPort } from "@pipit/connection";
 import { encodeWhole } from "@pipit/connection/unstable";
-import { recogniseStyle, styleOf } from "../protocol/recognise.ts";
+import { binary, type Protocol } from "../protocol/protocol.ts";
+import { recogniseStyle } from "../protocol/recognise.ts";
 import { detectUnsupported } from "../protocol/unsupported.ts";
 import { ThriftClientConnection } from "./client-connection.ts";
 import type { Formats } from "./formats.ts";
@@ -15,7 +16,7 @@ const silenceMs = 600_000;
 /** Options of {@link createThriftTransport}. */
 export interface ThriftTransportOptions {
   /** The Thrift protocol that clients use. Servers accept both. Default `binary`. */
-  readonly protocol?: "binary" | "compact" | undefined;
+  readonly protocol?: Protocol | undefined;
   /** Whether clients prefix each message with its length. Servers accept both. Default true. */
   readonly framed?: boolean | undefined;
   /** The credentials with which clients log in. Such a transport cannot serve. */
@@ -26,11 +27,12 @@ export interface ThriftTransportOptions {
 export function createThriftTransport(
   streams: ByteTransport,
   formats: Formats,
-  { protocol = "binary", framed = true, sasl }: ThriftTransportOptions = {},
+  { protocol = binary, framed = true, sasl }: ThriftTransportOptions = {},
 ): Transport {
   if (sasl !== undefined && !framed)
     throw new TypeError("thrift({ sasl }): SASL is always framed; remove framed: false");
-  const context = new ThriftContext(formats, styleOf(protocol, framed), sasl === undefined ? sasl : saslLogins(sasl));
+  const startLogin = sasl === undefined ? undefined : saslLogins(sasl);
+  const context = new ThriftContext(formats, { protocol, isFramed: framed }, startLogin);
   const wire: Wire = {
     protocol: "thrift",
     silenceMs,
@@ -50,7 +52,7 @@ export function createThriftTransport(
     streams,
     wire,
     connect: (address, options) => new ThriftClientConnection(streams, address, options, context),
-    encodeRequest: (method, request) => encodeWhole(formats.of(method, context.style.protocol).request, request),
+    encodeRequest: (method, request) => encodeWhole(formats.of(method, protocol).request, request),
     canSendMetadata: () => false,
     listen: (where, options) => openPort(streams, [wire], where, options),
   };

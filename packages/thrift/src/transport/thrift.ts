@@ -51,7 +51,7 @@ export function thrift(options: ThriftOptions = {}): Transport {
   const { formats, protocol } = resolveOptions("thrift", options);
   const { framed, sasl, tls } = options;
   const streams = tcpStreams(tls === undefined ? {} : { tls: tls === true ? {} : tls });
-  return createThriftTransport(streams, formats, { protocol: protocol.name, framed, sasl });
+  return createThriftTransport(streams, formats, { protocol, framed, sasl });
 }
 
 /** Checks the options that all Thrift transports have, and loads their files. `caller` starts error messages. */
