@@ -1,7 +1,8 @@
 import { CodecError } from "@pipit/codec";
-import type { MessageFormat, WriteBuffer } from "@pipit/connection/unstable";
+import { encodeWhole, type MessageFormat, tooLongToSend, type WriteBuffer } from "@pipit/connection/unstable";
 import { RpcError } from "@pipit/core";
 import { MessageType, mostHeadBytes, writeHead } from "../protocol/message-head.ts";
+import type { Protocol } from "../protocol/protocol.ts";
 import type { Style } from "../protocol/recognise.ts";
 
 /** The function name and sequence id that identify a call in the header of a Thrift message. */
@@ -36,4 +37,24 @@ export function writeMessage(
     const code = type === MessageType.call || type === MessageType.oneway ? "invalid_argument" : "internal";
     throw error instanceof CodecError ? new RpcError(code, error.message, { cause: error, handled: "no" }) : error;
   }
+}
+
+/** Encodes a message as an HTTP body or a datagram. @throws the same errors as `writeMessage` */
+export function encodeMessage(
+  protocol: Protocol,
+  type: MessageType,
+  { name, seqid }: MessageOwner,
+  format: MessageFormat,
+  value: unknown,
+  maxBytes: number = Number.POSITIVE_INFINITY,
+): Uint8Array {
+  const encodeTo: MessageFormat["encodeTo"] = (writer) => {
+    writer.reserve(mostHeadBytes(name));
+    writer.pos = writeHead(writer, protocol, type, name, seqid);
+    format.encodeTo(writer, value);
+  };
+  const isRequest = type === MessageType.call || type === MessageType.oneway;
+  const bytes = encodeWhole({ encodeTo }, value, isRequest ? "invalid_argument" : "internal");
+  if (bytes.length > maxBytes) throw tooLongToSend(bytes.length, maxBytes);
+  return bytes;
 }
