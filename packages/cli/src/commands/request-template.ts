@@ -1,8 +1,8 @@
 import type { LeafType, Schema } from "@pipit/codec";
-import type { SafeIntegerType } from "@pipit/codec/internal";
+import { type SafeIntegerType, typesById } from "@pipit/codec/internal";
 import type { Method } from "@pipit/core";
 import { fieldsOf } from "@pipit/idl/internal";
-import { schemaOf, schemasById } from "../messages/schemas.ts";
+import { schemaOf } from "../messages/schemas.ts";
 import { templateOfShape } from "../messages/shape-template.ts";
 import { shapeOfMessage } from "../messages/shapes.ts";
 import type { Terminal } from "../shell/terminal.ts";
@@ -33,13 +33,13 @@ export function templateOf(schema: Schema | undefined): unknown {
 }
 
 class Template {
-  readonly #schemasById: ReadonlyMap<number, Schema>;
+  readonly #typesById: ReadonlyMap<unknown, Schema>;
   /** The types that enclose the sample value being built, to detect recursive types. */
   readonly #open = new Set<Schema>();
   #count = 0;
 
   constructor(schema: Schema) {
-    this.#schemasById = schemasById(schema);
+    this.#typesById = typesById(schema);
   }
 
   /** A sample value, or undefined if every value of the type would contain the type recursively. */
@@ -56,7 +56,7 @@ class Template {
   #composite(schema: Exclude<Schema, string>): unknown {
     switch (schema.type) {
       case "ref":
-        return this.value(this.#schemasById.get(schema.id) ?? "any");
+        return this.value(this.#typesById.get(schema.id) ?? "any");
       case "nullable":
         return this.#optional(schema.of) ?? null;
       case "enumeration":

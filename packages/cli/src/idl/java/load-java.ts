@@ -1,15 +1,14 @@
 /** Builds contracts for Java interfaces at run time, for `pipit call`. */
 import * as codecs from "@pipit/codec";
 import { bidi, serverStream, type Service, service, unary } from "@pipit/core";
-import type { ImportOptions } from "../contract-writer.ts";
 import { embeddedFiles, readServices } from "./java-services.ts";
 import type { Declared, Shape } from "./java-types.ts";
 
 type Maker = (...args: readonly unknown[]) => codecs.AnyCodec;
 
 /** Returns the contracts that `pipit generate` would write for the jars, folders and interfaces in `inputs`. */
-export function loadJava(inputs: readonly string[], options: Pick<ImportOptions, "int64"> = {}): Service[] {
-  const java = readServices(inputs, options);
+export function loadJava(inputs: readonly string[]): Service[] {
+  const java = readServices(inputs, {});
   const makers = codecs as unknown as Readonly<Record<string, Maker>>;
   const known = new Map<Declared, codecs.AnyCodec>();
   const codecOf = (shape: Shape | undefined): codecs.AnyCodec => {
