@@ -9,8 +9,8 @@ import { Output } from "./wire/output.ts";
 /** Encodes and decodes one Protobuf message type, with generated code or with the interpreter. */
 export class MessageCodec extends CompilingCodec<Input> {
   constructor(plan: ValuePlan, options?: CompilingOptions) {
-    const { message } = createNodes()(plan);
-    if (message === undefined) throw new TypeError("Protobuf can encode only messages");
+    const message = createNodes()(plan);
+    if (!message.isMessage) throw new TypeError("Protobuf can encode only messages");
     super(
       {
         write: (writer, value) => message.writeFields(new Output(writer), value),

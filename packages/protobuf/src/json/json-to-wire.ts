@@ -1,6 +1,6 @@
 import type { Writer } from "@pipit/codec";
 import { expected, fail, fieldSegment, withSegment } from "@pipit/codec/internal";
-import type { ValueNode } from "../codec/nodes/node.ts";
+import type { ScalarNode } from "../codec/nodes/node.ts";
 import { Output } from "../codec/wire/output.ts";
 import { tagOf, Wire } from "../codec/wire/wire-type.ts";
 import type { ProtoEnum, ProtoMessage, ProtoScalar } from "../proto/model/proto.ts";
@@ -143,7 +143,7 @@ export class JsonToWire {
   }
 
   #write(field: JsonField, value: unknown): void {
-    const node = field.node as ValueNode;
+    const node = field.node as ScalarNode;
     if (field.isImplicit && node.isZero(value)) return;
     if (!field.packed) this.#out.varint(tagOf(field.number, node.wire));
     node.write(this.#out, value);

@@ -1,5 +1,5 @@
 import { fail, type ScalarType } from "@pipit/codec/internal";
-import type { ValueNode } from "../codec/nodes/node.ts";
+import type { ScalarNode } from "../codec/nodes/node.ts";
 import { scalarNode } from "../codec/nodes/scalars.ts";
 import { googleFiles } from "../proto/google-files.ts";
 import type { Proto, ProtoField, ProtoMessage, ProtoScalar, ProtoType } from "../proto/model/proto.ts";
@@ -23,7 +23,7 @@ export interface JsonField extends Pick<ProtoField, "number" | "type" | "cardina
   /** Whether the zero value is omitted. */
   readonly isImplicit: boolean;
   /** Reads and writes a scalar or enum in the wire format. Undefined for messages and maps. */
-  readonly node: ValueNode | undefined;
+  readonly node: ScalarNode | undefined;
   /** The key and value fields of a map's entries. */
   readonly entry: JsonMessage | undefined;
 }

@@ -39,6 +39,7 @@ import { checkPackedSize, costOf, emptyMapWords } from "../wire/costs.ts";
 import { isZeroIfAbsent } from "../nodes/fields.ts";
 import { joinHalves, type WireInteger, wireIntegers } from "../nodes/integers.ts";
 import { createNodes } from "../nodes/create-nodes.ts";
+import type { ScalarNode } from "../nodes/node.ts";
 import { skipsUnknown } from "../nodes/scalars.ts";
 import { conversionOf } from "../nodes/well-known.ts";
 import { addRange, keepUnknown } from "../wire/unknown-fields.ts";
@@ -388,7 +389,7 @@ class DecoderGenerator {
       if (!isKept) source.line("}");
     } else if (member.kind === "field" && isZeroIfAbsent(member)) {
       if (this.#zero(member.value) !== undefined) return;
-      source.line(`if(${f}===undefined)${f}=${source.external(this.#nodeOf(member.value).zero)}();`);
+      source.line(`if(${f}===undefined)${f}=${source.external((this.#nodeOf(member.value) as ScalarNode).zero)}();`);
     } else if (!mayBeLeftOut(member)) source.line(`if(${f}===undefined)${source.setAbsent(member, f)}`);
   }
 }

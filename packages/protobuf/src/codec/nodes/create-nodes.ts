@@ -1,6 +1,6 @@
 import type { ValuePlan } from "../../match/plan.ts";
 import { messageNode } from "./messages.ts";
-import type { NodeOf, ValueNode } from "./node.ts";
+import type { MessageNode, NodeOf, ValueNode } from "./node.ts";
 import { enumNode, scalarNode } from "./scalars.ts";
 import { type Conversion, conversionOf } from "./well-known.ts";
 
@@ -31,15 +31,11 @@ function build(plan: ValuePlan, nodeOf: NodeOf): ValueNode {
   }
 }
 
-function convertedNode({ plan, send, receive }: Conversion, nodeOf: NodeOf): ValueNode {
-  const node = nodeOf(plan);
+function convertedNode({ plan, send, receive }: Conversion, nodeOf: NodeOf): MessageNode {
+  const node = nodeOf(plan) as MessageNode;
   return {
     ...node,
-    write: (out, value) => node.write(out, send(value)),
-    read: (from) => receive(node.read(from)),
-    message: {
-      writeFields: (out, value) => node.message?.writeFields(out, send(value)),
-      readPieces: (from, pieces) => receive(node.message?.readPieces(from, pieces)),
-    },
+    writeFields: (out, value) => node.writeFields(out, send(value)),
+    readPieces: (from, pieces) => receive(node.readPieces(from, pieces)),
   };
 }

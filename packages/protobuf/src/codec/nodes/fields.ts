@@ -14,14 +14,12 @@ export function isZeroIfAbsent({ presence, absent, makeDefault }: FieldPlan): bo
 
 /** Writes a field with its tag. */
 export function writeField(out: Output, number: number, node: ValueNode, value: unknown, delimited = false): void {
-  if (delimited && node.message !== undefined) {
-    out.varint(tagOf(number, Wire.groupStart));
-    node.message.writeFields(out, value);
-    out.varint(tagOf(number, Wire.groupEnd));
-    return;
-  }
-  out.varint(tagOf(number, node.wire));
-  node.write(out, value);
+  out.varint(tagOf(number, delimited && node.isMessage ? Wire.groupStart : node.wire));
+  if (!node.isMessage) return node.write(out, value);
+  const start = delimited ? undefined : out.begin();
+  node.writeFields(out, value);
+  if (start === undefined) out.varint(tagOf(number, Wire.groupEnd));
+  else out.end(start);
 }
 
 /**
@@ -42,7 +40,7 @@ export function readPiece(from: Input, tag: number): Pieces | undefined {
  * nested message may be split, so it is decoded later: its byte range is appended to `before`, which is returned.
  */
 function readSlot(from: Input, tag: number, node: ValueNode, before: unknown): unknown {
-  if (node.message === undefined) return (tag & 7) === node.wire ? node.read(from) : undefined;
+  if (!node.isMessage) return (tag & 7) === node.wire ? node.read(from) : undefined;
   const piece = readPiece(from, tag);
   if (piece === undefined || before === undefined) return piece;
   (before as Pieces).push(...piece);
@@ -50,8 +48,8 @@ function readSlot(from: Input, tag: number, node: ValueNode, before: unknown): u
 }
 
 /** Returns a singular field's final value: a scalar as it was read, or a message decoded from its byte ranges. */
-function valueOf(from: Input, { message }: ValueNode, slot: unknown): unknown {
-  return message === undefined ? slot : message.readPieces(from, slot as Pieces);
+function valueOf(from: Input, node: ValueNode, slot: unknown): unknown {
+  return node.isMessage ? node.readPieces(from, slot as Pieces) : slot;
 }
 
 /** Builds the interpreter's encoder and decoder for a singular (not repeated) field. */
@@ -68,7 +66,7 @@ export function fieldNode(plan: FieldPlan, nodeOf: NodeOf): MemberNode {
         if (!isImplicit || makeDefault === undefined) return;
         value = makeDefault();
       }
-      if (!isImplicit || !node.isZero(value)) writeField(out, number, node, value, delimited);
+      if (!isImplicit || node.isMessage || !node.isZero(value)) writeField(out, number, node, value, delimited);
     },
     read(from, tag, slots, i) {
       const slot = readSlot(from, tag, node, slots[i]);
@@ -77,7 +75,7 @@ export function fieldNode(plan: FieldPlan, nodeOf: NodeOf): MemberNode {
     },
     finish(from, slot) {
       if (slot !== undefined) return valueOf(from, node, slot);
-      if (isZeroIfAbsent(plan)) return node.zero();
+      if (!node.isMessage && isZeroIfAbsent(plan)) return node.zero();
       const { value, absent } = plan;
       if (value.kind === "enum" && skipsUnknown(value) && absent === "refused" && makeDefault === undefined) {
         fail("missing", `is missing, or not one of ${value.choices.map(({ name }) => name).join(", ")}`);

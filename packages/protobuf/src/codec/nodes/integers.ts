@@ -17,8 +17,8 @@ import {
 import type { ProtoScalar } from "../../proto/model/proto.ts";
 import type { ScalarPlan } from "../../match/plan.ts";
 import type { Input } from "../wire/input.ts";
-import type { ValueNode } from "./node.ts";
-import { Wire } from "../wire/wire-type.ts";
+import type { ScalarNode } from "./node.ts";
+import { wireTypeOf } from "../wire/wire-type.ts";
 
 const { i32, u32, i64, u64 } = contractRanges as Readonly<Record<"i32" | "u32" | "i64" | "u64", Range>>;
 
@@ -44,8 +44,6 @@ export const wireIntegers: Readonly<Partial<Record<ProtoScalar, WireInteger>>> =
   fixed64: { range: u64, form: "fixed64", isSigned: false, is64: true },
 };
 
-const wireOf = { varint: Wire.varint, zigzag: Wire.varint, fixed32: Wire.fixed32, fixed64: Wire.fixed64 } as const;
-
 /**
  * Returns a 64-bit integer writer for generated code. The writer needs ten free bytes at `start`, returns the end
  * position, and throws for an invalid value.
@@ -66,14 +64,14 @@ export function joinHalves(plan: ScalarPlan): (low: number, high: number) => unk
 }
 
 /** Builds the encoder and decoder for an integer. Both reject values outside the contract type or the Protobuf type. */
-export function integerNode(plan: ScalarPlan): ValueNode {
+export function integerNode(plan: ScalarPlan): ScalarNode {
   const { form, check, put, join } = integerParts(plan);
   const { isSigned, is64 } = wireIntegers[plan.wire] as WireInteger;
   const isBigint = isBigintType(plan.type);
   const words = boxedWords(plan.type);
   const zero = join(0, 0);
   return {
-    wire: wireOf[form],
+    wire: wireTypeOf(plan),
     write({ writer }, value) {
       const checked = check(value);
       writer.reserve(maxVarintBytes);

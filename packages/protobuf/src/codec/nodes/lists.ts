@@ -25,7 +25,7 @@ export function listNode(plan: ListPlan, nodeOf: NodeOf): MemberNode {
       if (isAbsent(plan, value) && plan.makeDefault === undefined) return;
       const items = itemsOf(container, value === undefined ? plan.makeDefault?.() : value);
       if (items.length === 0) return;
-      const isBlock = packed && isPackable;
+      const isBlock = packed && isPackable && !node.isMessage;
       if (isBlock) out.varint(tagOf(number, Wire.delimited));
       const start = isBlock ? out.begin() : 0;
       let i = 0;
@@ -44,10 +44,10 @@ export function listNode(plan: ListPlan, nodeOf: NodeOf): MemberNode {
       const items = (slots[i] ??= []) as unknown[];
       const before = items.length;
       try {
-        if (node.message !== undefined) {
+        if (node.isMessage) {
           const piece = readPiece(from, tag);
           if (piece === undefined) return false;
-          items.push(node.message.readPieces(from, piece));
+          items.push(node.readPieces(from, piece));
         } else if ((tag & 7) === node.wire) {
           const item = node.read(from);
           if (item === undefined) return false;

@@ -1,4 +1,4 @@
-import { fail, MemberLayout, toTimestamp, unknownKey, withSegment } from "@pipit/codec/internal";
+import { MemberLayout, toTimestamp, unknownKey, withSegment } from "@pipit/codec/internal";
 import type { MemberPlan, MessagePlan, ValuePlan } from "../../match/plan.ts";
 import { costOf } from "../wire/costs.ts";
 import { fieldNode, oneofNode } from "./fields.ts";
@@ -6,7 +6,7 @@ import type { Input } from "../wire/input.ts";
 import type { Output } from "../wire/output.ts";
 import { listNode } from "./lists.ts";
 import { mapNode } from "./maps.ts";
-import type { MemberNode, NodeOf, ValueNode } from "./node.ts";
+import type { MemberNode, MessageNode, NodeOf } from "./node.ts";
 import { addRange, checkUnknown, keepUnknown } from "../wire/unknown-fields.ts";
 import { Wire } from "../wire/wire-type.ts";
 
@@ -28,9 +28,11 @@ interface Members {
 }
 
 /** Builds the encoder and decoder for a message. Those of its fields are built on first use, as it may be recursive. */
-export function messageNode(plan: MessagePlan, nodeOf: NodeOf): ValueNode {
+export function messageNode(plan: MessagePlan, nodeOf: NodeOf): MessageNode {
   let built: Members | undefined;
-  const message: NonNullable<ValueNode["message"]> = {
+  const message: MessageNode = {
+    isMessage: true,
+    wire: Wire.delimited,
     writeFields(out, given) {
       const value = plan.acceptsDate ? toTimestamp(given) : given;
       built ??= buildMembers(plan, nodeOf);
@@ -75,22 +77,7 @@ export function messageNode(plan: MessagePlan, nodeOf: NodeOf): ValueNode {
     },
   };
   if (plan.versions !== undefined) message.writeFields = withVersions(message.writeFields, plan.versions, nodeOf);
-  return {
-    message,
-    wire: Wire.delimited,
-    write(out, value) {
-      const start = out.begin();
-      message.writeFields(out, value);
-      out.end(start);
-    },
-    read(from) {
-      const size = from.length();
-      const start = from.take(size);
-      return message.readPieces(from, [start, start + size]);
-    },
-    isZero: () => false,
-    zero: () => fail("missing", "is missing"),
-  };
+  return message;
 }
 
 /**
@@ -109,7 +96,7 @@ function withVersions(write: WriteFields, versions: () => readonly ValuePlan[], 
         undo();
         out.isRetrying = true;
         try {
-          nodeOf(other).message?.writeFields(out, value);
+          (nodeOf(other) as MessageNode).writeFields(out, value);
           return true;
         } catch {
           return false;

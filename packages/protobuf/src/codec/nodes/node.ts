@@ -8,7 +8,11 @@ import type { Output } from "../wire/output.ts";
 import type { Wire } from "../wire/wire-type.ts";
 
 /** Encodes and decodes one type of value. */
-export interface ValueNode {
+export type ValueNode = ScalarNode | MessageNode;
+
+/** Encodes and decodes a scalar or an enum. */
+export interface ScalarNode {
+  readonly isMessage?: false;
   /** The wire type of a field with this value. */
   readonly wire: Wire;
   /** Encodes a value without a tag, with a length prefix if its type is length-delimited. */
@@ -22,8 +26,6 @@ export interface ValueNode {
   isZero(value: unknown): boolean;
   /** The value of an absent field with implicit presence. */
   zero(): unknown;
-  /** The methods that write and read a message's fields without a length prefix. Undefined for non-message types. */
-  readonly message?: MessageParts | undefined;
 }
 
 /**
@@ -32,8 +34,10 @@ export interface ValueNode {
  */
 export type Pieces = number[];
 
-/** The methods that write and read a message's fields without a length prefix, as groups and merged messages need. */
-export interface MessageParts {
+/** Encodes and decodes the fields of a message. The enclosing field adds the length prefix, or the tags of a group. */
+export interface MessageNode {
+  readonly isMessage: true;
+  readonly wire: typeof Wire.delimited;
   /** Encodes the fields of the message `value`, without a length prefix. */
   writeFields(out: Output, value: unknown): void;
   readPieces(from: Input, pieces: Pieces): unknown;

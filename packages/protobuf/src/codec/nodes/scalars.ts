@@ -18,11 +18,11 @@ import {
 import type { EnumPlan, ScalarPlan } from "../../match/plan.ts";
 import { textOfBytes } from "../../proto/parse/literals.ts";
 import { integerNode, wireIntegers } from "./integers.ts";
-import type { ValueNode } from "./node.ts";
+import type { ScalarNode } from "./node.ts";
 import { Wire } from "../wire/wire-type.ts";
 
 /** Returns the interpreter's encoder and decoder for a scalar type: a number, bool, string or bytes. */
-export function scalarNode(plan: ScalarPlan): ValueNode {
+export function scalarNode(plan: ScalarPlan): ScalarNode {
   if (plan.wire in wireIntegers) return integerNode(plan);
   switch (plan.wire) {
     case "bool":
@@ -40,7 +40,7 @@ export function scalarNode(plan: ScalarPlan): ValueNode {
   }
 }
 
-const boolNode: ValueNode = {
+const boolNode: ScalarNode = {
   wire: Wire.varint,
   write(out, value) {
     if (value !== true && value !== false) expected("bool", value);
@@ -57,7 +57,7 @@ const boolNode: ValueNode = {
 /** Whether a float is +0, the default value that is omitted. Negative zero is not the default, so it is sent. */
 const isPositiveZero = (value: unknown): boolean => Object.is(value, 0);
 
-const floatNode: ValueNode = {
+const floatNode: ScalarNode = {
   wire: Wire.fixed32,
   write({ writer }, value) {
     if (typeof value !== "number") expected("f32", value);
@@ -70,7 +70,7 @@ const floatNode: ValueNode = {
   zero: () => 0,
 };
 
-const doubleNode: ValueNode = {
+const doubleNode: ScalarNode = {
   wire: Wire.fixed64,
   write({ writer }, value) {
     if (typeof value !== "number") expected("f64", value);
@@ -83,7 +83,7 @@ const doubleNode: ValueNode = {
   zero: () => 0,
 };
 
-const stringNode: ValueNode = {
+const stringNode: ScalarNode = {
   wire: Wire.delimited,
   write(out, value) {
     if (typeof value !== "string") expected("string", value);
@@ -95,7 +95,7 @@ const stringNode: ValueNode = {
 };
 
 /** Encodes and decodes strings that may be invalid UTF-8, as in proto2. Invalid bytes decode to U+FFFD. */
-const lenientNode: ValueNode = {
+const lenientNode: ScalarNode = {
   ...stringNode,
   read(from) {
     const { pos } = from;
@@ -111,7 +111,7 @@ const lenientNode: ValueNode = {
 };
 
 /** Like {@link lenientNode}, but invalid bytes decode to escapes, and are written back unchanged. */
-const escapedNode: ValueNode = {
+const escapedNode: ScalarNode = {
   ...stringNode,
   write: (out, value) =>
     hasEscapes(value) ? bytesNode.write(out, bytesOfEscaped(value)) : stringNode.write(out, value),
@@ -122,7 +122,7 @@ const escapedNode: ValueNode = {
   },
 };
 
-const uuidNode: ValueNode = {
+const uuidNode: ScalarNode = {
   wire: Wire.delimited,
   write: (out, value) => out.text(toUuid(value)),
   read: (from) => toUuid(from.string()),
@@ -130,7 +130,7 @@ const uuidNode: ValueNode = {
   zero: () => toUuid(""),
 };
 
-const bytesNode: ValueNode = {
+const bytesNode: ScalarNode = {
   wire: Wire.delimited,
   write(out, value) {
     if (!isBytes(value)) expected("bytes", value);
@@ -146,7 +146,7 @@ const bytesNode: ValueNode = {
 };
 
 /** Builds the interpreter's encoder and decoder for an enum, which converts between value names and numbers. */
-export function enumNode(plan: EnumPlan): ValueNode {
+export function enumNode(plan: EnumPlan): ScalarNode {
   const { numbers, names } = tablesOf(plan);
   const { isOpen = false } = plan;
   const isUnknown = (number: number): boolean => skipsUnknown(plan) && plan.closed?.includes(number) === false;
