@@ -1,7 +1,7 @@
 // Random schemas × (valid bytes, each cut, mutants of them, noise): a codec gives a value or a CodecError and nothing else,
 // and the interpreter does as the compiled code does.
 import assert from "node:assert/strict";
-import { compiledAtOnce } from "../src/engine/codec.ts";
+import { compiledAtOnce } from "../test/engines.ts";
 import { type Codec, interpreted, isCodecError } from "../src/index.ts";
 import { below, mutate, type Random } from "./support/random.ts";
 import { randomCodec } from "./support/random-codec.ts";

@@ -1,6 +1,15 @@
 /** Runs one set of tests on both engines: the same laws hold for generated code and for the interpreter. */
-import { compiledAtOnce, interpreted } from "../src/engine/codec.ts";
-import type { Codec } from "../src/index.ts";
+import { interpreted, withCompiledCode } from "../src/engine/codec.ts";
+import { compile } from "../src/engine/compile.ts";
+import { planOf } from "../src/engine/plan.ts";
+import type { Codec, HasDef } from "../src/index.ts";
+import { mayCompile } from "../src/support/may-compile.ts";
+
+/** Returns a copy of the codec that is compiled before its first message, where allowed. */
+export function compiledAtOnce<C extends HasDef>(codec: C): C {
+  const plan = planOf(codec["~def"]);
+  return plan.foreign || !mayCompile() ? interpreted(codec) : withCompiledCode(codec["~def"], plan, compile(plan));
+}
 
 /** What is needed to run a codec under either engine. */
 export interface Engine {

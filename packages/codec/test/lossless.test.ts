@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { compiledAtOnce } from "../src/engine/codec.ts";
+import { compiledAtOnce } from "./engines.ts";
 import {
   array,
   bytes,

@@ -2,10 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as fc from "fast-check";
 import * as p from "../src/index.ts";
-import { compiledAtOnce } from "../src/engine/codec.ts";
 import { seededRandom } from "../fuzz/support/random.ts";
 import { randomCodec } from "../fuzz/support/random-codec.ts";
-import { hex } from "./engines.ts";
+import { compiledAtOnce, hex } from "./engines.ts";
 
 /** The fuzzer's schemas and values, one for each seed, which a failure prints. */
 const schemaAndValue = fc.nat(0xffffffff).map((seed) => {
