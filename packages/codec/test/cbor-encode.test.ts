@@ -6,9 +6,9 @@ import { type CodecErrorCode, isCodecError } from "../src/bytes/codec-error.ts";
 import { Writer } from "../src/bytes/writer.ts";
 import { decode, decodeHex, encode, encodeHex } from "./cbor-support.ts";
 
-function refuses(value: unknown, code: CodecErrorCode, path: string, options?: { readonly maxDepth?: number }): void {
+function refuses(value: unknown, code: CodecErrorCode, path: string): void {
   assert.throws(
-    () => encode(value, options),
+    () => encode(value),
     (error) => {
       assert.ok(isCodecError(error), String(error));
       assert.deepEqual([error.code, error.path], [code, path], String(error));
@@ -291,17 +291,14 @@ describe("encodeCbor", () => {
       (v: unknown) => new Tagged(9, v),
       (v: unknown) => new Set([v]),
     ]) {
-      for (const maxDepth of [0, 1, 5, undefined]) {
-        let value: unknown = new Date(0);
-        for (let i = 0; i < (maxDepth ?? cborMaxDepth); i++) value = wrap(value);
-        const bytes = encode(value, { maxDepth });
-        // The bytes again, not the values: comparing maps in maps takes some runtimes for ever.
-        assert.deepEqual(encode(decode(bytes, { maxDepth }), { maxDepth }), bytes);
-        assert.throws(() => encode(wrap(value), { maxDepth }), { code: "depth" });
-        assert.throws(() => decode(encode(wrap(value), { maxDepth: cborMaxDepth + 1 }), { maxDepth }), {
-          code: "depth",
-        });
-      }
+      let value: unknown = new Date(0);
+      for (let i = 0; i < cborMaxDepth; i++) value = wrap(value);
+      const bytes = encode(value);
+      // The bytes again, not the values: comparing maps in maps takes some runtimes for ever.
+      assert.deepEqual(encode(decode(bytes)), bytes);
+      assert.throws(() => encode(wrap(value)), { code: "depth" });
+      const opening = encode(wrap(0)).subarray(0, -1);
+      assert.throws(() => decode(Uint8Array.of(...opening, ...bytes)), { code: "depth" });
     }
   });
 

@@ -23,10 +23,8 @@ export function encodeHex(value: unknown, options?: CborEncodeOptions): string {
   return toHex(encode(value, options));
 }
 
-/** Limits of {@link decodeCbor}, which messages get by their size. */
+/** Options of {@link decodeCbor}. */
 export interface CborDecodeOptions {
-  /** Levels of arrays, maps and tags inside each other. */
-  readonly maxDepth?: number | undefined;
   /** Byte strings are views on the input rather than copies. Default `false`. */
   readonly views?: boolean | undefined;
 }
@@ -36,7 +34,7 @@ export function decodeCbor(reader: Reader, options: CborDecodeOptions = {}): unk
   const { bytes, view, pos, end } = reader;
   const input = { bytes, view, pos };
   try {
-    const value = readCbor(input, end, options.views === true, options.maxDepth);
+    const value = readCbor(input, end, options.views === true);
     reader.pos = input.pos;
     return value;
   } catch (error) {

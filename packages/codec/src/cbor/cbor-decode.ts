@@ -2,7 +2,6 @@ import { decodedSize } from "../bytes/decoded-size.ts";
 import { type CborInput, close, faultPos, open, pos } from "./cbor-input.ts";
 import { readMessage } from "./cbor-items.ts";
 import { closePages } from "./cbor-strings.ts";
-import { cborMaxDepth } from "./cbor-tags.ts";
 import { Fault } from "../bytes/fault.ts";
 import { hadTooManyHeavyValues, heavyValuesSoFar, recountHeavyValues } from "../bytes/heavy-values.ts";
 
@@ -12,14 +11,13 @@ import { hadTooManyHeavyValues, heavyValuesSoFar, recountHeavyValues } from "../
  * Maps with only text keys become plain objects. Other maps, and all maps with tag 259, become a `Map`. Bignums and
  * integers beyond ±(2^53−1) become `bigint`. Tags without a JavaScript equivalent become {@link Tagged}.
  *
- * @param maxDepth the maximum nesting depth of arrays, maps and tags
  * @throws Fault if the item is not well-formed, not valid, or nested too deeply
  */
-export function readCbor(from: CborInput, stop: number, views: boolean, maxDepth: number = cborMaxDepth): unknown {
+export function readCbor(from: CborInput, stop: number, views: boolean): unknown {
   const heavyBefore = heavyValuesSoFar();
   const { wordsLeft } = decodedSize;
   try {
-    open(from, stop, views, maxDepth);
+    open(from, stop, views);
     const value = readMessage();
     from.pos = pos;
     return value;
@@ -33,7 +31,7 @@ export function readCbor(from: CborInput, stop: number, views: boolean, maxDepth
       decodedSize.wordsLeft = wordsLeft;
       recountHeavyValues(heavyBefore);
       try {
-        open(from, stop, views, maxDepth);
+        open(from, stop, views);
         readMessage(path);
       } catch {
         if (fault instanceof Fault) fault.path.push(...path.reverse());

@@ -25,19 +25,25 @@ import { readLatin1 } from "../bytes/text-encodings.ts";
 import { isBytes, rejectCollisions, decodedText } from "../engine/values.ts";
 import { appendBytes, type Writer } from "../bytes/writer.ts";
 
-/** Options of {@link encodeCbor}. */
-export interface CborEncodeOptions {
+/** Options of `cbor`. */
+export interface CborOptions {
   /**
    * Sorts object and Map entries by their encoded keys (RFC 8949 section 4.2.1), so that equal values give equal bytes,
    * as hashes, signatures and cache keys need. Sets keep their order. Default `false`: insertion order.
    */
   readonly deterministic?: boolean | undefined;
-  /** Whether a class instance with a `toJSON` method is encoded as that method's result. Default `true`. */
+  /**
+   * Whether a class instance with a `toJSON` method is encoded as that method's result, as in JSON: an `ObjectId`
+   * becomes a string. With `false`, its own fields are encoded. Dates, Maps, Sets and typed arrays are unaffected.
+   * Default `true`.
+   */
   readonly toJSON?: boolean | undefined;
+}
+
+/** Options of {@link encodeCbor}. */
+export interface CborEncodeOptions extends CborOptions {
   /** Whether a bigint in the safe integer range is a bignum, so that it differs from a number. Default `false`. */
   readonly marksBigints?: boolean | undefined;
-  /** The maximum nesting depth of arrays, maps and tags. Default {@link cborMaxDepth}. */
-  readonly maxDepth?: number | undefined;
 }
 
 /** CBOR major types, shifted into the upper three bits of an item's first byte (RFC 8949 section 3). */
@@ -83,7 +89,7 @@ export function encodeCbor(target: Writer, value: unknown, options?: CborEncodeO
   prototypeHasKeys = hasEnumerable(Object.prototype);
   landmark = deepest = cyclePath = undefined;
   try {
-    writeItem(value, options?.maxDepth ?? cborMaxDepth, rootNode());
+    writeItem(value, cborMaxDepth, rootNode());
   } catch (error) {
     target.pos = start;
     throw toCodecError(error);

@@ -9,7 +9,8 @@
  * Throughout the decoder, `at` is the position of an item's head, for error reporting.
  */
 import type { CodecErrorCode } from "../bytes/codec-error.ts";
-import { Fault } from "../bytes/fault.ts";
+import { fail as failWithoutPos } from "../bytes/fault.ts";
+import { cborMaxDepth } from "./cbor-tags.ts";
 
 /** The byte that ends an item of indefinite length. */
 const breakByte = 0xff;
@@ -39,10 +40,10 @@ export interface CborInput {
 }
 
 /** Starts decoding a message, which must end at or before `stop`. */
-export function open(from: CborInput, stop: number, withViews: boolean, maxDepth: number): void {
+export function open(from: CborInput, stop: number, withViews: boolean): void {
   ({ bytes, view, pos } = from);
   end = stop;
-  levelsLeft = maxDepth;
+  levelsLeft = cborMaxDepth;
   views = withViews;
 }
 
@@ -64,9 +65,7 @@ export function setFaultPos(at: number): void {
 
 export function fail(code: CodecErrorCode, detail: string, at: number): never {
   faultPos = at;
-  // Not an `Error`: a stack trace would cost more than the whole message. `toCodecError` converts it later.
-  // oxlint-disable-next-line typescript/only-throw-error
-  throw new Fault(code, detail);
+  failWithoutPos(code, detail);
 }
 
 export function expected(what: string, at: number, code: CodecErrorCode = "malformed"): never {
