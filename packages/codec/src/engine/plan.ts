@@ -1,5 +1,6 @@
 import { fail } from "../bytes/fault.ts";
 import type { Def, Node, NodeBuilder } from "./node.ts";
+import { enterValue } from "./state.ts";
 import type { Declaration } from "./types.ts";
 
 /** The maximum nesting depth of types in a codec's declaration. A recursive reference does not add a level. */
@@ -57,9 +58,9 @@ export function planOf(root: Declaration): Plan {
 export function limitDepth(node: Node): void {
   const { encode, decode } = node;
   node.encode = (out, value, head) => {
-    out.enter(value);
+    enterValue(out.ancestors, value);
     encode(out, value, head);
-    out.depth--;
+    out.ancestors.pop();
   };
   node.decode = (from, head) => {
     from.enter();

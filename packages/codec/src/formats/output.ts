@@ -1,17 +1,7 @@
-import { fail } from "../bytes/fault.ts";
 import { appendBytes, type Writer } from "../bytes/writer.ts";
-import { maxDepth } from "../engine/state.ts";
+import { enterValue } from "../engine/state.ts";
 import { writeTextAt } from "./text.ts";
 import { maxVarintBytes, writeVarint32 } from "./varint.ts";
-
-/** Pushes `value` on the stack of enclosing values. At the depth limit, reports either a cycle or excessive depth. */
-export function enterValue(ancestors: unknown[], value: unknown): void {
-  if (ancestors.length >= maxDepth) {
-    if (ancestors.includes(value)) fail("cycle", "the value contains itself");
-    fail("depth", `nested deeper than ${maxDepth}`);
-  }
-  ancestors.push(value);
-}
 
 /** An interpreter's state while it writes one message. */
 export class MessageOutput {

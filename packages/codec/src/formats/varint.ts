@@ -40,11 +40,6 @@ export function writeInteger(bytes: Uint8Array, start: number, value: number): n
   return writeVarint64(bytes, start, value | 0, highHalf(value));
 }
 
-/** Writes a safe integer as a zigzag varint: 0, -1, 1, -2 … become 0, 1, 2, 3 …. Returns the end position. */
-export function writeZigzag(bytes: Uint8Array, start: number, value: number): number {
-  return writeZigzagHalves(bytes, start, value | 0, highHalf(value));
-}
-
 /** Writes a 64-bit integer as a zigzag varint. Returns the end position. */
 export function writeZigzagHalves(bytes: Uint8Array, start: number, low: number, high: number): number {
   const sign = high >> 31;
