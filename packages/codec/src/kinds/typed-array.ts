@@ -43,17 +43,13 @@ export function typedArray<A extends ArrayBufferView>(type: TypedArrayConstructo
   if (typeof name !== "string" || !Object.hasOwn(elementBytes, name)) {
     throw new TypeError("typedArray takes a constructor such as Float64Array");
   }
-  return makeCodec<Codec<A, A>>(typedArrayDef(name));
-}
-
-function typedArrayDef(name: string): Def {
   const node = typedArrayNode(name);
   const def: Def = {
     kind: "typedArray",
     build: () => node,
     describe: (schemas) => schemas.composite(def, "typedArray", () => ({ of: name })),
   };
-  return def;
+  return makeCodec<Codec<A, A>>(def);
 }
 
 /** The encoder/decoder of a typed array. `readerOf` compares `name`, the constructor's name, between schemas. */

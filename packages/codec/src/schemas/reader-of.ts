@@ -3,6 +3,7 @@ import { makeCodec } from "../engine/codec.ts";
 import { CodecError } from "../bytes/codec-error.ts";
 import { toCodecError } from "../bytes/fault.ts";
 import { interpretDecode } from "../engine/interpreter.ts";
+import type { MaybeChecked } from "../formats/with-validation.ts";
 import { leaves } from "../kinds/leaves.ts";
 import type { Def } from "../engine/node.ts";
 import { parseSchema } from "./parse-schema.ts";
@@ -12,11 +13,6 @@ import { bytes, string } from "../kinds/scalars.ts";
 import { canonical, type Schema, schemaOf } from "../engine/schema.ts";
 import type { AnyCodec, Declaration, Decoder } from "../engine/types.ts";
 import { assertBytes } from "../engine/values.ts";
-
-/** A codec that may come from `checked()`. If so, `~wrapDecoder` adds its validation to another decoder. */
-interface MaybeChecked {
-  readonly "~wrapDecoder"?: (decoder: Decoder<unknown>) => Decoder<unknown>;
-}
 
 /** Any codec: for functions that need only its schema. */
 export interface HasDef {
