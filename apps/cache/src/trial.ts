@@ -59,7 +59,8 @@ export async function readAfterWrites(
       else if (b.process.state === "frozen" && late.length < 20) late.push(audit.get(b, key));
     }
     if (b.process.state === "running") await Promise.all(late.splice(0));
-    const [reads, stale] = [audit.reads - before.reads, audit.stale - before.stale];
+    const reads = audit.reads - before.reads;
+    const stale = audit.stale - before.stale;
     note(`${fault}: ${stale} of ${reads} reads stale, longest write ${Math.round(audit.longestWriteMs)} ms`);
     await sleep(100);
   }

@@ -3,7 +3,9 @@ import { count, decimalsFor } from "./format.js";
 
 /** @typedef {import("../src/gateway/events.ts").Capability} Capability */
 
-const [width, height, foot] = [360, 170, 18];
+const width = 360;
+const height = 170;
+const foot = 18;
 
 /** From this index on a process is called capable (Montgomery, table 8.3: existing process, two-sided). */
 const capable = 1.33;

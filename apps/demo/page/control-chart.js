@@ -101,7 +101,8 @@ export function createControlChart(parent, { panel, height, small = false, onPoi
   /** The range of the y axis, which includes all points and the limits. @param {number} min @param {number} max @returns {[number, number]} */
   function yRange(min, max) {
     const { lower = min ?? 0, upper = max ?? 1 } = limits() ?? {};
-    const [low, high] = [Math.min(min ?? lower, lower), Math.max(max ?? upper, upper)];
+    const low = Math.min(min ?? lower, lower);
+    const high = Math.max(max ?? upper, upper);
     const margin = (high - low) * 0.08 || 1;
     return [low - margin, high + margin];
   }
@@ -169,7 +170,8 @@ function drawZones({ ctx, bbox, valToPos }, limits, { color, ratio }, small) {
     [1, "zone-c"],
   ]);
   for (const [reach, name] of zones) {
-    const [top, bottom] = [y(center + reach * sigma), y(Math.max(lower, center - reach * sigma))];
+    const top = y(center + reach * sigma);
+    const bottom = y(Math.max(lower, center - reach * sigma));
     ctx.fillStyle = color(name);
     ctx.fillRect(bbox.left, top, bbox.width, bottom - top);
   }
@@ -218,7 +220,8 @@ function drawMarks({ ctx, bbox, valToPos }, points, { color, ratio }, small) {
   // Right ends of the labels above and below the line. Where two would overlap, the later one is placed further out.
   const ends = { above: { x: 0, level: 0 }, below: { x: 0, level: 0 } };
   for (const { at, value, text } of points) {
-    const [x, y] = [valToPos(at, "x", true), valToPos(value, "y", true)];
+    const x = valToPos(at, "x", true);
+    const y = valToPos(value, "y", true);
     if (x < bbox.left) continue;
     ctx.fillStyle = color("alarm");
     ctx.strokeStyle = color("surface");

@@ -3,7 +3,8 @@ import { count } from "./format.js";
 
 /** @typedef {import("../src/gateway/events.ts").PageState} PageState */
 
-const [width, height] = [600, 150];
+const width = 600;
+const height = 150;
 /** Width of the chart in seconds. */
 const span = 60;
 

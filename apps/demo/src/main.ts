@@ -157,7 +157,8 @@ function dataFile(name: string): string {
 
 /** A path as the user means it. The demo's own samples are found from anywhere, as `data/measurements.csv`. */
 function inputFile(path: string): string {
-  const [users, ours] = [resolve(userFolder, path), resolve(demoFolder, path)];
+  const users = resolve(userFolder, path);
+  const ours = resolve(demoFolder, path);
   return !existsSync(users) && existsSync(ours) ? ours : users;
 }
 

@@ -72,7 +72,8 @@ export async function runNode<S extends NodeSettings>(
   const client = connect({ registry });
   try {
     const node = await setUp(settings, { registry, client, connect });
-    const [peers, users] = [createServer({ id, registry }), createServer({ id })];
+    const peers = createServer({ id, registry });
+    const users = createServer({ id });
     node.servePeers(peers);
     node.serveUsers(users);
     users.handle(Wire, {

@@ -86,7 +86,8 @@ async function startNode(
   id: string,
   spawn: (own: Pick<NodeSettings, "id" | "port">) => ReturnType<Nursery["start"]>,
 ): Promise<RunningNode> {
-  let [port, isCut] = [0, false];
+  let port = 0;
+  let isCut = false;
   const process = new NodeProcess(id, () => spawn({ id, port }), freezeBetweenTurns);
   const address = (await process.start()) ?? "";
   // After a restart it is at the same address.

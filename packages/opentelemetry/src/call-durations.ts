@@ -82,7 +82,9 @@ export class Durations implements CallDurations {
   }
 
   collect(): Promise<CollectedDurations> {
-    const [sides, startTime, endTime] = [this.#sides, this.#startTime, now()];
+    const sides = this.#sides;
+    const startTime = this.#startTime;
+    const endTime = now();
     if (this.#isDelta) {
       this.#sides = { client: new Histograms(), server: new Histograms() };
       this.#startTime = endTime;

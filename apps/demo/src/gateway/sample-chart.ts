@@ -175,9 +175,11 @@ export class SampleChart {
 
   #capability(): Capability {
     const { name, unit, target, tolerance } = this.#one;
-    const [count, mean] = [this.#count, this.#mean];
+    const count = this.#count;
+    const mean = this.#mean;
     const overall = Math.sqrt(this.#squares / Math.max(1, count - 1));
-    const [lower, upper] = [target - tolerance, target + tolerance];
+    const lower = target - tolerance;
+    const upper = target + tolerance;
     const ratios = (sigma: number): readonly [number, number] => [
       (upper - lower) / (6 * sigma),
       Math.min(upper - mean, mean - lower) / (3 * sigma),

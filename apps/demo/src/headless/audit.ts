@@ -17,7 +17,10 @@ export interface Audit {
  * Compares what was recorded with what the stations measured. Characteristics alternate, so the sequence numbers give their count.
  */
 export function audit(sources: readonly Source[]): Audit {
-  let [recorded, lost, doubled, repeated] = [0, 0, 0, 0];
+  let recorded = 0;
+  let lost = 0;
+  let doubled = 0;
+  let repeated = 0;
   for (const source of sources) {
     const expected = measuredUpTo(source);
     recorded += source.recorded;

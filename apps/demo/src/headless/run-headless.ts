@@ -88,7 +88,8 @@ async function summarize(
   const charts = chartsOf(client);
   const tickets = client.service(NonConformance, { waitForReady: true });
   const endMs = performance.now() + settleMs;
-  let [alarms, opened] = [0, -1];
+  let alarms = 0;
+  let opened = -1;
   while (alarms !== opened && performance.now() < endMs) {
     await sleep(200);
     alarms = (await charts.list({})).charts.reduce((sum, { alarmCount }) => sum + alarmCount, 0);

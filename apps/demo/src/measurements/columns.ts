@@ -97,7 +97,9 @@ export function readHeader(row: readonly string[], choice: ColumnChoice, shape: 
   const named = (...patterns: readonly RegExp[]): Heading[] =>
     patterns.map((pattern) => others.filter(({ name }) => pattern.test(name))).find(({ length }) => length > 0) ?? [];
 
-  const [timestamps, dates, times] = [named(/^(?:timestamp|datetime)$/), named(/^date$/), named(/^time$/)];
+  const timestamps = named(/^(?:timestamp|datetime)$/);
+  const dates = named(/^date$/);
+  const times = named(/^time$/);
   const isSplit = timestamps.length === 0 && dates.length === 1 && times.length === 1;
   const hasValue = named(names.value[0]).length > 0;
   const isWide = choice.value === undefined ? series.length > 0 && !hasValue : chosen.value.length > 1;

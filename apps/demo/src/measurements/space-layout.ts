@@ -147,7 +147,8 @@ function startOfData(rows: readonly (readonly Field[])[], isData: readonly boole
 
 /** R and pandas write a column of row names without a heading. A label or a number with a space in it also adds a field. */
 function beginsWithRowName(fields: readonly Field[], headings: readonly Field[]): boolean {
-  const [[name], [heading]] = [fields, headings];
+  const [name] = fields;
+  const [heading] = headings;
   if (name === undefined || heading === undefined || fields.length !== headings.length + 1) return false;
   if (name.text.startsWith('"') && heading.text.startsWith('"')) return true;
   if (!/^\d+$/.test(name.text)) return false;

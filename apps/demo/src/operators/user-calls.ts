@@ -106,7 +106,8 @@ export async function makeUserCalls(client: PipitClient, signal: AbortSignal): P
     const [open, assigned] = await Promise.all(
       (["open", "assigned"] as const).map((state) => tickets.list({ state, limit: listedTickets }, { signal })),
     );
-    const [toAssign, toClose] = [oldestBeyond(keptOpen, open?.tickets), oldestBeyond(keptAssigned, assigned?.tickets)];
+    const toAssign = oldestBeyond(keptOpen, open?.tickets);
+    const toClose = oldestBeyond(keptAssigned, assigned?.tickets);
     await Promise.all([
       toAssign && tickets.assign({ number: toAssign, assignee: names[toAssign % names.length] ?? "Ada" }, { signal }),
       toClose && tickets.close({ number: toClose, resolution: "Machine adjusted, parts sorted" }, { signal }),

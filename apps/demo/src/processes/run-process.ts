@@ -43,7 +43,9 @@ export async function runProcess(
 ): Promise<void> {
   const settings = readSettings();
   const startedMs = performance.now();
-  const [served, called, faults] = [new CallCounter(), new CallCounter(), new FaultInjector()];
+  const served = new CallCounter();
+  const called = new CallCounter();
+  const faults = new FaultInjector();
   const now = (): number => performance.now();
 
   followParent();

@@ -36,7 +36,8 @@ export async function runFile({ csvPath, format, planPath, out, signal }: FileOp
   const file = readMeasurements({ path: csvPath, format: { ...format, planned: [...plan.keys()] } });
   const { rows, bad, badCount } = file;
   const notes = [file.columns, ...file.warnings];
-  const [measurements, badRows] = [countOf(rows.length, "measurement"), countOf(badCount, "bad row")];
+  const measurements = countOf(rows.length, "measurement");
+  const badRows = countOf(badCount, "bad row");
   for (const note of notes) console.log(note);
   printByLine(csvPath, bad, badCount);
   if (badCount > 0) console.log(`${badRows} left out, ${measurements} read`);
@@ -52,7 +53,8 @@ export async function runFile({ csvPath, format, planPath, out, signal }: FileOp
   const violationCount = reported.reduce((sum, chart) => sum + chart.outsideCount + chart.signalCount, 0);
 
   mkdirSync(out, { recursive: true });
-  const [page, table] = [join(out, "report.html"), join(out, "violations.csv")];
+  const page = join(out, "report.html");
+  const table = join(out, "violations.csv");
   // A report is passed on, so it names the file without its folder.
   const name = basename(csvPath);
   writeFileSync(

@@ -102,7 +102,8 @@ export function histogramChart(title: string, { from, to, counts }: Histogram, l
   const y = scale([0, ...counts], baseline, size.top + 2 * size.textLine);
   const width = (to - from) / Math.max(1, counts.length);
   const parts = counts.map((count, i) => {
-    const [left, right] = [x(from + i * width), x(from + (i + 1) * width)];
+    const left = x(from + i * width);
+    const right = x(from + (i + 1) * width);
     return `<rect class="bin" x="${percent(left)}" y="${y(count).toFixed(1)}" width="${percent(Math.max(0.3, (right - left) * 0.96))}" height="${(y(0) - y(count)).toFixed(1)}"><title>${count}</title></rect>`;
   });
   for (const [name, value, top] of [
@@ -152,7 +153,8 @@ function thinned(values: Float64Array): { readonly index: number; readonly value
 
 /** Returns a function that maps the range of `values` linearly to `start` … `end`. */
 function scale(values: readonly number[], start: number, end: number): (value: number) => number {
-  let [low, high] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY];
+  let low = Number.POSITIVE_INFINITY;
+  let high = Number.NEGATIVE_INFINITY;
   for (const value of values) {
     low = Math.min(low, value);
     high = Math.max(high, value);

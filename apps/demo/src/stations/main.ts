@@ -27,7 +27,8 @@ await runProcess(({ settings, client, registry }) => {
     serve: (server) =>
       server.handle(Stations, { progress: () => ({ stations: feeds.map(({ progress }) => progress) }) }),
     start() {
-      const [inspection, charts] = [client.service(Inspection), chartsOf(client)];
+      const inspection = client.service(Inspection);
+      const charts = chartsOf(client);
       const { signal } = stopping;
       streaming = Promise.all([
         ...feeds.map((feed) => run(feed, inspection, charts, signal)),

@@ -81,10 +81,8 @@ const moulding: readonly SimulatedCharacteristic[] = [
 
 /** The stations of a process. There are two kinds of production cell, which alternate, so that each further process measures something. */
 export function stationsOf(instance: number): readonly SimulatedStation[] {
-  const [first, second] = [
-    { turning, boring },
-    { filling, moulding },
-  ];
+  const first = { turning, boring };
+  const second = { filling, moulding };
   return Object.entries((instance % 2 === 1 ? first : second) ?? {}).map(([kind, characteristics]) => ({
     name: `${kind}-${instance}`,
     characteristics,

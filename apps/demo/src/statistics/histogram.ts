@@ -16,7 +16,8 @@ const maxSteps = 20 * maxBins;
 export function histogram(values: readonly number[]): Histogram {
   if (values.length === 0) return { from: 0, to: 0, counts: [] };
   // Not `Math.min(...values)`: a file may have more values than a call may have arguments.
-  let [from, to] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY];
+  let from = Number.POSITIVE_INFINITY;
+  let to = Number.NEGATIVE_INFINITY;
   for (const value of values) {
     from = Math.min(from, value);
     to = Math.max(to, value);

@@ -62,7 +62,8 @@ function samplesOfSize(series: readonly Group[], size: number): Group[] | undefi
 
 /** How many groups have exactly `size` readings, if intervals longer than `withinMs` separate them. */
 function countComplete(intervals: readonly number[], withinMs: number, size: number): number {
-  let [complete, length] = [0, 1];
+  let complete = 0;
+  let length = 1;
   for (const ms of intervals) {
     if (ms > withinMs && length === size) complete++;
     length = ms > withinMs ? 1 : length + 1;

@@ -86,7 +86,8 @@ async function parserOf(method: Method, api: Api, isProtoJson: boolean, terminal
     const text = original.replace(/^\uFEFF/, "");
     if (isProtoJson) return withUsageErrors(() => fromProtoJson(text));
     if (isAmbiguous) return convertStrings(parse(text));
-    const [own, canonical] = [attempt(() => check(parse(text))), attempt(() => fromProtoJson(text))];
+    const own = attempt(() => check(parse(text)));
+    const canonical = attempt(() => fromProtoJson(text));
     // The contract's form is preferred, unless it would cut a time to milliseconds.
     const isCut = /T[\d:]{8}\.\d{4}/.test(text);
     if (!(canonical instanceof Error)) return own instanceof Error || isCut ? canonical : own;

@@ -71,7 +71,8 @@ class Template {
         return value === undefined ? {} : { key: value };
       }
       case "map": {
-        const [key, value] = [this.#optional(schema.key), this.#optional(schema.of)];
+        const key = this.#optional(schema.key);
+        const value = this.#optional(schema.of);
         return key === undefined || value === undefined ? [] : [[key, value]];
       }
       case "tuple":

@@ -88,7 +88,8 @@ export function readReport(reply: unknown): InstanceReport {
 
 /** The calls in flight of a service that reports none. Servers of Pipit 1.1 count them only for all services together. */
 function defaultInFlight(reply: unknown): number | undefined {
-  const [services, total] = [list(reply, "services"), field(reply, "inFlight")];
+  const services = list(reply, "services");
+  const total = field(reply, "inFlight");
   if (total === 0 || services.some((service) => field(service, "inFlight") !== undefined)) return 0;
   return services.length === 1 && typeof total === "number" ? total : undefined;
 }

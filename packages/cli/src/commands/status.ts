@@ -76,7 +76,8 @@ async function registryRows(
   const queue = instances.values();
   const work = async (): Promise<void> => {
     for (const instance of queue) {
-      const [address, { protocols }] = [addressOf(instance), instance];
+      const address = addressOf(instance);
+      const { protocols } = instance;
       const answer =
         protocols?.includes("pipit") === false
           ? `no admin service over ${protocols.join(", ")}`

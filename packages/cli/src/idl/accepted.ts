@@ -32,7 +32,8 @@ export function nameOf({ text, kind }: IdlFinding): string {
 
 /** Returns a function that tells whether the file `now` accepts a finding against its version `old`. */
 export function acceptance(old: Uint8Array, now: Uint8Array): (finding: IdlFinding) => boolean {
-  const [oldCounts, counts] = [countsIn(decodeText(old)), countsIn(decodeText(now))];
+  const oldCounts = countsIn(decodeText(old));
+  const counts = countsIn(decodeText(now));
   const isRaised = (name: string): boolean => (counts.get(name) ?? 0) > (oldCounts.get(name) ?? 0);
   return (finding) => {
     // No revision ends such a finding, so any count accepts it.

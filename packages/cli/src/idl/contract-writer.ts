@@ -128,7 +128,8 @@ export class ContractWriter<Type> {
       const members = type.values.map((value, i) => commented(commentOf(value), `${keys[i]}: ${value.number}`));
       return { open: `${this.import("openEnumeration")}({`, members, close: "})" };
     }
-    const [choices, fallback] = [choicesOf(type), fallbackOf(type)];
+    const choices = choicesOf(type);
+    const fallback = fallbackOf(type);
     const members = type.values.map((value, i) => commented(commentOf(value), JSON.stringify(choices[i])));
     const close = fallback === undefined ? "])" : `], { fallback: ${JSON.stringify(fallback)} })`;
     return { open: `${this.import("enumeration")}([`, members, close };

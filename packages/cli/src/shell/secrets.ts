@@ -10,7 +10,8 @@ import { encodingOf } from "./text-input.ts";
  * @throws UsageError if the file cannot be read
  */
 export function readSecret(name: string, environment: Terminal["environment"]): string | undefined {
-  const [value, path] = [environment[name], environment[`${name}_FILE`]];
+  const value = environment[name];
+  const path = environment[`${name}_FILE`];
   if (value || !path) return value || undefined;
   try {
     const bytes = readFileSync(path);

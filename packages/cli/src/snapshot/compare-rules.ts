@@ -40,8 +40,10 @@ type Bound = number | bigint;
 
 function unmetBounds(written: ValidatorSchema, read: ValidatorSchema): string[] {
   const bound = (keyword: string, otherwise: number): Bound => boundOf(written, keyword) ?? otherwise;
-  const [min, above] = [bound("minimum", -Infinity), bound("exclusiveMinimum", -Infinity)];
-  const [max, below] = [bound("maximum", Infinity), bound("exclusiveMaximum", Infinity)];
+  const min = bound("minimum", -Infinity);
+  const above = bound("exclusiveMinimum", -Infinity);
+  const max = bound("maximum", Infinity);
+  const below = bound("exclusiveMaximum", Infinity);
   const isInteger = written.type === "integer";
   const holds: Readonly<Record<string, (limit: Bound) => boolean>> = {
     minimum: (limit) => min >= limit || (isInteger ? Math.floor(Number(above)) + 1 : above) >= limit,

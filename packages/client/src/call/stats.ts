@@ -79,7 +79,8 @@ function servicesOf(routes: Iterable<Route>): ServiceStats[] {
     const known = getOrInsert(services, text, () => new Map());
     for (const { id, address, channel, tag } of endpoints) {
       if (known.get(id)?.isEjected === true) continue;
-      const [isEjected, ejection] = [ejections.has(id), ejections.get(id)];
+      const isEjected = ejections.has(id);
+      const ejection = ejections.get(id);
       known.set(id, {
         address,
         state: channel.state,

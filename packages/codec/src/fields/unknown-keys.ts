@@ -40,7 +40,8 @@ function describeUnknown(key: string, names: readonly string[]): string {
 /** The Levenshtein distance between two names, ignoring case and underscores. */
 function editDistance(first: string, second: string): number {
   const normalize = (name: string): string => name.slice(0, maxCompared).replaceAll("_", "").toLowerCase();
-  const [a, b] = [normalize(first), normalize(second)];
+  const a = normalize(first);
+  const b = normalize(second);
   let row = Array.from({ length: b.length + 1 }, (_, k) => k);
   for (let i = 0; i < a.length; i++) {
     let left = i + 1;

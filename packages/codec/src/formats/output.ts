@@ -23,7 +23,8 @@ export class MessageOutput {
 
   /** Returns a function that undoes whatever is written and entered from now on. */
   checkpoint(): () => void {
-    const [{ pos }, { length }] = [this.writer, this.#ancestors];
+    const { pos } = this.writer;
+    const { length } = this.#ancestors;
     return () => {
       this.writer.pos = pos;
       this.#ancestors.length = length;

@@ -53,7 +53,8 @@ export function graphOf(source: unknown): TypeGraph {
 
 /** The conversions in which a value of type `any` must be plain JSON. */
 export function strictText(graph: TypeGraph): JsonText {
-  const [fromJson, toJson] = [jsonConverter(graph, true), jsonConverter(graph, false)];
+  const fromJson = jsonConverter(graph, true);
+  const toJson = jsonConverter(graph, false);
   const isStruct = typeof graph.schema === "object" && graph.schema.type === "struct";
   return {
     toJson,

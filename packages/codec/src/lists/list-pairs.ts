@@ -35,7 +35,9 @@ function big64List(name: string, signed: boolean): DenseList {
 function readPairs(from: ListInput, values: bigint[], start: number, stop: number, signed: boolean): number {
   const { view } = from;
   const bigints = signed ? scratchSigned : scratchBigints;
-  const [halves, lowMasks, highMasks] = [scratchHalves, lowMaskOfWidth, highMaskOfWidth];
+  const halves = scratchHalves;
+  const lowMasks = lowMaskOfWidth;
+  const highMasks = highMaskOfWidth;
   // The last position at which whole-word loads stay in bounds.
   const lastStart = Math.min(from.end, view.byteLength - 20);
   let { pos } = from;

@@ -8,11 +8,13 @@ type Enumeration = Extract<Schema, { readonly type: "enumeration" }>;
  * `readerOf` see such an enum as an `i32`, and so cannot notice that it was renumbered.
  */
 export function enumConflicts(writer: Schema, reader: Schema): string[] {
-  const [unwrapWritten, unwrapRead] = [unwrapperOf(writer), unwrapperOf(reader)];
+  const unwrapWritten = unwrapperOf(writer);
+  const unwrapRead = unwrapperOf(reader);
   const conflicts: string[] = [];
   const compared = new Map<Composite, Set<Composite>>();
   const compare = (written: Schema | undefined, read: Schema | undefined, path: string): void => {
-    const [from, to] = [unwrapWritten(written), unwrapRead(read)];
+    const from = unwrapWritten(written);
+    const to = unwrapRead(read);
     if (from === undefined || to === undefined || compared.get(from)?.has(to)) return;
     compared.set(from, (compared.get(from) ?? new Set<Composite>()).add(to));
     if (from.type === "enumeration" && to.type === "enumeration") {

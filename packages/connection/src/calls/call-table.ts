@@ -80,7 +80,8 @@ export class CallTable<T> {
   }
 
   #grow(): void {
-    const [slots, ids] = [this.#slots, this.#ids];
+    const slots = this.#slots;
+    const ids = this.#ids;
     this.#slots = filled(slots.length * 2, undefined);
     this.#ids = filled(slots.length * 2, 0);
     for (const [slot, entry] of slots.entries()) if (entry !== undefined) this.#place(ids[slot] as number, entry);

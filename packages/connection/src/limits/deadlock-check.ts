@@ -58,7 +58,8 @@ export function startDeadlockChecks(
 
 /** Holders below `oldSequence` have held their memory for the last interval; those below `overdueSequence`, for all. */
 function judge(memory: CheckedMemory, oldSequence: number, overdueSequence: number): Verdict {
-  let [stuckBytes, overdueBytes] = [0, 0];
+  let stuckBytes = 0;
+  let overdueBytes = 0;
   for (const { sequence, bytes, isStuck, mayNeverEnd } of memory.holders()) {
     if (sequence < oldSequence && isStuck) stuckBytes += bytes;
     if (sequence < overdueSequence && (isStuck || mayNeverEnd)) overdueBytes += bytes;

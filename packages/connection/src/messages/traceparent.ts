@@ -11,7 +11,8 @@ export const traceparentBytes = 55;
 /** Matches a W3C `traceparent` of a version after 00 that has additional fields appended. */
 const longer = /^(?!00|ff)[0-9a-f]{2}-(?!0{32})[0-9a-f]{32}-(?!0{16})[0-9a-f]{16}-[0-9a-f]{2}-.*$/u;
 
-const [hyphen, letterF] = [0x2d, 0x66];
+const hyphen = 0x2d;
+const letterF = 0x66;
 
 /** Lookup table from character code to class: 0 for the digit 0, 1 for other hex digits, 2 for anything else. */
 const digits: Uint8Array = /* @__PURE__ */ Uint8Array.from({ length: 256 }, (_, code) =>

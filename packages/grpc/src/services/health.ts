@@ -81,7 +81,8 @@ export function findHealth(path: string, lookup: Lookup, source: HealthSource): 
 }
 
 function makeBuiltIns(): NonNullable<typeof builtIns> {
-  const [NoFields, Statuses] = [struct({}), struct({ statuses: record(Response) })];
+  const NoFields = struct({});
+  const Statuses = struct({ statuses: record(Response) });
   const list = {
     request: protobuf(NoFields, healthProto(), "grpc.health.v1.HealthListRequest"),
     response: protobuf(Statuses, healthProto(), "grpc.health.v1.HealthListResponse"),

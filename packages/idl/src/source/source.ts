@@ -25,6 +25,7 @@ export type Draft<T> = { -readonly [K in keyof T]: T[K] };
 /** Throws a SyntaxError with a position: `shop.proto:3:5: …`, or `line 3, column 5: …` if there is no path. */
 export function failAt({ path, text }: Source, offset: number, message: string): never {
   const lines = text.slice(0, offset).split(/\r\n|\r|\n/);
-  const [line, column] = [lines.length, (lines.at(-1) as string).length + 1];
+  const line = lines.length;
+  const column = (lines.at(-1) as string).length + 1;
   throw new SyntaxError(`${path === "" ? `line ${line}, column ${column}` : `${path}:${line}:${column}`}: ${message}`);
 }

@@ -52,7 +52,8 @@ export function matchService(contract: Contract, proto: Proto, others: readonly 
     return mismatches.result(undefined);
   }
   const methods = matchMethods(contract, service, mismatches, (given, [method], path): MethodPlan => {
-    const [expected, actual] = [streams[given.kind], streamsOf(method)];
+    const expected = streams[given.kind];
+    const actual = streamsOf(method);
     if (expected !== actual) mismatches.addConflict(path, expected, actual);
     const errors = new Map<string, ErrorPlan>();
     for (const [name, source] of Object.entries(given.errors)) {

@@ -46,7 +46,8 @@ export function embeddedPart(idl: EmbeddedProto, name: string, method?: string):
 function indexOf(idl: EmbeddedProto): Index {
   let index = indexes.get(idl);
   if (index !== undefined) return index;
-  const [headers, blocks] = [new Map<string, string>(), new Map<string, Block>()];
+  const headers = new Map<string, string>();
+  const blocks = new Map<string, Block>();
   for (const [file, whole] of Object.entries(idl.files)) {
     const [header = "", ...texts] = whole.split(/\n(?=(?:message|enum|service|extend) )/);
     const scope = /^package (.*);$/m.exec(header)?.[1] ?? "";

@@ -43,7 +43,8 @@ export class CallMeter {
 
   rates(): CallRates {
     const nowMs = this.#advance();
-    const [current, previous] = [this.#current, this.#previous];
+    const current = this.#current;
+    const previous = this.#previous;
     const seconds = Math.max(nowMs - Math.max(this.#periodStartMs - periodMs, this.#sinceMs), minWindowMs) / 1000;
     const latencies = current.latencies.map((count, bucket) => count + (previous.latencies[bucket] ?? 0));
     const timed = latencies.reduce((sum, count) => sum + count, 0);

@@ -23,7 +23,8 @@ export function convertible(result: StoredReply, written: CompactSchema | undefi
     [convertBytes](bytes) {
       try {
         const writer = codecFromSchema(expandSchema(written));
-        const [from, to] = [typeGraphOf(writer), typeGraphOf(codecOf(result, reader))];
+        const from = typeGraphOf(writer);
+        const to = typeGraphOf(codecOf(result, reader));
         if (from === undefined || to === undefined) throw new Error("this version has no codec for it");
         return encodeMessage(reader, part, convertValue(writer.decode(bytes), from.schema, to.schema));
       } catch (cause) {

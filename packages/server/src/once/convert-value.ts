@@ -16,7 +16,8 @@ export function convertValue(value: unknown, writer: Schema, reader: Schema): un
   if (typeof writer !== "string" && writer.type === "nullable")
     return value === null ? null : convertValue(value, writer.of, reader);
   if (typeof reader !== "string" && reader.type === "nullable") return convertValue(value, writer, reader.of);
-  const [from, to] = [encodedType(writer), encodedType(reader)];
+  const from = encodedType(writer);
+  const to = encodedType(reader);
   if (numberType.test(from) && numberType.test(to)) return convertNumber(value as number | bigint, to);
   if (from !== to) throw new Error(`the type ${from} has become ${to}`);
   if (typeof writer === "string") return value;

@@ -30,7 +30,8 @@ export function isSameRecord(element: object, source: unknown): boolean {
   if (!isObject(source)) return false;
   // The elements of a nested array are compared when they are reached.
   if (Array.isArray(element)) return Array.isArray(source);
-  const [first, second] = [contentOf(element), contentOf(source)];
+  const first = contentOf(element);
+  const second = contentOf(source);
   const shared = Object.keys(first).filter((key) => key in second);
   const keys = shared.includes("_id") ? ["_id"] : shared;
   return keys.length > 0 && keys.every((key) => isSameValue(dataOf(first[key]), dataOf(second[key])));
@@ -51,7 +52,8 @@ type Visited = Map<unknown, unknown>;
 /** Whether `form` differs from `original` at most by lacking fields, at any depth. */
 function isPartOf(form: unknown, original: unknown, visited: Visited = new Map()): boolean {
   if (form === original || form === undefined) return true;
-  const [data, originalData] = [dataOf(form), dataOf(original)];
+  const data = dataOf(form);
+  const originalData = dataOf(original);
   if (!isObjectOrArrayLiteral(data) || !isObject(originalData)) return isSameValue(data, originalData);
   if (Array.isArray(data) && data.length !== (originalData as Fields)["length"]) return false;
   if (visited.get(form) === original) return true;
@@ -64,7 +66,8 @@ function sharesValue(form: unknown, original: unknown, visited: Visited = new Ma
   // A placeholder is full of nulls, so they prove nothing.
   if (form === undefined || form === null) return false;
   if (form === original) return true;
-  const [data, originalData] = [dataOf(form), dataOf(original)];
+  const data = dataOf(form);
+  const originalData = dataOf(original);
   if (!isObjectOrArrayLiteral(data) || !isObject(originalData)) return isSameValue(data, originalData);
   if (visited.get(form) === original) return false;
   visited.set(form, original);

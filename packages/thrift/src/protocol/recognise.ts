@@ -34,7 +34,8 @@ export function recogniseStyle(first: Uint8Array): Style | "more" | undefined {
 }
 
 function protocolAt(bytes: Uint8Array, at: number): Protocol | "more" | undefined {
-  const [first, second] = [bytes[at], bytes[at + 1]];
+  const first = bytes[at];
+  const second = bytes[at + 1];
   if (first !== firstByte.binary && first !== firstByte.compact) return undefined;
   if (second === undefined) return "more";
   if (first === firstByte.binary) return second === 1 ? binary : undefined;

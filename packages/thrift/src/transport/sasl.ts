@@ -24,7 +24,8 @@ const maxAnswerBytes = 16 * 1024;
  * How long the password is withheld from a server that has refused it, in milliseconds: first, and at most. Clients
  * reconnect by themselves, and directories such as LDAP lock an account after a few failed logins.
  */
-const [firstHoldMs, maxHoldMs] = [15_000, 300_000];
+const firstHoldMs = 15_000;
+const maxHoldMs = 300_000;
 
 /** A server's last refusal of the password. */
 interface Refusal {
@@ -104,7 +105,8 @@ export class SaslLogin {
 
   #onRefusal(reason: string): RpcError {
     const { refusals, password } = this.#account;
-    const [last, nowMs] = [refusals.get(this.#address), this.#clock.now()];
+    const last = refusals.get(this.#address);
+    const nowMs = this.#clock.now();
     // The reason may quote the login, and errors are logged.
     const text = `The server refused the SASL login: ${JSON.stringify(reason.replaceAll(password, "…").slice(0, 200))}`;
     const error = failure("unauthenticated", text);

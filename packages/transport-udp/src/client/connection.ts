@@ -12,7 +12,9 @@ import { UdpClientCall } from "./call.ts";
 import { fail, settle, writeRequest } from "./messages.ts";
 
 /** Bounds of the retransmission timeout, in milliseconds. One timer with this period checks all open calls. */
-const [minTimeoutMs, maxTimeoutMs, timerPeriodMs] = [50, 1000, 25];
+const minTimeoutMs = 50;
+const maxTimeoutMs = 1000;
+const timerPeriodMs = 25;
 /** How far a client's clock may be ahead of a remote server's before its first calls are challenged. */
 const clockToleranceMs = 2000;
 /** How many one-way calls are kept after sending, in case the server challenges them. */

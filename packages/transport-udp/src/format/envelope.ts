@@ -4,7 +4,10 @@ import { getUint48, Magic } from "./datagram.ts";
 
 /** The size of the random salt from which a sender's key is derived. */
 export const saltBytes = 16;
-const [saltAt, keyIdAt, counterAt, cipherTextAt] = [1, 17, 21, 27];
+const saltAt = 1;
+const keyIdAt = 17;
+const counterAt = 21;
+const cipherTextAt = 27;
 /** The most derived keys that one socket caches. */
 const maxCachedKeys = 4096;
 

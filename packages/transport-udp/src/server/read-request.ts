@@ -63,7 +63,8 @@ export class RequestReader {
   }
 
   #lookUp(names: Reader, fingerprint: bigint): Method {
-    const [service, name] = [native.readText(names, maxNameBytes), native.readText(names, maxNameBytes)];
+    const service = native.readText(names, maxNameBytes);
+    const name = native.readText(names, maxNameBytes);
     const method = this.#options.acceptor.lookup(service, name);
     if (method === undefined) throw new RpcError("unimplemented", `No method ${service}/${name} here`);
     if (getOrInsert(this.#fingerprints, method, () => methodFingerprint(method)) !== fingerprint) {

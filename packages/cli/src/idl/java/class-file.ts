@@ -58,7 +58,8 @@ export interface ClassCode extends ClassFile {
 
 /** The size of a constant pool entry after its tag, by tag. Tag 1 is a string, whose size varies. */
 const constantSizes = [0, 0, 0, 4, 4, 8, 8, 2, 2, 4, 4, 4, 4, 0, 0, 3, 2, 4, 4, 2, 2];
-const [stringTag, nameAndTypeTag] = [8, 12];
+const stringTag = 8;
+const nameAndTypeTag = 12;
 
 /**
  * Parses a class file of any Java version.
@@ -97,7 +98,8 @@ export function parseClassFile(bytes: Buffer, withCode: boolean): ClassFile | Cl
   const attributes = (): Partial<Member & ClassFile> => {
     const found: { -readonly [K in keyof (Member & ClassFile)]?: (Member & ClassFile)[K] } = {};
     for (let left = u16(); left > 0; left--) {
-      const [name, end] = [text(), pos + 4 + bytes.readUInt32BE(pos)];
+      const name = text();
+      const end = pos + 4 + bytes.readUInt32BE(pos);
       pos += 4;
       if (name === "Signature") found.signature = signature();
       else if (name === "Exceptions") found.exceptions = list(() => classType());
@@ -114,13 +116,17 @@ export function parseClassFile(bytes: Buffer, withCode: boolean): ClassFile | Cl
     return found;
   };
   const member = (): Member => {
-    const [flags, name, descriptor] = [u16(), text(), signature()];
+    const flags = u16();
+    const name = text();
+    const descriptor = signature();
     const defaults = { signature: descriptor, exceptions: [], parameterNames: [], isDeprecated: false };
     return { name, flags, descriptor, ...defaults, ...attributes() };
   };
-  const [flags, { name }] = [u16(), classType()];
+  const flags = u16();
+  const { name } = classType();
   const erased: Signature = { variables: new Map(), parameters: [], types: [classType(), ...list(() => classType())] };
-  const [fields, methods] = [list(member), list(member)];
+  const fields = list(member);
+  const methods = list(member);
   const file: ClassFile = { name, flags, fields, methods, signature: erased, isLocal: false, ...attributes() };
   if (!withCode) return file;
   const constantAt = (index: number): Constant | undefined => {
@@ -130,7 +136,8 @@ export function parseClassFile(bytes: Buffer, withCode: boolean): ClassFile | Cl
   const referenceAt = (index: number): Reference => {
     const at = (constants[index] ?? 0) + 1;
     const nameAndType = constant(bytes.readUInt16BE(at + 2), nameAndTypeTag);
-    const [name, descriptor] = [text(bytes.readUInt16BE(nameAndType)), signature(bytes.readUInt16BE(nameAndType + 2))];
+    const name = text(bytes.readUInt16BE(nameAndType));
+    const descriptor = signature(bytes.readUInt16BE(nameAndType + 2));
     return { owner: classType(bytes.readUInt16BE(at)).name, name, descriptor };
   };
   return { ...file, constantAt, referenceAt };

@@ -33,7 +33,8 @@ const emptyCollection =
   /^java\.util\.(?:(?:ArrayList|HashSet|HashMap)\.<init>\((?:int)?\)|(?:Collections\.empty)?(?:List|Set|Map)(?:\.of)?\(\))$/;
 
 /** The most instructions that are evaluated for one class, and the deepest nesting of calls. */
-const [maxSteps, maxDepth] = [20_000, 64];
+const maxSteps = 20_000;
+const maxDepth = 64;
 
 /**
  * Returns a function that gives the initial value of a field of `className`, or undefined if the field has none.

@@ -14,7 +14,8 @@ export function loadJava(inputs: readonly string[]): Service[] {
   const codecOf = (shape: Shape | undefined): codecs.AnyCodec => {
     if (shape === undefined) return codecs.struct({});
     if ("kind" in shape) return known.get(shape) as codecs.AnyCodec;
-    const [maker, args] = [makers[shape.codec] as Maker, shape.of?.map(codecOf)];
+    const maker = makers[shape.codec] as Maker;
+    const args = shape.of?.map(codecOf);
     if (args === undefined) return maker as unknown as codecs.AnyCodec;
     if (shape.codec === "tuple") return maker(args);
     const given = shape.options !== undefined && "default" in shape.options ? shape.options.default : undefined;

@@ -47,7 +47,8 @@ export function parseSignature(text: string): Signature {
     if (skip("*") || (skip("-") && type(depth + 1))) return objectType;
     const letter = text.charAt(pos++);
     if (letter !== "L" && letter !== "T") return { name: primitiveNames.get(letter) ?? fail(), args: [] };
-    let [name, args] = [identifier(), list("<", ">", () => type(depth + 1))];
+    let name = identifier();
+    let args = list("<", ">", () => type(depth + 1));
     while (skip(".")) [name, args] = [`${name}$${identifier()}`, list("<", ">", () => type(depth + 1))];
     if (!skip(";")) fail();
     return letter === "T" ? { name, args, isVariable: true } : { name, args };

@@ -50,7 +50,8 @@ export function expression(value: ThriftValue, type: ThriftType, style: Style): 
     case "map": {
       const isRecord = type.key === "string";
       const items = [...(value as Entries)].map(([key, item]) => {
-        const [name, text] = [expression(key, type.key, style), expression(item, type.of, style)];
+        const name = expression(key, type.key, style);
+        const text = expression(item, type.of, style);
         if (name === undefined || text === undefined) return undefined;
         return isRecord ? `${name === '"__proto__"' ? `[${name}]` : name}: ${text}` : `[${name}, ${text}]`;
       });

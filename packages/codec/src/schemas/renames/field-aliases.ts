@@ -35,7 +35,8 @@ export function matchByName(written: Fields, current: Fields): Step {
 
 /** Matches two consecutive versions. A rename frees the old name, so a field that has it afterwards is another one. */
 export function stepBetween(before: Fields, after: Fields): Step {
-  const [earlier, later] = [byName(before), byName(after)];
+  const earlier = byName(before);
+  const later = byName(after);
   const unmatched = new Map(earlier);
   const step = new Map<string, string>();
   const gainsAlias = (name: string, alias: string): boolean =>

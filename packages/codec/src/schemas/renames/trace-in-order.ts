@@ -133,6 +133,7 @@ function changeBack(next: Fields, current: Fields): Change {
 }
 
 function freedBy(step: Step, after: Fields): Set<string> {
-  const [later, taken] = [byName(after), new Set(step.values())];
+  const later = byName(after);
+  const taken = new Set(step.values());
   return new Set([...step.keys()].filter((name) => !later.has(name) || taken.has(name)));
 }

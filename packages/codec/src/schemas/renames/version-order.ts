@@ -99,7 +99,8 @@ function fitsAfterFirst(order: Order, namesOf: NamesOf): boolean {
 /** Whether each new alias of a version has a reason, and no rename runs backwards or happens twice. */
 function isInPlace(order: Order, i: number, namesOf: NamesOf): boolean {
   const [before = [], fields = [], after = []] = [order[i - 1], order[i], order[i + 1]];
-  const [step, nextStep] = [stepBetween(before, fields), stepBetween(fields, after)];
+  const step = stepBetween(before, fields);
+  const nextStep = stepBetween(fields, after);
   const predecessors = predecessorsOf(before, step);
   const removed = before.filter(({ name }) => !step.has(name));
   const returnsLater = ({ name, aliases = [] }: Field): boolean =>

@@ -18,7 +18,8 @@ import {
 export async function openProviderSession(layout: NacosLayout): Promise<EntrySession> {
   const { naming, configuration, application, registerMode } = layout;
   const publisher = await naming.openPublisher();
-  const [byInterface, byApplication] = [registerMode !== "instance", registerMode !== "interface"];
+  const byInterface = registerMode !== "instance";
+  const byApplication = registerMode !== "interface";
   /** The provider URLs of each entry that was written. */
   let written: ReadonlyMap<string, readonly DubboUrl[]> = new Map();
   /** The URL of each entry that is not serving. */

@@ -214,7 +214,8 @@ class DecoderGenerator {
       isRepeated: true,
       read: () => {
         const z = source.bind(`p+${this.#length()}`);
-        const [k, x] = [source.newName(), source.newName()];
+        const k = source.newName();
+        const x = source.newName();
         source.line(`let ${k},${x};`);
         for (const [i, plan, variable] of [
           [1, key, k],

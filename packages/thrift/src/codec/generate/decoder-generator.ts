@@ -164,7 +164,9 @@ export class DecoderGenerator {
 
   #list({ item, container }: ListPlan): string {
     const { source } = this;
-    const [n, i, items] = [source.newName(), source.newName(), source.newName()];
+    const n = source.newName();
+    const i = source.newName();
+    const items = source.newName();
     source.line(this.#dialect.readListHeader(wireTypeOf(item), n));
     source.line(`${this.#checkCount(n, wireTypeOf(item))}${charge(container === "array" ? 0 : tableCost)}`);
     source.line(source.charge(source.arrayWords(n)));
@@ -175,8 +177,11 @@ export class DecoderGenerator {
 
   #map({ key, value, container }: MapPlan): string {
     const { source } = this;
-    const [n, i, map] = [source.newName(), source.newName(), source.newName()];
-    const [keyType, valueType] = [wireTypeOf(key), wireTypeOf(value)];
+    const n = source.newName();
+    const i = source.newName();
+    const map = source.newName();
+    const keyType = wireTypeOf(key);
+    const valueType = wireTypeOf(value);
     source.line(this.#dialect.readMapHeader(keyType, valueType, n));
     source.line(`${this.#checkCount(n, keyType, valueType)}${charge(container === "record" ? 0 : tableCost)}`);
     source.line(source.charge(container === "map" ? heavyWords : objectWords));
