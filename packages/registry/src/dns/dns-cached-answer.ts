@@ -15,12 +15,10 @@ export interface CachedAnswer<T> {
   readonly records: readonly T[] | undefined;
   /** Number of consecutive negative DNS answers (NXDOMAIN, or no records of the type). */
   readonly negativeCount: number;
-  /** Number of consecutive DNS queries that got no answer (timeout, SERVFAIL and the like). */
-  readonly failureCount: number;
 }
 
 /** The cached state of a DNS query that has not run yet. */
-export const nothingCached: CachedAnswer<never> = { records: undefined, negativeCount: 0, failureCount: 0 };
+export const nothingCached: CachedAnswer<never> = { records: undefined, negativeCount: 0 };
 
 /**
  * Applies an outcome to the cached state. An answer replaces the records and a failure keeps them. Cached records are
@@ -30,14 +28,14 @@ export const nothingCached: CachedAnswer<never> = { records: undefined, negative
 export function updateCachedAnswer<T>(known: CachedAnswer<T>, outcome: DnsOutcome<T>): CachedAnswer<T> {
   switch (outcome.type) {
     case "answer":
-      return { records: outcome.records, negativeCount: 0, failureCount: 0 };
+      return { records: outcome.records, negativeCount: 0 };
     case "negative": {
       const negativeCount = known.negativeCount + 1;
       const keep = known.records !== undefined && negativeCount < negativesBeforeEmpty;
-      return { records: keep ? known.records : [], negativeCount, failureCount: 0 };
+      return { records: keep ? known.records : [], negativeCount };
     }
     case "failure":
-      return { ...known, failureCount: known.failureCount + 1 };
+      return known;
     default:
       return outcome satisfies never;
   }
