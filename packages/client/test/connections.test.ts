@@ -451,3 +451,13 @@ test("the end of every connection that was made is published, whoever ended it",
   }
   unsubscribe("pipit:client:connect", listen);
 });
+
+test("an endpoint that loses its ready connection while another is being opened is connecting", () => {
+  const { transport, client } = rig({ connection: { connectionsPerEndpoint: 2 } });
+  void end(client.call(Echo.methods.plain, "a"));
+  const first = transport.last;
+  first.ready();
+  void end(client.call(Echo.methods.plain, "b"));
+  first.fail();
+  assert.equal(client.stats().endpoints[0]?.state, "connecting");
+});
