@@ -33,7 +33,6 @@ export class SharedConnection implements WireConnection, Peek {
 
   drain(why?: RpcError): void {
     if (this.#served !== undefined) return this.#served.drain(why);
-    // A connection that was rejected is not authenticated. A shutdown must not replace the reason, and let it call.
     if (this.#drained !== undefined) return;
     this.#drained = { why };
     // An HTTP/1.1 client keeps spare connections. Half-closing makes it drop them before the port counts as closed.

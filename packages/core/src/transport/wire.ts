@@ -47,7 +47,8 @@ export interface WireConnection {
   /**
    * Stops accepting calls, and closes when the running calls have ended.
    *
-   * @param why the error for later calls. Default: the server is shutting down
+   * @param why absent at shutdown. Otherwise the port rejects a new connection, and does not drain it again. Its peer
+   * is not authenticated, so refuse every call with this error, even one that a shutdown would still run
    */
   drain(why?: RpcError): void;
   /** Closes now: open calls fail with `unavailable` for their callers. */
