@@ -1,25 +1,61 @@
 import { type IncomingCall, maxMetadataBytes, Metadata, RpcError } from "@pipit/core";
-import { eachValue, isSealed, methodPath, warningPerMethod } from "@pipit/core/internal";
+import { eachValue, isSealed, methodPath, seal, warningPerMethod } from "@pipit/core/internal";
 
 const warning = /* @__PURE__ */ warningPerMethod();
 
-/**
- * Sends the response headers of a failing call, unless they are empty, were sent already, or cannot be sent.
- *
- * @param ofBackend those of a forwarded call's backend. See {@link sendablePart}
- */
-export function sendBeforeError(
-  metadata: Metadata | undefined,
-  ofBackend: Metadata | undefined,
-  incoming: IncomingCall,
-): void {
-  if (metadata === undefined || metadata.size === 0 || isSealed(metadata)) return;
-  try {
-    const sendable = ofBackend === undefined ? metadata : sendablePart(metadata, ofBackend, incoming, false);
-    // They are not sealed, since the handler of a cancelled call may still be running and set some.
-    incoming.sendMetadata(checkedSize("Reply metadata", sendable, incoming));
-  } catch {
-    // The error must still reach the caller.
+/** The response headers and trailers that came from a forwarded call's backend. See {@link sendablePart}. */
+export interface BackendMetadata {
+  headers?: Metadata;
+  trailers?: Metadata;
+}
+
+interface RespondingCall {
+  readonly incoming: IncomingCall;
+  readonly backendMetadata: BackendMetadata | undefined;
+}
+
+/** The response headers and trailers of a call. Most calls have neither, and so no instance. */
+export class ResponseMetadata {
+  readonly #call: RespondingCall;
+  /** Sealed once they are sent. */
+  headers: Metadata | undefined;
+  trailers: Metadata | undefined;
+
+  constructor(call: RespondingCall) {
+    this.#call = call;
+  }
+
+  /** Sends the headers, once. @throws RpcError if they are too large */
+  sendHeaders(evenIfEmpty: boolean): void {
+    const { headers } = this;
+    if (headers === undefined || isSealed(headers)) return;
+    if (headers.size > 0 || evenIfEmpty) this.#call.incoming.sendMetadata(this.#sendable("headers", headers));
+    seal(headers);
+  }
+
+  /** Sends the headers of a failing call, unless they are empty, were sent already, or cannot be sent. */
+  sendHeadersBeforeError(): void {
+    const { headers } = this;
+    if (headers === undefined || headers.size === 0 || isSealed(headers)) return;
+    try {
+      // They are not sealed, since the handler of a cancelled call may still be running and set some.
+      this.#call.incoming.sendMetadata(this.#sendable("headers", headers, false));
+    } catch {
+      // The error must still reach the caller.
+    }
+  }
+
+  /** The trailers of a successful call; undefined if there are none. @throws RpcError if they are too large */
+  trailersToSend(): Metadata | undefined {
+    const { trailers } = this;
+    return trailers === undefined || trailers.size === 0 ? undefined : this.#sendable("trailers", trailers);
+  }
+
+  #sendable(part: "headers" | "trailers", metadata: Metadata, warns = true): Metadata {
+    const { incoming, backendMetadata } = this.#call;
+    const ofBackend = backendMetadata?.[part];
+    const sendable = ofBackend === undefined ? metadata : sendablePart(metadata, ofBackend, incoming, warns);
+    return checkedSize(part === "headers" ? "Reply metadata" : "Trailers", sendable, incoming);
   }
 }
 
@@ -42,7 +78,7 @@ function withoutProxyHeaders({ metadata, proxyHeaders }: RpcError): Metadata | u
 }
 
 /** Returns response headers or trailers. @throws RpcError `internal` if they exceed the size limit */
-export function checkedSize(what: string, metadata: Metadata, incoming: IncomingCall): Metadata {
+function checkedSize(what: string, metadata: Metadata, incoming: IncomingCall): Metadata {
   const { byteLength } = metadata;
   if (byteLength <= limitOf(incoming)) return metadata;
   throw new RpcError("internal", `${what} of ${byteLength} bytes: at most ${limitOf(incoming)} can be sent`);
@@ -55,7 +91,7 @@ export function checkedSize(what: string, metadata: Metadata, incoming: Incoming
  *
  * @param warns whether to warn of a dropped value, once per method
  */
-export function sendablePart(metadata: Metadata, ofBackend: Metadata, incoming: IncomingCall, warns = true): Metadata {
+function sendablePart(metadata: Metadata, ofBackend: Metadata, incoming: IncomingCall, warns: boolean): Metadata {
   const { method } = incoming;
   const isOwn = (name: string, value: string | Uint8Array): boolean => !ofBackend.getAll(name).includes(value);
   function drop(name: string, why: string): false {
