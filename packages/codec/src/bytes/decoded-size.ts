@@ -3,6 +3,14 @@
  * bytes in memory, so the decoders of all formats charge an estimate of what they allocate. Whoever receives the
  * message sets the limit; outside of RPC calls there is none. Sizes are V8's, in machine words of 8 bytes. The contents
  * of strings and byte strings are not charged, because the encoded size bounds them.
+ *
+ * Two further limits grow with the size of the message, and also apply outside of calls. Each limit has its own verb:
+ *
+ * | function | counts | formats | limit |
+ * |---|---|---|---|
+ * | `chargeMemory` | the words that decoding allocates | all | set by the receiver |
+ * | `countFreeValues` | values that take no bytes, such as defaults | native | `freeValuesIn(size)` |
+ * | `spendBudget` | the words of values that are large even when empty | Protobuf, Thrift | `budgetFor(size)` |
  */
 import { fail } from "./fault.ts";
 import type { LeafType, SafeIntegerType } from "./leaf-type.ts";

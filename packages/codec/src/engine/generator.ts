@@ -91,7 +91,7 @@ export class Generator extends Source {
     if (!this.prologue.includes(statement)) this.prologue += statement;
   }
 
-  /** Emits code that counts `words` machine words against the decoded message's memory limit. */
+  /** Emits a call of {@link chargeMemory}. Nested codecs from other copies of Pipit call this method by its name. */
   charge(words: string | number): void {
     if (words !== 0) this.line(`${this.external(chargeMemory)}(${words});`);
   }

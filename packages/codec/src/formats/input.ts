@@ -45,7 +45,7 @@ export abstract class MessageInput {
   }
 
   /** Deducts `words` machine words from the memory budget. */
-  charge(words: number): void {
+  spendBudget(words: number): void {
     this.#budget -= words;
     if (this.#budget < 0) fail("limit", "the decoded message would take much more memory than its size on the wire");
   }

@@ -177,7 +177,10 @@ class DecoderGenerator {
       tag: tagOf(plan.number, wireTypeOf(plan.value, plan.delimited)),
       read: () => {
         source.line(`if(${f}!==undefined)bad();`);
-        this.#keep(plan, (x) => `${source.charge(objectWords)}${f}={type:${source.external(plan.tag)},value:${x}};`);
+        this.#keep(
+          plan,
+          (x) => `${source.chargeMemory(objectWords)}${f}={type:${source.external(plan.tag)},value:${x}};`,
+        );
       },
     };
   }
@@ -190,7 +193,7 @@ class DecoderGenerator {
       tag: tagOf(number, wireTypeOf(value, delimited)),
       isRepeated: true,
       isRare: packed && wire !== Wire.delimited,
-      read: () => this.#keep(plan, (x) => `${source.charge(1)}${f}.push(${x});`),
+      read: () => this.#keep(plan, (x) => `${source.chargeMemory(1)}${f}.push(${x});`),
     };
     if (wire === Wire.delimited) return [one];
     const block: Case = {
@@ -201,7 +204,7 @@ class DecoderGenerator {
         const before = source.bind(`${f}.length`);
         source.line(`${source.external(checkPackedSize)}(B,p,${z},${wire});while(p<${z}){`);
         this.#keep(plan, (x) => `${f}.push(${x});`);
-        source.line(`}if(p!==${z})bad();${source.charge(`${f}.length-${before}`)}`);
+        source.line(`}if(p!==${z})bad();${source.chargeMemory(`${f}.length-${before}`)}`);
       },
     };
     return [one, block];
@@ -311,7 +314,7 @@ class DecoderGenerator {
     const { form, is64, isSigned } = wireIntegers[wire] as WireInteger;
     const isNumber = !isBigintType(type) && type !== "integer";
     const x = source.newName();
-    source.line(source.charge(boxedWords(type)));
+    source.line(source.chargeMemory(boxedWords(type)));
     if (is64) {
       const join = source.external(joinHalves(plan));
       if (form === "fixed64") {
@@ -380,7 +383,7 @@ class DecoderGenerator {
       }
       // The elements were charged as they were read.
       source.line(
-        source.charge(
+        source.chargeMemory(
           member.kind === "map" ? emptyMapWords(member) : `${source.arrayWords(`${f}.length`)}-${f}.length`,
         ),
       );

@@ -54,7 +54,7 @@ export function messageNode(plan: MessagePlan, nodeOf: NodeOf): MessageNode {
     readPieces(from, pieces) {
       built ??= buildMembers(plan, nodeOf);
       from.enter();
-      from.charge(costOf(plan));
+      from.spendBudget(costOf(plan));
       const { pos, end } = from;
       const slots: unknown[] = [];
       for (let i = 0; i < plan.members.length; i++) slots.push(undefined);

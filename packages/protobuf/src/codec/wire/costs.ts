@@ -6,12 +6,12 @@ import { budgetPerByte, chargeMemory, decodedSize, heavyWords, objectWords } fro
 import type { MapPlan, MemberPlan, MessagePlan } from "../../match/plan.ts";
 import { Wire } from "./wire-type.ts";
 
-/** The size in machine words up to which an empty decoded message is not counted against the memory limit. */
+/** The size in machine words up to which an empty decoded message is not deducted from the memory budget. */
 const freeCost = 2 * budgetPerByte;
 
 const costs = /* @__PURE__ */ new WeakMap<MessagePlan, number>();
 
-/** Estimates an empty decoded message's size in machine words, for the decoder's memory limit. 0 if it is small. */
+/** Estimates an empty decoded message's size in machine words, for the decoder's memory budget. 0 if it is small. */
 export function costOf(plan: MessagePlan): number {
   let cost = costs.get(plan);
   if (cost === undefined) {

@@ -52,7 +52,7 @@ export class DecoderGenerator {
       result = this.#assemble(plan);
     });
     source.functions.push(
-      `function ${name}(p,d){\nif(d>${maxDepth})bad();${charge(cost)}\n${body}\nP=p;return ${result};\n}`,
+      `function ${name}(p,d){\nif(d>${maxDepth})bad();${spendBudget(cost)}\n${body}\nP=p;return ${result};\n}`,
     );
     return name;
   }
@@ -121,7 +121,7 @@ export class DecoderGenerator {
     const dialect = this.#dialect;
     const { wire, type } = plan;
     const x = source.newName();
-    source.line(source.charge(scalarWords(plan)));
+    source.line(source.chargeMemory(scalarWords(plan)));
     switch (wire) {
       case "bool":
         source.line(`const ${x}=${dialect.readBool};`);
@@ -168,8 +168,8 @@ export class DecoderGenerator {
     const i = source.newName();
     const items = source.newName();
     source.line(this.#dialect.readListHeader(wireTypeOf(item), n));
-    source.line(`${this.#checkCount(n, wireTypeOf(item))}${charge(container === "array" ? 0 : tableCost)}`);
-    source.line(source.charge(source.arrayWords(n)));
+    source.line(`${this.#checkCount(n, wireTypeOf(item))}${spendBudget(container === "array" ? 0 : tableCost)}`);
+    source.line(source.chargeMemory(source.arrayWords(n)));
     source.line(`const ${items}=[];for(let ${i}=0;${i}<${n};${i}++){`);
     source.line(`${items}.push(${this.#value(item)});}`);
     return container === "array" ? items : source.bind(source.containerOf(container, items));
@@ -183,8 +183,8 @@ export class DecoderGenerator {
     const keyType = wireTypeOf(key);
     const valueType = wireTypeOf(value);
     source.line(this.#dialect.readMapHeader(keyType, valueType, n));
-    source.line(`${this.#checkCount(n, keyType, valueType)}${charge(container === "record" ? 0 : tableCost)}`);
-    source.line(source.charge(container === "map" ? heavyWords : objectWords));
+    source.line(`${this.#checkCount(n, keyType, valueType)}${spendBudget(container === "record" ? 0 : tableCost)}`);
+    source.line(source.chargeMemory(container === "map" ? heavyWords : objectWords));
     source.line(`const ${map}=${container === "map" ? "new Map()" : "{}"};for(let ${i}=0;${i}<${n};${i}++){`);
     const k = source.bind(this.#value(key));
     const x = source.bind(this.#value(value));
@@ -202,7 +202,7 @@ export class DecoderGenerator {
   #assemble({ form, members, keepsUnknown }: StructPlan): string {
     const { source } = this;
     if (form === "union") {
-      source.line(source.charge(objectWords));
+      source.line(source.chargeMemory(objectWords));
       return `u===undefined?${keepsUnknown ? `${source.external(unknownCase)}(x)` : "bad()"}:{type:u,value:f0}`;
     }
     members.forEach((member, i) => {
@@ -214,6 +214,6 @@ export class DecoderGenerator {
 }
 
 /** Returns the source of a statement that deducts `cost` machine words from the decoder's memory budget. */
-function charge(cost: number): string {
+function spendBudget(cost: number): string {
   return cost > 0 ? `if((Q-=${cost})<0)bad();` : "";
 }

@@ -31,7 +31,7 @@ const unknown = { member: undefined, index: -1 } as const;
 export function readStruct(from: Input, plan: StructPlan): unknown {
   const { form, members } = plan;
   from.enter();
-  from.charge(costOf(plan));
+  from.spendBudget(costOf(plan));
   const outer = from.beginStruct();
   const known = byId(plan);
   const parts: unknown[] = members.map(() => undefined);
@@ -150,7 +150,7 @@ function checkType(from: Input, actual: WireType, plan: ValuePlan): void {
 }
 
 function readList(from: Input, { item, container }: ListPlan): unknown {
-  if (container !== "array") from.charge(tableCost);
+  if (container !== "array") from.spendBudget(tableCost);
   from.list();
   const { count } = from;
   checkType(from, from.itemType, item);
@@ -165,7 +165,7 @@ function readList(from: Input, { item, container }: ListPlan): unknown {
 }
 
 function readMap(from: Input, { key: keyPlan, value: valuePlan, container }: MapPlan): unknown {
-  if (container !== "record") from.charge(tableCost);
+  if (container !== "record") from.spendBudget(tableCost);
   from.map();
   const { count } = from;
   checkType(from, from.keyType, keyPlan);
