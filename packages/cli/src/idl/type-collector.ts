@@ -34,8 +34,8 @@ export class TypeCollector<Struct extends { readonly kind: string; readonly name
   readonly #names = new Map<string, Map<unknown, string>>();
   /** The IDL type names that each schema was already exported as, so that recursive types are visited only once. */
   readonly #visited = new Map<Schema, Set<string>>();
-  /** What identifies each part of the current message: a codec's declaration, or the name of a validator. */
-  #declarations: ReadonlyMap<Schema, unknown> | undefined;
+  /** What identifies each schema: a codec's declaration, or the name of a validator. No two messages share a key. */
+  readonly #declarations = new Map<Schema, unknown>();
 
   /**
    * Creates a collector of the types that an exported IDL file must declare.
@@ -56,22 +56,22 @@ export class TypeCollector<Struct extends { readonly kind: string; readonly name
     return this.#constants.get(source) ?? this.#constants.get(declaration) ?? own;
   }
 
-  /** Starts exporting a request, response or error type, and returns its schema. Undefined if it is not a codec. */
-  protected enter(source: unknown): Schema | undefined {
+  /** Returns the schema of a request, response or error type. Undefined if it is not a codec. */
+  protected schemaOfCodec(source: unknown): Schema | undefined {
     const graph = typeGraphOf(source);
-    this.#declarations = graph?.declarations;
+    this.addDeclarations(graph?.declarations ?? []);
     return graph?.schema;
   }
 
-  /** Starts exporting a type that is derived from a validator. Parts with the same name share a declaration. */
-  protected enterDerived(names: ReadonlyMap<Schema, string>): void {
-    this.#declarations = names;
+  /** Records what identifies each schema. Schemas with the same declaration or name are exported as one type. */
+  protected addDeclarations(declarations: Iterable<readonly [Schema, unknown]>): void {
+    for (const [schema, declaration] of declarations) this.#declarations.set(schema, declaration);
   }
 
   /** Returns a map key that identifies a schema's type, and is the same in every method that uses the type. */
   protected declarationOf(schema: Schema): unknown {
     // Primitives such as `string` have no declaration, so each use gets a wrapper type of its own.
-    return this.#declarations?.get(schema) ?? (typeof schema === "string" ? {} : schema);
+    return typeof schema === "string" ? {} : (this.#declarations.get(schema) ?? schema);
   }
 
   /** Returns a type's unique IDL name: `wanted`, numbered if taken. Cached per `role` (message, enum, exception). */

@@ -64,9 +64,9 @@ export class ExportedTypes extends TypeCollector<NeededStruct, ThriftEnum> {
     this.#file = file;
   }
 
-  /** Starts exporting a request, response or error type, and returns its schema. Throws if it is not a codec. */
+  /** Returns the schema of a request, response or error type. Throws if it is not a codec. */
   schemaOf(source: unknown, subject: string): Schema {
-    const schema = this.enter(source);
+    const schema = this.schemaOfCodec(source);
     if (schema !== undefined) return schema;
     throw new Error(`${subject} has no codec to export. Add its function to the .thrift by hand`);
   }
