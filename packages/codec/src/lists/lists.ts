@@ -85,7 +85,11 @@ export function fixedList(
  */
 export function readInCalls(from: ListInput, n: number, read: (from: ListInput, i: number) => number): void {
   let i = 0;
-  for (let before = -1; i > before && i < n; i = read(from, i)) before = i;
+  while (i < n) {
+    const next = read(from, i);
+    if (next === i) break;
+    i = next;
+  }
   if (i < n) {
     const start = from.pos;
     const end = from.end - start;
