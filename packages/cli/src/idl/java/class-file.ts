@@ -88,7 +88,8 @@ export function parseClassFile(bytes: Buffer, withCode: boolean): ClassFile | Cl
     return at + 1;
   };
   // Many members can share one long constant, so each is decoded and parsed only once.
-  const [texts, signatures]: [string[], Signature[]] = [[], []];
+  const texts: string[] = [];
+  const signatures: Signature[] = [];
   const text = (index = u16()): string => (texts[index] ??= readModifiedUtf8(bytes, constant(index, 1)));
   const signature = (index = u16()): Signature => (signatures[index] ??= parseSignature(text(index)));
   const classType = (index = u16()): JavaType => {
