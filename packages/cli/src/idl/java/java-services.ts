@@ -6,14 +6,14 @@ import { UsageError } from "../../support/usage-error.ts";
 import { type ImportOptions, int64Codecs } from "../contract-writer.ts";
 import { Access, type Member } from "./class-file.ts";
 import { ClassPath, wildcard } from "./class-path.ts";
-import { type Declared, isException, isJdkClass, JavaTypes, type Shape } from "./java-types.ts";
+import { type Declared, isException, isJdkClass, JavaTypes, type CodecShape } from "./java-types.ts";
 import { erase, type JavaType, objectType, resolver, simpleName, typeText } from "./signature.ts";
 
 /** A contract method for a Java method. An undefined request or response has no value. */
 export interface JavaMethod {
   readonly kind: "unary" | "serverStream" | "bidi";
-  readonly request: Shape | undefined;
-  readonly response: Shape | undefined;
+  readonly request: CodecShape | undefined;
+  readonly response: CodecShape | undefined;
   readonly errors: ReadonlyMap<string, Declared>;
   /** The name and erased parameter types that identify the method in a call, such as `find(java.util.List)`. */
   readonly signature: string;

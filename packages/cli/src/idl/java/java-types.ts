@@ -6,9 +6,9 @@ import { initializersOf } from "./initializers.ts";
 import { type JavaType, objectType, resolver, simpleName, typeText } from "./signature.ts";
 
 /** A codec, as the name of its export in `pipit` with its arguments, or as a type that the module declares. */
-export type Shape =
+export type CodecShape =
   | Declared
-  | { readonly codec: string; readonly of?: readonly Shape[]; readonly options?: ShapeOptions };
+  | { readonly codec: string; readonly of?: readonly CodecShape[]; readonly options?: ShapeOptions };
 
 type ShapeOptions = { readonly name: string } | { readonly default: FieldDefault };
 
@@ -18,7 +18,7 @@ export interface Declared {
   readonly kind: "message" | "struct" | "union" | "enumeration" | "unknownSubclass";
   readonly type: JavaType;
   /** The fields of a message or struct, or the cases of a union. */
-  readonly members: Map<string, Shape>;
+  readonly members: Map<string, CodecShape>;
   /** The constants of an enum. */
   readonly constants: string[];
   /** The fields whose initializer cannot be read, each with the class that declares it. */
@@ -96,7 +96,7 @@ export class JavaTypes {
   }
 
   /** Maps the type of a parameter, result or element. Every reference may be null. */
-  shapeOf(type: JavaType, usedBy: string): Shape {
+  shapeOf(type: JavaType, usedBy: string): CodecShape {
     const shape = this.#nonNull(type, usedBy);
     const isAny = "codec" in shape && shape.codec === "any";
     return isAny || isPrimitive(type) ? shape : { codec: "nullable", of: [shape] };
@@ -117,10 +117,10 @@ export class JavaTypes {
     for (const fill of this.#unfilled) fill();
   }
 
-  #nonNull(type: JavaType, usedBy: string): Shape {
+  #nonNull(type: JavaType, usedBy: string): CodecShape {
     const scalar = scalars.get(typeText(type));
     if (scalar !== undefined) return { codec: scalar === "int64" ? this.#int64 : scalar };
-    const inner = (arg: JavaType | undefined): Shape => this.shapeOf(arg ?? objectType, usedBy);
+    const inner = (arg: JavaType | undefined): CodecShape => this.shapeOf(arg ?? objectType, usedBy);
     if (type.name === "[]") return { codec: "array", of: [inner(type.args[0])], options: { name: arrayName(type) } };
     if (type.name === "java.util.EnumSet") {
       const element = this.#nonNull(type.args[0] ?? objectType, usedBy);

@@ -2,7 +2,7 @@
 import * as codecs from "@pipit/codec";
 import { bidi, serverStream, type Service, service, unary } from "@pipit/core";
 import { embeddedFiles, readServices } from "./java-services.ts";
-import type { Declared, Shape } from "./java-types.ts";
+import type { Declared, CodecShape } from "./java-types.ts";
 
 type Maker = (...args: readonly unknown[]) => codecs.AnyCodec;
 
@@ -11,7 +11,7 @@ export function loadJava(inputs: readonly string[]): Service[] {
   const java = readServices(inputs, {});
   const makers = codecs as unknown as Readonly<Record<string, Maker>>;
   const known = new Map<Declared, codecs.AnyCodec>();
-  const codecOf = (shape: Shape | undefined): codecs.AnyCodec => {
+  const codecOf = (shape: CodecShape | undefined): codecs.AnyCodec => {
     if (shape === undefined) return codecs.struct({});
     if ("kind" in shape) return known.get(shape) as codecs.AnyCodec;
     const maker = makers[shape.codec] as Maker;

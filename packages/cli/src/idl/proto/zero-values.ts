@@ -1,7 +1,7 @@
 /** Judges what a validator does with the zero value of a field, which Protobuf omits unless the field has presence. */
 import { choicesOf } from "@pipit/idl/internal";
 import type { ProtoField } from "@pipit/protobuf";
-import type { Shape } from "./validator-shapes.ts";
+import type { InputShape } from "./validator-shapes.ts";
 
 type Zero = string | 0 | false;
 
@@ -19,7 +19,7 @@ export function zeroOfType(type: string): Zero {
 }
 
 /** Whether an absent value gives the same result as `zero`. */
-export function defaultsToZero(shape: Shape, zero: Zero): boolean {
+export function defaultsToZero(shape: InputShape, zero: Zero): boolean {
   // The default of a bigint is a decimal string.
   return shape["default"] === (shape.type === "bigint" ? String(zero) : zero) && shape["x-skips-transform"] !== true;
 }
@@ -28,7 +28,7 @@ export function defaultsToZero(shape: Shape, zero: Zero): boolean {
 const nonEmptyFormats = /^(?:email|uri|uuid|jwt|date|time|date-time|duration|hostname|ipv4|ipv6)$/;
 
 /** Whether the validator certainly rejects `zero`. Refinements are invisible, so they count as accepting it. */
-export function rejectsZero(shape: Shape, zero: Zero): boolean {
+export function rejectsZero(shape: InputShape, zero: Zero): boolean {
   if (shape["x-catches"] === true) return false;
   if (shape.cases !== undefined) return shape.cases.every((one) => rejectsZero(one, zero));
   if (shape.enum !== undefined) return !shape.enum.includes(zero);
