@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { ValidatorSchema } from "../messages/validator-schema.ts";
 import { breaking, type Finding, notJudged, readerOf, type Writer } from "./finding.ts";
+import { referencesIn } from "./references.ts";
 
 const knownKeywords: ReadonlySet<string> = new Set(
   [
@@ -26,14 +27,10 @@ export function compareRules(written: ValidatorSchema, read: ValidatorSchema, pa
         found.push(notJudged(path, "a changed pattern of a format"));
     } else if (!knownKeywords.has(keyword)) {
       if (!isSame) found.push(breaking(path, `the keyword "${keyword}" changed, with unknown effect`));
-      else if (hasReference(read[keyword])) found.push(notJudged(path, `a reference within "${keyword}"`));
+      else if (referencesIn(read[keyword]).length > 0) found.push(notJudged(path, `a reference within "${keyword}"`));
     }
   }
   return found;
-}
-
-export function hasReference(schema: unknown): boolean {
-  return JSON.stringify(schema).includes('"$ref"');
 }
 
 type Bound = number | bigint;
