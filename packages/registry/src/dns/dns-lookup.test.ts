@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { fakeClock } from "../../test/fake-clock.ts";
 import { fakeResolver } from "../../test/fake-resolver.ts";
 import { DnsLookup } from "./dns-lookup.ts";
+import { fullNames, isShortName } from "./search-domains.ts";
 
 test("SRV targets above the limit give one warning, and the best priority is kept", async (t) => {
   const warn = t.mock.method(process, "emitWarning", () => undefined);
@@ -18,4 +19,23 @@ test("SRV targets above the limit give one warning, and the best priority is kep
   const { endpoints = [] } = await lookup.run();
   assert.deepEqual([endpoints.length, endpoints[0]?.port, warn.mock.callCount()], [128, 999, 1]);
   assert.match(String(warn.mock.calls[0]?.arguments[0]), /"_a" has 129 SRV targets/);
+});
+
+test("a failed bare name ends the search only if the system would have tried it first", async () => {
+  for (const [ndots, expected] of [
+    [5, ["127.0.0.1:1"]],
+    [2, undefined],
+  ] as const) {
+    const search = { domains: ["cluster.local"], ndots };
+    const resolver = fakeResolver();
+    resolver.fullNames = (name) => fullNames(name, search);
+    resolver.isShortName = (name) => isShortName(name, search);
+    resolver.v4.set("orders.shop.svc", "ESERVFAIL").set("orders.shop.svc.cluster.local", ["127.0.0.1"]);
+    const query = { type: "host", name: "orders.shop.svc", port: 1 } as const;
+    const { endpoints } = await new DnsLookup(query, { resolver, clock: fakeClock(), timeoutMs: 1000 }).run();
+    assert.deepEqual(
+      endpoints?.map(({ id }) => id),
+      expected,
+    );
+  }
 });

@@ -43,6 +43,8 @@ export interface DnsResolver {
    * `quotes.default.svc.cluster.local`. Without this method, names are queried unchanged.
    */
   fullNames?(name: string): readonly string[];
+  /** @internal Whether the system would try the search domains before this name, whatever the order of `fullNames`. */
+  isShortName?(name: string): boolean;
 }
 
 /** The DNS query for a service. */
@@ -128,7 +130,7 @@ export class DnsLookup {
 
   /**
    * Finds the first fully qualified name that has records. A failed query ends the search, because the same short name
-   * in a later domain may be a different service.
+   * in a later domain may be a different service. The exception is a bare name that the system would have tried last.
    *
    * @param ask queries one name and returns whether it has records, or `undefined` if unanswered.
    */
@@ -138,7 +140,9 @@ export class DnsLookup {
     for (const fullName of this.#fullNames(round)) {
       if (fullName === last) continue;
       const hasRecords = await ask(fullName);
-      if (hasRecords !== false) return hasRecords === true ? fullName : undefined;
+      if (hasRecords === true) return fullName;
+      const isBareShortName = fullName === this.#query.name && this.#resolver.isShortName?.(fullName) === true;
+      if (hasRecords === undefined && !isBareShortName) return undefined;
     }
     return undefined;
   }

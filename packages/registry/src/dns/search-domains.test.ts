@@ -11,7 +11,7 @@ options ndots:5 timeout:1
 test("the file of a pod gives its search domains", () => {
   assert.deepEqual(parseSearchDomains(pod), {
     domains: ["default.svc.cluster.local", "svc.cluster.local", "cluster.local"],
-    ndots: 2,
+    ndots: 5,
   });
 });
 

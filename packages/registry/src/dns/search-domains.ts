@@ -31,14 +31,19 @@ export function parseSearchDomains(text: string): SearchDomains {
     for (const word of words) ndots = Number(/^ndots:(\d+)$/.exec(word)?.[1] ?? ndots);
   }
   domains = domains.map(withoutDot).filter((domain) => domain !== "");
-  return { domains: domains.slice(0, maxDomains), ndots: Math.min(ndots, maxNdots) };
+  return { domains: domains.slice(0, maxDomains), ndots };
 }
 
 /** Expands `name` with the search domains, in query order. A trailing dot marks a fully qualified name. */
 export function fullNames(name: string, { domains, ndots }: SearchDomains): string[] {
   if (name.endsWith(".")) return [name];
   const searched = domains.map((domain) => `${name}.${domain}`);
-  return name.split(".").length > ndots ? [name, ...searched] : [...searched, name];
+  return name.split(".").length > Math.min(ndots, maxNdots) ? [name, ...searched] : [...searched, name];
+}
+
+/** Whether the system's own resolver, which has no bound on `ndots`, would try the search domains before `name` itself. */
+export function isShortName(name: string, { ndots }: SearchDomains): boolean {
+  return name.split(".").length <= ndots;
 }
 
 /** Removes the trailing dot of a fully qualified name. */

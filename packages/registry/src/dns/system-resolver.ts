@@ -1,6 +1,6 @@
 import { builtin } from "../system/builtin.ts";
 import type { DnsResolver } from "./dns-lookup.ts";
-import { fullNames, parseSearchDomains, type SearchDomains } from "./search-domains.ts";
+import { fullNames, isShortName, parseSearchDomains, type SearchDomains } from "./search-domains.ts";
 
 /** DNS timeout per attempt and server, doubled for the second attempt. A local name server answers in milliseconds. */
 const timeoutMs = 1_000;
@@ -14,14 +14,13 @@ export function systemResolver(): DnsResolver {
   const { Resolver } = builtin("node:dns").promises;
   const resolver = new Resolver({ timeout: timeoutMs, tries });
   let search: SearchDomains | undefined;
+  const searchDomains = (): SearchDomains => (search ??= parseSearchDomains(readResolvConf()));
   return {
     resolve4: (name, options) => resolver.resolve4(name, options),
     resolve6: (name, options) => resolver.resolve6(name, options),
     resolveSrv: (name) => resolver.resolveSrv(name),
-    fullNames(name) {
-      search ??= parseSearchDomains(readResolvConf());
-      return fullNames(name, search);
-    },
+    fullNames: (name) => fullNames(name, searchDomains()),
+    isShortName: (name) => isShortName(name, searchDomains()),
   };
 }
 
