@@ -66,18 +66,23 @@ export class EtcdClient {
     this.#credentials = credentials;
   }
 
-  /** Makes a unary etcd call. @throws RegistryRefusal (access denied), EtcdError (other errors), Error (no reply) */
-  async call<T>(path: string, body: object): Promise<T> {
+  /**
+   * Makes a unary etcd call.
+   *
+   * @param failOverMs see {@link HttpRequest.failOverMs}
+   * @throws RegistryRefusal (access denied), EtcdError (other errors), Error (no reply)
+   */
+  async call<T>(path: string, body: object, failOverMs?: number): Promise<T> {
     const headers = await this.#authorization();
     const token = this.#token;
     try {
-      return await this.#call<T>(path, body, headers);
+      return await this.#call<T>(path, body, headers, failOverMs);
     } catch (error) {
       const isStale = error instanceof EtcdError && staleTokenCodes.includes(error.code);
       if (!isStale || this.#credentials === undefined) throw error;
       // A concurrent call may already have renewed the token.
       if (this.#token === token) this.#token = undefined;
-      return this.#call<T>(path, body, await this.#authorization());
+      return this.#call<T>(path, body, await this.#authorization(), failOverMs);
     }
   }
 
@@ -96,8 +101,8 @@ export class EtcdClient {
     this.#http.close();
   }
 
-  async #call<T>(path: string, body: object, headers: Record<string, string>): Promise<T> {
-    const { status, text } = await this.#http.request(post(path, body, headers));
+  async #call<T>(path: string, body: object, headers: Record<string, string>, failOverMs?: number): Promise<T> {
+    const { status, text } = await this.#http.request({ ...post(path, body, headers), failOverMs });
     if (status === 200) return JSON.parse(text) as T;
     throw toError(path, readFailure(text, status));
   }

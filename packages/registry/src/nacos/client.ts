@@ -109,10 +109,11 @@ export class NacosClient {
     await this.#options.login?.token();
     const onPush = (push: Payload): void => this.#subscribers.forEach((subscriber) => subscriber.onPush(push));
     for (let left = servers.length - 1; ; left--) {
+      const turn = Math.floor(this.#attempts / servers.length);
       const server = servers[this.#attempts++ % servers.length] as (typeof servers)[number];
       const tls = await this.#options.tls?.();
       if (this.#isClosed) throw new Error("The registry was closed");
-      const connection = new NacosConnection({ ...server, tls, clock, onPush });
+      const connection = new NacosConnection({ ...server, turn, tls, clock, onPush });
       this.#connection = connection;
       try {
         await connection.setUp();

@@ -1,6 +1,6 @@
 import type { ClientHttp2Session, ClientHttp2Stream } from "node:http2";
 import { formatAddress, isError, startPeerTimeout } from "@pipit/core/internal";
-import { sharedLookup } from "../remote/look-up.ts";
+import { socketLookup } from "../remote/look-up.ts";
 import type { TlsSettings } from "../remote/tls.ts";
 import { FrameReader } from "../support/frame-reader.ts";
 import { builtin } from "../system/builtin.ts";
@@ -40,6 +40,8 @@ export interface NacosConnectionOptions {
   readonly host: string;
   /** The gRPC port. */
   readonly port: number;
+  /** Selects among the addresses of `host`. See {@link socketLookup}. */
+  readonly turn?: number;
   readonly tls: TlsSettings | undefined;
   readonly clock: Clock;
   /** Receives the server's requests, which are already acknowledged. */
@@ -67,7 +69,7 @@ export class NacosConnection {
     this.#address = formatAddress(host, port);
     this.ended = new Promise((resolve) => (this.#end = resolve));
     const url = `${tls === undefined ? "http" : "https"}://${this.#address}`;
-    this.#session = builtin("node:http2").connect(url, { lookup: sharedLookup, ...tls });
+    this.#session = builtin("node:http2").connect(url, { lookup: socketLookup(options.turn), ...tls });
     this.#session.on("connect", (_, socket) => (this.#clientIp = socket.localAddress ?? ""));
     this.#session.on("error", (error: Error) => this.close(error));
     this.#session.on("close", () => this.close());

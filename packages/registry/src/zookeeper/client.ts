@@ -217,11 +217,13 @@ export class ZooKeeperClient {
   async #open(): Promise<ZooKeeperConnection> {
     const { servers, tls, auth, clock } = this.#options;
     const { host, port } = servers[this.#at % servers.length] as { host: string; port: number };
+    const turn = Math.floor(this.#at / servers.length);
     this.#at += 1;
     try {
       const connection = await connectZooKeeper({
         host,
         port,
+        turn,
         tls: await tls?.(),
         digests: (await auth?.digests()) ?? [],
         session: this.#session,

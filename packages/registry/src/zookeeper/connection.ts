@@ -1,9 +1,10 @@
 import type { Socket } from "node:net";
 import { startPeerTimeout } from "@pipit/core/internal";
+import { ipVersion } from "../support/address.ts";
 import { builtin } from "../system/builtin.ts";
 import type { Clock } from "../system/clock.ts";
 import { RegistryRefusal } from "../remote/driver.ts";
-import { sharedLookup } from "../remote/look-up.ts";
+import { socketLookup } from "../remote/look-up.ts";
 import type { TlsSettings } from "../remote/tls.ts";
 import { juteFrames, JuteReader, JuteWriter } from "./jute.ts";
 
@@ -23,6 +24,8 @@ export interface ZooKeeperSession {
 export interface ConnectionOptions {
   readonly host: string;
   readonly port: number;
+  /** Selects among the addresses of `host`. See {@link socketLookup}. */
+  readonly turn?: number;
   readonly tls: TlsSettings | undefined;
   /** `user:password` of each identity for digest authentication. */
   readonly digests: readonly string[];
@@ -179,8 +182,11 @@ export class ZooKeeperConnection {
 export function connectZooKeeper(options: ConnectionOptions): Promise<ZooKeeperConnection> {
   const { host, port, tls, digests, session, clock, onEvent } = options;
   return new Promise((resolve, reject) => {
-    const to = { host, port, lookup: sharedLookup };
-    const socket = tls === undefined ? builtin("node:net").connect(to) : builtin("node:tls").connect({ ...to, ...tls });
+    const to = { host, port, lookup: socketLookup(options.turn) };
+    // Unlike `https`, `tls` sends no server name (SNI) by itself.
+    const name = ipVersion(host) === 0 ? { servername: host } : {};
+    const socket =
+      tls === undefined ? builtin("node:net").connect(to) : builtin("node:tls").connect({ ...to, ...name, ...tls });
     const frames = juteFrames();
     let connection: ZooKeeperConnection | undefined;
     const fail = (error: Error): void => {
