@@ -87,6 +87,7 @@ export function consulRegistry(options: ConsulRegistryOptions = {}): Registry {
     server: `Consul at ${agent.origin}`,
     ttlMs,
     assertService: nameOf,
+    assertCanRegister: nameOf,
     openSession: consulSessions({ client, nameOf, tags: checkedTags("tags", options.tags), ttlMs, clock }),
     services: async () =>
       Object.keys(await client.get<object>("/v1/catalog/services")).filter((name) => name !== "consul"),

@@ -17,6 +17,7 @@ export function nacosDriver(opened: OpenedNacos, nameOf: (service: string) => st
     server,
     ttlMs,
     assertService: nameOf,
+    assertCanRegister: nameOf,
     openSession: async () => sessionOf(await naming.openPublisher(), nameOf, instanceOf),
     services: () => naming.services(),
     async readUnder(name, listener) {
