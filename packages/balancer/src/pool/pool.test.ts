@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { createPool } from "./pool.ts";
 import { type Endpoint, peakEwma, rendezvous, roundRobin, weightedRoundRobin } from "@pipit/balancer";
 import { endpoints, lettered, lowest, seeded, take, tally, without } from "../../test/support/fixtures.ts";
 
@@ -137,4 +138,17 @@ test("an update that changes nothing does not restart a policy's cycle", () => {
     return take(balancer, 1, without("z"));
   });
   assert.equal(picks.join(""), "abcaabca");
+});
+
+test("without outlier detection, only recent ejections lengthen the next", () => {
+  let nowMs = 0;
+  const pool = createPool({ now: () => nowMs });
+  pool.update(["a", "b", "c"].map((id) => ({ id, address: "" })));
+  const lengthsMs = [0, 31_000, 86_400_000].map((atMs) => {
+    nowMs = atMs;
+    pool.stats();
+    pool.eject("a");
+    return pool.stats()[0]?.ejection?.remainingMs;
+  });
+  assert.deepEqual(lengthsMs, [30_000, 60_000, 30_000]);
 });
