@@ -56,6 +56,17 @@ interface WindowTuning {
   sinceMs: number;
 }
 
+/**
+ * How far this side is with sending on a stream.
+ *
+ * - `open`: the handler may send more → `end queued` or `ended`.
+ * - `end queued`: the handler has finished, and END_STREAM waits behind unsent DATA → `ended`.
+ * - `ended`: END_STREAM is written, or the handler has reset the stream.
+ *
+ * A stream that the peer or an error closes keeps its state, so `open` then means that its handler had not finished.
+ */
+type Sending = "open" | "end queued" | "ended";
+
 /** The state of one HTTP/2 stream: a request and its response. Only the session changes its fields. */
 export class Http2Stream {
   readonly id: number;
@@ -78,8 +89,7 @@ export class Http2Stream {
   /** Bytes of DATA still expected according to `content-length`; undefined without that header. */
   expectedBytes: number | undefined = undefined;
   unsent: Unsent | undefined = undefined;
-  /** Whether this side has sent END_STREAM, or has queued it behind DATA that is still unsent. */
-  localEnded = false;
+  sending: Sending = "open";
   remoteEnded = false;
   /** Client: whether the response headers have arrived. */
   hasResponse = false;
