@@ -12,6 +12,11 @@ export class Queue<T> {
     this.#added.push(item);
   }
 
+  /** The item that {@link shift} would return. */
+  peek(): T | undefined {
+    return this.#oldest.length === 0 ? this.#added[0] : this.#oldest.at(-1);
+  }
+
   shift(): T | undefined {
     if (this.#oldest.length === 0) [this.#oldest, this.#added] = [this.#added.reverse(), this.#oldest];
     return this.#oldest.pop();

@@ -47,6 +47,18 @@ export interface MessageReceiver<Session = Http2Session, Stream = Http2Stream> {
 }
 
 /**
+ * How a call's complete messages are delivered. In all states but the first and the last, new messages are queued.
+ *
+ * - `direct`: as they arrive → `draining` for a compressed message, or `paused`.
+ * - `paused`: the call is not dispatched yet → `draining`.
+ * - `draining`: from the queue → `awaiting reader` or `inflating` at a compressed message, `direct` once it is empty.
+ * - `awaiting reader`: too much is unread to decompress the next message → `draining`.
+ * - `inflating`: a message is being decompressed, or waits for the memory for that → `draining`.
+ * - `dropped`: not at all. Every state can lead here, and none follows.
+ */
+type Delivery = "direct" | "paused" | "draining" | "awaiting reader" | "inflating" | "dropped";
+
+/**
  * Receives split, compressed or streamed messages. Delivers them in order, and applies backpressure: a long message
  * gets flow-control credit, and a compressed message is decompressed, only once memory is reserved for it.
  */
@@ -69,17 +81,13 @@ export class MessageIntake implements MessageSink, AwaitedMessage {
   #decodedBytes = 0;
   /** Total decompressed size, in bytes, that the call's still compressed stream messages declare. */
   #expansionBytes = 0;
-  /** Queued actions, such as delivering later messages, that wait to preserve order. */
-  #later: Queue<() => void> | undefined;
-  /** Whether delivery of received messages is on hold, until a decompression ends or {@link resume} is called. */
-  #isBusy = false;
-  /** A decompression that waits for the stream's reader. */
-  #blocked: (() => void) | undefined;
+  #delivery: Delivery = "direct";
+  /** Compressed messages, and actions such as delivering an uncompressed one, in order. Created on demand. */
+  #queue: Queue<Uint8Array | (() => void)> | undefined;
   /** Bytes received since `silentMs` was last reset. */
   #progressBytes = 0;
   #hasMessage = false;
   #isAwaitingEnd = false;
-  #isDropped = false;
   /** Whether the stream's reader waits for a message. */
   #isDemanded: boolean;
 
@@ -110,7 +118,7 @@ export class MessageIntake implements MessageSink, AwaitedMessage {
     if (this.silentMs > 0) this.#countProgress(end - start);
     try {
       const partial = readMessages(this.#partial, bytes, start, end, this);
-      if (this.#isDropped) return;
+      if (this.#delivery === "dropped") return;
       this.#partial = partial;
       if (this.#reservation?.isGranted !== true) this.#count();
       this.#reservePartial();
@@ -123,7 +131,7 @@ export class MessageIntake implements MessageSink, AwaitedMessage {
   onMessage(bytes: Uint8Array, start: number, end: number, isCompressed: boolean): void {
     const call = this.#call;
     const size = end - start + messagePrefixBytes;
-    if (!call.isStream && this.#hasMessage && (isCompressed || this.#later !== undefined)) throw secondMessage();
+    if (!call.isStream && this.#hasMessage && (isCompressed || this.#delivery !== "direct")) throw secondMessage();
     if (isCompressed && (call.encoding || "identity") === "identity") {
       throw new RpcError("internal", "Compressed flag set without a grpc-encoding");
     }
@@ -132,38 +140,36 @@ export class MessageIntake implements MessageSink, AwaitedMessage {
     if (!call.isStream) this.#context.session.consume(call.stream, size);
     // Some peers set the compressed flag on an empty payload, which is not valid gzip.
     const mustDecompress = isCompressed && end > start;
-    if (this.#later === undefined && !mustDecompress) return this.#deliver(bytes, start, end, size);
+    const isDirect = this.#delivery === "direct";
+    if (isDirect && !mustDecompress) return this.#deliver(bytes, start, end, size);
+    if (this.#delivery === "dropped") return;
     const message = new Uint8Array(bytes.subarray(start, end));
-    if (this.#later === undefined) this.#unreserve();
+    if (isDirect) this.#unreserve();
     this.#queuedBytes += size;
     this.#count();
     if (mustDecompress) this.#expand(this.#expansionOf(message));
-    const isFirst = this.#later === undefined;
-    const later = (this.#later ??= new Queue());
-    later.push(mustDecompress ? () => this.#decompress(message) : () => this.#deliverQueued(message, size));
-    if (isFirst) this.#runPending();
+    (this.#queue ??= new Queue()).push(mustDecompress ? message : () => this.#deliverQueued(message, size));
+    if (isDirect) this.#drain();
   }
 
   /** Runs `step` once all messages received so far have been delivered. */
   afterMessages(step: () => void): void {
-    if (this.#later === undefined) step();
-    else this.#later.push(step);
+    if (this.#delivery === "direct" || this.#delivery === "dropped") step();
+    else (this.#queue ??= new Queue()).push(step);
   }
 
   /** Queues all messages until {@link resume}. Call before any DATA arrives. */
   pause(): void {
-    this.#later = new Queue();
-    this.#isBusy = true;
+    this.#delivery = "paused";
   }
 
   resume(): void {
-    this.#isBusy = false;
-    this.#runPending();
+    if (this.#delivery === "paused") this.#drain();
   }
 
   /** Charges a complete request to the memory budget while END_STREAM is missing, and starts a timeout for that. */
   awaitEnd(bytes: number): void {
-    if (this.#isAwaitingEnd || this.#isDropped) return;
+    if (this.#isAwaitingEnd || this.#delivery === "dropped") return;
     this.#hasMessage = true;
     this.#isAwaitingEnd = true;
     this.#queuedBytes += bytes;
@@ -180,7 +186,7 @@ export class MessageIntake implements MessageSink, AwaitedMessage {
 
   /** Counts the heap bytes of the stream message that is being delivered, until the message is consumed. */
   chargeDecoded(bytes: number): void {
-    if (this.#isDropped) return;
+    if (this.#delivery === "dropped") return;
     this.#decodedBytes += bytes;
     this.#context.memory.addUnread(bytes);
   }
@@ -199,30 +205,31 @@ export class MessageIntake implements MessageSink, AwaitedMessage {
 
   #release(bytes: number): void {
     this.#consumedBytes = 0;
-    if (this.#isDropped) return;
+    if (this.#delivery === "dropped") return;
     const decodedBytes =
       bytes >= this.#unreadBytes ? this.#decodedBytes : Math.floor((this.#decodedBytes * bytes) / this.#unreadBytes);
     this.#unreadBytes -= bytes;
     this.#decodedBytes -= decodedBytes;
     this.#context.memory.addUnread(-bytes - decodedBytes);
     this.#context.session.consume(this.#call.stream, bytes);
-    this.#proceed();
+    if (this.#delivery === "awaiting reader") this.#drain();
+    else this.#reservePartial();
   }
 
   /** Discards all undelivered data and frees its memory, after the call has ended or has started with its request. */
   drop(): void {
-    if (this.#isDropped) return;
-    this.#isDropped = true;
+    if (this.#delivery === "dropped") return;
+    // A running decompression keeps its reservation until it is done, so that resets cannot start unbounded work.
+    const isDecompressing = this.#delivery === "inflating" && this.#reservation?.isGranted === true;
+    this.#delivery = "dropped";
     this.#partial = undefined;
-    this.#later = undefined;
-    this.#blocked = undefined;
+    this.#queue = undefined;
     this.#queuedBytes = 0;
     this.#count();
     this.#expand(-this.#expansionBytes);
     this.#context.memory.addUnread(-this.#unreadBytes - this.#decodedBytes);
     if (this.#isAwaitingEnd) this.#context.stalled.delete(this);
-    // A running decompression keeps its reservation until it is done, so that resets cannot start unbounded work.
-    if (!this.#isBusy || this.#reservation?.isGranted !== true) this.#unreserve();
+    if (!isDecompressing) this.#unreserve();
   }
 
   #countProgress(bytes: number): void {
@@ -282,41 +289,45 @@ export class MessageIntake implements MessageSink, AwaitedMessage {
     if (!this.#isAwaitingEnd) this.#context.stalled.delete(this);
   }
 
-  /** Resumes the decompression or the partly received message that waited for the stream's reader. */
-  #proceed(): void {
-    const blocked = this.#blocked;
-    this.#blocked = undefined;
-    if (blocked === undefined) this.#reservePartial();
-    else blocked();
-  }
-
   /** Reserves memory for the rest of a long message once earlier ones are consumed, then grants the peer credit. */
   #reservePartial(): void {
     const partial = this.#partial;
     if (partial === undefined || partial.expectedBytes <= maxUnreservedBytes) return;
     if (!this.#call.isStream && this.#hasMessage) throw secondMessage();
-    if (this.#reservation !== undefined || this.#later !== undefined || this.#unreadBytes > 0) return;
+    if (this.#reservation !== undefined || this.#delivery !== "direct" || this.#unreadBytes > 0) return;
     this.#reserve(partial.expectedBytes - partial.heldBytes, () => {
       this.#context.stalled.add(this);
       this.#context.session.window.request(this.#call.stream, partial.expectedBytes - partial.heldBytes);
     });
   }
 
-  /** Decompresses a message, once the stream's reader has caught up and memory is reserved for the result. */
-  #decompress(compressed: Uint8Array): void {
-    this.#isBusy = true;
-    if (this.#unreadBytes >= this.#context.streamWindowBytes) {
-      this.#blocked = () => this.#decompress(compressed);
-      return;
+  /** Works through the queue, until it is empty or a compressed message interrupts delivery. */
+  #drain(): void {
+    this.#delivery = "draining";
+    while (this.#delivery === "draining") {
+      const next = this.#queue?.peek();
+      if (next === undefined) {
+        this.#delivery = "direct";
+        this.#reservePartial();
+      } else if (typeof next === "function") {
+        this.#queue?.shift();
+        next();
+      } else if (this.#unreadBytes >= this.#context.streamWindowBytes) {
+        this.#delivery = "awaiting reader";
+      } else {
+        this.#queue?.shift();
+        this.#delivery = "inflating";
+        this.#inflate(next, firstOutputLimit(next, this.maxMessageBytes));
+      }
     }
-    this.#inflate(compressed, firstOutputLimit(compressed, this.maxMessageBytes));
   }
 
+  /** Decompresses a message, once memory is reserved for the result. */
   #inflate(compressed: Uint8Array, maxBytes: number): void {
     this.#reserve(Math.min(maxBytes, compressed.length * maxRatio), () => {
       this.#context.decompress(this.#call.encoding, compressed, maxBytes, (result) => {
-        if (this.#isDropped || result instanceof RpcError) this.#unreserve();
-        if (this.#isDropped) return;
+        if (this.#delivery === "dropped" || result instanceof RpcError) this.#unreserve();
+        if (this.#delivery === "dropped") return;
         if (!(result instanceof RpcError)) return this.#onDecompressed(result, compressed);
         if (result.code !== "resource_exhausted" || maxBytes === this.maxMessageBytes) return this.#fail(result);
         this.#inflate(compressed, this.maxMessageBytes);
@@ -334,26 +345,15 @@ export class MessageIntake implements MessageSink, AwaitedMessage {
   }
 
   #onDecompressed(message: Uint8Array, compressed: Uint8Array): void {
-    this.#isBusy = false;
+    this.#delivery = "draining";
     this.#expand(-this.#expansionOf(compressed));
     try {
       this.#deliverQueued(message, compressed.length + messagePrefixBytes);
-      this.#runPending();
+      if (this.#delivery === "draining") this.#drain();
     } catch (error) {
       // This runs in zlib's callback, outside the error boundary of the byte stream.
       warn(error);
       this.#fail(new RpcError("internal", "Failed to process a decompressed message", { cause: error }));
-    }
-  }
-
-  #runPending(): void {
-    while (this.#later !== undefined && !this.#isBusy) {
-      const next = this.#later.shift();
-      if (next !== undefined) next();
-      else {
-        this.#later = undefined;
-        this.#reservePartial();
-      }
     }
   }
 }
