@@ -72,7 +72,7 @@ export class ReadGate {
       if (isMidMessage && completedMessages === this.#completedBeforeTurn) return;
       this.#endTurn();
     }
-    if (!this.#memory.isExhausted) {
+    if (!this.#memory.mustSlowPeer) {
       this.#overBytes = 0;
       this.#baseBytes = Number.POSITIVE_INFINITY;
       return;
@@ -108,7 +108,7 @@ export class ReadGate {
     const before = this.#overBytes;
     const check = (): void => {
       if (!this.#connection.isMidMessage) this.#endTurn();
-      else if (this.#overBytes - before >= minTurnBytes || !this.#memory.isContended) this.#expectProgress();
+      else if (this.#overBytes - before >= minTurnBytes || !this.#memory.hasWaitingReservations) this.#expectProgress();
       else this.#connection.fault("Peer stalled: a message arrives too slowly while others wait for memory");
     };
     this.#cancelTimer = afterReads(this.#clock, turnPeriodMs, check);

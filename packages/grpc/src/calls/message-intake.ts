@@ -234,7 +234,7 @@ export class MessageIntake implements MessageSink, AwaitedMessage {
 
   #countProgress(bytes: number): void {
     this.#progressBytes += bytes;
-    if (this.#progressBytes < minContendedProgressBytes && this.#context.memory.isContended) return;
+    if (this.#progressBytes < minContendedProgressBytes && this.#context.memory.hasWaitingReservations) return;
     this.#progressBytes = 0;
     this.silentMs = 0;
   }

@@ -163,7 +163,7 @@ export class BodyReader implements BodyHandler, MessageReceiver<InboundFlow, obj
     const timeoutMs = this.context.endTimeoutMs * stallFactor;
     // A message in an envelope may be waiting for memory too. Once it has got some, its intake times it.
     const mayWait = this.#whole === undefined ? this.intake !== undefined : !this.#whole.hasCredit;
-    if (mayWait && this.context.memory.isContended) this.silentMs = 0;
+    if (mayWait && this.context.memory.hasWaitingReservations) this.silentMs = 0;
     if (this.silentMs < timeoutMs) return;
     this.onUnreadable(new RpcError("unavailable", `Peer stalled: no progress on the request body for ${timeoutMs} ms`));
   }
@@ -179,7 +179,7 @@ export class BodyReader implements BodyHandler, MessageReceiver<InboundFlow, obj
 
   #countProgress(bytes: number): void {
     this.#progressBytes += bytes;
-    if (this.#progressBytes < minContendedProgressBytes && this.context.memory.isContended) return;
+    if (this.#progressBytes < minContendedProgressBytes && this.context.memory.hasWaitingReservations) return;
     this.#progressBytes = 0;
     this.silentMs = 0;
   }

@@ -44,7 +44,7 @@ export class GrantTimeout {
         // The grant may be queued behind replies, and nothing is read while too many of those are unsent.
         const excusedBytes = isPaused || traffic.pauses !== pauses ? Number.POSITIVE_INFINITY : grantAtBytes;
         const bytes = message.buffer.size - size + Math.max(0, Math.min(traffic.sentBytes, excusedBytes) - sentBytes);
-        if (bytes >= (this.#session.memory.isContended ? minContendedBytes : 1)) expectProgress();
+        if (bytes >= (this.#session.memory.hasWaitingReservations ? minContendedBytes : 1)) expectProgress();
         else this.#session.fault("Peer stalled: a message that has memory reserved arrives too slowly");
       });
     };
