@@ -9,6 +9,7 @@ test("a queue behaves like an array, for every sequence of ten pushes and shifts
       if ((steps >> step) & 1) assert.equal(queue.shift(), array.shift());
       else for (const each of [queue, array]) each.push(step);
       assert.equal(queue.length, array.length);
+      assert.equal(queue.peek(), array[0]);
     }
   }
 });
