@@ -3,6 +3,7 @@ import { afterCallGuarantee } from "./after-call.ts";
 import { authentication } from "./authentication.ts";
 import { bufferOwnership } from "./buffer-ownership.ts";
 import { extraFields } from "./extra-fields.ts";
+import { interruptedStreams } from "./interrupted-streams.ts";
 import { lateServices } from "./late-services.ts";
 import { messageSize } from "./message-size.ts";
 import { metadataGuarantee } from "./metadata.ts";
@@ -43,6 +44,7 @@ export const guarantees: readonly Guarantee[] = [
   authentication,
   bufferOwnership,
   extraFields,
+  interruptedStreams,
   lateServices,
   messageSize,
   metadataGuarantee,
