@@ -8,6 +8,7 @@ export {
   noMethodText,
   proxyRetryFields,
   replyFields,
+  responseFields,
 } from "./calls/call-fields.ts";
 export type { ConnectionContext, InboundFlow } from "./calls/connection-context.ts";
 export { MessageIntake, type MessageReceiver, secondMessage } from "./calls/message-intake.ts";

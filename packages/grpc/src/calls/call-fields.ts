@@ -163,10 +163,23 @@ export class CallFields implements CallHeaders {
   }
 }
 
-/** The trailers of a successful call, other than its status. */
-export function replyFields(trailers: Metadata | undefined, retriesUsed: number): readonly string[] {
+/**
+ * Converts a handler's metadata to response headers or trailers.
+ *
+ * @throws RpcError `internal` if they cannot carry it, which is not the caller's fault
+ */
+export function responseFields(metadata: Metadata | undefined, protocol?: string): string[] {
+  try {
+    return metadataToFields(metadata, false, protocol);
+  } catch (error) {
+    throw new RpcError("internal", RpcError.from(error).message);
+  }
+}
+
+/** The trailers of a successful call, other than its status. @throws as {@link responseFields} */
+export function replyFields(trailers: Metadata | undefined, retriesUsed: number, protocol?: string): readonly string[] {
   if (trailers === undefined && retriesUsed === 0) return noFields;
-  const fields = metadataToFields(trailers);
+  const fields = responseFields(trailers, protocol);
   if (retriesUsed > 0) fields.push(PipitHeader.retriesUsed, String(retriesUsed));
   return fields;
 }
