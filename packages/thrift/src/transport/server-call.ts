@@ -1,6 +1,5 @@
 import {
   EncodedRequest,
-  encodeWhole,
   type MessageFormat,
   rawMessages,
   roundTrip,
@@ -32,12 +31,8 @@ export class ThriftServerCall<O extends CallOwner = CallOwner> extends UnaryServ
   readonly #format: MethodFormat;
   /** The call's encoded arguments. Keep them after the call is dispatched, since their buffer is reused. */
   readonly request: EncodedRequest = new EncodedRequest();
-  /** Whether an earlier call with the same sequence id must be answered first. */
-  #mustWait = false;
-  /** The encoded response, held until an earlier call with the same sequence id has been answered. */
-  #queued: { readonly type: MessageType; readonly bytes: Uint8Array } | undefined;
-  /** The next call with the same sequence id, whose response must be sent after this call's response. */
-  #next: ThriftServerCall | undefined;
+  /** The call's position in its connection's reply queue. Undefined for one-way calls, and over HTTP. */
+  position: number | undefined;
 
   /** Creates the call for a received message, whose encoded arguments are `bytes[message.bodyStart … end)`. */
   constructor(
@@ -84,19 +79,13 @@ export class ThriftServerCall<O extends CallOwner = CallOwner> extends UnaryServ
     return format === undefined ? message : roundTrip(format, message);
   }
 
-  /** Delays this call's response until `earlier` has been answered. */
-  waitFor(earlier: ThriftServerCall): void {
-    this.#mustWait = true;
-    earlier.#next = this;
-  }
-
   override end(): void {
-    if (this.open && this.hasReply) this.#write(MessageType.reply, rawMessages, emptyStruct);
+    if (this.open && this.hasReply) this.connection.write(MessageType.reply, this, rawMessages, emptyStruct);
     this.finish();
   }
 
   protected writeReply(message: unknown): void {
-    this.#write(MessageType.reply, this.#format.response, message);
+    this.connection.write(MessageType.reply, this, this.#format.response, message);
   }
 
   protected writeError(error: RpcError, isRefused: boolean): void {
@@ -104,43 +93,27 @@ export class ThriftServerCall<O extends CallOwner = CallOwner> extends UnaryServ
     const declared = error.error === undefined || isRefused ? undefined : this.#format.errors.get(error.error);
     if (declared !== undefined) {
       try {
-        return this.#write(MessageType.reply, declaredErrorFormat(protocol, declared.format, error), error.data);
+        return this.connection.write(
+          MessageType.reply,
+          this,
+          declaredErrorFormat(protocol, declared.format, error),
+          error.data,
+        );
       } catch (thrown) {
         // Invalid data are the handler's bug. Above the send limit, the error is sent without its data.
         if (RpcError.from(thrown).code !== "resource_exhausted") throw thrown;
       }
     }
-    this.#write(MessageType.exception, applicationErrorFormat(protocol), toApplicationError(error, isRefused));
+    this.connection.write(
+      MessageType.exception,
+      this,
+      applicationErrorFormat(protocol),
+      toApplicationError(error, isRefused),
+    );
   }
 
   protected override onFinish(): void {
     this.request.drop();
-    if (this.#queued === undefined) this.#onAnswered();
-  }
-
-  /** Sends the response, or queues it behind an earlier call. @throws RpcError `internal` if it cannot be encoded */
-  #write(type: MessageType, format: MessageFormat, value: unknown): void {
-    if (this.#mustWait) this.#queued = { type, bytes: encodeWhole(format, value, "internal") };
-    else this.connection.write(type, this, format, value);
-  }
-
-  /** Ends this call after its response is written, and releases the next response with the same sequence id. */
-  #onAnswered(): void {
-    const next = this.#next;
-    this.#next = undefined;
-    this.connection.onCallEnd(this);
-    if (next === undefined) return;
-    next.#mustWait = false;
-    const queued = next.#queued;
-    if (queued === undefined) return;
-    next.#queued = undefined;
-    try {
-      next.#write(queued.type, rawMessages, queued.bytes);
-    } catch (thrown) {
-      // The reply exceeds the send limit. Its handler has ended, so the error is sent from here.
-      const { code, message } = RpcError.from(thrown);
-      next.writeError(new RpcError(code, message), false);
-    }
-    next.#onAnswered();
+    super.onFinish();
   }
 }

@@ -1,6 +1,8 @@
 import {
+  encodeWhole,
   LengthPrefixedSplitter,
   type MessageFormat,
+  rawMessages,
   type Splitter,
   UnaryServerConnection,
 } from "@pipit/connection/unstable";
@@ -13,6 +15,7 @@ import { applicationErrorFormat, toApplicationError } from "./application-error.
 import type { MethodFormat } from "./formats.ts";
 import { type MessageOwner, writeMessage } from "./write-message.ts";
 import { rejectUnsupported } from "./reject-unsupported.ts";
+import { ReplyQueue } from "./reply-queue.ts";
 import { ThriftServerCall } from "./server-call.ts";
 import type { ThriftContext } from "./thrift-context.ts";
 
@@ -32,6 +35,13 @@ interface Route {
   readonly format: MethodFormat;
 }
 
+/** An encoded response that must be sent after the response to the previous request. */
+interface HeldResponse {
+  readonly type: MessageType;
+  readonly owner: ThriftServerCall;
+  readonly body: Uint8Array;
+}
+
 /** The server side of a Thrift connection. */
 export class ThriftServerConnection extends UnaryServerConnection<ThriftServerCall> implements BufferedSink {
   readonly hasCancellations = false;
@@ -41,10 +51,9 @@ export class ThriftServerConnection extends UnaryServerConnection<ThriftServerCa
   protected splitter: Splitter = new LengthPrefixedSplitter(this);
   readonly #routes: Route[] = [];
   readonly #head = new HeadReader();
+  readonly #replies = new ReplyQueue<HeldResponse>();
   #hasStyle = false;
   #lastId = 0;
-  /** The most recent call on this connection that expects a reply. Cleared when that reply is written. */
-  #last: ThriftServerCall | undefined;
 
   constructor(stream: ByteStream, options: ServeOptions, context: ThriftContext) {
     super(stream, options);
@@ -70,11 +79,7 @@ export class ThriftServerConnection extends UnaryServerConnection<ThriftServerCa
       return this.reportIfUnknown(route, "thrift");
     }
     const call = new ThriftServerCall(this, ++this.#lastId, route.method, route.format, head, bytes, end);
-    // Clients that use one sequence id for all calls match replies by their order.
-    if (call.hasReply) {
-      if (this.#last?.seqid === call.seqid) call.waitFor(this.#last);
-      this.#last = call;
-    }
+    if (call.hasReply) call.position = this.#replies.add(call.seqid);
     this.dispatch(call, ignoresDrain);
     call.request.keep();
   }
@@ -85,15 +90,41 @@ export class ThriftServerConnection extends UnaryServerConnection<ThriftServerCa
     else this.#refuse(this.tooLong(size), bytes, false);
   }
 
-  /** Sends a Thrift message, unless the connection is closed. @throws RpcError `internal` if it cannot be encoded */
-  write(type: MessageType, owner: MessageOwner, format: MessageFormat, value: unknown): void {
+  /** Sends a response, or holds it until its turn. @throws RpcError if it cannot be encoded, or is too long */
+  write(type: MessageType, owner: ThriftServerCall, format: MessageFormat, value: unknown): void {
+    const { position } = owner;
+    if (position === undefined || this.#replies.stateOf(position) === "ready") this.#send(type, owner, format, value);
+    else this.#replies.hold(position, { type, owner, body: encodeWhole(format, value, "internal") });
+  }
+
+  /** Removes a call, and sends the responses that waited for it. */
+  override onCallEnd(call: ThriftServerCall): void {
+    if (call.position === undefined) return super.onCallEnd(call);
+    // A call counts towards `maxStreams` until its response is sent.
+    if (this.#replies.stateOf(call.position) === "held") return;
+    super.onCallEnd(call);
+    for (let answered = call.position; ; answered++) {
+      const next = this.#replies.advance(answered);
+      if (next === undefined) return;
+      this.#sendHeld(next);
+      super.onCallEnd(next.owner);
+    }
+  }
+
+  #send(type: MessageType, owner: MessageOwner, format: MessageFormat, value: unknown): void {
     const sender = type === MessageType.exception ? this.errorSender : this;
     if (!this.closed) writeMessage(sender, this.style, type, owner, format, value);
   }
 
-  override onCallEnd(call: ThriftServerCall): void {
-    if (this.#last === call) this.#last = undefined;
-    super.onCallEnd(call);
+  #sendHeld({ type, owner, body }: HeldResponse): void {
+    try {
+      this.#send(type, owner, rawMessages, body);
+    } catch (thrown) {
+      // The response exceeds the send limit. Its handler has ended, so the error is sent from here.
+      const { code, message } = RpcError.from(thrown);
+      const error = toApplicationError(new RpcError(code, message), false);
+      this.#send(MessageType.exception, owner, applicationErrorFormat(this.style.protocol), error);
+    }
   }
 
   protected override receive(chunk: Uint8Array): void {
@@ -143,6 +174,6 @@ export class ThriftServerConnection extends UnaryServerConnection<ThriftServerCa
     const name = bytes.subarray(bytes.subarray(0, nameEnd).indexOf(colon, nameStart) + 1 || nameStart, nameEnd);
     const format = applicationErrorFormat(this.style.protocol);
     const draining = error === this.drainError ? 1 : undefined;
-    this.write(MessageType.exception, { name, seqid }, format, { ...toApplicationError(error, isRefused), draining });
+    this.#send(MessageType.exception, { name, seqid }, format, { ...toApplicationError(error, isRefused), draining });
   }
 }
