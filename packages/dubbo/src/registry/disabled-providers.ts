@@ -34,11 +34,6 @@ export class DisabledProviders {
     this.#awaited = new Set([...enabled.values()].flat());
   }
 
-  /** Whether the instances of every application are known. */
-  get isLoaded(): boolean {
-    return ![...this.#applications.values()].includes(undefined);
-  }
-
   /** The addresses of providers that are back from an outage by interface, and may still register by application. */
   get pending(): readonly string[] {
     const addresses = [...this.#providers.values()].flatMap(({ url }) =>

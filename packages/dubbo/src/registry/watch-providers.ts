@@ -9,6 +9,7 @@ import type { MetadataReader } from "./metadata-reader.ts";
 import type { Override } from "./override.ts";
 import { ProviderList } from "./provider-list.ts";
 import type { ServiceSettings } from "./provider-options.ts";
+import { knowsDisabled, type ProviderSources, urlsToPublish } from "./provider-sources.ts";
 import type { ProviderStore, StoreWatch } from "./provider-store.ts";
 
 /** Outlasts a connection, since a registry watches again with the same listener. */
@@ -65,11 +66,8 @@ function followSources(
   listener: WatchListener,
   watch: StoreWatch,
 ): void {
-  let byInterface: readonly string[] = [];
   const byApplication = new Map<string, ApplicationState>();
-  /** The sources that have not loaded. */
-  const waiting = new Set(["providers", "configurators", "mapping"]);
-  let isRefused = false;
+  const sources: ProviderSources = { overrides: "loading", byInterface: undefined, mapping: "loading", byApplication };
   const lastEnabled = getOrInsert(enabledByListener, listener, (): EnabledAddresses => new Map());
   const [disabled, removals] = store.hidesDisabled ? [new DisabledProviders(lastEnabled), new Removals()] : [];
   const consumer = { ...settings, overrides: [] };
@@ -83,38 +81,36 @@ function followSources(
     },
   });
 
-  const notify = (source: string, isComplete = true): void => {
-    if (isComplete) waiting.delete(source);
-    else waiting.add(source);
-    // Publish no list before it is known which providers are disabled, by an override rule or under their application.
-    if (watch.signal.aborted || waiting.has("configurators")) return;
-    if (disabled !== undefined && !isRefused && (waiting.has("mapping") || !disabled.isLoaded)) return;
-    const enabled = disabled?.filter(byInterface) ?? byInterface;
-    const all = [enabled, ...Array.from(byApplication.values(), ({ urls }) => urls)].flat();
-    if (all.length > 0) list.update(all);
-    // If no application has a usable provider, Java also falls back to those that are listed by interface.
-    else if (waiting.size === 0) list.update(byInterface);
+  const publish = (): void => {
+    if (watch.signal.aborted || !knowsDisabled(sources, store.hidesDisabled)) return;
+    const listed = sources.byInterface ?? [];
+    const enabled = disabled?.filter(listed) ?? listed;
+    const urls = urlsToPublish(sources, enabled);
+    if (urls !== undefined) list.update(urls);
   };
   /** Runs a watch of applications. If it is refused, the providers that are listed by interface are still reported. */
   const runForApplications = (task: Promise<void>): void => {
     const onError = (error: unknown): never => {
-      isRefused = error instanceof RegistryRefusal;
-      if (isRefused) notify("mapping", false);
+      if (error instanceof RegistryRefusal) {
+        sources.mapping = "refused";
+        publish();
+      }
       throw error;
     };
     watch.run(task.catch(onError));
   };
   const onOverrides = (overrides: readonly Override[]): void => {
     list.override(overrides);
-    notify("configurators");
+    sources.overrides = "loaded";
+    publish();
   };
   const onProviders = (urls: readonly string[]): void => {
-    byInterface = urls;
-    notify("providers");
+    sources.byInterface = urls;
+    publish();
   };
   const onDraining = (urls: readonly string[]): void => {
     list.setDraining(urls);
-    notify("draining");
+    publish();
   };
   const onMapping = (mapping: string): void => {
     for (const application of applicationsIn(mapping)) {
@@ -122,12 +118,13 @@ function followSources(
       const onState = (state: ApplicationState): void => {
         byApplication.set(application, state);
         disabled?.setInstances(application, state.instances);
-        notify(`application ${application}`, !state.isLoading);
+        publish();
       };
       onState({ urls: [], instances: undefined, pending: [], isLoading: true });
       runForApplications(new ApplicationProviders({ store, metadata, application, service, onState, watch }).run());
     }
-    notify("mapping");
+    if (sources.mapping === "loading") sources.mapping = "loaded";
+    publish();
   };
 
   const rules = store.watchRules(service, onOverrides, watch);
