@@ -1,0 +1,40 @@
+// A third-party HTTP/2 server that completes its response before it has read the request, and does not reset the stream.
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { constants, createServer, type ServerHttp2Stream } from "node:http2";
+import type { AddressInfo } from "node:net";
+import { text } from "node:stream/consumers";
+import { test, type TestContext } from "node:test";
+import { createClient } from "@pipit/client";
+import { string } from "@pipit/codec";
+import { oneway, service } from "@pipit/core";
+import { http } from "../src/index.ts";
+
+const Log = service("early.Log", { append: oneway(string) });
+const longerThanWindow = "x".repeat(500_000);
+
+/** Makes a call that is answered with `status`. Returns the server's stream, which is still unread. */
+async function answerEarly(t: TestContext, status: number): Promise<ServerHttp2Stream> {
+  const server = createServer();
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const target = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const client = createClient({ target, transport: http({ httpVersion: "2" }), retries: false });
+  t.after(() => (server.close(), client.close({ graceMs: 0 })));
+  const settled = Promise.allSettled([client.service(Log).append(longerThanWindow)]);
+  const [stream] = (await once(server, "stream")) as [ServerHttp2Stream];
+  stream.pause().respond({ ":status": status, "content-type": "application/json" });
+  stream.end("{}");
+  await settled;
+  return stream;
+}
+
+test("a stream is reset if it gets an error status while its request waits for flow control", async (t) => {
+  const stream = await answerEarly(t, 413);
+  await once(stream.resume(), "close");
+  assert.equal(stream.rstCode, constants.NGHTTP2_CANCEL);
+});
+
+test("a server that acknowledges a request early can still read all of it", async (t) => {
+  const body = await text(await answerEarly(t, 200));
+  assert.ok(body.includes(longerThanWindow));
+});
