@@ -4,12 +4,12 @@ import { readFileSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
 import { get } from "node:https";
 import test from "node:test";
-import { createClient } from "@pipit/client";
+import { createClient, type PipitClient } from "@pipit/client";
 import { array, bytes, enumeration, i32, optional, string, struct, union } from "@pipit/codec";
 import { parseProto, type Proto } from "@pipit/protobuf";
-import { bidi, type Context, RpcError, serverStream, service, unary } from "@pipit/protocol";
+import { bidi, type Context, RpcError, serverStream, type Service, service, unary } from "@pipit/protocol";
 import { createServer } from "@pipit/server";
-import { grpc } from "@pipit/grpc";
+import { grpc, loadProto } from "@pipit/grpc";
 import { tcp } from "@pipit/transport-tcp";
 
 const proto = parseProto(`
@@ -284,4 +284,37 @@ test("bytes of any length arrive whole, and stay what they were when more have c
     assert.ok(Buffer.from(blob).equals(replies[index] as Uint8Array), `${index}`);
   await client.close();
   await server.close();
+});
+
+/** Asks a server's reflection service for the names of its services. */
+async function listServices(client: PipitClient): Promise<string[]> {
+  const request = { messageRequest: { type: "listServices", value: "" } } as const;
+  for await (const { messageResponse } of client.service(ServerReflection).serverReflectionInfo([request])) {
+    if (messageResponse.type === "listServicesResponse") return messageResponse.value.service.map(({ name }) => name);
+  }
+  return [];
+}
+
+test("a method whose name differs from the rpc's only in case is served and listed, also if it is added late", async () => {
+  const links = parseProto('syntax = "proto3"; message M {} service Links { rpc GetURL(M) returns (M); }');
+  const Links = service("Links", { getUrl: unary(struct({}), struct({})) });
+  await using server = createServer();
+  const { port } = await server.listen({ transport: grpc({ proto: links, reflection: true }) });
+  server.handle(Links, { getUrl: () => ({}) });
+  await using client = createClient({
+    target: `127.0.0.1:${port}`,
+    transport: grpc({ proto: [links, reflectionProto] }),
+  });
+  assert.deepEqual(await client.service(Links).getUrl({}), {});
+  assert.deepEqual(await listServices(client), ["Links", "grpc.health.v1.Health"]);
+});
+
+test("reflection lists a service with an embedded .proto that is added after listen", async () => {
+  await using server = createServer();
+  const { port } = await server.listen({ transport: grpc({ reflection: true }) });
+  await using client = createClient({ target: `127.0.0.1:${port}`, transport: grpc({ proto: reflectionProto }) });
+  // The connection caches the route of repeated headers.
+  for (let i = 0; i < 3; i++) assert.deepEqual(await listServices(client), ["grpc.health.v1.Health"]);
+  server.handle(loadProto(proto)["helloworld.Greeter"] as Service, { sayHello: () => ({}) } as never);
+  assert.deepEqual(await listServices(client), ["helloworld.Greeter", "grpc.health.v1.Health"]);
 });

@@ -36,11 +36,14 @@ export interface Formats {
   /** Returns the protocol's own request headers for a call with a routing tag, as names and values. */
   tagFields?(call: OutgoingCall): readonly string[];
   /** Finds the method for a request path, if any. @throws RpcError `failed_precondition` on a contract mismatch */
-  find(path: string, lookup: Lookup): FoundMethod | undefined;
+  find(path: string, lookup: Lookup, services?: ListServices): FoundMethod | undefined;
 }
 
 /** Finds a server's method by the service and method names in its contract. */
 export type Lookup = (service: string, method: string) => Method | undefined;
+
+/** Lists a server's current services. */
+export type ListServices = () => readonly Service[];
 
 /** A server's method and its format. */
 export interface FoundMethod {

@@ -1,5 +1,5 @@
 import type { Method, Service } from "@pipit/core";
-import type { Formats, FoundMethod, Lookup, MethodFormat } from "./formats.ts";
+import type { Formats, FoundMethod, ListServices, Lookup, MethodFormat } from "./formats.ts";
 
 /** Combines the formats of protocols that share connections. The first with a method for the path serves it. */
 export class JoinedFormats implements Formats {
@@ -24,9 +24,9 @@ export class JoinedFormats implements Formats {
     throw new TypeError(`Cannot call ${name}: a client needs a transport with exactly one protocol`);
   }
 
-  find(path: string, lookup: Lookup): FoundMethod | undefined {
+  find(path: string, lookup: Lookup, services?: ListServices): FoundMethod | undefined {
     for (const part of this.#parts) {
-      const found = part.find(path, lookup);
+      const found = part.find(path, lookup, services);
       if (found !== undefined) return found;
     }
     return undefined;

@@ -66,11 +66,18 @@ class Reflection {
     this.#files.addModule(proto);
   }
 
-  /** Returns the server reflection method if `path` is its v1 or v1alpha request path, and otherwise undefined. */
-  find(path: string, lookup: Lookup): FoundMethod | undefined {
+  /**
+   * Returns the server reflection method if `path` is its v1 or v1alpha request path, and otherwise undefined.
+   *
+   * @param refresh runs before each call, to {@link add} the files of services that were added after `listen`
+   */
+  find(path: string, lookup: Lookup, refresh: () => void): FoundMethod | undefined {
     if (!paths.test(path)) return undefined;
     const format = { path, request: rawMessages, response: rawMessages, errors: new Map() };
-    const handler = (requests: unknown): unknown => this.#respondToAll(requests as AsyncIterable<Uint8Array>, lookup);
+    const handler = (requests: unknown): unknown => {
+      refresh();
+      return this.#respondToAll(requests as AsyncIterable<Uint8Array>, lookup);
+    };
     return { method: this.#method, format, builtIn: { handler, isPublic: this.#isPublic } };
   }
 
