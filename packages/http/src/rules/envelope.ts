@@ -12,11 +12,17 @@ export const EnvelopeFlag = {
   trailers: 0x80,
 } as const;
 
-/** Copies a message into an envelope. @param size of the whole message, if the rest of it follows */
-export function toEnvelope(flags: number, message: Uint8Array, size: number = message.length): Uint8Array<ArrayBuffer> {
-  const bytes = new Uint8Array(envelopePrefixBytes + message.length);
+/** Allocates an envelope for a message of `size` bytes, and writes its prefix. @param capacity 0 for only the prefix */
+export function allocateEnvelope(flags: number, size: number, capacity: number = size): Uint8Array<ArrayBuffer> {
+  const bytes = new Uint8Array(envelopePrefixBytes + capacity);
   bytes[0] = flags;
   for (let i = 1; i < envelopePrefixBytes; i++) bytes[i] = size >>> (32 - 8 * i);
+  return bytes;
+}
+
+/** Copies a message into an envelope. */
+export function toEnvelope(flags: number, message: Uint8Array): Uint8Array<ArrayBuffer> {
+  const bytes = allocateEnvelope(flags, message.length);
   bytes.set(message, envelopePrefixBytes);
   return bytes;
 }

@@ -1,5 +1,5 @@
 /* Requests with files: docs/json.md, "Files". */
-import { toEnvelope } from "./envelope.ts";
+import { allocateEnvelope } from "./envelope.ts";
 
 /** The media type of a request with files. Unlike `multipart/form-data`, another site cannot send it without a preflight. */
 export function filesMediaType(isStreaming: boolean): string {
@@ -14,5 +14,5 @@ export function filesMediaType(isStreaming: boolean): string {
 export function toFilesBody(message: string, files: readonly Blob[], isStreaming: boolean): Blob {
   const list = JSON.stringify((files as File[]).map(({ name, type, size }) => ({ name, type, size })));
   const body = new Blob([list, "\n", message, "\n", ...files]);
-  return isStreaming ? new Blob([toEnvelope(0, new Uint8Array(), body.size), body]) : body;
+  return isStreaming ? new Blob([allocateEnvelope(0, body.size, 0), body]) : body;
 }
