@@ -256,6 +256,21 @@ test("a Headers object as metadata is sent without the headers of the request th
   assert.deepEqual(sent, ["Bearer t", null, null, null]);
 });
 
+test("a Headers object as metadata may have a non-ASCII cookie, and its -bin values are text, as for createClient", async () => {
+  const cookie = "name=m\xc3\xbcller";
+  const { shop, requests } = scripted(() => Response.json(text));
+  await shop.echo(text, { metadata: new Headers({ cookie, "name-bin": "anna" }) });
+  assert.deepEqual([requests[0]?.headers.get("cookie"), requests[0]?.headers.get("name-bin")], [cookie, "YW5uYQ"]);
+});
+
+test("content-* headers are reply metadata, except those that frame the body", async () => {
+  const headers = { "content-disposition": "attachment", "content-length": "12", "content-encoding": "identity" };
+  const { shop } = scripted(() => Response.json(text, { headers }));
+  const seen: unknown[] = [];
+  await shop.echo(text, { onMetadata: (metadata) => void seen.push(...metadata) });
+  assert.deepEqual(seen, [["content-disposition", "attachment"]]);
+});
+
 test("a gateway's error names its HTTP status, and reports Retry-After", async () => {
   const init = { status: 429, headers: { "retry-after": "7" } };
   for (const [response, message] of [

@@ -103,3 +103,16 @@ test("forward refuses what a fetch client cannot do safely", () => {
   assert.throws(() => forward(createFetchClient(Album, { url }), Album), /sharedReplyStore/);
   assert.throws(() => forward(createFetchClient(Chat, { url }), Chat), /cannot stream requests/);
 });
+
+test("a gateway passes content-disposition on, but no checksum of the backend's body", async () => {
+  const Notes = service("test.Notes", { get: unary(string, string) });
+  const headers = { "content-disposition": "attachment", "content-digest": "sha-256=:AA==:", "content-md5": "AA==" };
+  const backend = createFetchClient(Notes, { url, fetch: async () => Response.json("a", { headers }) });
+  await using gateway = createServer().handle(Notes, forward(backend, Notes));
+  const init = { method: "POST", headers: { "content-type": "application/json" }, body: '""' };
+  const response = await httpHandler(gateway).fetch(new Request(`${url}/test.Notes/get`, init));
+  assert.deepEqual(
+    Object.keys(headers).map((name) => response.headers.get(name)),
+    ["attachment", null, null],
+  );
+});

@@ -50,7 +50,7 @@ export async function encodeRequest(
     // Only `Headers` has `forEach`. Next.js wraps it in a proxy, and a polyfill has its own class.
     const isHeaders = typeof (metadata as Partial<Headers> | undefined)?.forEach === "function";
     const forwarded = isHeaders && (Object.fromEntries(entriesOf(metadata as Headers)) as Record<string, string>);
-    appendMetadata(headers, new Metadata(forwarded || metadata));
+    appendMetadata(headers, new Metadata(forwarded || metadata), isHeaders);
     if (method.idempotency === "once") {
       // Browsers resend a request if a reused connection fails, so every call needs a key.
       const key =

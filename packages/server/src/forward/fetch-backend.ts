@@ -10,6 +10,9 @@ const reservedHeaders =
 /** Headers that servers and proxies add to every response. */
 const transportHeaders = /^(?:date|vary|x-accel-buffering|x-content-type-options|access-control-.*)$/;
 
+/** Headers about the bytes of the backend's body, which the gateway encodes anew. */
+const bodyHeaders = /^content-(?:digest|md5|range|location)$/;
+
 /** Adapts the result of `createFetchClient` for `forward`. Returns undefined for any other value. */
 export function adaptFetchClient(client: unknown): ForwardingClient | undefined {
   const backend = (client as { [fetchBackendKey]?: FetchBackend } | undefined)?.[fetchBackendKey];
@@ -41,10 +44,10 @@ function fetchOptions({ context, onMetadata, onEnd, ...options }: CallOptions): 
   };
 }
 
-/** Removes the headers that a fetch client reports, but `createClient` does not, since they are no metadata of the call. */
+/** Removes the headers that a fetch client reports, but that are no metadata of the call. */
 function ownHeaders(headers: Metadata): Metadata {
   return filterMetadata(headers, (name, value) => {
     const isForProxies = name === "cache-control" && value === "no-transform";
-    return !reservedHeaders.test(name) && !transportHeaders.test(name) && !isForProxies;
+    return !isForProxies && ![reservedHeaders, transportHeaders, bodyHeaders].some((names) => names.test(name));
   });
 }
