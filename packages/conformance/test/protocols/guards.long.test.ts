@@ -99,8 +99,8 @@ const guards: Record<string, Guard> = {
     options: (allows) => ({ limits: { maxMetadataBytes: allows ? 16_384 : 8192 } }),
     clientLimits: { maxMetadataBytes: 16_384 },
     metadata: { padding: "p".repeat(9000) },
-    // A native client that has learned the limit does not send the call. HTTP status 431 is `unknown`.
-    codes: ["resource_exhausted", "invalid_argument", "unknown"],
+    // A native client that has learned the limit does not send the call.
+    codes: ["resource_exhausted", "invalid_argument"],
   },
 };
 

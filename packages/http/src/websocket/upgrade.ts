@@ -51,9 +51,9 @@ export function checkHandshake({
 export function rejectUpgrade(socket: Duplex, { status, message, headers }: Rejection): void {
   const body = `${message}\n`;
   const fields = {
-    ...headers,
     connection: "close",
     "content-type": "text/plain; charset=utf-8",
+    ...headers,
     "content-length": String(Buffer.byteLength(body)),
   };
   // node:http has removed its listeners and timeouts from the socket.

@@ -9,6 +9,7 @@ import { text as textOf } from "node:stream/consumers";
 import { test, type TestContext } from "node:test";
 import { connect as connectTls } from "node:tls";
 import { createClient } from "@pipit/client";
+import { RpcError } from "@pipit/core";
 import { grpc } from "@pipit/grpc";
 import { virtualClock, simulatedNetwork } from "@pipit/simulation";
 import { tcp } from "@pipit/transport-tcp";
@@ -181,6 +182,33 @@ test("a client that does not read its reply is disconnected", async (t) => {
   assert.equal(server.stats().connections, 0);
 });
 
+test("a reader may pause before the tail of a stream that has ended", async (t) => {
+  // The error's message is written with the end, so the handler never meets backpressure.
+  const watch = (): never => {
+    throw new RpcError("aborted", "x".repeat(1_000_000));
+  };
+  const { clock, open } = await simulate(t, { handlers: { watch } });
+  const peer = await open(post("echo"));
+  peer.stream.pause();
+  peer.write(post("watch", `\0\0\0\0\x0c${json("a")}`).replace("/json", "/connect+json"));
+  await clock.advance(700_000);
+  peer.stream.resume();
+  await clock.advance(60_000);
+  assert.deepEqual([peer.received.slice(-8), peer.isClosed], ["}\r\n0\r\n\r\n", false]);
+});
+
+test("a connection is kept alive after an early answer, once the request's body has arrived", async (t) => {
+  const { clock, open } = await simulate(t);
+  const request = post("missing");
+  const [complete, partial] = [await open(request.slice(0, -5)), await open(request.slice(0, -5))];
+  assert.match(complete.received, /^HTTP\/1.1 404 /);
+  for (const peer of [complete, partial]) peer.write(request.slice(-5, -1));
+  await clock.advance(12_000);
+  complete.write(request.slice(-1));
+  await clock.advance(60_000);
+  assert.deepEqual([complete.isClosed, partial.isClosed], [false, true]);
+});
+
 test("pipelined requests run one at a time and in order, and too many close the connection", async (t) => {
   const [released, release] = signal<{ text: string }>();
   const { clock, server, open } = await simulate(t, { handlers: { read: () => released } });
@@ -197,7 +225,7 @@ test("malformed HTTP and oversized headers get an answer that names the cause", 
   assert.match((await open(post("echo", "", "content-length: 9\r\n"))).received, /^HTTP\/1.1 400 .*CONTENT_LENGTH/s);
   assert.match(
     (await open(post("echo", "", `a: ${"x".repeat(20_000)}\r\n`))).received,
-    /^HTTP\/1.1 431 .*maxMetadataBytes/s,
+    /^HTTP\/1.1 431 .*application\/json.*"resource_exhausted".*maxMetadataBytes/s,
   );
 });
 

@@ -3,6 +3,7 @@ import type { Duplex } from "node:stream";
 import { lingerMs, unreadTimeoutMs } from "@pipit/connection/unstable";
 import { type ByteStream, type Method, RpcError, type ServeOptions, type WireConnection } from "@pipit/core";
 import { afterReads, loadBuiltin, startPeerTimeout } from "@pipit/core/internal";
+import { errorToJson } from "../../rules/errors.ts";
 import { toSocket } from "../../support/to-socket.ts";
 import { rejectUpgrade } from "../../websocket/upgrade.ts";
 import { isDirect, retriesRefusal, shutdownRefusal } from "../calls/shutdown.ts";
@@ -65,11 +66,13 @@ export class Http1Connection implements WireConnection, ConnectionOwner {
   /** False for a connection that drains because it was rejected: it is not authenticated, and must run no call. */
   #isShuttingDown = false;
   #stopTimer: (() => void) | undefined;
-  /** The bytes that had been read when the last exchange ended. Later ones belong to an incomplete request. */
+  /** The bytes that had been read when the last request was both answered and received. Later ones belong to an incomplete request. */
   #servedBytes = -1;
   /** How long the connection has been seen without an exchange, and with an incomplete request, in milliseconds. */
   #idleMs = 0;
   #hadPartial = true;
+  /** Whether the last response was a stream of replies, whose reader may also pause before its tail. */
+  #isPausable = false;
   #sentBytes: number | undefined = undefined;
 
   constructor(stream: ByteStream, options: ServeOptions, router: Router, parser: Http.Server) {
@@ -123,11 +126,14 @@ export class Http1Connection implements WireConnection, ConnectionOwner {
 
   onExchangeStart(): void {}
 
-  onExchangeEnd(): void {
-    this.#servedBytes = this.#socket.bytesRead;
-    this.#idleMs = 0;
-    this.#hadPartial = false;
+  onExchangeEnd({ isPausable }: OwnedExchange): void {
+    this.#isPausable = isPausable;
+    this.#markServed();
     if (this.isDraining) this.#closeWhenQuiet();
+  }
+
+  onLateRequestEnd(): void {
+    this.#markServed();
   }
 
   onUpgrade(event: UpgradeEvent): void {
@@ -145,11 +151,21 @@ export class Http1Connection implements WireConnection, ConnectionOwner {
       socket.destroy();
       return;
     }
-    const tooLarge = { status: 431, message: headersTooLarge.message };
+    const tooLarge = {
+      status: 431,
+      message: JSON.stringify(errorToJson(headersTooLarge)),
+      headers: { "content-type": "application/json" },
+    };
     rejectUpgrade(
       socket,
       code === "HPE_HEADER_OVERFLOW" ? tooLarge : { status: 400, message: `Malformed HTTP: ${code}` },
     );
+  }
+
+  #markServed(): void {
+    this.#servedBytes = this.#socket.bytesRead;
+    this.#idleMs = 0;
+    this.#hadPartial = false;
   }
 
   #after(delayMs: number, callback: () => void, startTimer = startPeerTimeout): void {
@@ -168,6 +184,7 @@ export class Http1Connection implements WireConnection, ConnectionOwner {
     // The body of a request has its own timeout, and a stream of replies may be paused for any time.
     if (this.#requests.current !== undefined) return false;
     const { bytesRead, writableLength } = this.#socket;
+    if (writableLength > 0 && this.#isPausable) return false;
     const sentBytes = this.#stream.sentBytes ?? -this.#stream.unsentBytes;
     if (writableLength > 0 && sentBytes !== this.#sentBytes) this.#idleMs = 0;
     this.#sentBytes = sentBytes;
