@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createPool } from "./pool.ts";
-import { type Endpoint, peakEwma, rendezvous, roundRobin, weightedRoundRobin } from "@pipit/balancer";
+import { createPool, type Endpoint, peakEwma, rendezvous, roundRobin, weightedRoundRobin } from "@pipit/balancer";
 import { endpoints, lettered, lowest, seeded, take, tally, without } from "../../test/support/fixtures.ts";
 
 function withStates(...states: NonNullable<Endpoint["state"]>[]): Endpoint[] {
