@@ -125,3 +125,24 @@ test("after any number of calls for one stream, its error says that a handler ma
   }
   await failed;
 });
+
+test("leaving a stream that an interceptor has wrapped is no failure", async () => {
+  const clock = virtualClock();
+  const transport = new ScriptedTransport();
+  async function* wrap(messages: AsyncIterable<unknown>) {
+    for await (const message of messages) yield message;
+  }
+  const client = createClient({ target: "host:1", clock, transport }).use(async (request, next) => {
+    const reply = await next(request);
+    return "messages" in reply ? { ...reply, messages: wrap(reply.messages) } : reply;
+  });
+  const items = client.call(watch, "a")[Symbol.asyncIterator]();
+  const first = items.next();
+  await clock.advance(1);
+  transport.last.ready();
+  transport.last.calls[0]?.onItem("b", 1);
+  assert.equal((await clock.runUntil(first)).value, "b");
+  await items.return?.();
+  await clock.advance(1);
+  assert.equal(client.stats().calls.failed, 0);
+});

@@ -461,3 +461,16 @@ test("an endpoint that loses its ready connection while another is being opened 
   first.fail();
   assert.equal(client.stats().endpoints[0]?.state, "connecting");
 });
+
+test("a client that is closed from a registry's report does not reconnect", async () => {
+  const listed = staticRegistry([{ id: "a", service: Echo.name, host: "host", port: 1 }]);
+  const registry = Object.assign(listed, { report: () => void client.close({ graceMs: 0 }) });
+  const { clock, transport, client }: Rig = rig({ target: { registry } });
+  void end(client.call(Echo.methods.plain, "a"));
+  await clock.advance(1);
+  const first = transport.last;
+  first.ready();
+  first.fail();
+  await clock.advance(1000);
+  assert.ok(transport.last === first);
+});

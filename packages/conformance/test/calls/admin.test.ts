@@ -126,6 +126,7 @@ test("it is not announced or listed", async (t) => {
   const { client } = await start(t, { token }, { registry, reflection: true });
   assert.deepEqual((await registry.list(Admin.name)).instances, []);
   assert.deepEqual((await client.service(Health).check({})).services, [Shop.name, Bank.name]);
+  assert.equal((await client.service(Health).check(undefined as never)).status, "serving", "no request is needed");
   assert.equal((await client.service(Reflection).list({})).services.length, 2);
 });
 
