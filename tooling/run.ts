@@ -1,5 +1,6 @@
 import { spawn } from "node:child_process";
 import { delimiter, join, resolve as resolvePath } from "node:path";
+import { createInterface } from "node:readline";
 import { isWindows } from "./platform.ts";
 import { root } from "./repository.ts";
 
@@ -20,6 +21,8 @@ export interface RunOptions {
   readonly timeoutMs?: number;
   /** Prints the output as it comes. Default: false. */
   readonly show?: boolean;
+  /** Called with each line of the output as it comes. */
+  readonly onLine?: (line: string) => void;
 }
 
 /**
@@ -27,7 +30,7 @@ export interface RunOptions {
  * rejects: a failure is in the result.
  */
 export function run(command: string, args: readonly string[], options: RunOptions = {}): Promise<RunResult> {
-  const { cwd = root, env = {}, timeoutMs, show = false } = options;
+  const { cwd = root, env = {}, timeoutMs, show = false, onLine } = options;
   const startMs = performance.now();
   const path = `${join(root, "node_modules/.bin")}${delimiter}${process.env["PATH"] ?? ""}`;
   const program = command === "node" ? process.execPath : command;
@@ -48,6 +51,9 @@ export function run(command: string, args: readonly string[], options: RunOption
     };
     child.stdout.on("data", collect);
     child.stderr.on("data", collect);
+    if (onLine !== undefined) {
+      for (const input of [child.stdout, child.stderr]) createInterface({ input }).on("line", onLine);
+    }
     const end = (ok: boolean): void => resolve({ ok, output, durationMs: performance.now() - startMs });
     child.on("error", (error) => {
       output += `Cannot run ${command}: ${error.message}\n`;

@@ -1,11 +1,61 @@
-// The options that scripts/support/run-tests.ts gives to test processes, such as this one.
+// What `npm test` prints, and the options that it gives to test processes, such as this one.
 import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
 import { once } from "node:events";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { test } from "node:test";
 import { Worker } from "node:worker_threads";
+import { briefLine, summaryOf } from "../../scripts/support/test-summary.ts";
 
 test("a test can start a worker thread, which inherits the options of its process", async () => {
   const source = 'import { parentPort } from "node:worker_threads"; parentPort.postMessage("started");';
   const worker = new Worker(new URL(`data:text/javascript,${encodeURIComponent(source)}`));
   assert.deepEqual(await once(worker, "message"), ["started"]);
+});
+
+test("a file that cannot be imported shows its error and its command, and the later files still run", (t) => {
+  const folder = mkdtempSync(join(tmpdir(), "pipit-runner-"));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const write = (name: string, text: string): string => {
+    writeFileSync(join(folder, name), text);
+    return join(folder, name);
+  };
+  const files = [
+    write("a.test.mjs", 'import "./missing.mjs";'),
+    write("b.test.mjs", 'import { test } from "node:test"; test("passes", () => {});'),
+  ];
+  const runner = JSON.stringify(new URL("../../scripts/support/run-tests.ts", import.meta.url).href);
+  const main = write("main.mjs", `await (await import(${runner})).runTests(${JSON.stringify(files)}, { repeat: 1 });`);
+  const env = { ...process.env, NODE_TEST_CONTEXT: undefined };
+  const { stdout } = spawnSync(process.execPath, ["--import", "tsx", main], { env, encoding: "utf8" });
+  assert.match(stdout, /^failed: .*a\.test\.mjs\n.*Cannot find module .*missing\.mjs/m);
+  assert.match(stdout, /To repeat it: npm test -- .*a\.test\.mjs$/m);
+  assert.match(stdout, /^ok .*b\.test\.mjs: 1 test,/m);
+  assert.match(stdout, /^FAILED, [^]*^# pass 1\n# fail 1$/m);
+});
+
+test("a whole run prints each workspace's result and its unexpected output, and adds up the rest", () => {
+  const lines = [
+    "• Running test in 2 packages",
+    "@pipit/core:test: cache miss, executing 0123",
+    "@pipit/core:test: > @pipit/core@1.8.0 test",
+    "@pipit/core:test: ",
+    "@pipit/core:test: ok     1/1 a.test.ts: 2 tests, 1 ms",
+    "@pipit/core:test: SKIPPED 1 of a.test.ts: needs Chromium",
+    "@pipit/core:test: passed, 2 tests in 1 s",
+    "@pipit/core:test: # pass 2",
+    "//:test:scripts: SyntaxError: Unexpected token",
+    "//:test:scripts: SKIPPED 2 of b.test.ts: needs Chromium",
+    "//:test:scripts: # pass 3",
+  ];
+  assert.deepEqual(
+    lines.flatMap((line) => briefLine(line) ?? []),
+    ["@pipit/core: passed, 2 tests in 1 s", "repository: SyntaxError: Unexpected token"],
+  );
+  assert.deepEqual(summaryOf(lines.join("\n")), {
+    notes: ["Skipped 3 tests: needs Chromium"],
+    totals: new Map([["pass", 5]]),
+  });
 });
