@@ -37,7 +37,7 @@ export interface ExchangeHandler {
   onError(failure: ExchangeFailure): void;
 }
 
-/** The handle on a request. Its methods do nothing once the exchange has ended. */
+/** The handle on a request. Its methods do nothing once both the request and its response have ended. */
 export interface Exchange {
   readonly writable: boolean;
   /** Sends a part of the request body. The caller must not modify it afterwards. */
@@ -45,7 +45,7 @@ export interface Exchange {
   end(): void;
   /** Applies or ends backpressure on the response. Bytes that are in flight still arrive. */
   setPaused(isPaused: boolean): void;
-  /** Cancels the request. No event follows. */
+  /** Cancels the request, or its unsent rest if the response is complete. No event follows. */
   abort(): void;
 }
 
