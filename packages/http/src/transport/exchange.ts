@@ -14,7 +14,7 @@ export interface RequestTemplate {
 export type ExchangeFailure = Omit<CallFailure, "retriesReturned">;
 
 /** A request, and the receiver of its exchange's events. The last event is `onEnd` or `onError`. */
-export interface ExchangeHandler {
+export interface ClientExchangeHandler {
   readonly template: RequestTemplate;
   /** Whether the response is a stream of messages. */
   readonly isStream?: boolean;
@@ -26,7 +26,7 @@ export interface ExchangeHandler {
   readonly body: Uint8Array | undefined;
   /** The headers are sent. Called only if there is no {@link body}. */
   onOpen(): void;
-  /** Backpressure has ended, after {@link Exchange.writable} was false. */
+  /** Backpressure has ended, after {@link ClientExchange.writable} was false. */
   onWritable(): void;
   /** The whole request is written. */
   onSent(): void;
@@ -38,7 +38,7 @@ export interface ExchangeHandler {
 }
 
 /** The handle on a request. Its methods do nothing once both the request and its response have ended. */
-export interface Exchange {
+export interface ClientExchange {
   readonly writable: boolean;
   /** Sends a part of the request body. The caller must not modify it afterwards. */
   write(bytes: Uint8Array): void;
@@ -50,11 +50,11 @@ export interface Exchange {
 }
 
 /** An HTTP/2 connection, or a pool of HTTP/1.1 sockets to one server. */
-export interface HttpConnection extends ClientConnection {
+export interface HttpClientConnection extends ClientConnection {
   /** The HEADERS and DATA frames received so far. Absent if responses do not share a socket. */
   readonly contentFrames?: number;
   /** Starts a request. No event is delivered before this returns. @throws RpcError if the headers cannot be sent */
-  exchange(handler: ExchangeHandler): Exchange;
+  exchange(handler: ClientExchangeHandler): ClientExchange;
 }
 
 /** Starts a call in a protocol on top of HTTP. @throws as {@link ClientConnection.start} */

@@ -1,8 +1,8 @@
 import { type ByteTransport, type ClientConnection, type ConnectOptions, RpcError, type StreamPeer } from "@pipit/core";
 import { keepScope } from "@pipit/core/internal";
 import type { RequestTarget } from "@pipit/grpc/internal";
-import type { Exchange, ExchangeHandler, HttpConnection, StartCall } from "./exchange.ts";
-import { Http1Exchange, Http1Socket } from "./http1-socket.ts";
+import type { ClientExchange, ClientExchangeHandler, HttpClientConnection, StartCall } from "./exchange.ts";
+import { Http1ClientExchange, Http1Socket } from "./http1-socket.ts";
 
 /** Most sockets that connect at once. A burst of short calls then reuses sockets, and overflows no listen backlog. */
 const maxConnecting = 64;
@@ -24,7 +24,7 @@ const sweepMs = 4000;
  * The HTTP/1.1 sockets to one server, which the client sees as one connection. It is ready once its first socket is,
  * opens up to `limits.maxStreams` more on demand, and ends when a socket cannot be opened or the last one is lost.
  */
-export class Http1Pool implements HttpConnection {
+export class Http1Pool implements HttpClientConnection {
   readonly address: string;
   /** Always undefined: behind a load balancer, each request may reach another process. */
   readonly server = undefined;
@@ -40,7 +40,7 @@ export class Http1Pool implements HttpConnection {
   readonly #busy = new Set<Http1Socket>();
   /** The most recently used socket is last, and is used first so that spare ones expire. */
   #idle: Http1Socket[] = [];
-  readonly #waiting = new Set<Http1Exchange>();
+  readonly #waiting = new Set<Http1ClientExchange>();
   #connectLimit: number;
   #receivedAtMs = 0;
   #stopSweep: (() => void) | undefined;
@@ -78,8 +78,8 @@ export class Http1Pool implements HttpConnection {
     return this.receivedAtMs > 0;
   }
 
-  exchange(handler: ExchangeHandler): Exchange {
-    const exchange = new Http1Exchange(handler, this.#onAbort);
+  exchange(handler: ClientExchangeHandler): ClientExchange {
+    const exchange = new Http1ClientExchange(handler, this.#onAbort);
     this.#waiting.add(exchange);
     this.#home.runInAsyncScope(this.#dispatch);
     return exchange;
@@ -99,7 +99,7 @@ export class Http1Pool implements HttpConnection {
     this.#options.handler.onClosed(error);
   }
 
-  readonly #onAbort = (exchange: Http1Exchange): void => {
+  readonly #onAbort = (exchange: Http1ClientExchange): void => {
     this.#waiting.delete(exchange);
     this.#onCapacity();
   };

@@ -4,7 +4,7 @@ import { BaseClientConnection, type StallTarget } from "@pipit/connection/unstab
 import { type AsyncScope, maxMetadataBytes, RpcError } from "@pipit/core";
 import { keepScope, loadBuiltin } from "@pipit/core/internal";
 import { fieldOf, type RequestTarget } from "@pipit/grpc/internal";
-import type { Exchange, ExchangeHandler } from "./exchange.ts";
+import type { ClientExchange, ClientExchangeHandler } from "./exchange.ts";
 import { SocketAgent } from "./socket-agent.ts";
 
 /** How long a socket may be idle unless the server names its timeout, in ms. Node's and Apache's close after 5 s. */
@@ -17,9 +17,9 @@ const maxBatchBytes = 64 * 1024;
 const noFrames: StallTarget = { closed: true, partial: false, frames: 0, unfinished: false, chunks: 0, fault() {} };
 
 /** A request that waits for a socket or runs on one. */
-export class Http1Exchange implements Exchange {
+export class Http1ClientExchange implements ClientExchange {
   /** Undefined once the exchange has ended. */
-  handler: ExchangeHandler | undefined;
+  handler: ClientExchangeHandler | undefined;
   socket: Http1Socket | undefined;
   request: Http.ClientRequest | undefined;
   response: Http.IncomingMessage | undefined;
@@ -27,9 +27,9 @@ export class Http1Exchange implements Exchange {
   readonly scope: AsyncScope = keepScope();
   readonly #batch: Uint8Array[] = [];
   #batchBytes = 0;
-  readonly #onAbort: (exchange: Http1Exchange) => void;
+  readonly #onAbort: (exchange: Http1ClientExchange) => void;
 
-  constructor(handler: ExchangeHandler, onAbort: (exchange: Http1Exchange) => void) {
+  constructor(handler: ClientExchangeHandler, onAbort: (exchange: Http1ClientExchange) => void) {
     this.handler = handler;
     this.#onAbort = onAbort;
   }
@@ -61,7 +61,7 @@ export class Http1Exchange implements Exchange {
   }
 
   /** Ends the exchange. Returns the handler if it still awaits its last event. */
-  finish(): ExchangeHandler | undefined {
+  finish(): ClientExchangeHandler | undefined {
     const { handler } = this;
     this.handler = this.socket = this.request = undefined;
     return handler;
@@ -86,7 +86,7 @@ export class Http1Socket extends BaseClientConnection {
   heard = false;
   protected readonly session: StallTarget = noFrames;
   #agent: SocketAgent | undefined;
-  #exchange: Http1Exchange | undefined;
+  #exchange: Http1ClientExchange | undefined;
   #onDrained: (() => void) | undefined;
   /** The byte stream as node:http sees it. Responses always flow, since backpressure pauses the byte stream itself. */
   readonly #duplex = new (loadBuiltin("node:stream") as typeof Stream).Duplex({
@@ -110,8 +110,8 @@ export class Http1Socket extends BaseClientConnection {
     return this.heard ? "" : " before responding; check the port, and whether it expects TLS or HTTP/2";
   }
 
-  send(exchange: Http1Exchange, target: RequestTarget): void {
-    const handler = exchange.handler as ExchangeHandler;
+  send(exchange: Http1ClientExchange, target: RequestTarget): void {
+    const handler = exchange.handler as ClientExchangeHandler;
     const { template, body } = handler;
     const length = body === undefined ? ["transfer-encoding", "chunked"] : ["content-length", String(body.length)];
     this.#exchange = exchange;
@@ -202,7 +202,7 @@ export class Http1Socket extends BaseClientConnection {
     return new SocketAgent(this.#duplex, target, maxHeaderSize, () => this.options.clock.soon(() => this.#onFree()));
   }
 
-  #onResponse(exchange: Http1Exchange, sending: Http.ClientRequest, response: Http.IncomingMessage): void {
+  #onResponse(exchange: Http1ClientExchange, sending: Http.ClientRequest, response: Http.IncomingMessage): void {
     const fields = response.rawHeaders.map((text, i) => (i % 2 === 0 ? text.toLowerCase() : text));
     response.on("error", (error) => this.#onError(error));
     // Some servers announce their idle timeout with a 408, which crossed the request (RFC 9110, section 15.5.9).
