@@ -185,6 +185,16 @@ test("offered calls beyond maxStreams do not keep the calls that hold the memory
   await clock.advance(1000);
 });
 
+test("calls that wait beyond maxStreams return their memory when the connection is lost", async () => {
+  const { clock, connection, calls } = await wirePair({ contract: Files, serverLimits: { maxStreams: 1 } });
+  for (let i = 0; i < 3; i++) connection.start(new RecordedCall(Files.methods.store, new Uint8Array(1000)));
+  await clock.advance(100);
+  assert.ok(memoryInUse().requestBytes > 0);
+  connection.destroy();
+  await clock.advance(100);
+  assert.deepEqual([memoryInUse().requestBytes, calls.length], [0, 1]);
+});
+
 /** Starts calls that need four times the initial credit. Every other one is so short that it needs none. */
 function startNotes(connection: WirePair["connection"], methods: readonly Method[] = [Files.methods.note]) {
   return Array.from({ length: 256 }, (_, index) => {
