@@ -254,7 +254,7 @@ function utf8Length(text: string): number {
 
 /** Returns the encoded size of a metadata name or value of `bytes` bytes, including its length prefix. */
 function withLength(bytes: number): number {
-  return bytes + (bytes < 128 ? 1 : 2);
+  return bytes + (bytes < 128 ? 1 : bytes < 16_384 ? 2 : 3);
 }
 
 function isIterable(value: MetadataInit): value is Metadata | FetchHeaders {

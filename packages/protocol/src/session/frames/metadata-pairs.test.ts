@@ -24,6 +24,15 @@ test("text values that only just fit the limit are sent joined", () => {
   assert.throws(() => metadataBytes(metadata.set("z", "last!")), { code: "invalid_argument" });
 });
 
+test("metadata that exceeds the limit by one byte is not sent, whatever the size of its length prefix", () => {
+  for (const length of [127, 128, 16_383, 16_384]) {
+    const metadata = new Metadata({ a: "x".repeat(length) });
+    const size = metadataBytes(metadata, 32_768).length;
+    assert.throws(() => metadataBytes(metadata, size - 1), { code: "invalid_argument" });
+    assert.equal(metadata.byteLength, size);
+  }
+});
+
 test("lengths beyond their text, or inside a character, are a protocol error", () => {
   for (const length of [1, 3]) {
     const pairs = Uint8Array.of(1, 0x61, 4, 1, length, 1, 0x61, 0, 2, 0xc3, 0xa9);
