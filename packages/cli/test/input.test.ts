@@ -49,3 +49,14 @@ test("what a shell or a word processor did to a message is named", () => {
   };
   for (const [message, words] of Object.entries(cases)) assert.throws(() => parseMessage(message), words);
 });
+
+test("an input of under two bytes is read, and its lines end", async () => {
+  for (const input of ["5", ""]) {
+    const stream = new PassThrough().end(input);
+    const decoded = await textInput(stream);
+    assert.equal(decoded.readableEnded, false);
+    const lines: string[] = [];
+    for await (const line of createInterface({ input: decoded })) lines.push(line);
+    assert.equal(lines.join(), input);
+  }
+});

@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import type { Readable } from "node:stream";
+import { Readable } from "node:stream";
 
 /**
  * Detects and sets the encoding of a stream: UTF-8, or UTF-16, which PowerShell's `>` and Notepad may write. Resolves
@@ -10,10 +10,11 @@ export async function textInput(stream: Readable): Promise<Readable> {
   while (start.length < 2 && !stream.readableEnded) {
     await Promise.race([once(stream, "readable"), once(stream, "end")]);
     const chunk = stream.read() as Buffer | null;
-    if (chunk === null) break;
-    start = Buffer.concat([start, chunk]);
+    if (chunk !== null) start = Buffer.concat([start, chunk]);
   }
-  if (start.length > 0) stream.unshift(start);
+  // A stream that has ended takes no bytes back, and would not report its end to another reader.
+  if (stream.readableEnded) return Readable.from(start.toString());
+  stream.unshift(start);
   return stream.setEncoding(encodingOf(start));
 }
 
