@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
 import { parseProto } from "@pipit/protobuf";
-import { createServer } from "pipit";
+import { bool, createServer, service, struct, unary } from "pipit";
 import { grpc } from "pipit/grpc";
 import { thrift } from "pipit/thrift";
 import { modulesFolder } from "../peers/modules-folder.ts";
@@ -53,4 +53,27 @@ test("a generated module keeps the option that allows conflicting JSON names", a
     enum Kind { option deprecated_legacy_json_field_conflicts = true; KIND_A = 0; A = 1; }`;
   const { idl } = await generated(join(folder, "legacy.ts"), writeIn(folder, "legacy.proto", text));
   assertEmbeds(idl, parseProto(text));
+});
+
+test("a request for a validator may be ProtoJSON, and an unknown key gets a warning", async () => {
+  const proto = writeIn(
+    folder,
+    "jobs.proto",
+    'syntax = "proto3"; message Job { bool dry_run = 1; } service Jobs { rpc Run(Job) returns (Job); }',
+  );
+  const source = `import { service, unary } from "pipit";
+    const Job = { "~standard": { version: 1, vendor: "test", validate: (value) => ({ value }) } };
+    export const Jobs = service("Jobs", { run: unary(Job, Job) });`;
+  const files = ["--idl", proto, "--contract", writeIn(folder, "jobs.mjs", source)];
+  const Job = struct({ dryRun: bool });
+  await using server = createServer().handle(service("Jobs", { run: unary(Job, Job) }), { run: (job) => job });
+  const { port } = await server.listen({ host: "127.0.0.1", port: 0, transport: grpc({ proto }) });
+  const call = (json: string) => pipit(["call", `127.0.0.1:${port}`, "Jobs/run", json, ...files]);
+  const echoed = { code: 0, out: '{"dryRun":true}', errors: "" };
+  assert.deepEqual(await call('{"dryRun":true}'), echoed);
+  assert.deepEqual(await call('{"dry_run":true}'), echoed);
+  assert.deepEqual(await call('{"dryRun":true,"force":true}'), {
+    ...echoed,
+    errors: 'warning: $ has no field "force". Available fields: dryRun',
+  });
 });

@@ -88,10 +88,15 @@ async function parserOf(method: Method, api: Api, isProtoJson: boolean, terminal
     if (isAmbiguous) return convertStrings(parse(text));
     const own = attempt(() => check(parse(text)));
     const canonical = attempt(() => fromProtoJson(text));
-    // The contract's form is preferred, unless it would cut a time to milliseconds.
-    const isCut = /T[\d:]{8}\.\d{4}/.test(text);
-    if (!(canonical instanceof Error)) return own instanceof Error || isCut ? canonical : own;
-    if (!(own instanceof Error)) return own;
+    // The encoder of a validator's request drops unknown keys, which this conversion reports.
+    const converted = attempt(() => convertStrings(parse(text)));
+    // The contract's form is preferred, unless it would drop a key, or cut a time to milliseconds.
+    const isLossy = converted instanceof Error || /T[\d:]{8}\.\d{4}/.test(text);
+    if (!(canonical instanceof Error)) return own instanceof Error || isLossy ? canonical : own;
+    if (!(own instanceof Error)) {
+      if (converted instanceof Error) terminal.printError(`warning: ${converted.message}`);
+      return own;
+    }
     // Both forms failed. Report the second error only if it is about another field.
     const key = /\w*(?=\W*$)/.exec((canonical as CodecError).path)?.[0] ?? "";
     if (!own.message.replace(/Available fields.*/, "").includes(key))
