@@ -77,3 +77,14 @@ test("a request for a validator may be ProtoJSON, and an unknown key gets a warn
     errors: 'warning: $ has no field "force". Available fields: dryRun',
   });
 });
+
+test("a full service name wins over a longer name that ends with it", async () => {
+  await using server = createServer({ reflection: true });
+  for (const name of ["beta.shop.Orders", "shop.Orders"]) {
+    server.handle(service(name, { isBeta: unary(struct({}), bool) }), { isBeta: () => name.startsWith("beta") });
+  }
+  const { port } = await server.listen({ host: "127.0.0.1", port: 0 });
+  for (const method of ["shop.Orders/isBeta", "shop.Orders/IsBeta"]) {
+    assert.equal((await pipit(["call", `127.0.0.1:${port}`, method])).out, "false");
+  }
+});
