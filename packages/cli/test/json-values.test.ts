@@ -116,3 +116,12 @@ test("typed JSON may have a date without a time, wrapped base64 and integers abo
     free: [2n ** 60n],
   });
 });
+
+test("a day that its month lacks is rejected", () => {
+  for (const text of ["2025-02-29", "2025-2-30", "2025-04-31 10:00", "2025-02-30T10:00:00Z"]) {
+    assert.throws(() => fromJson(date, text), { code: "invalid_argument" }, text);
+  }
+  for (const text of ["2024-02-29", "2025-2-3", "2025-02", "2025-01-31T23:00:00-05:00"]) {
+    assert.deepEqual(fromJson(date, text), new Date(text));
+  }
+});

@@ -1,5 +1,5 @@
 /** Reads typed JSON by a contract, and prints any value in the same form (docs/json.md). */
-import { jsonConverter, toBase64, toCodecError, typeGraphOf } from "@pipit/codec/internal";
+import { jsonConverter, parseDate, toBase64, toCodecError, typeGraphOf } from "@pipit/codec/internal";
 import { RpcError } from "@pipit/core";
 import { UsageError } from "../support/usage-error.ts";
 
@@ -45,10 +45,18 @@ function leaf(type: string, read: Read): Read {
     if (type === "any") return json;
     if (typeof json === "bigint" && !/i64|u64|int64/.test(type)) return read(Number(json), depth);
     if (typeof json !== "string") return read(json, depth);
-    // oxlint-disable-next-line no-restricted-globals -- parses a date, and does not read the clock
-    if (type === "date" && /^\d{4}-/.test(json)) return read(new Date(json).toJSON() ?? json, depth);
+    if (type === "date" && /^\d{4}-/.test(json)) return read(toRfc3339(json) ?? json, depth);
     return read(type === "bytes" ? json.replace(/\s/g, "") : json, depth);
   };
+}
+
+/** Completes a date that may lack its time or its time zone. Returns null for an invalid date. */
+function toRfc3339(text: string): string | null {
+  const [, year, month, day] = /^(\d{4})-(\d\d?)-(29|30|31)/.exec(text) ?? [];
+  // `Date` would turn February 30 into March 2.
+  if (month !== undefined && !parseDate(`${year}-${month.padStart(2, "0")}-${day}T00:00:00Z`)) return null;
+  // oxlint-disable-next-line no-restricted-globals -- parses a date, and does not read the clock
+  return new Date(text).toJSON();
 }
 
 function checkKeys(object: object, names: readonly string[]): void {
