@@ -66,3 +66,9 @@ test("services, methods and enums count, too", () => {
     "E.D = 3: was renamed to C, which breaks regenerated client code and JSON clients",
   ]);
 });
+
+test("a message that becomes an enum of the same name breaks its fields", () => {
+  assert.deepEqual(breaks("message K {} K a = 1;", "enum K { K_A = 0; } K a = 1;"), [
+    "M.a = 1: was message M.K, now enum M.K",
+  ]);
+});
