@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Service, service, struct, unary } from "pipit";
+import { date, type Service, service, struct, unary } from "pipit";
 import type { ExportedFile } from "../../../src/idl/export.ts";
 import { protoFormat } from "../../../src/idl/proto/proto-format.ts";
 
@@ -32,4 +32,12 @@ test("a service of an imported file gets no new method, and the export names tha
   assert.deepEqual(exported(service("Orders", { find: method, cancel: method }), files).problems, [
     "Orders is declared in orders.proto without cancel. Update that file first",
   ]);
+});
+
+test("a wildcard in a string starts no comment", () => {
+  const { text } = exported(service("S", { put: unary(struct({ at: date }), empty) }), {
+    "api.proto": `service S { rpc Put(Row) returns (Row) { option (google.api.http).put = "/{name=rows/*}"; } }
+      message Row {} /* The end. */`,
+  });
+  assert.match(text, /timestamp\.proto/);
 });
