@@ -11,3 +11,8 @@ test("the option targets is a list, even of one value", () => {
     assert.deepEqual(messages[0]?.field[0]?.options, { targets });
   }
 });
+
+test("a dotted option name does not reach a prototype", () => {
+  descriptorOf(parseProto("option constructor.prototype.polluted = true;").files[0] ?? assert.fail());
+  assert.equal("polluted" in {}, false);
+});
