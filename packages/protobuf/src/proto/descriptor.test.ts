@@ -16,3 +16,8 @@ test("a dotted option name does not reach a prototype", () => {
   descriptorOf(parseProto("option constructor.prototype.polluted = true;").files[0] ?? assert.fail());
   assert.equal("polluted" in {}, false);
 });
+
+test("an escaped surrogate pair is one character", () => {
+  const { files } = parseProto(String.raw`option go_package = "\u00e9\ud83d\ude00\U0001F600\\u0041";`);
+  assert.deepEqual(descriptorOf(files[0] ?? assert.fail())["options"], { goPackage: "é😀😀\\u0041" });
+});

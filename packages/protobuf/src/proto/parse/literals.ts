@@ -16,19 +16,23 @@ export function bytesOfLiteral(literal: string): Uint8Array {
   const encoder = new TextEncoder();
   const bytes: number[] = [];
   const parts = literal.matchAll(
-    /[^\\]+|\\(?:([0-7]{1,3})|[xX]([\da-fA-F]{1,2})|u([\da-fA-F]{4})|U([\da-fA-F]{8})|([^]))/g,
+    /[^\\]+|\\(?:([0-7]{1,3})|[xX]([\da-fA-F]{1,2})|u([\da-fA-F]{4}(?:\\u[\da-fA-F]{4})*)|U([\da-fA-F]{8})|([^]))/g,
   );
   for (const [whole, octal, hex, short, long, other] of parts) {
-    const point = short ?? long;
     if (octal !== undefined) bytes.push(Number.parseInt(octal, 8) & 0xff);
     else if (hex !== undefined) bytes.push(Number.parseInt(hex, 16));
     else if (other !== undefined) bytes.push(escapes[other] ?? other.charCodeAt(0));
     else {
-      const text = point === undefined ? whole : String.fromCodePoint(Math.min(Number.parseInt(point, 16), 0x10ffff));
+      // Adjacent `\u` escapes are encoded together, because they may be a surrogate pair.
+      const text = (short ?? long)?.split("\\u").map(characterOf).join("") ?? whole;
       for (const byte of encoder.encode(text)) bytes.push(byte);
     }
   }
   return Uint8Array.from(bytes);
+}
+
+function characterOf(hex: string): string {
+  return String.fromCodePoint(Math.min(Number.parseInt(hex, 16), 0x10ffff));
 }
 
 /** Returns the first invalid escape sequence in a string literal without its quotes. */
