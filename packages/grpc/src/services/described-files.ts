@@ -12,13 +12,16 @@ export class DescribedFiles {
   readonly #encoded = new Map<string, Uint8Array>();
 
   constructor(protos: readonly Proto[]) {
-    const imported = new Map(
-      protos.flatMap(({ files }) => files.slice(1)).map((file) => [symbolsOf(file)[0], file.path]),
-    );
-    for (const [index, proto] of protos.entries()) {
-      const main = proto.files[0] as ProtoFile;
-      const [symbol = ""] = symbolsOf(main);
-      this.addModule(proto, imported.get(symbol) ?? this.#mainName(main, index));
+    const imports = protos.flatMap(({ files }) => files.slice(1)).filter((file) => symbolsOf(file).length > 0);
+    const importNames = new Map(imports.map((file) => [identityOf(file), file.path]));
+    for (const [index, { files }] of protos.entries()) {
+      const main = files[0] as ProtoFile;
+      this.#addWithImports(files, importNames.get(identityOf(main)) ?? this.#mainName(main, index), (file) => {
+        const owners = this.#ownersOf(file).filter((name) => name !== undefined);
+        // Two copies of one import may differ a little, and a client rejects a symbol that two files declare.
+        if (file !== main && owners.includes(file.path)) return file.path;
+        return owners.find((name) => identityOf(this.#files.get(name) as ProtoFile) === identityOf(file));
+      });
     }
   }
 
@@ -34,22 +37,33 @@ export class DescribedFiles {
     }
   }
 
+  /** Adds the files of a generated module, except those whose symbols one file of the index already declares. */
+  addModule({ files }: Proto): void {
+    this.#addWithImports(files, (files[0] as ProtoFile).path, (file) => {
+      const owners = this.#ownersOf(file);
+      return owners.length === 1 ? owners[0] : undefined;
+    });
+  }
+
+  /** The distinct names of the indexed files that declare the symbols of `file`, with `undefined` for new symbols. */
+  #ownersOf(file: ProtoFile): (string | undefined)[] {
+    return [...new Set(symbolsOf(file).map((symbol) => this.#symbols.get(symbol)))];
+  }
+
   /**
-   * Adds a configured file or a generated module, with its imports. Each names its files on its own, so a file that the
-   * index already has keeps its first name, and another file with a name that is taken gets a new one.
-   *
-   * @param mainName the name for a configured file
+   * Adds a main file and its imports. A file that the index already has keeps its first name, which `findCopy` returns.
+   * Another file with a name that is taken gets a new one.
    */
-  addModule({ files }: Proto, mainName?: string): void {
+  #addWithImports(
+    files: readonly ProtoFile[],
+    mainName: string,
+    findCopy: (file: ProtoFile) => string | undefined,
+  ): void {
     const names = new Map<string, string>();
     for (const file of files) {
-      const { path } = file;
-      const known = new Set(symbolsOf(file).map((symbol) => this.#symbols.get(symbol)));
-      let name = file === files[0] ? (mainName ?? path) : path;
+      let name = file === files[0] ? mainName : file.path;
       while (this.#files.has(name) || [...names.values()].includes(name)) name = `other/${name}`;
-      // Two copies of one import may differ a little, and a client rejects a symbol that two files declare.
-      if (mainName !== undefined && file !== files[0] && known.has(path)) name = path;
-      names.set(path, (known.size === 1 ? [...known][0] : undefined) ?? name);
+      names.set(file.path, findCopy(file) ?? name);
     }
     for (const file of files) {
       const imports = file.imports.map((one) => ({ ...one, path: names.get(one.path) ?? one.path }));
@@ -108,6 +122,11 @@ export class DescribedFiles {
 /** The full names of a file's top-level declarations. */
 function symbolsOf({ types, services, extensions, package: scope }: ProtoFile): string[] {
   return [...types, ...services].map(({ name }) => name).concat(extensions.map(({ name }) => fullName(scope, name)));
+}
+
+/** Identifies a file by its symbols, because its path depends on who lists or imports it. */
+function identityOf(file: ProtoFile): string {
+  return symbolsOf(file).join();
 }
 
 function fullName(scope: string, name: string): string {
