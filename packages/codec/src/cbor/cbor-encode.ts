@@ -251,12 +251,18 @@ function writeFields(value: object, depth: number, node: KeyNode, inherits: bool
       // The most frequent types first, without the call of `writeItem`.
       if (typeof field === "string") writeText(out, field);
       else if (typeof field === "number") writeNumber(field);
-      // A field that `toJSON` omits may be a method, or lead back to this object. Flat objects skip the slow lookup.
-      else if (mayHaveToJson && typeof field !== "boolean" && (mayHaveToJson = hasToJsonField(value))) {
-        key = "toJSON";
-        out.pos = head;
-        return writeJson(value, depth, node);
-      } else writeItem(field, depth - 1, at ?? node);
+      else {
+        // A field that `toJSON` omits may be a method, or lead back to this object. Flat objects skip the slow lookup.
+        if (mayHaveToJson && typeof field !== "boolean") {
+          if (hasToJsonField(value)) {
+            key = "toJSON";
+            out.pos = head;
+            return writeJson(value, depth, node);
+          }
+          mayHaveToJson = false;
+        }
+        writeItem(field, depth - 1, at ?? node);
+      }
     }
   } catch (error) {
     throw addToPath(error, fieldSegment(key), value);
