@@ -42,3 +42,20 @@ for (const engine of engines) {
     });
   });
 }
+
+describe("an object literal's toJSON", () => {
+  it("may follow a method, or a reference to the parent", () => {
+    const order: Record<string, unknown> = {};
+    order["total"] = { cents: 250, isNet: true, twice: () => 500, toJSON: () => "2.50" };
+    order["line"] = { order, toJSON: () => "tea" };
+    assert.deepEqual(any.decode(any.encode(order)), { total: "2.50", line: "tea" });
+  });
+
+  it("is looked for once in a nested object, and never in a flat one", (t) => {
+    const has = t.mock.fn(Reflect.has);
+    any.encode(new Proxy({ id: 1, name: "tea", isNet: true }, { has }));
+    assert.equal(has.mock.callCount(), 0);
+    any.encode(new Proxy({ from: {}, to: {} }, { has }));
+    assert.equal(has.mock.callCount(), 1);
+  });
+});

@@ -6,7 +6,10 @@ import {
   bytes,
   type Codec,
   codecFromSchema,
+  diff,
   fingerprintOf,
+  i8,
+  i16,
   i32,
   i64,
   type Infer,
@@ -14,6 +17,7 @@ import {
   int64,
   int64String,
   interpreted,
+  lazy,
   map,
   message,
   openEnumeration,
@@ -23,6 +27,8 @@ import {
   struct,
   timestamp,
   toJsonSchema,
+  u8,
+  u16,
   u64,
   uint64,
   union,
@@ -141,5 +147,30 @@ describe("the schema of a message", () => {
     assert.equal(tree.children[0]?.size, 1n);
     assert.deepEqual([Tree.is(tree), Tree.is({ ...tree, size: 1 })], [true, false]);
     assert.deepEqual([array(int64).is([1n]), array(int64).is([1n, 1])], [true, false]);
+  });
+});
+
+describe("a saved schema", () => {
+  it("of a message accepts a new oneof case in diff, unlike that of a struct", () => {
+    const before = { method: optional(union({ card: string })) };
+    const after = { method: optional(union({ card: string, iban: string })) };
+    assert.deepEqual(diff(message(after), message(before).schema).problems, []);
+    assert.match(diff(struct(after), struct(before).schema).problems.join(), /iban/);
+  });
+
+  it("of 8-bit or 16-bit numbers is read as the names of an open enumeration", () => {
+    const After = struct({ status: Status, history: array(Status) });
+    for (const number of [u8, u16, i8, i16]) {
+      const Before = struct({ status: number, history: array(number) });
+      const decoded = readerOf(After, Before.schema).decode(Before.encode({ status: 1, history: [0, 7] }));
+      assert.deepEqual(decoded, { status: "paid", history: ["unspecified", 7] });
+    }
+  });
+
+  it("may have an implicit field that refers to its enclosing list", () => {
+    const Comments: Codec<unknown> = array(lazy(() => message({ replies: implicit(Comments) })));
+    const Saved = codecFromSchema(Comments.schema);
+    assert.deepEqual(Saved.decode(Comments.encode([{}])), [{ replies: [] }]);
+    assert.equal(fingerprintOf(Saved), fingerprintOf(Comments));
   });
 });
