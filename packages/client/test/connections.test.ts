@@ -463,7 +463,7 @@ test("an endpoint that loses its ready connection while another is being opened 
 });
 
 test("a client that is closed from a registry's report does not reconnect", async () => {
-  const listed = staticRegistry([{ id: "a", service: Echo.name, host: "host", port: 1 }]);
+  const listed = staticRegistry({ [Echo.name]: ["host:1"] });
   const registry = Object.assign(listed, { report: () => void client.close({ graceMs: 0 }) });
   const { clock, transport, client }: Rig = rig({ target: { registry } });
   void end(client.call(Echo.methods.plain, "a"));
