@@ -190,3 +190,10 @@ test("base64 is the same without Buffer", (t) => {
   Object.defineProperty(globalThis, "Buffer", { value: undefined, configurable: true });
   check();
 });
+
+test("a date with more than nine fractional digits keeps its milliseconds, in JSON and in CBOR", () => {
+  const text = "2030-01-01T01:00:00.001999999999+01:00";
+  const date = new Date("2030-01-01T00:00:00.001Z");
+  const fromCbor = c.any.decode(c.any.encode(new c.Tagged(0, text)));
+  assert.deepEqual([read(c.date, `"${text}"`), fromCbor], [date, date]);
+});

@@ -9,7 +9,8 @@ const halfArray = 16;
 
 /** Parses an RFC 3339 date. Returns `undefined` if it is invalid. */
 export function parseDate(text: string): Date | undefined {
-  const upper = text.toUpperCase();
+  // V8 drops the leading zeros of a fraction that has more than nine digits.
+  const upper = text.toUpperCase().replace(/(\d{9})\d+/, "$1");
   const day = datePattern.exec(upper)?.[1];
   // `Date` accepts February 30 and rolls it over into March.
   return day && new Date(day).toJSON()?.startsWith(day) ? new Date(upper) : undefined;
