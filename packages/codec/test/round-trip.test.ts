@@ -331,3 +331,9 @@ for (const engine of engines) {
     assert.equal(hex(codec.encode(value)), before);
   });
 }
+
+test("sorting the values in an enumeration's schema does not change what it decodes", () => {
+  const role = enumeration(["user", "admin"]);
+  (role.schema as unknown as { of: string[] }).of.sort();
+  assert.equal(role.decode(role.encode("user")), "user");
+});
