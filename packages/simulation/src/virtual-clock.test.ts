@@ -131,3 +131,11 @@ test("a second run at the same time, a run into the past and a delay of NaN are 
   await assert.rejects(clock.run(5), { name: "RangeError", message: "Cannot advance virtual time from 11 ms to 5 ms" });
   assert.throws(() => clock.after(Number.NaN, () => undefined), RangeError);
 });
+
+test("runUntil starts a lazy thenable, such as a query builder, only once", async () => {
+  let runs = 0;
+  // oxlint-disable-next-line unicorn/no-thenable -- the subject of this test
+  const query: PromiseLike<number> = { then: (resolve, reject) => Promise.resolve(++runs).then(resolve, reject) };
+  assert.equal(await virtualClock().runUntil(query), 1);
+  assert.equal(runs, 1);
+});

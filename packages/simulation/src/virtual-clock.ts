@@ -175,12 +175,14 @@ export function virtualClock(startMs = 0): VirtualClock {
       const mark = (): void => {
         settled = true;
       };
-      promise.then(mark, mark);
+      // A query builder runs again at each call of its `then`.
+      const result = Promise.resolve(promise);
+      result.then(mark, mark);
       return startRun<T>(
         nowMs + withinMs,
         () => settled,
         () => {
-          if (settled) return promise;
+          if (settled) return result;
           throw new Error(stillPending(nowMs, queue.size, withinMs));
         },
       );
