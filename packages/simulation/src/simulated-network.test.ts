@@ -31,6 +31,13 @@ describe("simulated network:", () => {
     assert.ok(bytesPerSecond > 99_000_000, `${bytesPerSecond} bytes per second`);
   });
 
+  test("a fractional bandwidth-delay product leaves no fraction of a byte unsent", async () => {
+    const { clock, near } = await connected({ latencyMs: 20, bytesPerSecond: 10 * 2 ** 20 });
+    near.write(new Uint8Array(1_000_000));
+    await clock.run();
+    assert.equal(near.stream.unsentBytes, 0);
+  });
+
   test("a kernel that copies copies buffers too, whose own slice is a view", async () => {
     const { clock, near, far } = await connected({ latencyMs: 10, copiesWrites: true });
     const written = Buffer.from(text);
