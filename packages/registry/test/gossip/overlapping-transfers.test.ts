@@ -62,8 +62,15 @@ class Replica {
   receive(from: Replica, count = Number.POSITIVE_INFINITY): void {
     for (const packet of from.#outgoing.get(this.#id)?.splice(0, count) ?? []) {
       const reader = new Reader().reset(packet, 9, packet.length);
-      if (packet[6] === MessageType.pull) this.#store.onPull(reader, from.#id, undefined);
-      else this.#store.onRecords(reader, from.#id, undefined, this.#nowMs);
+      const arrival = {
+        from: from.#id,
+        salt: undefined,
+        byStream: true,
+        receivedBytes: packet.length,
+        nowMs: this.#nowMs,
+      };
+      if (packet[6] === MessageType.pull) this.#store.onPull(reader, arrival);
+      else this.#store.onRecords(reader, arrival);
     }
   }
 }

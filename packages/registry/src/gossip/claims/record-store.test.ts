@@ -59,7 +59,13 @@ function watchOwner() {
     for (const [key, version] of records) {
       writeRecord(writer, { key, version, value: new Uint8Array(1), extra: new Uint8Array(0) });
     }
-    recordStore.onRecords(new Reader().reset(writer.bytes, 0, writer.pos), owner.address, undefined, 1);
+    recordStore.onRecords(new Reader().reset(writer.bytes, 0, writer.pos), {
+      from: owner.address,
+      salt: undefined,
+      byStream: true,
+      receivedBytes: 0,
+      nowMs: 1,
+    });
   };
   receive(last, ["a", 1], ["b", 2]);
   assert.deepEqual([...seen], ["a", "b"]);
@@ -98,13 +104,13 @@ function addWithRequestedRecords(node: Node, recordStore: RecordStore, id: strin
   const writer = new Writer(100);
   for (const field of [tag.tagHigh, tag.tagLow, 9, 9]) writer.u32(field);
   writer.u8(0);
-  recordStore.onRumor(
-    new Reader().reset(writer.bytes, 0, writer.pos),
-    writer.bytes.subarray(0, writer.pos),
-    "10.0.0.2:1",
-    undefined,
-    1,
-  );
+  recordStore.onRumor(new Reader().reset(writer.bytes, 0, writer.pos), writer.bytes.subarray(0, writer.pos), {
+    from: "10.0.0.2:1",
+    salt: undefined,
+    byStream: false,
+    receivedBytes: writer.pos,
+    nowMs: 1,
+  });
   return owner;
 }
 

@@ -20,6 +20,7 @@ import { Rank, MessageType, beginMessage, endMessage, writeTag } from "../wire/m
 import { suspicionMinMs, suspicionTimeoutMs } from "../interface/config.ts";
 import type { Node } from "../node/node.ts";
 import type { Pinger } from "../probes/pinger.ts";
+import type { Packet } from "../wire/packet.ts";
 
 /** Peer responses required before a member is declared dead, if the cluster is large enough. */
 const wantedAnswers = 2;
@@ -301,7 +302,7 @@ export class Suspicions {
   }
 
   /** Handles a peer's request to check a suspect member: pings it, and replies with the result and its known state. */
-  onConfirm(reader: Reader, from: string, salt: Uint8Array | undefined, nowMs: number): void {
+  onConfirm(reader: Reader, { from, salt, nowMs }: Packet): void {
     const node = this.#node;
     const sequence = reader.u32();
     const urgent = reader.u8() === 1;

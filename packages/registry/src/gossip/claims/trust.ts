@@ -7,21 +7,18 @@ import { type Reader, sameBytes, type Writer } from "../wire/bytes.ts";
 import { type Peer, saltBytes } from "../wire/envelope.ts";
 import { MessageType, beginMessage, endMessage } from "../wire/messages.ts";
 import type { Node } from "../node/node.ts";
+import type { Packet } from "../wire/packet.ts";
 
 /** An encrypted packet that may be a replay: its sender is unverified, or it is not bound to this receiving process. */
-export interface UntrustedPacket {
+export interface UntrustedPacket extends Packet {
   readonly peer: Peer;
   /** Whether the packet was encrypted for this very process, so it cannot be a replay of a packet sent to another. */
   readonly addressed: boolean;
-  readonly from: string;
-  readonly byStream: boolean;
-  /** Size of the received packet. A UDP reply must not be larger, to prevent amplification attacks. */
-  readonly receivedBytes: number;
 }
 
 export interface TrustEvents {
   /** Handles an encrypted packet's messages once its sender has echoed this node's nonce, which rules out a replay. */
-  trusted(reader: Reader, packet: UntrustedPacket, nowMs: number): void;
+  trusted(reader: Reader, packet: Packet): void;
   /** Resends a pending TCP request after the anti-replay handshake, since peers ignore a new sender's first one. */
   resume(writer: Writer, to: string): void;
   /** Resends a pending UDP ping after the anti-replay handshake, since peers ignore a new sender's first one. */
@@ -40,7 +37,7 @@ export class Trust {
   }
 
   /** Handles an encrypted packet that may be a replay: accepts it if it echoes this node's nonce, else sends one. */
-  onUntrusted(reader: Reader, packet: UntrustedPacket, nowMs: number): void {
+  onUntrusted(reader: Reader, packet: UntrustedPacket): void {
     let theirChallenge: Uint8Array | undefined;
     while (reader.left > 0) {
       const type = reader.u8();
@@ -52,8 +49,8 @@ export class Trust {
         theirChallenge = new Uint8Array(reader.bytes.subarray(at, at + length));
       if (type !== MessageType.echo || !packet.addressed) continue;
       if (!this.#acceptEcho(packet.peer, reader.bytes.subarray(at, at + length))) continue;
-      if (theirChallenge !== undefined) this.#answer(theirChallenge, packet);
-      this.#events.trusted(reader, packet, nowMs);
+      if (theirChallenge !== undefined) this.#answer(theirChallenge, packet, packet.peer.salt);
+      this.#events.trusted(reader, packet);
       return;
     }
     this.#node.stats.packetsDropped++;
@@ -89,22 +86,22 @@ export class Trust {
   }
 
   /** Sends back the random nonce that a peer sent, to prove that this node's packets are live rather than replayed. */
-  onChallenge(reader: Reader, from: string, byStream: boolean, peer: Peer | undefined): void {
-    if (peer === undefined || reader.left !== saltBytes) return;
-    this.#answer(new Uint8Array(reader.view(saltBytes)), { from, byStream, peer });
+  onChallenge(reader: Reader, packet: Packet): void {
+    if (packet.salt === undefined || reader.left !== saltBytes) return;
+    this.#answer(new Uint8Array(reader.view(saltBytes)), packet, packet.salt);
   }
 
-  #answer(challenge: Uint8Array, { from, byStream, peer }: Pick<UntrustedPacket, "from" | "byStream" | "peer">): void {
+  #answer(challenge: Uint8Array, { from, byStream }: Packet, salt: Uint8Array): void {
     const node = this.#node;
     const writer = byStream ? node.beginStream() : node.beginDatagram();
     writeBlob(writer, MessageType.echo, challenge);
     if (byStream) {
       this.#events.resume(writer, from);
-      node.endStream(from, peer.salt, false);
+      node.endStream(from, salt, false);
       return;
     }
-    this.#events.pingAgain(writer, peer.salt);
-    node.endDatagramWithoutBroadcasts(from, peer.salt);
+    this.#events.pingAgain(writer, salt);
+    node.endDatagramWithoutBroadcasts(from, salt);
   }
 }
 

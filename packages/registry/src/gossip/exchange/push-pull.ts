@@ -14,6 +14,7 @@ import { type Member, updateOf } from "../node/members.ts";
 import { Rank, MessageType, beginMessage, endMessage, writeEntry } from "../wire/messages.ts";
 import { type Node, streamChunkBytes } from "../node/node.ts";
 import { type Comparison, emptyComparison, ViewMerger, type ViewMergerEvents } from "./view-merger.ts";
+import type { Packet } from "../wire/packet.ts";
 
 /** Flags of a request to sync member lists: the sender is joining, only observes, or only compares hashes (legacy). */
 export const StartFlag = { join: 1, observer: 2, hashOnly: 4 } as const;
@@ -145,7 +146,7 @@ export class PushPull {
     endMessage(writer, start);
   }
 
-  onStart(reader: Reader, from: string, salt: Uint8Array | undefined, nowMs: number): void {
+  onStart(reader: Reader, { from, salt, nowMs }: Packet): void {
     const node = this.#node;
     const table = node.table;
     const sequence = reader.u32();
@@ -238,7 +239,7 @@ export class PushPull {
     } while (i < members.length);
   }
 
-  onSame(reader: Reader, from: string, nowMs: number): void {
+  onSame(reader: Reader, { from, nowMs }: Packet): void {
     const exchange = this.#findExchange(reader.u32(), from);
     const same = reader.u8() === 1;
     if (!reader.ok || exchange === undefined) return;
@@ -256,7 +257,7 @@ export class PushPull {
     return exchange?.sequence === sequence ? exchange : undefined;
   }
 
-  onEntries(reader: Reader, from: string, salt: Uint8Array | undefined, nowMs: number): void {
+  onEntries(reader: Reader, { from, salt, nowMs }: Packet): void {
     const exchange = this.#findExchange(reader.u32(), from);
     const flags = reader.u8();
     if (!reader.ok || exchange === undefined) return;
@@ -295,7 +296,7 @@ export class PushPull {
     );
   }
 
-  onPush(reader: Reader, from: string, salt: Uint8Array | undefined, nowMs: number): void {
+  onPush(reader: Reader, { from, salt, nowMs }: Packet): void {
     const node = this.#node;
     const sequence = reader.u32();
     const flags = reader.u8();

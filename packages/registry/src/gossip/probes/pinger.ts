@@ -8,6 +8,7 @@ import type { Member } from "../node/members.ts";
 import { Rank, MessageType, beginMessage, endMessage, writeTag } from "../wire/messages.ts";
 import type { Node } from "../node/node.ts";
 import type { StreamFailure } from "../interface/types.ts";
+import type { Packet } from "../wire/packet.ts";
 
 /** Maximum concurrent indirect pings on behalf of other members. */
 const maxRelays = 1_024;
@@ -106,13 +107,7 @@ export class Pinger {
   }
 
   /** Acknowledges a received ping. Returns false if the ping is meant for a previous process at this address. */
-  onPing(
-    reader: Reader,
-    from: string,
-    byStream: boolean,
-    receivedBytes: number,
-    salt: Uint8Array | undefined,
-  ): boolean {
+  onPing(reader: Reader, { from, byStream, receivedBytes, salt }: Packet): boolean {
     const node = this.#node;
     const sequence = reader.u32();
     const tagHigh = reader.i32();
@@ -139,7 +134,7 @@ export class Pinger {
     return true;
   }
 
-  onAck(reader: Reader, byStream: boolean, nowMs: number): void {
+  onAck(reader: Reader, { byStream, nowMs }: Packet): void {
     const sequence = reader.u32();
     const tagHigh = reader.i32();
     const tagLow = reader.i32();
@@ -157,7 +152,7 @@ export class Pinger {
   }
 
   /** Handles a ping-req: pings the target and relays its ack, or sends a nack on timeout. */
-  onPingRequest(reader: Reader, from: string, salt: Uint8Array | undefined, nowMs: number): void {
+  onPingRequest(reader: Reader, { from, salt, nowMs }: Packet): void {
     const node = this.#node;
     const requestSequence = reader.u32();
     const target = node.table.byTag(reader.i32(), reader.i32());
