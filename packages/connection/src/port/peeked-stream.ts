@@ -3,7 +3,7 @@ import type { ByteStream, ByteStreamHandler, StreamPeer } from "@pipit/core";
 
 /** Callbacks that inspect the first bytes of a connection, to choose the protocol that will handle it. */
 export interface Peek {
-  /** Called after each read with all bytes received so far, until a protocol takes over the stream. */
+  /** Called after each read with all bytes received so far, until the stream is ended or a protocol takes it over. */
   onFirst(bytes: Uint8Array): void;
   /** Called if the stream closes before a protocol has taken it over. */
   onEarlyClose(): void;
@@ -15,6 +15,7 @@ export class PeekedStream implements ByteStream, ByteStreamHandler {
   readonly #peek: Peek;
   #first: Uint8Array = new Uint8Array(0);
   #owner: ByteStreamHandler | undefined;
+  #isEnded = false;
 
   constructor(stream: ByteStream, peek: Peek) {
     this.#stream = stream;
@@ -64,6 +65,7 @@ export class PeekedStream implements ByteStream, ByteStreamHandler {
   }
 
   end(): void {
+    this.#isEnded = true;
     this.#stream.end();
   }
 
@@ -95,6 +97,8 @@ export class PeekedStream implements ByteStream, ByteStreamHandler {
 
   onData(chunk: Uint8Array): void {
     if (this.#owner !== undefined) return this.#owner.onData(chunk);
+    // Collecting the body of a request that has been answered would take quadratic time.
+    if (this.#isEnded) return;
     this.#first = concatBytes(this.#first, chunk);
     this.#peek.onFirst(this.#first);
   }

@@ -14,7 +14,6 @@ export class SharedConnection implements WireConnection, Peek {
   #served: WireConnection | undefined;
   /** A drain request that came before the protocol was detected. It is passed on once the protocol is known. */
   #drained: { readonly why: RpcError | undefined } | undefined;
-  #isEnded = false;
   #hasReceived = false;
   readonly #timer: CloseTimer;
 
@@ -36,7 +35,7 @@ export class SharedConnection implements WireConnection, Peek {
     if (this.#drained !== undefined) return;
     this.#drained = { why };
     // An HTTP/1.1 client keeps spare connections. Half-closing makes it drop them before the port counts as closed.
-    this.#timer.start(lingerMs, () => this.#end());
+    this.#timer.start(lingerMs, () => this.#timer.end(lingerMs));
   }
 
   destroy(): void {
@@ -45,7 +44,6 @@ export class SharedConnection implements WireConnection, Peek {
   }
 
   onFirst(bytes: Uint8Array): void {
-    if (this.#isEnded) return;
     let isUndecided = false;
     for (const wire of this.#wires) {
       const isMatch = wire.recognises(bytes);
@@ -86,11 +84,6 @@ export class SharedConnection implements WireConnection, Peek {
     if (protocol === "tls") this.#stream.write(tlsAlert);
     const greeting = this.#wires.find((wire) => wire.greeting !== undefined)?.greeting;
     if (protocol === "unknown" && greeting !== undefined) this.#stream.write(greeting);
-    this.#end();
-  }
-
-  #end(): void {
-    this.#isEnded = true;
     this.#timer.end(lingerMs);
   }
 }
