@@ -170,6 +170,8 @@ export class ZooKeeperClient {
     signal.addEventListener("abort", watch.wake);
     try {
       await connection.request(operations.addWatch, path, (to) => to.text(path).int(recursiveWatch));
+      // The caller's first read covers the changes so far, and only an empty set asks for that read.
+      watch.take();
       while (!signal.aborted) {
         yield watch.take();
         await watch.next(signal);
