@@ -33,3 +33,7 @@ async function countProviders(t: TestContext, replies: unknown[], application = 
 test("an instance that does not know its revision does not hide the other instances", async (t) => {
   assert.equal(await countProviders(t, [null, { services: { users } }]), 2);
 });
+
+test("a lone surrogate in a provider's parameter does not end the process", { timeout: 20_000 }, async (t) => {
+  assert.equal(await countProviders(t, [{ services: { users: { ...users, params: { owner: "\ud83d" } } } }]), 1);
+});

@@ -20,7 +20,9 @@ export interface DubboUrl {
 /** Encodes a URL as a znode name. */
 export function encodeUrl({ scheme, host, port, service, parameters }: DubboUrl): string {
   const query = Array.from(parameters, ([name, value]) => `${name}=${value}`).join("&");
-  return encodeURIComponent(`${scheme}://${formatAddress(host, port)}/${service}?${query}`);
+  const url = `${scheme}://${formatAddress(host, port)}/${service}?${query}`;
+  // A Java string may have a lone surrogate, for which `encodeURIComponent` throws.
+  return encodeURIComponent(url.replace(/\p{Surrogate}/gu, "\ufffd"));
 }
 
 /**
