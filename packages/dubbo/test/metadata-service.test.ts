@@ -37,3 +37,7 @@ test("an instance that does not know its revision does not hide the other instan
 test("a lone surrogate in a provider's parameter does not end the process", { timeout: 20_000 }, async (t) => {
   assert.equal(await countProviders(t, [{ services: { users: { ...users, params: { owner: "\ud83d" } } } }]), 1);
 });
+
+test("an application name that Triple cannot send does not end the process", { timeout: 20_000 }, async (t) => {
+  assert.equal(await countProviders(t, [{ services: { users } }], "商店"), 0);
+});
