@@ -152,7 +152,7 @@ test("a handler whose sendMetadata fails counts as having run", async (t) => {
     return request;
   });
   const { code, handled } = await errorOf(shopAt(t, port).ask({ text: "" }));
-  assert.deepEqual([code, handled], ["invalid_argument", "yes"]);
+  assert.deepEqual([code, handled], ["internal", "yes"]);
 });
 
 test("user agent and authority are on the context, and cookies and joined binary values are split", async (t) => {
