@@ -13,10 +13,20 @@ export class ReplyQueue<Response> {
   /** The sequence id of the last request; undefined once that request is answered. */
   #lastSeqid: number | undefined;
 
+  /** The number of waiting and held requests. */
+  get length(): number {
+    return this.#blocked.size;
+  }
+
+  /** Whether a new request with this sequence id must wait for the previous request. */
+  mustWait(seqid: number): boolean {
+    return seqid === this.#lastSeqid;
+  }
+
   /** Adds a request that expects a response, and returns its position. Positions start at 1. */
   add(seqid: number): number {
     const position = ++this.#lastPosition;
-    if (seqid === this.#lastSeqid) this.#blocked.set(position, undefined);
+    if (this.mustWait(seqid)) this.#blocked.set(position, undefined);
     this.#lastSeqid = seqid;
     return position;
   }

@@ -1,3 +1,4 @@
+import { copyBytes } from "@pipit/codec/internal";
 import {
   encodeWhole,
   LengthPrefixedSplitter,
@@ -27,6 +28,9 @@ const colon = 58;
 /** How many function names a connection caches with their methods. For so few, a linear search beats a `Map`. */
 const maxRoutes = 64;
 
+/** How far refusals may fill the reply queue beyond `maxStreams`, which limits only the calls. */
+const maxExtraRefusals = 1024;
+
 /** A cached lookup of a Thrift function that was called on this connection: its name, method and codecs. */
 interface Route {
   /** The Thrift function name as the client sends it, in UTF-8. */
@@ -38,7 +42,8 @@ interface Route {
 /** An encoded response that must be sent after the response to the previous request. */
 interface HeldResponse {
   readonly type: MessageType;
-  readonly owner: ThriftServerCall;
+  /** The call, or only the name and sequence id of a refused request. */
+  readonly owner: MessageOwner;
   readonly body: Uint8Array;
 }
 
@@ -107,7 +112,7 @@ export class ThriftServerConnection extends UnaryServerConnection<ThriftServerCa
       const next = this.#replies.advance(answered);
       if (next === undefined) return;
       this.#sendHeld(next);
-      super.onCallEnd(next.owner);
+      if (next.owner instanceof ThriftServerCall) super.onCallEnd(next.owner);
     }
   }
 
@@ -174,6 +179,12 @@ export class ThriftServerConnection extends UnaryServerConnection<ThriftServerCa
     const name = bytes.subarray(bytes.subarray(0, nameEnd).indexOf(colon, nameStart) + 1 || nameStart, nameEnd);
     const format = applicationErrorFormat(this.style.protocol);
     const draining = error === this.drainError ? 1 : undefined;
-    this.#send(MessageType.exception, { name, seqid }, format, { ...toApplicationError(error, isRefused), draining });
+    const exception = { ...toApplicationError(error, isRefused), draining };
+    if (!this.#replies.mustWait(seqid)) return this.#send(MessageType.exception, { name, seqid }, format, exception);
+    if (this.#replies.length >= this.options.limits.maxStreams + maxExtraRefusals)
+      return this.onFault("too many unanswered requests with one sequence id (limits.maxStreams)");
+    const position = this.#replies.add(seqid);
+    const owner = { name: copyBytes(name), seqid };
+    this.#replies.hold(position, { type: MessageType.exception, owner, body: encodeWhole(format, exception) });
   }
 }

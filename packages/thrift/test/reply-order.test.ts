@@ -1,0 +1,96 @@
+// Clients that use one sequence id for all calls, such as Python's, match responses by their order.
+import assert from "node:assert/strict";
+import { test, type TestContext } from "node:test";
+import { string, struct } from "@pipit/codec";
+import { service, unary } from "@pipit/protocol";
+import { createServer } from "@pipit/server";
+import { memoryTransport, virtualClock } from "@pipit/simulation";
+import { parseThrift } from "../src/index.ts";
+import { createThriftTransport } from "../src/transport/create-thrift-transport.ts";
+import { IdlFormats } from "../src/transport/idl-formats.ts";
+
+const idl = parseThrift("service Bank { string slow() string fast() string huge() }");
+const method = unary(struct({}), string);
+const Bank = service("Bank", { slow: method, fast: method, huge: method });
+const limits = { maxStreams: 4, maxMessageBytes: 2000 };
+const slowMs = 100;
+/** The most requests that can wait behind a call. */
+const queueLimit = limits.maxStreams + 1024;
+
+const repeat = <T>(count: number, item: T): T[] => Array.from({ length: count }, () => item);
+
+/** A framed binary call without arguments. `name` has four letters. */
+function call(name: string, { seqid = 0, bodyBytes = 1 } = {}): Buffer {
+  const frame = Buffer.alloc(20 + bodyBytes);
+  frame.writeInt32BE(frame.length - 4);
+  frame.write("8001000100000004", 4, "hex");
+  frame.write(name, 12);
+  frame.writeInt32BE(seqid, 16);
+  return frame;
+}
+
+async function connect(t: TestContext) {
+  const clock = virtualClock();
+  const streams = memoryTransport();
+  const server = createServer({ clock, limits }).handle(Bank, {
+    slow: () => new Promise<string>((resolve) => void clock.after(slowMs, () => resolve(""))),
+    fast: () => "",
+    huge: () => "x".repeat(limits.maxMessageBytes),
+  });
+  await clock.runUntil(server.listen({ transport: createThriftTransport(streams, new IdlFormats([idl], false)) }));
+  t.after(() => clock.runUntil(server.close()));
+  const stream = await clock.runUntil(streams.connect(streams.address, { signal: t.signal, clock }));
+  const chunks: Buffer[] = [];
+  let isClosed = false;
+  stream.start({
+    onData: (chunk) => void chunks.push(Buffer.from(chunk)),
+    onDrain: () => undefined,
+    onEnd: () => stream.end(),
+    onClose: () => void (isClosed = true),
+  });
+
+  /** Sends calls, and describes the responses that arrive within `waitMs`. */
+  const exchange = async (calls: Buffer[], waitMs = 2 * slowMs): Promise<string[]> => {
+    stream.write(Buffer.concat(calls));
+    await clock.advance(waitMs);
+    const responses: string[] = [];
+    for (let rest = Buffer.concat(chunks.splice(0)); rest.length > 0; rest = rest.subarray(4 + rest.readInt32BE()))
+      responses.push(`${rest.toString("latin1", 12, 16)} ${rest[7] === 2 ? "ok" : "failed"}`);
+    return isClosed ? [...responses, "closed"] : responses;
+  };
+  return { server, clock, exchange };
+}
+
+test("errors for an unknown function, a long request and a long reply keep their order", async (t) => {
+  const { exchange } = await connect(t);
+  const calls = [call("slow"), call("none"), call("fast", { bodyBytes: 3000 }), call("huge"), call("fast")];
+  assert.deepEqual(await exchange(calls), ["slow ok", "none failed", "fast failed", "huge failed", "fast ok"]);
+});
+
+test("a refusal with another sequence id is sent at once", async (t) => {
+  const { exchange } = await connect(t);
+  const calls = [call("slow"), call("none", { seqid: 1 }), call("fast")];
+  assert.deepEqual(await exchange(calls), ["none failed", "slow ok", "fast ok"]);
+});
+
+test("a refusal during graceful shutdown follows the earlier reply", async (t) => {
+  const { server, clock, exchange } = await connect(t);
+  await exchange([call("slow")], 1);
+  void server.close();
+  await clock.advance(1);
+  assert.deepEqual(await exchange([call("fast")], 3000), ["slow ok", "fast failed", "closed"]);
+});
+
+test("a full reply queue is sent in order, and can be filled again", async (t) => {
+  const { exchange } = await connect(t);
+  const accepted = limits.maxStreams - 1;
+  const calls = [call("slow"), ...repeat(queueLimit, call("fast"))];
+  const expected = ["slow ok", ...repeat(accepted, "fast ok"), ...repeat(queueLimit - accepted, "fast failed")];
+  assert.deepEqual(await exchange(calls), expected);
+  assert.deepEqual(await exchange(calls), expected);
+});
+
+test("a refusal beyond the reply queue's limit closes the connection", async (t) => {
+  const { exchange } = await connect(t);
+  assert.deepEqual(await exchange([call("slow"), ...repeat(queueLimit + 1, call("fast"))]), ["closed"]);
+});
