@@ -6,6 +6,7 @@ import { any, type Codec, i32, map, nullable, string, struct, tuple } from "@pip
 import { dubbo } from "@pipit/dubbo";
 import { service, unary } from "@pipit/protocol";
 import { createServer } from "@pipit/server";
+import { captureWarnings } from "../../../tooling/warnings.ts";
 
 const signatures = { list: "list()", find: "find(int)" };
 const idl = { format: "java", files: { "demo.Orders": JSON.stringify(signatures) } } as const;
@@ -61,6 +62,29 @@ for (const source of ["overloads", "idl"] as const) {
       if (isOmitted) return assert.equal(await call, name === "list" ? "orders of ann" : "order 7 of ann");
       const message = name === "list" ? /has 1 argument.* is list\(\)/ : /has [23] argument.* is find\(int\)/;
       await assert.rejects(call, { code: "failed_precondition", handled: "no", message });
+    });
+  }
+}
+
+for (const protocol of ["dubbo", "triple"] as const) {
+  const withTenant = { clear: ["java.lang.String"] };
+  const cases = [
+    { what: "warns once of an argument", sent: withTenant, served: {}, count: 1 },
+    { what: "warns once of a generic call's argument", sent: {}, served: {}, count: 1 },
+    { what: "ignores an argument that its overloads list", sent: withTenant, served: withTenant, count: 0 },
+  ];
+
+  for (const { what, sent, served, count } of cases) {
+    test(`over ${protocol}, a method without parameters runs, and ${what}`, async () => {
+      await using warnings = await captureWarnings(/demo\.Cache\/clear ignores/);
+      const Cache = service("demo.Cache", { clear: unary(struct({}), string) });
+      await using server = createServer().handle(Cache, { clear: () => "cleared" });
+      const listener = await server.listen({ transport: dubbo({ protocol, overloads: served }) });
+      const transport = dubbo({ protocol, overloads: sent });
+      await using client = createClient({ target: `127.0.0.1:${listener.port}`, transport });
+      const { clear } = client.service(service("demo.Cache", { clear: unary(string, string) }));
+      assert.deepEqual([await clear("acme"), await clear("acme")], ["cleared", "cleared"]);
+      assert.equal((await warnings.messages()).length, count);
     });
   }
 }
