@@ -195,7 +195,7 @@ export function readReplyAttachments(from: Attachments, maxBytes?: number): Repl
   };
 }
 
-/** Converts attachments to metadata with lowercase names. Drops invalid names, and entries beyond the size limit. */
+/** Converts attachments to metadata with lowercase names. Drops invalid names, and each entry that exceeds the limit. */
 function toMetadata(
   from: Attachments,
   maxBytes = maxMetadataBytes,
@@ -207,8 +207,9 @@ function toMetadata(
     const name = isReservedName(given) ? undefined : lowerCaseName(given);
     if (name === undefined || isWanted?.(name) === false) continue;
     const values = from.has(`${Attachment.value}0.${name}`) ? valuesOf(from, name, value) : [value];
-    for (const one of values) size += name.length + one.length + 3;
-    if (size > maxBytes) break;
+    const total = values.reduce((sum, one) => sum + name.length + one.length + 3, size);
+    if (total > maxBytes) continue;
+    size = total;
     (metadata ??= new Metadata()).delete(name);
     for (const one of values) metadata.append(name, one);
   }
