@@ -142,6 +142,33 @@ export const metadataGuarantee: Guarantee = (it) => {
     }
   });
 
+  it("reply metadata that cannot be sent is not blamed on the caller", { needs: ["metadata"] }, async (world) => {
+    for (const part of ["replyMetadata", "trailers"] as const) {
+      for (const [name, value] of Object.entries({ author: "Müller", "pipit-key": "k", large: "x".repeat(70_000) })) {
+        let runs = 0;
+        const plain: Handler = (_, context) => (runs++, context[part].set(name, value), request);
+        const probe = await connect(world, { plain });
+        let error: RpcError | undefined;
+        await world.run(probe.plain(request).catch((thrown: RpcError) => (error = thrown)));
+        // Some protocols can carry the first two.
+        if (error === undefined && name !== "large") continue;
+        assert.deepEqual([error?.code, error?.handled, runs], ["internal", "yes", 1], `${name} in ${part}`);
+      }
+    }
+  });
+
+  it("request metadata above the server's limit fails only its call, and the error names the limit", {
+    needs: ["large messages", "metadata"],
+  }, async (world) => {
+    let runs = 0;
+    const probe = await connect(world, { plain: () => (runs++, request) }, { limits: { maxMetadataBytes: 8192 } });
+    const error = await world.run(failure(probe.plain(request, { metadata: { large: "x".repeat(9000) } })));
+    // A client that has learned the limit does not send the call.
+    assert.match(`${error.code}: ${error.message}`, /^(?:resource_exhausted|invalid_argument): .*maxMetadataBytes/);
+    await world.run(probe.plain(request));
+    assert.equal(runs, 1);
+  });
+
   it("limits.maxMetadataBytes allows large metadata in both directions", {
     needs: ["large messages", "metadata"],
   }, async (world) => {

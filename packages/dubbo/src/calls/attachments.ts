@@ -60,12 +60,12 @@ export function isReservedName(name: string): boolean {
   return reservedNames.has(name) || name.startsWith("pipit");
 }
 
-/** Copies metadata into Dubbo attachments. @throws RpcError `invalid_argument` for metadata that cannot be sent */
-function addMetadata(to: Attachments, metadata: Metadata | undefined): void {
+/** Copies metadata into Dubbo attachments. @throws RpcError with `code` for metadata that cannot be sent */
+function addMetadata(to: Attachments, metadata: Metadata | undefined, code: "invalid_argument" | "internal"): void {
   if (metadata === undefined) return;
   for (const [name, value] of metadata) {
     if (isReservedName(name)) {
-      throw new RpcError("invalid_argument", `Metadata "${name}" cannot be sent: the name is reserved`, {
+      throw new RpcError(code, `Metadata "${name}" cannot be sent: the name is reserved`, {
         handled: "no",
       });
     }
@@ -79,7 +79,7 @@ export function requestAttachments(call: OutgoingCall, maxBytes?: number): Attac
   const { metadata, leftMs, attempt, idempotencyKey, retriesLent, criticality, traceparent } = call;
   const to: Attachments = new Map([[Attachment.isPipitClient, "1"]]);
   if (metadata !== undefined) assertMetadataSize(metadata, maxBytes);
-  addMetadata(to, metadata);
+  addMetadata(to, metadata, "invalid_argument");
   if (leftMs !== Number.POSITIVE_INFINITY) to.set("timeout", String(Math.max(1, Math.ceil(leftMs))));
   if (attempt > 1) to.set(Attachment.attempt, String(attempt));
   if (idempotencyKey !== undefined) to.set(PipitHeader.idempotencyKey, idempotencyKey);
@@ -132,10 +132,10 @@ export function replyAttachments(
 ): Attachments {
   const to: Attachments = new Map();
   if (metadata !== undefined) {
-    addMetadata(to, metadata);
+    addMetadata(to, metadata, "internal");
     to.set(Attachment.early, metadata.toJSON().names.join());
   }
-  addMetadata(to, trailers);
+  addMetadata(to, trailers, "internal");
   if (retriesUsed > 0) to.set(PipitHeader.retriesUsed, String(retriesUsed));
   return to;
 }
