@@ -2,16 +2,16 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { string, struct } from "@pipit/codec";
-import { service, unary } from "@pipit/protocol";
+import { oneway, service, unary } from "@pipit/protocol";
 import { createServer } from "@pipit/server";
 import { memoryTransport, virtualClock } from "@pipit/simulation";
 import { parseThrift } from "../src/index.ts";
 import { createThriftTransport } from "../src/transport/create-thrift-transport.ts";
 import { IdlFormats } from "../src/transport/idl-formats.ts";
 
-const idl = parseThrift("service Bank { string slow() string fast() string huge() }");
+const idl = parseThrift("service Bank { string slow() string fast() string huge() oneway void note() }");
 const method = unary(struct({}), string);
-const Bank = service("Bank", { slow: method, fast: method, huge: method });
+const Bank = service("Bank", { slow: method, fast: method, huge: method, note: oneway(struct({})) });
 const limits = { maxStreams: 4, maxMessageBytes: 2000 };
 const slowMs = 100;
 /** The most requests that can wait behind a call. */
@@ -35,6 +35,7 @@ async function connect(t: TestContext) {
   const server = createServer({ clock, limits }).handle(Bank, {
     slow: () => new Promise<string>((resolve) => void clock.after(slowMs, () => resolve(""))),
     fast: () => "",
+    note: () => undefined,
     huge: () => "x".repeat(limits.maxMessageBytes),
   });
   await clock.runUntil(server.listen({ transport: createThriftTransport(streams, new IdlFormats([idl], false)) }));
@@ -93,4 +94,9 @@ test("a full reply queue is sent in order, and can be filled again", async (t) =
 test("a refusal beyond the reply queue's limit closes the connection", async (t) => {
   const { exchange } = await connect(t);
   assert.deepEqual(await exchange([call("slow"), ...repeat(queueLimit + 1, call("fast"))]), ["closed"]);
+});
+
+test("a refused one-way call gets no response, even with the message type of ordinary calls", async (t) => {
+  const { exchange } = await connect(t);
+  assert.deepEqual(await exchange([call("note", { bodyBytes: 3000 }), call("fast")]), ["fast ok"]);
 });

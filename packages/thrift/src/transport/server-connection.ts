@@ -175,6 +175,9 @@ export class ThriftServerConnection extends UnaryServerConnection<ThriftServerCa
   #refuse(error: RpcError, bytes: Uint8Array, isRefused = true): void {
     const { type, seqid, nameStart, nameEnd } = this.#head;
     if (type !== MessageType.call) return;
+    // Older clients send one-way calls with this type too, and would take the error for their next call's response.
+    const route = this.#routeOf(bytes);
+    if (!isRpcError(route) && route.format.isOneway) return;
     // Omits the service prefix, as Apache Thrift's servers do.
     const name = bytes.subarray(bytes.subarray(0, nameEnd).indexOf(colon, nameStart) + 1 || nameStart, nameEnd);
     const format = applicationErrorFormat(this.style.protocol);
