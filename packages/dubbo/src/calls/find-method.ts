@@ -33,12 +33,15 @@ export function unwrapGeneric(invocation: Invocation): Invocation {
 export function findMethod(
   context: DubboContext,
   acceptor: CallAcceptor,
-  { service, name, types }: Invocation,
+  { service, name, types, given }: Invocation,
   asked: VersionAndGroup,
 ): Method {
   assertVersionAndGroup(context, service, asked);
   if (name === echoName) return echoMethod(acceptor, service);
-  const [method] = context.signatures.find(acceptor.lookup.bind(acceptor), service, name, types?.map(typeOfName));
+  const found = context.signatures.find(acceptor.lookup.bind(acceptor), service, name, types?.map(typeOfName));
+  // Without types, only the number of arguments distinguishes overloads. A method without parameters accepts any.
+  const hasSameCount = (one: Method): boolean => context.typesOf(one).argumentCount === given.length;
+  const method = (types === undefined ? found.find(hasSameCount) : undefined) ?? found[0];
   if (method !== undefined) return method;
   throw new RpcError("unimplemented", `No method ${service}.${name} here`, { handled: "no" });
 }
