@@ -1,9 +1,10 @@
-// `.ci/run newcomer [-- PATH…]` runs the README's two commands as a newcomer might: on Node 24, not as root, in a
+// `.ci/run newcomer [-- PATH…]` runs the README's commands as a newcomer might: on Node 24, not as root, in a
 // download without `.git`, below a folder with a space and an accent. PATH selects test files, as for `npm test`.
 import assert from "node:assert/strict";
-import { cpSync, existsSync, readFileSync } from "node:fs";
+import { cpSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { test } from "node:test";
+import { codeBlock } from "../../tooling/manual.ts";
 import { root } from "../../tooling/repository.ts";
 import { run } from "../../tooling/run.ts";
 import { Shell } from "../../tooling/shell.ts";
@@ -50,6 +51,14 @@ test("the README's command passes the tests", async () => {
   const line = [readmeCommand("npm test"), "--", ...process.argv.slice(2).map(quote)].join(" ");
   const { ok } = await run("sh", ["-c", asNewcomer(line)], { cwd: project, show: true });
   assert.ok(ok, `${line} failed`);
+});
+
+test("the README's installation makes a project that runs its first example", async (t) => {
+  const shell = new Shell(t);
+  await shell.run(asNewcomer(codeBlock("README.md", "npm pack").trim().replaceAll("\n", " && ")), project);
+  const shop = join(project, "../shop");
+  writeFileSync(join(shop, "shop.mts"), codeBlock("README.md", "createServer()"));
+  assert.match(await shell.run(asNewcomer("npx tsx shop.mts"), shop), /^\{ cents: 450 \}$/m);
 });
 
 function readmeCommand(ending: string): string {

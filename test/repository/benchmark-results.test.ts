@@ -14,7 +14,7 @@ import { root } from "../../tooling/repository.ts";
 
 test("the chart, the paragraph and the tables of gRPC on realistic work show the saved results", () => {
   assert.match(benchmarkFiles().get("docs/benchmarks.md") ?? "", /<!-- results -->\n\n\| CPU time/);
-  assert.match(benchmarkFiles().get("README.md") ?? "", /<!-- results -->\n\nAgainst/);
+  assert.match(benchmarkFiles().get("README.md") ?? "", /<!-- results -->\n\nThe \[benchmarks/);
   for (const [path, text] of benchmarkFiles()) assert.equal(readFileSync(join(root, path), "utf8"), text, path);
 });
 
@@ -38,11 +38,19 @@ const results: Results = {
   ],
 };
 
-test("the paragraph ranks server workloads by the fastest rival, in the faster of its setups", () => {
+test("the paragraph compares server workloads with each rival, in the faster of its setups", () => {
   const text = paragraphOf(results);
-  assert.match(text, /best with pings\.\n.* 0\.80 times .* tonic, 0\.50 times grpc-go's and 0\.10 times grpc-js's/);
-  assert.match(text, /worst with files, where those ratios are 0\.50, 3\.0 and 0\.43\./);
-  assert.match(text, /needs 40 to 300 MiB of memory, while tonic needs 50 to 600, and grpc-js 400 to 800\./);
+  assert.match(text, /grpc-js, its CPU time is lower in every workload\./);
+  assert.match(text, /grpc-go, its CPU time is lower at best, and 3\.0 times as high at worst\./);
+  assert.match(text, /needs up to 300 MiB of memory\./);
+});
+
+test("the paragraph calls a gap of 14 % about equal, in either direction", () => {
+  const rows = [86, 114].map((Pipit) => row("lists", { Pipit, tonic: 50, "grpc-go": 100, "grpc-js": 200 }));
+  const text = paragraphOf({ ...results, rows });
+  assert.match(text, /grpc-go, its CPU time is about equal in every workload\./);
+  assert.match(text, /tonic, its CPU time is higher at best, and 2\.3 times as high at worst\./);
+  assert.match(text, /which is more than tonic needs\./);
 });
 
 test("the tables show both setups of a rival, mark the lowest time, and name the versions", () => {
