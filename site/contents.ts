@@ -12,12 +12,15 @@ const introduction = `# Manual
 \`npm run docs\` builds these pages into a site with search and an API reference.
 `;
 
-/** The text of the index: the sidebar's pages, by part. */
+/** The text of the index: the sidebar's pages, by topic. */
 export function contents(): string {
   const parts = sidebar.map(({ title, pages }) => {
     const items = pages
       .filter(([, file]) => file !== referencePage)
-      .map(([label, file]) => `- [${label}](${posix.relative("docs", file)})\n`);
+      .map(([label, file, teaches]) => {
+        const link = `[${label}](${posix.relative("docs", file)})`;
+        return teaches === undefined ? `- ${link}\n` : `- ${link}: ${teaches}.\n`;
+      });
     return `## ${title}\n\n${items.join("")}`;
   });
   return [introduction, ...parts].join("\n");

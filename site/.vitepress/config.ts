@@ -41,9 +41,9 @@ export default defineConfig({
       { text: "Options", link: "/docs/options" },
       { text: "API", link: "/reference" },
     ],
-    sidebar: sidebar.map(({ title, pages }) => ({
+    sidebar: sidebar.map(({ title, pages }, index) => ({
       text: title,
-      collapsed: false,
+      collapsed: index > 0,
       items: pages.map(([text, file]) => ({ text, link: linkOf(file) })),
     })),
     outline: [2, 3],

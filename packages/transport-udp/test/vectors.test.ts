@@ -1,4 +1,4 @@
-// `vectors/datagrams.json` holds exchanges in the format of `docs/udp.md`. Pipit must produce them byte for byte, and an
+// `vectors/datagrams.json` holds exchanges in the format of `docs/spec/udp-datagrams.md`. Pipit must produce them byte for byte, and an
 // independent reader, written from that page, must find the listed fields in them.
 import assert from "node:assert/strict";
 import { createDecipheriv, createHash, hkdfSync } from "node:crypto";

@@ -142,7 +142,7 @@ for (const [name, program] of Object.entries({ "a shared call": sharedCall, "a s
 const [pagesAtOnce, callsPerPage] = [8, 4];
 
 async function startFanOut(t: TestContext) {
-  let code = wholeProgram("fan-out.ts", codeBlock("docs/recipes.md", "maxConcurrentCalls: 8"));
+  let code = wholeProgram("fan-out.ts", codeBlock("docs/load-shedding.md", "maxConcurrentCalls: 8"));
   code = replaced(code, "(item) => setTimeout(200, item)", heldHandler);
   const exported =
     "export const ends = [client, server, catalog, catalogServer]; export const { show } = client.service(Page);";

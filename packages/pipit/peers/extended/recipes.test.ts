@@ -1,5 +1,5 @@
 // Runs in its own process: msw replaces `fetch`.
-// Runs the files of docs/recipes.md and examples/mcp-tools with the libraries that they name.
+// Runs the files of docs/frameworks.md and examples/mcp-tools with the libraries that they name.
 import assert from "node:assert/strict";
 import { EventEmitter, once } from "node:events";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
@@ -18,7 +18,7 @@ import { run } from "../../../../tooling/run.ts";
 type Untyped = any;
 
 const libraries = process.env["RECIPE_LIBRARIES"] as string;
-const pages: Record<string, string> = { "rest.ts": "docs/recipes.md", "mocks.ts": "docs/testing.md" };
+const pages: Record<string, string> = { "rest.ts": "docs/frameworks.md", "mocks.ts": "docs/testing.md" };
 
 /** A file as the manual prints it, or else as the example has it. */
 function sourceOf(name: string): string {

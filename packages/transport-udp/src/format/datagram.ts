@@ -1,4 +1,4 @@
-// The layout of datagrams, as specified in `docs/udp.md`. Numbers are little-endian.
+// The layout of datagrams, as specified in `docs/spec/udp-datagrams.md`. Numbers are little-endian.
 import { CodecError, type Reader, Writer } from "@pipit/codec";
 import {
   type MessageFormat,

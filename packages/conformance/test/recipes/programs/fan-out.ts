@@ -1,4 +1,4 @@
-// The whole program around an excerpt in docs/recipes.md.
+// The whole program around an excerpt in docs/load-shedding.md.
 import { setTimeout } from "node:timers/promises";
 import { createClient, createServer, service, string, unary } from "pipit";
 
