@@ -23,13 +23,16 @@ const ok = 0;
 const eventXid = -1;
 
 /** A ZooKeeper whose sessions do not expire. It checks no versions or ACLs, and every znode belongs to the user `ada`. */
-export function startFakeZooKeeper(isSecure: boolean): Promise<LoopbackServer> {
+export function startFakeZooKeeper(isSecure: boolean, { isBusy = false } = {}): Promise<LoopbackServer> {
   const zooKeeper = new FakeZooKeeper();
+  zooKeeper.isBusy = isBusy;
   const accept = (socket: Socket): void => zooKeeper.accept(socket);
   return listenOnLoopback(isSecure ? createTlsServer(serverTls, accept) : createServer(accept));
 }
 
 class FakeZooKeeper {
+  /** Whether each new watch gets an event before it is acknowledged. */
+  isBusy = false;
   readonly #znodes = new Map<string, Znode>([["", { data: "", owner: 0n }]]);
   readonly #connections = new Set<Connection>();
   #lastSession = 0n;
@@ -74,9 +77,11 @@ class FakeZooKeeper {
       case operations.closeSession:
         for (const [path, { owner }] of this.#znodes) if (owner === session) this.#write(path, undefined);
         return ok;
-      case operations.addWatch:
-        watches.add(request.text());
-        return ok;
+      case operations.addWatch: {
+        const path = request.text();
+        watches.add(path);
+        return this.isBusy ? this.#write(`${path}/other`, undefined) : ok;
+      }
       case operations.removeWatches:
         watches.delete(request.text());
         return ok;
