@@ -11,8 +11,22 @@ import { bundled } from "../support/bundle.ts";
 /** The rest of a container is for the kernel's sockets. */
 const usableShare = 0.9;
 
-for (const containerMiB of [256, 512]) {
-  const block = codeBlock("docs/deploying.md", `// ${containerMiB} MB`);
+const program = codeBlock("docs/limits.md", "// 512 MB");
+
+/** The manual's program, with the changes that it lists for 256 MB. */
+function smallerProgram(): string {
+  const page = readFileSync(new URL("../../../../docs/limits.md", import.meta.url), "utf8");
+  const [sentence = "", subscribers = ""] = /^For 256 MB and ([\d,]+ subscribers).+/m.exec(page) ?? [];
+  let code = replaced(program, /[\d,]+ subscribers/, subscribers);
+  for (const [setting, name] of sentence.matchAll(/([\w-]+(?:=|: ))[\d_]+/g))
+    code = replaced(code, new RegExp(`${name}[\\d_]+`), setting);
+  return code;
+}
+
+for (const [containerMiB, block] of [
+  [256, smallerProgram()],
+  [512, program],
+] as const) {
   const count = Number(/([\d,]+) subscribers/.exec(block)?.[1]?.replace(",", ""));
 
   test(`a container of ${containerMiB} MB holds ${count} WebSocket subscribers`, {
