@@ -25,6 +25,11 @@ const checks: Readonly<Record<string, (shell: Shell, project: string, t: TestCon
     assert.equal(await shell.run(`PORT=${port} npm run --silent client -- Ada`, project), "Hello, Ada!\n");
   },
 
+  async "trpc-migration"(shell, project) {
+    await shell.run("npm run types", project);
+    assert.equal(await shell.run("npm start --silent", project), "{ id: 1, title: 'Hello', author: 'ada' }\n");
+  },
+
   async checkout(shell, project) {
     // Prisma's command would otherwise ask its makers for updates.
     const run = (line: string): Promise<string> => shell.run(`CHECKPOINT_DISABLE=1 ${line}`, project);

@@ -11,7 +11,7 @@ import { pipit } from "../test/pipit.ts";
 
 /** Returns the guide's code block that contains `text`. */
 export const block = (text: string): string => codeBlock("docs/protobuf.md", text);
-export const linesOf = (text: string): string[] => block(text).trim().split("\n");
+const linesOf = (text: string): string[] => block(text).trim().split("\n");
 
 const tagCommands = codeBlock("docs/changing-contracts.md", "git tag").trim().split("\n");
 

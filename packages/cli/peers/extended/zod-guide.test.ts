@@ -7,23 +7,37 @@ import { test } from "node:test";
 import { freePort } from "../../../../tooling/free-port.ts";
 import { codeBlock, replaced } from "../../../../tooling/manual.ts";
 import { root } from "../../../../tooling/repository.ts";
-import { block, createProject, linesOf } from "../guide-project.ts";
+import { block, createProject } from "../guide-project.ts";
 import { install as installPython } from "../upgrading/install.ts";
 
 const nodeFlags: readonly string[] = ["--conditions=pipit-source", "--import=tsx"];
 
-/** The arguments of Node that stand for a command line of the guide. */
+const caller = `
+import grpc
+from api_pb2 import Query
+from api_pb2_grpc import ShopStub
+
+shop = ShopStub(grpc.insecure_channel("127.0.0.1:50051"))
+product = shop.Find(Query(name="tea"))
+print(product.id, product.added_at.ToDatetime().year)
+
+try:
+    shop.Find(Query(name=""))
+except grpc.RpcError as error:
+    print(error.code().name)  # INVALID_ARGUMENT, from Zod's min(1)
+`;
+
+/** The arguments of Node that stand for `npx pipit` and this line. */
 function pipitArguments(line: string): string[] {
-  return [...nodeFlags, join(root, "packages/cli/src/bin.ts"), ...replaced(line, /^npx pipit /, "").split(" ")];
+  return [...nodeFlags, join(root, "packages/cli/src/bin.ts"), ...line.split(" ")];
 }
 
-test("the guide's page, Python caller and command line reach its server", async (t) => {
+test("a page, a Python caller and the command line reach the guide's server", async (t) => {
   const { PYTHON: python } = await installPython();
   const { cwd, write, run } = await createProject(t);
   const port = String(await freePort());
-  for (const comment of ["// server.ts", "# caller.py"]) {
-    write(replaced(comment, /^\S+ /, ""), replaced(block(comment), "50051", port));
-  }
+  write("server.ts", replaced(block("// server.ts"), "50051", port));
+  write("caller.py", replaced(caller, "50051", port));
   write(
     "page.ts",
     `import { createFetchClient } from "pipit/http/client";
@@ -31,17 +45,19 @@ test("the guide's page, Python caller and command line reach its server", async 
     const { id, addedAt } = await createFetchClient(Shop, { url: "http://127.0.0.1:${port}" }).find({ name: "tea" });
     console.log(id, addedAt.getUTCFullYear());`,
   );
-  for (const line of linesOf("grpc_tools.protoc")) run(python, ...replaced(line, /^python /, "").split(" "));
+  run(python, "-m", "grpc_tools.protoc", "-I.", "--python_out=.", "--grpc_python_out=.", "api.proto");
   const server = spawn(process.execPath, [...nodeFlags, "server.ts"], { cwd, stdio: ["ignore", "pipe", "inherit"] });
   t.after(() => server.kill());
   await once(server.stdout, "readable");
   assert.equal(run(process.execPath, ...nodeFlags, "page.ts"), "1152921504606846976n 2030\n");
   assert.equal(run(python, "caller.py"), "1152921504606846976 2030\nINVALID_ARGUMENT\n");
-  const session = replaced(block("$ npx pipit template"), "50051", port).replace(/\\\n +/g, "");
-  for (const step of session.split(/^\$ /m).slice(1)) {
-    const [line = "", ...output] = step.split("\n");
-    assert.equal(run(process.execPath, ...pipitArguments(line.replaceAll("'", ""))), output.join("\n"));
-  }
+  const pipit = (line: string): unknown =>
+    JSON.parse(run(process.execPath, ...pipitArguments(`${line} --contract api.ts`)));
+  assert.deepEqual(pipit("template Shop/find"), { name: "" });
+  assert.deepEqual(pipit(`call http://127.0.0.1:${port} Shop/find {"name":"tea"}`), {
+    id: "1152921504606846976",
+    addedAt: "2030-01-31T00:00:00.000Z",
+  });
 });
 
 test("the guide's CI job stops a lower max", async (t) => {

@@ -1,6 +1,8 @@
 // Shows what docs/migrating-from-grpc-js.md says. In every pair of results, grpc-js comes first and Pipit second.
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { Readable } from "node:stream";
 import { test, type TestContext } from "node:test";
 import { fileURLToPath } from "node:url";
@@ -14,6 +16,7 @@ import { createServer } from "@pipit/server";
 import { freePort } from "../../../../tooling/free-port.ts";
 import { replaced } from "../../../../tooling/manual.ts";
 import { Shell } from "../../../../tooling/shell.ts";
+import { oldPrograms } from "./grpc-js-programs.ts";
 import { load, projectOf, readGuide, testDifferences, type Untyped } from "./guide.ts";
 
 // The instrumentation must see grpc-js being loaded. Only its own test enables it.
@@ -31,8 +34,11 @@ const richStatus = Buffer.from("08051a070a05742f612e42", "hex");
 /** `call` is the call of grpc-js, or the context of Pipit. */
 type Handler = (request: Untyped, call: Untyped) => unknown;
 
-test("each client of the guide works with each server, and the metadata example prints its trailers", async (t) => {
-  const folder = projectOf(t, guide.replaceAll("0.0.0.0", "127.0.0.1").replaceAll("50051", String(await freePort())));
+test("the guide's programs work with each other and with grpc-js, and the metadata example prints its trailers", async (t) => {
+  const port = String(await freePort());
+  const onLoopback = (text: string): string => text.replaceAll("0.0.0.0", "127.0.0.1").replaceAll("50051", port);
+  const folder = projectOf(t, onLoopback(guide));
+  for (const [name, code] of Object.entries(oldPrograms)) writeFileSync(join(folder, name), onLoopback(code));
   const shell = new Shell(t);
   const node = (file: string): string =>
     `node ${file.endsWith(".ts") ? "--conditions=pipit-source --import tsx" : ""} ${file}`;

@@ -1,6 +1,6 @@
 // Shows what docs/migrating-from-trpc.md says. In every pair of results, tRPC comes first and Pipit second.
 import assert from "node:assert/strict";
-import { readFileSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { createLocalClient, httpHandler } from "@pipit/http";
@@ -8,7 +8,6 @@ import { createFetchClient } from "@pipit/http/client";
 import { RpcError, serverStream, service, unary } from "@pipit/protocol";
 import { createServer } from "@pipit/server";
 import * as z from "zod";
-import { codeBlock } from "../../../../tooling/manual.ts";
 import { root } from "../../../../tooling/repository.ts";
 import { run } from "../../../../tooling/run.ts";
 import { load, projectOf, readGuide, testDifferences, type Untyped } from "./guide.ts";
@@ -18,35 +17,12 @@ const { fetchRequestHandler } = load("@trpc/server/adapters/fetch");
 const { createTRPCClient, httpBatchLink } = load("@trpc/client");
 const superjson = load("superjson").default;
 
-const roles = codeBlock("docs/authentication.md", "// roles.ts");
-const database = `// db.ts
-export type Account = { id: string; isAdmin: boolean };
-export type Db = typeof db;
-type Post = { id: number; title: string; author: string };
-
-const posts = new Map<number, Post>();
-let lastId = 0;
-export const db = {
-  find: (id: number) => posts.get(id),
-  add: (title: string, author: string): Post =>
-    db.save({ id: ++lastId, title, author }),
-  save(post: Post) {
-    posts.set(post.id, post);
-    return post;
-  },
-  remove: (id: number) => posts.delete(id),
-};
-
-const sessions = new Map<string, Account>([
-  ["Bearer ada-token", { id: "ada", isAdmin: false }],
-  ["Bearer grace-token", { id: "grace", isAdmin: true }],
-]);
-export const userOf = (token = "") => sessions.get(token);
-`;
-/** The guide, with the file that it tells its reader to copy, and the database that it leaves to the reader. */
-const guide = [readGuide("migrating-from-trpc.md"), ...[roles, database].map((code) => `\`\`\`ts\n${code}\`\`\``)].join(
-  "\n",
-);
+const example = join(root, "examples/trpc-migration");
+const exampleBlocks = readdirSync(example)
+  .filter((name) => name.endsWith(".ts"))
+  .map((name) => `\`\`\`ts\n// ${name}\n${readFileSync(join(example, name), "utf8")}\`\`\``);
+/** The guide, after the files of the example that it explains. */
+const guide = [...exampleBlocks, readGuide("migrating-from-trpc.md")].join("\n");
 const url = "http://localhost/rpc"; // never connected to: each client's `fetch` calls its handler
 const trpcError = new TRPCError({ code: "NOT_FOUND", message: "No such post" });
 const rpcError = new RpcError("not_found", "No such post");
