@@ -1,5 +1,6 @@
 import type { AnyCodec, Infer } from "@pipit/codec";
-import type { Contract, ContractMethod } from "@pipit/idl/internal";
+import { type Contract, type ContractMethod, findByName, methodNames, readableNames } from "@pipit/idl/internal";
+import { embeddedPart } from "../proto/embedded-part.ts";
 import { declarationOf, type EmbeddedProto } from "../proto/embedded-proto.ts";
 
 /** Options in their ProtoJSON form, by the full name of their extension, such as `google.api.http`. */
@@ -34,8 +35,22 @@ export function customOptions(declaration: Contract | ContractMethod | AnyCodec,
   if ("methods" in declaration) {
     return optionsAt((Object.values(declaration.methods)[0] as GeneratedMethod | undefined)?.idl, declaration.name);
   }
-  const { idl, service, name } = declaration as GeneratedMethod;
-  return optionsAt(idl, `${service}/${name}`);
+  const method = declaration as GeneratedMethod;
+  let key = methodKeys.get(method);
+  if (key === undefined) methodKeys.set(method, (key = keyOf(method)));
+  return optionsAt(method.idl, key);
+}
+
+const methodKeys = /* @__PURE__ */ new WeakMap<GeneratedMethod, string>();
+
+/** The key of a method's options. It has the generated name, which a hand-written contract may spell differently. */
+function keyOf({ idl, service = "", name = "" }: GeneratedMethod): string {
+  const key = `${service}/${name}`;
+  if (idl?.format !== "protobuf" || idl.options === undefined || Object.hasOwn(idl.options, key)) return key;
+  const rpcs = embeddedPart(idl, service, name).services.get(service)?.methods ?? [];
+  const [rpc, ...others] = findByName(rpcs, name);
+  if (rpc === undefined || others.length > 0) return key;
+  return `${service}/${methodNames(rpcs, readableNames)[rpcs.indexOf(rpc)]}`;
 }
 
 function optionsAt(idl: EmbeddedProto | undefined, key: string): Options {
