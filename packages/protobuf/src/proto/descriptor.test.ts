@@ -21,3 +21,8 @@ test("an escaped surrogate pair is one character", () => {
   const { files } = parseProto(String.raw`option go_package = "\u00e9\ud83d\ude00\U0001F600\\u0041";`);
   assert.deepEqual(descriptorOf(files[0] ?? assert.fail())["options"], { goPackage: "é😀😀\\u0041" });
 });
+
+test("an escape sequence does not continue into the next string literal", () => {
+  const { files } = parseProto(String.raw`option go_package = "\0" "1\xa" "b\xc3" "\xa9";`);
+  assert.deepEqual(descriptorOf(files[0] ?? assert.fail())["options"], { goPackage: "\x001\nbé" });
+});

@@ -51,14 +51,14 @@ export class ProtoReader extends TokenReader {
   /** Reads a string literal as bytes. Adjacent literals are concatenated. */
   bytes(): Uint8Array {
     if (this.token.kind !== "text") this.expected("a string literal");
-    let literals = "";
+    const bytes: number[] = [];
     for (; this.token.kind === "text"; this.position++) {
       const literal = this.token.text.slice(1, -1);
       const invalid = invalidEscape(literal);
       if (invalid !== undefined) this.fail(`${invalid} is not a valid escape sequence: for a backslash, write \\\\`);
-      literals += literal;
+      for (const byte of bytesOfLiteral(literal)) bytes.push(byte);
     }
-    return bytesOfLiteral(literals);
+    return Uint8Array.from(bytes);
   }
 
   /** Returns the properties that all parsed declarations share: comment, source range, options and `deprecated`. */
