@@ -399,3 +399,16 @@ test("a request that is still in middleware when the application and the server 
   }
   await closed;
 });
+
+test("a header that middleware has set to undefined or null is absent", async (t) => {
+  const rpc = httpHandler(createShop(t, { server: { identify: ({ metadata }) => metadata.text("x-user") } }));
+  for (const user of [undefined, null]) {
+    const url = await startApp(t, (request, response) => {
+      Object.assign(request.headers, { "x-user": user });
+      rpc.node(request, response);
+    });
+    for (const headers of [init.headers, { ...init.headers, "x-user": "admin" }]) {
+      assert.match(await summary(fetch(url, { ...init, headers })), /^401 /);
+    }
+  }
+});
