@@ -412,3 +412,17 @@ test("a header that middleware has set to undefined or null is absent", async (t
     }
   }
 });
+
+test("a client that resets its connection is not taken for a trusted proxy", async (t) => {
+  const [address, onCall] = signal<string>();
+  const server = createShop(t, { handlers: { echo: (request, { peer }) => (onCall(peer.address), request) } });
+  const rpc = httpHandler(server, { trustedProxies: ["10.0.0.0/8"] });
+  const url = await startApp(t, (request, response) => {
+    client.resetAndDestroy();
+    rpc.node(request, response);
+  });
+  const client: Socket = connect(Number(new URL(url).port), "127.0.0.1");
+  const headers = `host: a\r\nx-forwarded-for: 10.1.1.1\r\ncontent-type: application/json\r\ncontent-length: ${init.body.length}`;
+  client.write(`POST /shop.Shop/echo HTTP/1.1\r\n${headers}\r\n\r\n${init.body}`);
+  assert.match(await address, /^(?:0\.0\.0\.0|127\.0\.0\.1):/);
+});
