@@ -17,8 +17,8 @@ const typesForTests = new Set(["`Clock`", "`Random`", "`VirtualClock`"]);
 const repeatsHeading =
   /^(?:Options of (?:`|a method)|Options shared|(?:The|Connection and) (?:\w+ )?options).*?\.(?: |$)/;
 
-/** Nested options whose summary only repeats the row of the option that takes them. */
-const describedByParent = new Set([
+/** Options whose summary only repeats their heading, or the row of the option that takes them. */
+const describedElsewhere = new Set([
   "ConnectionOptions",
   "BackoffOptions",
   "RetryBudgetOptions",
@@ -27,6 +27,13 @@ const describedByParent = new Set([
   "BreakerOptions",
   "EmptyProtectionOptions",
   "GossipTiming",
+  "SaslOptions",
+  "ZoneOptions",
+  "ReportedWeightOptions",
+  "PoolOptions",
+  "LatencyOptions",
+  "EncodeOptions",
+  "DecodeOptions",
 ]);
 
 const introduction = `# Options
@@ -50,7 +57,7 @@ export function optionsPage(): string {
       .map((row) => (source.defaults === undefined ? row : withDefault(row, code, source.defaults)))
       .map(({ name, type, text }) => `| \`${name}\` | ${type} | ${withoutUnit(name, text)} |`);
     const head = `## ${source.heading.replace(/^[\w.]+\(.*\)$/, "`$&`")}\n\n\`${source.name}\`.`;
-    const lead = describedByParent.has(source.name) ? "" : ` ${summary.replace(repeatsHeading, "")}`.trimEnd();
+    const lead = describedElsewhere.has(source.name) ? "" : ` ${summary.replace(repeatsHeading, "")}`.trimEnd();
     const rest = source.only === undefined ? "" : " The type documents further fields, which rarely need a change.";
     return `${head}${lead}${rest}\n\n| option | type | description |\n|---|---|---|\n${table.join("\n")}\n`;
   });
