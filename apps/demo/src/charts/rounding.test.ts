@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Specification } from "../contracts/index.ts";
-import { seededRandom } from "../gateway/seeded-random.ts";
+import { seededRandom } from "../../test/seeded-random.ts";
 import { addMeasurement, emptyChart } from "./chart.ts";
 import { sampleSize } from "../../../../tooling/sample.ts";
 

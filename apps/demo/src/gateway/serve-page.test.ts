@@ -8,7 +8,7 @@ import { createFetchClient } from "pipit/http/client";
 import { type Action, Gateway } from "./contract.ts";
 import type { LiveEvent } from "./events.ts";
 import type { Feed } from "./feed.ts";
-import { sampleFeed } from "./sample-feed.ts";
+import { sampleFeed } from "../../test/sample-feed.ts";
 import { servePage } from "./serve-page.ts";
 
 async function serve(t: TestContext, feed: Feed): Promise<URL> {

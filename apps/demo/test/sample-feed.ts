@@ -1,10 +1,18 @@
 import { ActionError } from "nodes/page";
-import type { Action, Fault } from "./contract.ts";
-import type { Condition, Instance, JournalEntry, LiveEvent, RegistryState, Ticket, Totals } from "./events.ts";
-import type { Feed } from "./feed.ts";
+import type { Action, Fault } from "../src/gateway/contract.ts";
+import type {
+  Condition,
+  Instance,
+  JournalEntry,
+  LiveEvent,
+  RegistryState,
+  Ticket,
+  Totals,
+} from "../src/gateway/events.ts";
+import type { Feed } from "../src/gateway/feed.ts";
 import { seededRandom, type SeededRandom } from "./seeded-random.ts";
 import { SampleChart, sampleCharacteristics } from "./sample-chart.ts";
-import { advanceTour, beginTour, chooseTarget, idleTour, type TourRun } from "./tour.ts";
+import { advanceTour, beginTour, chooseTarget, idleTour, type TourRun } from "../src/gateway/tour.ts";
 
 /*
  * A simulated factory without processes: it gives everything that the page can show, from a seed. The page is developed and tested with it.

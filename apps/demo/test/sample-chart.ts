@@ -1,4 +1,4 @@
-import type { Capability, ChartKind, ControlLimits, LiveEvent } from "./events.ts";
+import type { Capability, ChartKind, ControlLimits, LiveEvent } from "../src/gateway/events.ts";
 import type { SeededRandom } from "./seeded-random.ts";
 
 /** A characteristic of the simulated line. */
