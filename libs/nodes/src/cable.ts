@@ -36,10 +36,6 @@ export class Cable {
     });
   }
 
-  get isPulled(): boolean {
-    return this.#pulled;
-  }
-
   pull(): void {
     this.#pulled = true;
   }

@@ -35,10 +35,6 @@ export class Network {
     return this.#cable.transport;
   }
 
-  get isCut(): boolean {
-    return this.#cable.isPulled;
-  }
-
   /** Nothing passes any more. Gossip goes on with a key that nobody else has, so each side finds the other dead. */
   async cut(): Promise<void> {
     this.#cable.pull();

@@ -6,11 +6,6 @@ import type { InstanceWatch } from "./instance-watch.ts";
 /** Interval of the requests. Two per second to a dozen processes are a negligible load. */
 const pollMs = 500;
 
-interface ProcessConnection {
-  readonly client: PipitClient;
-  readonly process: Client<typeof Process>;
-}
-
 /**
  * Requests the statistics of every process repeatedly, at its own address. The last ones of each process are kept, so that the counts of a
  * killed process are not lost.
@@ -18,7 +13,7 @@ interface ProcessConnection {
 export class StatsCollector {
   readonly #watch: InstanceWatch;
   readonly #signal: AbortSignal;
-  readonly #connections = new Map<string, ProcessConnection>();
+  readonly #clients = new Map<string, PipitClient>();
   readonly #latest = new Map<string, ProcessStats>();
   readonly #ended: Promise<void>;
 
@@ -37,9 +32,8 @@ export class StatsCollector {
   async refresh(): Promise<void> {
     await Promise.all(
       this.#watch.instances.map(async ({ address }) => {
-        const connection = this.#connections.get(address) ?? this.#open(address);
         try {
-          const stats = await connection.process.stats({});
+          const stats = await this.#processAt(address).stats({});
           this.#latest.set(`${stats.id} ${stats.pid}`, stats);
         } catch {
           // It is frozen or has ended. Its last statistics are kept.
@@ -51,19 +45,18 @@ export class StatsCollector {
   /** A client of one process, at its own address. */
   at(id: string): Client<typeof Process> | undefined {
     const address = this.#watch.instances.find((each) => each.id === id)?.address;
-    return address === undefined ? undefined : (this.#connections.get(address) ?? this.#open(address)).process;
+    return address === undefined ? undefined : this.#processAt(address);
   }
 
   async end(): Promise<void> {
     await this.#ended;
-    await Promise.all([...this.#connections.values()].map(({ client }) => client.close({ graceMs: 0 })));
+    await Promise.all([...this.#clients.values()].map((client) => client.close({ graceMs: 0 })));
   }
 
-  #open(address: string): ProcessConnection {
-    const client = createClient({ target: address });
-    const connection = { client, process: client.service(Process) };
-    this.#connections.set(address, connection);
-    return connection;
+  #processAt(address: string): Client<typeof Process> {
+    const client = this.#clients.get(address) ?? createClient({ target: address });
+    this.#clients.set(address, client);
+    return client.service(Process);
   }
 
   async #run(): Promise<void> {

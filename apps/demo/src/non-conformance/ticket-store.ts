@@ -1,5 +1,4 @@
 import { type Database, transaction } from "nodes/sqlite";
-import { array, type Infer } from "pipit";
 import { Ticket, type TicketState } from "../contracts/index.ts";
 
 export const ticketSchema = `
@@ -9,8 +8,6 @@ CREATE INDEX IF NOT EXISTS ticket_state ON ticket (state, number);
 CREATE TABLE IF NOT EXISTS next_ticket (number INTEGER NOT NULL);
 INSERT INTO next_ticket SELECT 1 WHERE NOT EXISTS (SELECT * FROM next_ticket);
 `;
-
-const Tickets = array(Ticket);
 
 /** Tickets in the database that all instances share. Call the methods that write inside a transaction. */
 export class TicketStore {
@@ -38,7 +35,7 @@ export class TicketStore {
   }
 
   /** Newest first. */
-  list(state: TicketState | undefined, limit: number): Infer<typeof Tickets> {
+  list(state: TicketState | undefined, limit: number): Ticket[] {
     const rows =
       state === undefined
         ? this.#all<{ body: Uint8Array }>("SELECT body FROM ticket ORDER BY number DESC LIMIT ?", limit)
