@@ -19,17 +19,21 @@ import { damage } from "./start-store.ts";
 /** What the tables have at first, so that there is something to damage. */
 const settings = { theme: "dark", language: "English", "time zone": "Europe/Lisbon" };
 
+/** A node hashes its whole table to report its state. So after each report, one frame is skipped for every this many rows. */
+const rowsPerFrame = 2500;
+
 /** Serves a page that shows the tables of all nodes side by side. */
 export async function serveStorePage(store: RunningNodes, port: number): Promise<PageServer> {
   const { nodes } = store;
   const journal = new Journal();
   const views = nodes.map((node) => {
     const view: Omit<StoreView["nodes"][number], "id" | "look"> = { rows: 0, digest: "", newest: [] };
-    return { node, view, asking: false, repairs: 0 };
+    return { node, view, asking: false, framesToSkip: 0, repairs: 0 };
   });
 
   async function ask(each: (typeof views)[number]): Promise<void> {
     if (each.asking || each.node.process.state !== "running") return;
+    if (each.framesToSkip-- > 0) return;
     each.asking = true;
     try {
       const { repairs, ...view } = await each.node.client.service(Control).state({});
@@ -41,6 +45,7 @@ export async function serveStorePage(store: RunningNodes, port: number): Promise
       if (!isRpcError(error)) throw error;
     } finally {
       each.asking = false;
+      each.framesToSkip = Math.floor(each.view.rows / rowsPerFrame);
     }
   }
 
