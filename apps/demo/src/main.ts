@@ -84,7 +84,8 @@ async function run(options: Options, signal: AbortSignal): Promise<boolean> {
   if (csv !== undefined) {
     console.log(`Reading ${csv} …`);
     const { runFile } = await import("./report/run-file.ts");
-    return runFile({ csvPath: csv, format, planPath: plan ?? dataFile("limits.json"), out, signal });
+    const planPath = plan ?? dataFile("limits.json");
+    return runFile({ csvPath: csv, format, planPath, isSamplePlan: plan === undefined, out, signal });
   }
   console.log("Pipit's demo: a factory line as a dozen processes on this machine, which find each other by gossip.");
   const planPath = plan ?? dataFile("line.json");

@@ -108,6 +108,7 @@ test("a file: every row is recorded or named by its line, and the report has plo
     /m\.csv:254: value "x" is no number/,
     /2 bad rows left out, 251 measurements read/,
     /"colour" has no row in the plan: charted as single values, not judged/,
+    /"ring diameter" is judged by the limits of the demo's sample, 73.97 to 74.03 mm. For your own, add --plan/,
     /251 of 251 measurements/,
     /flow width +125 +4 +25 +0/,
     /ring diameter +125 +1 +25 +0/,
@@ -118,6 +119,7 @@ test("a file: every row is recorded or named by its line, and the report has plo
   }
   const html = readFileSync(join(out, "report.html"), "utf8");
   assert.equal(html.match(/<svg/g)?.length, 9);
+  assert.equal(html.match(/is judged by the limits of the demo/g)?.length, 2);
   assert.match(html, /UCL 1\.693/);
   assert.match(html, /expected 4 fields, got 1/);
   const csv = readFileSync(join(out, "violations.csv"), "utf8");
@@ -242,4 +244,13 @@ test("a long file with a violation in each row shows progress, and needs little 
   assert.equal(await run.ended, 0, run.output());
   assert.match(run.output(), /150001 of 300001 lines read/);
   assert.equal(readFileSync(join(folder, "violations.csv"), "utf8").match(/,specification,/g)?.length, 300_000);
+});
+
+test("headless: a row of the plan that no station measures is refused by name", async (t) => {
+  const line = JSON.parse(readFileSync(new URL("../data/line.json", import.meta.url), "utf8")) as object;
+  const run = start("--headless", "--plan", file("plan.json", JSON.stringify({ ...line, torque: { upper: 30 } })));
+  t.after(() => run.child.kill());
+  await run.said(/does not measure|serves, pid/);
+  assert.match(run.output(), /the simulated line does not measure "torque"/);
+  assert.equal(await run.ended, 2);
 });

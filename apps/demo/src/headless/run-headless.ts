@@ -1,10 +1,13 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { isRpcError } from "pipit";
 import { NonConformance, type ProcessStats } from "../contracts/index.ts";
+import { readControlPlan } from "../control-plan.ts";
 import { chartsOf } from "../processes/connect.ts";
 import { Progress } from "../progress.ts";
 import { processCounts } from "../run-live.ts";
+import { stationsOf } from "../stations/simulated-line.ts";
 import { startSystem, type System } from "../supervisor/start-system.ts";
+import { quote, UnusableFile } from "../text-file.ts";
 import { textTable } from "../text-table.ts";
 import { audit } from "./audit.ts";
 import { type FaultOutcome, playFaults } from "./fault-script.ts";
@@ -33,6 +36,7 @@ export interface HeadlessOptions {
  * ticket
  */
 export async function runHeadless({ planPath, seconds, seed, signal }: HeadlessOptions): Promise<boolean> {
+  checkPlan(planPath);
   const system = await startSystem({
     planPath,
     seed,
@@ -64,6 +68,15 @@ export async function runHeadless({ planPath, seconds, seed, signal }: HeadlessO
     await Promise.all([watch.end(), collector.end()]);
     await system.close();
   }
+}
+
+/** The faults begin when every chart has measurements, so a row that no station measures would be waited for forever. */
+function checkPlan(path: string): void {
+  const stations = Array.from({ length: processCounts.stations }, (_, i) => stationsOf(i + 1)).flat();
+  const measured = stations.flatMap((station) => station.characteristics.map((each) => each.characteristic));
+  const other = [...readControlPlan(path).keys()].find((name) => !measured.includes(name));
+  if (other === undefined) return;
+  throw new UnusableFile(`${path}: the simulated line does not measure ${quote(other)}, only ${measured.join(", ")}`);
 }
 
 async function tick(progress: Progress, seconds: number, signal: AbortSignal): Promise<void> {

@@ -9,7 +9,7 @@ import { progressIfLong } from "../progress.ts";
 import { textTable } from "../text-table.ts";
 import { computeCharts } from "./compute-charts.ts";
 import { htmlReport, type ReportedCharacteristic } from "./html-report.ts";
-import { planForFile } from "./plan-for-file.ts";
+import { planForFile, type PlannedChart } from "./plan-for-file.ts";
 import { violationsCsv, violationsOf } from "./violations.ts";
 
 /** Options of {@link runFile}. */
@@ -17,6 +17,8 @@ export interface FileOptions {
   readonly csvPath: string;
   readonly format: FileFormat;
   readonly planPath: string;
+  /** Whether the user gave no plan, so that `planPath` is that of the sample data. */
+  readonly isSamplePlan?: boolean | undefined;
   /** Folder that the report is written to. */
   readonly out: string;
   readonly signal: AbortSignal;
@@ -31,7 +33,8 @@ const maxListed = 50;
  * @returns whether every charted measurement was recorded
  * @throws UnusableFile if there is nothing to read; Error if the plan is wrong
  */
-export async function runFile({ csvPath, format, planPath, out, signal }: FileOptions): Promise<boolean> {
+export async function runFile(options: FileOptions): Promise<boolean> {
+  const { csvPath, format, planPath, isSamplePlan, out, signal } = options;
   const plan = readControlPlan(planPath);
   const file = readMeasurements({ path: csvPath, format: { ...format, planned: [...plan.keys()] } });
   const { rows, bad, badCount } = file;
@@ -42,7 +45,7 @@ export async function runFile({ csvPath, format, planPath, out, signal }: FileOp
   printByLine(csvPath, bad, badCount);
   if (badCount > 0) console.log(`${badRows} left out, ${measurements} read`);
 
-  const planned = planForFile(plan, file, csvPath);
+  const planned = planForFile(plan, file, csvPath).map((chart) => (isSamplePlan ? noteSampleLimits(chart) : chart));
   for (const note of planned.flatMap((chart) => [chart.arrangement, ...chart.notes])) console.log(note);
   printByLine(
     csvPath,
@@ -78,6 +81,14 @@ export async function runFile({ csvPath, format, planPath, out, signal }: FileOp
   if (!isComplete) console.error("The charts' counts are not those of the file");
   console.log(`Report: ${page}\nViolations: ${table}`);
   return isComplete;
+}
+
+/** A user's characteristic may have the same name as one of the sample. */
+function noteSampleLimits(chart: PlannedChart): PlannedChart {
+  const { characteristic, lower, upper, unit } = chart.specification;
+  if (lower === undefined) return chart;
+  const note = `"${characteristic}" is judged by the limits of the demo's sample, ${lower} to ${upper} ${unit}. For your own, add --plan`;
+  return { ...chart, notes: [...chart.notes, note] };
 }
 
 function printByLine(path: string, problems: readonly BadRow[], total = problems.length): void {
