@@ -95,7 +95,7 @@ test("of simultaneous writes that expect the same version, one is committed", as
   await database.close();
 });
 
-test("nodes that share it are never stale while one of them is killed, frozen and cut off", async (t) => {
+test("nodes that share it are never stale while one of them is killed, frozen and partitioned", async (t) => {
   const cache = await startCache(url);
   t.after(() => cache.close());
   assert.equal((await readCold(cache.nodes)).loads, 1);

@@ -17,8 +17,8 @@ test("1,000 simultaneous reads at each of three nodes load a cold key once", asy
 });
 
 const faultRuns = [
-  [1, "nodes freeze and are cut off"],
-  [2, "nodes freeze and are cut off"],
+  [1, "nodes freeze and are partitioned"],
+  [2, "nodes freeze and are partitioned"],
   [3, "also the database is slow or gone, and clocks are set"],
   [4, "also the database is slow or gone, and clocks are set"],
 ] as const;

@@ -12,7 +12,7 @@ import { Shelf } from "./shelf.ts";
  * 2. A node answers from memory only during its lease. The lease is a row in the database, and each renewal returns the keys written
  *    since. It counts from before the request for it was sent, by the node's own clock, so no clocks are compared.
  * 3. A write is acknowledged when every node that had a lease at the commit has dropped the key, or its lease is over: one lease time after
- *    the commit, because any later renewal reported the write. Being dead, frozen or cut off changes nothing of that.
+ *    the commit, because any later renewal reported the write. Being dead, frozen or partitioned changes nothing of that.
  * 4. So a node with a lease knows every acknowledged write. It asks the owner for a value "since" the last write that it knows, and the owner
  *    first catches up to that. So what an owner has in memory needs no lease of its own, and two owners do no harm: they only load twice.
  * 5. A load that is under way when its key is dropped belongs to those who asked before. See `Shelf`.

@@ -27,15 +27,15 @@ export async function readCold(
 /** What is done to a node while others write and read. */
 const faults = {
   "nothing happens": async () => {},
-  "b is killed": async ({ process }) => process.crash(),
-  "b is restarted": async (node) => node.mend(),
+  "b is killed": async ({ process }) => process.kill(),
+  "b is restarted": async (node) => node.recover(),
   "b is frozen": async ({ process }) => process.freeze(),
-  "b recovers from the freeze": async (node) => node.mend(),
-  "b is partitioned": async (node) => node.cut(true),
-  "b recovers from the partition": async (node) => node.mend(),
+  "b recovers from the freeze": async (node) => node.recover(),
+  "b is partitioned": async (node) => node.partition(),
+  "b recovers from the partition": async (node) => node.recover(),
 } satisfies Record<string, (node: RunningNode) => Promise<void>>;
 
-/** Writes, and reads at all nodes after each acknowledgement, while one of them is killed, frozen and cut off. */
+/** Writes, and reads at all nodes after each acknowledgement, while one of them is killed, frozen and partitioned. */
 export async function readAfterWrites(
   { nodes }: Pick<RunningNodes, "nodes">,
   readsPerFault: number,
@@ -50,7 +50,7 @@ export async function readAfterWrites(
     audit.longestWriteMs = 0;
     await begin(b);
     for (let i = 0; audit.reads - before.reads < readsPerFault; i++) {
-      // Written on both sides of a cut, and read at every node.
+      // Written on both sides of a partition, and read at every node.
       const writer = b.process.state === "running" ? [a, b, c][i % 3] : [a, c][i % 2];
       const key = `key ${i % 5}`;
       await audit.put(writer as RunningNode, key, `${fault}, ${i}`);

@@ -12,7 +12,7 @@ test("3,000 simultaneous reads of a cold key load it once", async () => {
   assert.deepEqual(await readCold(cache.nodes), { reads: 3000, loads: 1 });
 });
 
-test("no read after an acknowledged write is stale while a node is killed, frozen and cut off", async (t) => {
+test("no read after an acknowledged write is stale while a node is killed, frozen and partitioned", async (t) => {
   const { reads, stale, writes } = await readAfterWrites(cache, 150, (line) => t.diagnostic(line));
   assert.ok(reads >= 1000 && writes >= 200, `${reads} reads, ${writes} writes`);
   assert.equal(stale, 0);

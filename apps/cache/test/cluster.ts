@@ -5,7 +5,7 @@ import { type Database, openSqlite } from "../src/database.ts";
 import { connectPeers, servePeers } from "../src/peers.ts";
 
 /*
- * Three nodes and their database in virtual time. The nodes freeze, are cut off from each other, and have their clocks set; the database is
+ * Three nodes and their database in virtual time. The nodes freeze, are partitioned from each other, and have their clocks set; the database is
  * slow or gone for a while.
  */
 

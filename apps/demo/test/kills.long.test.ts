@@ -33,7 +33,7 @@ async function untilSeen({ registry }: System, id: string, previous = -1): Promi
 /** Kills the instances together, and waits until this process sees their successors. */
 async function killAndRevive(system: System, ...ids: readonly string[]): Promise<void> {
   const generations = await Promise.all(ids.map((id) => untilSeen(system, id)));
-  for (const id of ids) system.supervisor.crash(id);
+  for (const id of ids) system.supervisor.kill(id);
   await Promise.all(ids.map((id) => system.supervisor.revive(id)));
   await Promise.all(ids.map((id, i) => untilSeen(system, id, generations[i])));
 }

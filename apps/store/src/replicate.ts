@@ -129,7 +129,7 @@ export class Replicator {
                 this.#merge(rows, peer);
             }
           } catch (error) {
-            // It is dead or cut off. The next comparison is soon.
+            // It is dead or partitioned. The next comparison is soon.
             if (!isRpcError(error)) throw error;
           }
         }),

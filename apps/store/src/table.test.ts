@@ -69,7 +69,7 @@ test("a damaged row does not spread, and only a sound one replaces it", async ()
   assert.equal(a.get("row")?.value, "right");
 });
 
-test("whatever is changed by hand in a copy, the comparison with another one mends it", async (t) => {
+test("whatever is changed by hand in a copy, the comparison with another one repairs it", async (t) => {
   const folder = mkdtempSync(join(tmpdir(), "store-"));
   t.after(() => rmSync(folder, { recursive: true }));
   const changes = {

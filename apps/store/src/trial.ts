@@ -3,7 +3,7 @@ import type { RunningNode, RunningNodes } from "nodes";
 import { Control, Store } from "./contracts.ts";
 import { damage } from "./start-store.ts";
 
-/** Longest wait until the nodes are equal, in milliseconds. A node that was cut off is found again within some seconds. */
+/** Longest wait until the nodes are equal, in milliseconds. A node that was partitioned is found again within some seconds. */
 const longestMs = 60_000;
 
 /** What a step of the trial found. */
@@ -24,18 +24,18 @@ export async function* breakAndCompare(store: RunningNodes): AsyncGenerator<Find
     return (await get(b, "first")) === "hello" && (await get(c, "first")) === "hello";
   });
 
-  c.process.crash();
+  c.process.kill();
   for (let i = 0; i < 500; i++) await put(i % 2 === 0 ? a : b, `row ${i}`, `written while c was dead, ${i}`);
-  await c.mend();
+  await c.recover();
   yield until("c, killed for 500 writes, is equal again after its restart", async () => {
     return (await get(c, "row 499")) !== null && (await areEqual(store));
   });
 
-  await c.cut(true);
+  await c.partition();
   for (let i = 0; i < 50; i++)
     for (const node of [a, b, c]) await put(node, `disputed ${i % 5}`, `${node.id} says ${i}`);
   const differed = !(await areEqual(store));
-  await c.mend();
+  await c.recover();
   const merged = await until("what a, b and c wrote while c was partitioned has the same value everywhere", () =>
     areEqual(store),
   );

@@ -143,7 +143,7 @@ export function testRealFreezes(api: KeyValueApi, start: () => Promise<RunningNo
       await Promise.allSettled(keys.map((key) => write(user, key, value, { hashKey, timeoutMs })));
       await Promise.all(keys.map((key) => api.put(other.client, key, "last", { timeoutMs: 60_000 })));
       if (untilDead) await until(async () => (await found(other)) < 3);
-      await frozen.mend();
+      await frozen.recover();
 
       // Once this write has reached all nodes, so have the delayed ones that the thawed node committed before it.
       await until(async () => (await endpointOf(api, user, hashKey)) === target[index]);

@@ -12,7 +12,7 @@ export interface NetworkSettings {
   readonly key: string;
 }
 
-/** A node's membership and connections, which can be cut off from those of the others without telling anybody. */
+/** A node's membership and connections, which can be partitioned from the other nodes without notifying them. */
 export class Network {
   readonly registry: GossipRegistry;
   readonly #cable = new Cable();
@@ -36,12 +36,12 @@ export class Network {
   }
 
   /** Nothing passes any more. Gossip goes on with a key that nobody else has, so each side finds the other dead. */
-  async cut(): Promise<void> {
+  async partition(): Promise<void> {
     this.#cable.pull();
     await this.registry.setKeys([randomBytes(32)]);
   }
 
-  async mend(): Promise<void> {
+  async recover(): Promise<void> {
     this.#cable.plugIn();
     await this.registry.setKeys([this.#key]);
   }

@@ -14,7 +14,7 @@ import {
 import { Network, type NetworkSettings } from "./network.ts";
 import { followParent, notifyParent, stopWhenAsked } from "./parent.ts";
 
-/** A frozen or cut-off node keeps its sockets open, so only missing replies show it. */
+/** A frozen or partitioned node keeps its sockets open, so only missing replies show it. */
 const keepalive = { keepaliveMs: 1000, keepaliveTimeoutMs: 1500 };
 
 /** How long running calls may take when the node is asked to stop, in milliseconds. */
@@ -30,11 +30,16 @@ export interface NodeSettings extends NetworkSettings {
 
 /** Served to whoever watches and breaks the nodes. */
 export const Wire = service("nodes.Wire", {
-  /** Cuts the node off from the others, or connects it again. Its users still reach it. */
+  /** Partitions the node from the others, or connects it again. Its users still reach it. */
   cut: unary(struct({ off: bool }), struct({}), { idempotency: "idempotent", timeoutMs: 2000 }),
   /** How many nodes it finds, itself included. */
   found: unary(struct({}), struct({ count: uint }), { idempotency: "safe" }),
 });
+
+/** Begins or ends a node's partition. The call is critical, so that an overloaded node runs it before its users' calls. */
+export async function setPartitioned(node: PipitClient, isPartitioned: boolean): Promise<void> {
+  await node.service(Wire).cut({ off: isPartitioned }, { waitForReady: true, criticality: "critical" });
+}
 
 /** What is special about a node. */
 export interface NodeDefinition {
@@ -78,7 +83,7 @@ export async function runNode<S extends NodeSettings>(
     node.serveUsers(users);
     users.handle(Wire, {
       cut: async ({ off }) => {
-        await (off ? network.cut() : network.mend());
+        await (off ? network.partition() : network.recover());
         return {};
       },
       async found() {

@@ -8,7 +8,7 @@ import { freezeBetweenTurns } from "./processes/freezer.ts";
 import { NodeProcess } from "./processes/node-process.ts";
 import { Nursery } from "./processes/nursery.ts";
 import { buildPrograms, programFile } from "./processes/programs.ts";
-import { type NodeSettings, Wire } from "./run-node.ts";
+import { type NodeSettings, setPartitioned, Wire } from "./run-node.ts";
 
 /** Options of {@link startNodes}. */
 export interface StartNodesOptions {
@@ -19,7 +19,7 @@ export interface StartNodesOptions {
   readonly settings?: object | undefined;
 }
 
-/** A node that can be used, broken and mended. */
+/** A node with a client, and the faults that can be injected. */
 export interface RunningNode {
   readonly id: string;
   /** Where it serves users, as `host:port`. A restart keeps the address. */
@@ -27,11 +27,11 @@ export interface RunningNode {
   readonly process: NodeProcess;
   /** Calls this node, also after it was started again. */
   readonly client: PipitClient;
-  readonly isCut: boolean;
-  /** Cuts it off from the other nodes, or connects it again. */
-  cut(off: boolean): Promise<void>;
-  /** Ends whatever was done to it. Resolves when it serves. */
-  mend(): Promise<void>;
+  readonly isPartitioned: boolean;
+  /** Partitions the node from the other nodes. Its users still reach it. */
+  partition(): Promise<void>;
+  /** Ends any fault, and restarts the node if it was killed. Resolves when it serves. */
+  recover(): Promise<void>;
 }
 
 /** Nodes on this machine. */
@@ -87,31 +87,29 @@ async function startNode(
   spawn: (own: Pick<NodeSettings, "id" | "port">) => ReturnType<Nursery["start"]>,
 ): Promise<RunningNode> {
   let port = 0;
-  let isCut = false;
+  let isPartitioned = false;
   const process = new NodeProcess(id, () => spawn({ id, port }), freezeBetweenTurns);
   const address = (await process.start()) ?? "";
   // After a restart it is at the same address.
   port = Number(address.slice(address.lastIndexOf(":") + 1));
   const client = createClient({ target: address });
-  const wire = client.service(Wire);
-  const cut = async (off: boolean): Promise<void> => {
-    await wire.cut({ off }, { waitForReady: true });
-    isCut = off;
-  };
   return {
     id,
     address,
     process,
     client,
-    get isCut() {
-      return isCut && process.state !== "crashed";
+    get isPartitioned() {
+      return isPartitioned && process.state !== "crashed";
     },
-    cut,
-    async mend() {
+    async partition() {
+      await setPartitioned(client, true);
+      isPartitioned = true;
+    },
+    async recover() {
       const wasRunning = process.pid !== 0;
       await process.revive();
-      if (isCut && wasRunning) await cut(false);
-      isCut = false;
+      if (isPartitioned && wasRunning) await setPartitioned(client, false);
+      isPartitioned = false;
     },
   };
 }

@@ -47,6 +47,7 @@ test("each step is measured from the fault that caused it, and its failed calls 
   assert.equal(steps(run)[2], "rebalance active");
   run = advanceTour(run, view(1900, { ...dead, seen: "gone" }, { callsPerSecond: 170 }, 8));
   assert.equal(steps(run)[2], "rebalance done 900");
+  assert.equal(run.tour.steps[2]?.text, "1 other instance serves all 170 calls/s");
   assert.equal(run.pendingFault, undefined);
 
   assert.equal(advanceTour(run, view(2000, { ...dead, seen: "gone" })), run, "it waits, so that a person can follow");

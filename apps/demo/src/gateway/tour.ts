@@ -32,8 +32,8 @@ export interface TourRun {
   /** When the last fault was applied; the step's time is measured from here. */
   readonly sinceMs: number;
   /** When the instance is to be started again; `undefined` before its calls have moved, and after the start. */
-  readonly reviveAtMs?: number | undefined;
-  /** Lowest number of calls per second that its service took before the tour. The rate just before the crash could be a burst. */
+  readonly restartAtMs?: number | undefined;
+  /** Lowest number of calls per second that its service took before the tour. The rate just before the kill could be a burst. */
   readonly leastRate: number;
   readonly failedBefore: number;
 }
@@ -73,17 +73,17 @@ export function beginTour(target: Instance, leastRate: number, view: TourView): 
 
 /** The tour after a new observation. Returns the same object if nothing has changed. */
 export function advanceTour(run: TourRun, view: TourView): TourRun {
-  const { tour, reviveAtMs } = run;
+  const { tour, restartAtMs } = run;
   const step = tour.steps.find(({ state }) => state === "active");
   const target = view.instances.find(({ id }) => id === tour.target);
   if (tour.state !== "running" || step === undefined) return run;
-  if (reviveAtMs !== undefined) {
-    if (view.nowMs < reviveAtMs || target === undefined) return run;
+  if (restartAtMs !== undefined) {
+    if (view.nowMs < restartAtMs || target === undefined) return run;
     return {
       ...run,
       pendingFault: { type: "restart", instance: target.id },
       sinceMs: view.nowMs,
-      reviveAtMs: undefined,
+      restartAtMs: undefined,
     };
   }
 
@@ -105,7 +105,7 @@ export function advanceTour(run: TourRun, view: TourView): TourRun {
     ...run,
     pendingFault: undefined,
     tour: { ...tour, steps: put(steps, { ...next, state: "active" }), failedCalls },
-    reviveAtMs: next.id === "restart" ? view.nowMs + pauseMs : undefined,
+    restartAtMs: next.id === "restart" ? view.nowMs + pauseMs : undefined,
   };
 }
 
@@ -121,7 +121,8 @@ function outcomeOf(step: TourStepId, target: Instance, run: TourRun, view: TourV
       const serving = own.filter(({ seen }) => seen === "up");
       const calls = own.reduce((sum, { callsPerSecond }) => sum + callsPerSecond, 0);
       const moved = target.callsPerSecond === 0 && calls > 0 && calls >= run.leastRate * rebalancedShare;
-      return moved ? `${serving.length} other instances serve all ${Math.round(calls)} calls/s` : undefined;
+      const others = serving.length === 1 ? "1 other instance serves" : `${serving.length} other instances serve`;
+      return moved ? `${others} all ${Math.round(calls)} calls/s` : undefined;
     }
     case "restart":
       // Its share is still small: a new process answers its first calls slowly, and the balancer notices that.

@@ -55,7 +55,7 @@ export async function playFaults(options: FaultScriptOptions): Promise<FaultOutc
   await runFault(
     "kill -9",
     owner,
-    () => supervisor.crash(owner),
+    () => supervisor.kill(owner),
     (seen) => seen === undefined || seen.state !== "up",
   );
   await waitForShare(0.3);

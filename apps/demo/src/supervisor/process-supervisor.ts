@@ -63,8 +63,8 @@ export class ProcessSupervisor {
   }
 
   /** kill -9. */
-  crash(id: string): ProcessInfo {
-    return this.#act(id, (node) => node.crash());
+  kill(id: string): ProcessInfo {
+    return this.#act(id, (node) => node.kill());
   }
 
   /** SIGSTOP: the kernel keeps its sockets open, but the process does not answer. */

@@ -29,7 +29,7 @@ export async function serveSupervisor(supervisor: ProcessSupervisor, registry: R
   const server = createServer({ id: supervisorId, registry });
   server.handle(Supervisor, {
     list: () => ({ processes: supervisor.list(), canaryPercent }),
-    crash: (request, context) => act(request, context, (id) => supervisor.crash(id)),
+    crash: (request, context) => act(request, context, (id) => supervisor.kill(id)),
     freeze: (request, context) => act(request, context, (id) => supervisor.freeze(id)),
     thaw: (request, context) => act(request, context, (id) => supervisor.thaw(id)),
     drain: (request, context) => act(request, context, (id) => supervisor.drain(id)),

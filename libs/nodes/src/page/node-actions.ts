@@ -29,15 +29,15 @@ export function nodeHandlers(
       journal.add(`${node.id} ${result}`);
     });
   return {
-    kill: handler("was killed", ({ process }) => process.crash()),
+    kill: handler("was killed", ({ process }) => process.kill()),
     freeze: handler("is frozen", ({ process }) => process.freeze()),
-    partition: handler("is partitioned from the other nodes", (node) => node.cut(true)),
-    recover: handler("is running again", (node) => node.mend()),
+    partition: handler("is partitioned from the other nodes", (node) => node.partition()),
+    recover: handler("is running again", (node) => node.recover()),
   };
 }
 
 /** A node's name and state, as a page shows them. */
-export function lookOf({ id, process: { state }, isCut }: RunningNode): NodeLook {
-  if (state === "running") return { id, look: isCut ? "partitioned" : "running" };
+export function lookOf({ id, process: { state }, isPartitioned }: RunningNode): NodeLook {
+  if (state === "running") return { id, look: isPartitioned ? "partitioned" : "running" };
   return { id, look: state === "frozen" || state === "starting" ? state : "killed" };
 }

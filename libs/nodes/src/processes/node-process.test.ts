@@ -24,3 +24,16 @@ test("a process drains gracefully where every signal kills, as on Windows", asyn
   assert.equal((await output)?.join(""), "drained\n");
   assert.equal(node.state, "stopped");
 });
+
+test("two restarts of a process that is still ending start one process", async (t) => {
+  const source = 'process.send({ type: "ready" }); process.on("disconnect", () => process.exit())';
+  const node = new NodeProcess("a", () => {
+    const child = spawn(process.execPath, ["--eval", source], { stdio: ["ignore", "ignore", "inherit", "ipc"] });
+    t.after(() => child.kill());
+    return child;
+  });
+  await node.start();
+  node.kill();
+  await Promise.all([node.revive(), assert.rejects(node.revive(), { message: "Cannot restart a: it is starting" })]);
+  assert.equal(node.starts, 2);
+});

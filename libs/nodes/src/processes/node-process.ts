@@ -19,7 +19,7 @@ export class WrongState extends Error {
   }
 }
 
-/** One process of a system: it can be started, broken and mended. An action does nothing if its result is there already. */
+/** One process of a system: it can be started, killed, frozen and restarted. An action does nothing if its result is there already. */
 export class NodeProcess {
   readonly id: string;
   readonly #spawn: () => ChildProcess;
@@ -73,8 +73,13 @@ export class NodeProcess {
   }
 
   /** kill -9. */
+  kill(): void {
+    this.#become("crashed", "kill", (child) => child.kill("SIGKILL"), ["starting", "running", "frozen", "draining"]);
+  }
+
+  /** @deprecated Use {@link kill}. */
   crash(): void {
-    this.#become("crashed", "crash", (child) => child.kill("SIGKILL"), ["starting", "running", "frozen", "draining"]);
+    this.kill();
   }
 
   /** The kernel keeps its sockets open, but the process does not answer. */
@@ -95,9 +100,11 @@ export class NodeProcess {
   async revive(): Promise<void> {
     if (this.#state === "frozen") return this.thaw();
     if (this.#state === "running") return;
-    if (this.#state === "starting") throw new WrongState("revive", this.id, this.#state);
+    if (this.#state === "starting") throw new WrongState("restart", this.id, this.#state);
     // It may still be ending or draining. Two processes must not have the same name.
     if (this.#child !== undefined) await once(this.#child, "exit");
+    // Another caller waited too, and was first.
+    if (this.#child !== undefined) throw new WrongState("restart", this.id, this.#state);
     await this.start();
   }
 

@@ -27,7 +27,7 @@ test("orders are stored once, and feeds have no gap, whichever process is killed
 
   for (const [tier, nodes] of Object.entries({ backend: backends, gateway: gateways })) {
     await step(t, `each ${tier} is killed`, async () => {
-      for (const node of nodes) await replace(table, node, () => node.crash());
+      for (const node of nodes) await replace(table, node, () => node.kill());
     });
     await step(t, `each ${tier} shuts down gracefully`, async () => {
       for (const node of nodes) await replace(table, node, () => node.drain());
@@ -36,7 +36,7 @@ test("orders are stored once, and feeds have no gap, whichever process is killed
 
   await step(t, "Vite is killed", async () => {
     const hold = await holdOrders(table);
-    vite.crash();
+    vite.kill();
     await hold.release();
     await vite.revive();
     await assertProgress(table);
