@@ -38,8 +38,12 @@ export function reduce(state, event) {
     case "snapshot":
       return event.state;
     case "chart": {
-      const { points = [], marks = [] } = state.charts[event.chart.characteristic] ?? {};
-      return withChart(state, { ...event.chart, points, marks });
+      const { points = [], marks = [], parts } = state.charts[event.chart.characteristic] ?? {};
+      return withChart(state, { ...event.chart, points, marks, parts });
+    }
+    case "parts": {
+      const chart = state.charts[event.characteristic];
+      return chart === undefined ? state : withChart(state, { ...chart, parts: event.parts });
     }
     case "points": {
       const chart = state.charts[event.characteristic];

@@ -142,3 +142,28 @@ test("a batch whose commit fails changes nothing", async () => {
     assert.deepEqual(owner.record("width", measurements.slice(50)), { recorded: 550, duplicates: 0, version: 2 });
   });
 });
+
+for (const [chart, subgroupSize, expected] of [
+  ["xbar-r", 3, ["a 11 2", "b 21 2"]],
+  ["i-mr", 1, ["a 10 null", "a 11 1", "a 12 1", "b 20 null", "b 21 1", "b 22 1"]],
+] as const) {
+  test(`no point of an ${chart} chart mixes two stations, in batches of any size and across owners`, async (t) => {
+    const plan = new Map([["width", { ...width, chart, subgroupSize }]]);
+    const mixed = [10, 20, 11, 21, 12, 22].map(
+      (value): Inspected => ({ station: value < 20 ? "a" : "b", sequence: value, value, time, verdict: "ok" }),
+    );
+    for (const size of [1, 2, 3, 6]) {
+      const store = await ChartStore.open(":memory:");
+      t.after(() => store.close());
+      for (let start = 0; start < mixed.length; start += size) {
+        const owner = new ChartKeeper({ owner: String(start), store, plan, now: () => time, onEvents() {} });
+        owner.record("width", mixed.slice(start, start + size));
+      }
+      const points = store.list().flatMap((row) => store.latestPoints(row, 6));
+      assert.deepEqual(
+        points.map(({ station, location, spread }) => `${station} ${location} ${spread}`).sort(),
+        expected,
+      );
+    }
+  });
+}

@@ -1,6 +1,6 @@
-import type { Inspected } from "../contracts/index.ts";
+import type { Inspected, Specification } from "../contracts/index.ts";
 import type { ControlPlan } from "../control-plan.ts";
-import { type ChartEventBody, addMeasurement } from "./chart.ts";
+import { type ChartEventBody, type ChartState, addMeasurement, switchStation } from "./chart.ts";
 import type { ChartStore, OwnedChart } from "./chart-store.ts";
 
 /** Old measurements of a characteristic are deleted after this many batches. */
@@ -56,14 +56,7 @@ export class ChartKeeper {
       const owned = this.#owned.get(characteristic) ?? store.takeOver(characteristic, owner, now());
       // From here to the commit the state is newer than the store's. If anything throws, the next call reads it again from there.
       this.#owned.delete(characteristic);
-      const added: Inspected[] = [];
-      const events: ChartEventBody[] = [];
-      for (const measurement of measurements) {
-        const newEvents = addMeasurement(owned.state, specification, measurement);
-        if (newEvents === undefined) continue;
-        added.push(measurement);
-        events.push(...newEvents);
-      }
+      const { added, events } = this.#add(owned.state, specification, measurements);
       const committed = store.commit({ characteristic, ...owned, measurements: added, events, time: now() });
       if (!committed) continue;
       this.#owned.set(characteristic, owned);
@@ -72,5 +65,29 @@ export class ChartKeeper {
       return { recorded: added.length, duplicates: measurements.length - added.length, version: owned.version };
     }
     return "contended";
+  }
+
+  /** Adds a batch to `state`, one station after the other. Returns the measurements that were new, and their events. */
+  #add(
+    state: ChartState,
+    specification: Specification,
+    measurements: readonly Inspected[],
+  ): { added: Inspected[]; events: ChartEventBody[] } {
+    const { characteristic, subgroupSize } = specification;
+    const added: Inspected[] = [];
+    const events: ChartEventBody[] = [];
+    for (const station of new Set(measurements.map((each) => each.station))) {
+      if (Object.keys(state.sources).some((other) => other !== station)) {
+        const latest = this.#options.store.latestValuesAt(characteristic, station, subgroupSize);
+        switchStation(state, specification, station, latest);
+      }
+      for (const measurement of measurements.filter((each) => each.station === station)) {
+        const newEvents = addMeasurement(state, specification, measurement);
+        if (newEvents === undefined) continue;
+        added.push(measurement);
+        events.push(...newEvents);
+      }
+    }
+    return { added, events };
   }
 }

@@ -1,5 +1,5 @@
 import { type Database, openDatabase, transaction } from "nodes/sqlite";
-import { Alarm, ChartEvent, type Inspected } from "../contracts/index.ts";
+import { Alarm, ChartEvent, type Inspected, type Point } from "../contracts/index.ts";
 import { type ChartEventBody, ChartState, emptyChart, type SourceCount } from "./chart.ts";
 
 /*
@@ -7,7 +7,7 @@ import { type ChartEventBody, ChartState, emptyChart, type SourceCount } from ".
  * measurements, and the alarms that have no ticket yet. Here one file; in a real plant a replicated database.
  *
  * The version is a fencing token. Taking a characteristic over raises it, and a commit names the version that it is based on: one from an
- * earlier owner changes nothing. So even if an instance was frozen, slow or cut off from the others, no measurement is recorded twice and
+ * earlier owner changes nothing. So even if an instance was frozen, slow or partitioned from the others, no measurement is recorded twice and
  * no alarm is raised twice.
  */
 
@@ -146,6 +146,31 @@ export class ChartStore {
     )
       .map(({ value }) => value)
       .reverse();
+  }
+
+  /** The latest values of a characteristic at one station, oldest first. */
+  latestValuesAt(characteristic: string, station: string, count: number): number[] {
+    return this.#all<{ value: number }>(
+      "SELECT value FROM measurement WHERE characteristic = ? AND station = ? ORDER BY sequence DESC LIMIT ?",
+      characteristic,
+      station,
+      count,
+    )
+      .map(({ value }) => value)
+      .reverse();
+  }
+
+  /** The latest points of a chart, oldest first. */
+  latestPoints({ characteristic, lastEvent }: ChartRow, count: number): Point[] {
+    const points: Point[] = [];
+    // Other events are between the points, so one read may not find enough.
+    for (let end = lastEvent; end > 0 && points.length < count; ) {
+      const start = Math.max(0, end - (count - points.length));
+      const events = this.events(characteristic, start, end - start);
+      points.unshift(...events.flatMap(({ event }) => (event.type === "point" ? event.value : [])));
+      end = start;
+    }
+    return points;
   }
 
   /** Alarms without a ticket: those of `owner`'s characteristics, and all that are older than `beforeMs`. */

@@ -38,6 +38,8 @@ export interface ChartFrame {
   readonly characteristic: string;
   readonly unit: string;
   readonly kind: ChartKind;
+  /** Measurements per point. */
+  readonly subgroupSize?: number | undefined;
   /** Absent until the baseline is complete. */
   readonly limits?: { readonly location: ControlLimits; readonly spread: ControlLimits } | undefined;
   /** The instance that owns the chart now, and the version, which rises with each change of owner. */
@@ -45,11 +47,18 @@ export interface ChartFrame {
   readonly version: number;
 }
 
+/** Numbers of the parts that a chart has recorded since the start. */
+export interface PartCounts {
+  readonly measured: number;
+  readonly outOfSpecification: number;
+}
+
 export interface Chart extends ChartFrame {
   /** In order of `number`, the newest `maxPoints`. */
   readonly points: readonly ChartPoint[];
-  /** Marks on those points. */
+  /** The alarms of those points. */
   readonly marks: readonly Mark[];
+  readonly parts?: PartCounts | undefined;
 }
 
 /**
@@ -242,6 +251,7 @@ export type LiveEvent =
   | { readonly type: "snapshot"; readonly state: PageState }
   | { readonly type: "chart"; readonly chart: ChartFrame }
   | { readonly type: "points"; readonly characteristic: string; readonly points: readonly ChartPoint[] }
+  | { readonly type: "parts"; readonly characteristic: string; readonly parts: PartCounts }
   | { readonly type: "capability"; readonly capability: Capability }
   | { readonly type: "alarms"; readonly alarms: readonly Alarm[] }
   | { readonly type: "tickets"; readonly tickets: readonly Ticket[] }

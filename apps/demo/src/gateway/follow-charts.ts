@@ -4,7 +4,7 @@ import type { LiveEvent } from "./events.ts";
 import { repeat } from "./repeat.ts";
 import { alarmOf, capabilityOf, chartFrameOf, limitsOf, pointOf } from "./to-page.ts";
 
-/** How often new characteristics and capabilities are requested, in milliseconds. */
+/** How often new characteristics, counts and capabilities are requested, in milliseconds. */
 const pollMs = 2000;
 
 /** Pause before a failed watch is started again, in milliseconds, in case no instance is available. */
@@ -34,8 +34,9 @@ export async function followCharts(follower: Follower): Promise<void> {
   const followed = new Map<string, Promise<void>>();
   await repeat(pollMs, signal, async () => {
     for (const summary of (await charts.list({}, { signal })).charts) {
-      const { characteristic } = summary;
+      const { characteristic, measurementCount: measured, outOfSpecification } = summary;
       if (!followed.has(characteristic)) followed.set(characteristic, followChart(follower, summary));
+      emit({ type: "parts", characteristic, parts: { measured, outOfSpecification } });
       emit({ type: "capability", capability: capabilityOf(await charts.capability({ characteristic }, { signal })) });
     }
   });

@@ -8,8 +8,8 @@ import type { Alarm, Capability, ChartFrame, ChartPoint, ControlLimits, Member, 
  */
 
 export function chartFrameOf(summary: contracts.ChartSummary): ChartFrame {
-  const { characteristic, unit, chart, owner, version, limits } = summary;
-  return { characteristic, unit, kind: chart, owner, version, limits: limits && limitsOf(limits) };
+  const { characteristic, unit, chart, subgroupSize, owner, version, limits } = summary;
+  return { characteristic, unit, kind: chart, subgroupSize, owner, version, limits: limits && limitsOf(limits) };
 }
 
 export function limitsOf({ location, spread }: contracts.ChartLimits): NonNullable<ChartFrame["limits"]> {

@@ -2,14 +2,12 @@ import type { Alarm, Specification } from "../contracts/index.ts";
 import { judge } from "../inspection/judge.ts";
 import type { MeasurementRow } from "../measurements/reading-columns.ts";
 import type { Readings } from "../measurements/readings.ts";
-import { describeRule, isBeyondLimits, ruleDescriptions } from "../statistics/nelson-rules.ts";
+import { markedRules } from "../statistics/chart-statistics.ts";
+import { describeRule, ruleDescriptions } from "../statistics/nelson-rules.ts";
 import type { ChartHistory } from "./chart-history.ts";
 import type { PlannedChart } from "./plan-for-file.ts";
 
-/** The Nelson rules that span several points. */
-const patternRules = Object.keys(ruleDescriptions)
-  .map(Number)
-  .filter((rule) => rule !== 1);
+const nelsonRules = Object.keys(ruleDescriptions).map(Number);
 
 /** A problem in the file that a person should look at. */
 export interface Violation {
@@ -43,10 +41,7 @@ export function outOfSpecification(row: MeasurementRow, specification: Specifica
 /** A point that violates a Nelson rule. */
 export type Signal = Pick<Alarm, "chart" | "rule" | "point" | "value" | "description">;
 
-/**
- * Every point beyond the control limits, and the point that completes each other pattern. The alarms do not suffice: to avoid duplicate
- * tickets, consecutive points beyond the limits raise only one.
- */
+/** Every point beyond the control limits, and the point that completes each other pattern. */
 export function* signalsOf(history: ChartHistory): Generator<Signal> {
   for (const index of history.location.keys()) yield* signalsAt(history, index);
 }
@@ -57,9 +52,8 @@ function signalsAt(history: ChartHistory, index: number): Signal[] {
   const signals: Signal[] = [];
   for (const chart of ["location", "spread"] as const) {
     const value = history[chart][index] as number;
-    const rules = chart === "location" ? patternRules.filter((rule) => ((alarms[index] ?? 0) & (1 << rule)) !== 0) : [];
-    if (isBeyondLimits(value, limits[chart], chart)) rules.unshift(1);
-    for (const rule of rules)
+    const raised = chart === "location" ? nelsonRules.filter((rule) => ((alarms[index] ?? 0) & (1 << rule)) !== 0) : [];
+    for (const rule of markedRules(value, limits[chart], chart, raised))
       signals.push({ chart, rule, point: index + 1, value, description: describeRule(rule, chart) });
   }
   return signals;

@@ -187,7 +187,8 @@ function testUpgrade(release: EarlierRelease, copy: string, successor: Release):
     };
     const read = async (call: Call): Promise<unknown[]> => [
       await call("Charts.list", {}),
-      await call("Charts.capability", { characteristic }),
+      // Up to 1.8, these three figures came from the baseline instead of the latest measurements.
+      { ...(await call<object>("Charts.capability", { characteristic })), sigmaWithin: null, cp: null, cpk: null },
       await call("Charts.sources", {}),
     ];
     let before: unknown;
