@@ -1,7 +1,10 @@
 import { createCapability } from "./capability.js";
-import { createControlChart, panelNames } from "./control-chart.js";
+import { createChartPair } from "./chart-pair.js";
+import { describe, lastValue, partsText } from "./chart-text.js";
+import { markedPoints } from "./client.js";
+import { createControlChart } from "./control-chart.js";
 import { byId, h, keyedChildren, setText } from "./dom.js";
-import { clock, countOf, decimalsFor, title } from "./format.js";
+import { clock, title } from "./format.js";
 
 /** @typedef {import("../src/gateway/events.ts").PageState} PageState */
 /** @typedef {import("../src/gateway/events.ts").Chart} Chart */
@@ -21,6 +24,7 @@ export function createMinis(open) {
       const { characteristic } = chart;
       const canvas = h("div", { class: "plot" });
       const value = h("b", {}, "");
+      const parts = h("small", { class: "parts" }, "");
       const element = h(
         "button",
         {
@@ -31,6 +35,7 @@ export function createMinis(open) {
         },
         h("span", { class: "mini-head" }, h("span", {}, title(characteristic)), value),
         canvas,
+        parts,
       );
       const plot = createControlChart(canvas, { panel: "location", height: 112, small: true });
       return {
@@ -38,10 +43,13 @@ export function createMinis(open) {
         update(/** @type {Chart} */ next) {
           plot.show(next);
           setText(value, lastValue(next));
-          element.setAttribute("aria-label", `${title(characteristic)}: ${describe(next)}. Open the chart`);
+          setText(parts, partsText(next));
+          const description = `${describe(next, "location")}. ${partsText(next)}`;
+          element.setAttribute("aria-label", `${title(characteristic)}: ${description}. Open the chart`);
+          const marked = [...markedPoints(next, "location"), ...markedPoints(next, "spread")];
           element.classList.toggle(
             "alarmed",
-            next.marks.some(({ point }) => point > (next.points.at(-1)?.number ?? 0) - 5),
+            marked.some(({ number }) => number > (next.points.at(-1)?.number ?? 0) - 5),
           );
         },
       };
@@ -62,21 +70,8 @@ export function createChartsView(pick, onPick) {
   const heading = h("h2", { id: "chart-title" }, "");
   const owner = h("p", { class: "hint" }, "");
   const readout = h("output", { class: "readout" }, "");
-  const names = { location: h("h3", {}, ""), spread: h("h3", {}, "") };
-  const plots = { location: h("div", { class: "plot" }), spread: h("div", { class: "plot" }) };
-  byId("big-chart").append(
-    h("header", {}, heading, owner, readout),
-    names.location,
-    plots.location,
-    names.spread,
-    plots.spread,
-  );
-  /** @type {Chart | undefined} */
-  let shown;
-  const onPoint = (/** @type {number | undefined} */ index) =>
-    setText(readout, shown === undefined ? "" : pointText(shown, index));
-  const location = createControlChart(plots.location, { panel: "location", height: 290, onPoint });
-  const spread = createControlChart(plots.spread, { panel: "spread", height: 180, onPoint });
+  byId("big-chart").append(h("header", {}, heading, owner, readout));
+  const showPair = createChartPair(byId("big-chart"), { location: 290, spread: 180 }, readout);
   const showCapability = createCapability(byId("capability"));
 
   const showChips = keyedChildren(
@@ -119,47 +114,10 @@ export function createChartsView(pick, onPick) {
     showChips(Object.values(charts));
     const chart = charts[pick.characteristic ?? ""];
     if (chart === undefined) return;
-    shown = chart;
     setText(heading, title(chart.characteristic));
     setText(owner, `owned by ${chart.owner}, version ${chart.version}`);
-    for (const panel of /** @type {const} */ (["location", "spread"])) {
-      setText(names[panel], panelNames[chart.kind][panel]);
-      plots[panel].setAttribute("role", "img");
-      plots[panel].setAttribute("aria-label", `${panelNames[chart.kind][panel]}: ${describe(chart)}`);
-    }
-    location.show(chart);
-    spread.show(chart);
-    if (!readout.matches(".big-chart:hover *")) setText(readout, pointText(chart, undefined));
+    showPair(chart);
     showCapability(capability[chart.characteristic]);
     showAlarms(alarms.filter(({ characteristic }) => characteristic === chart.characteristic).slice(0, 30));
   };
-}
-
-/**
- * @param {Chart} chart
- * @param {number | undefined} index among the visible points; absent for the last one
- */
-function pointText(chart, index) {
-  const shown = chart.points.slice(-60);
-  const point = index === undefined ? shown.at(-1) : shown[index];
-  if (point === undefined) return "";
-  return `point ${point.number} · ${format(chart, point.location)} ${chart.unit} · ${clock(point.atMs)}`;
-}
-
-/** @param {Chart} chart */
-function lastValue(chart) {
-  const last = chart.points.at(-1);
-  return last === undefined ? "" : `${format(chart, last.location)} ${chart.unit}`;
-}
-
-/** Describes a chart in words, for screen readers. @param {Chart} chart */
-function describe(chart) {
-  const violations = chart.marks.length === 0 ? "no violations" : countOf(chart.marks.length, "violation");
-  return `${lastValue(chart)}, ${chart.limits === undefined ? "limits not yet known" : violations}`;
-}
-
-/** @param {Chart} chart @param {number} value */
-function format(chart, value) {
-  const { lower = 0, upper = 0 } = chart.limits?.location ?? {};
-  return value.toFixed(decimalsFor((upper - lower) / 6));
 }

@@ -11,3 +11,6 @@ disableCodeGeneration();
 const client = createClient({ target: "/rpc", transport: webSocket(), breaker: false, ejection: false });
 export const gateway = client.service(Gateway);
 // #endregion
+
+// This is the only module that is bundled, so other modules import TypeScript through it.
+export { markedPoints } from "../src/gateway/marked-points.ts";

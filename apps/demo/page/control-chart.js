@@ -1,5 +1,6 @@
 // @ts-expect-error Served by the gateway from the npm package, whose types tsc finds under another name.
 import UPlot from "/uplot.js";
+import { markedPoints } from "./client.js";
 import { decimalsFor } from "./format.js";
 
 /** @typedef {import("../src/gateway/events.ts").Chart} Chart */
@@ -7,7 +8,7 @@ import { decimalsFor } from "./format.js";
 /** @typedef {import("uplot")} Plot */
 
 /** Width of a chart in points. Older ones scroll out of it. */
-const visiblePoints = 60;
+export const visiblePoints = 60;
 
 /** @typedef {"location" | "spread"} Panel */
 
@@ -31,9 +32,10 @@ function readColors() {
  * Nelson rule are marked with its number.
  *
  * @param {HTMLElement} parent
- * @param {{ panel: Panel, height: number, small?: boolean, onPoint?: (index: number | undefined) => void }} options
+ * @param {{ panel: Panel, height: number, small?: boolean, pair?: string, onPoint?: (index: number | undefined) => void }} options panels of the
+ * same `pair` share their cursor
  */
-export function createControlChart(parent, { panel, height, small = false, onPoint }) {
+export function createControlChart(parent, { panel, height, small = false, pair, onPoint }) {
   /** @type {Chart | undefined} */
   let chart;
   let colors = readColors();
@@ -47,7 +49,7 @@ export function createControlChart(parent, { panel, height, small = false, onPoi
       height,
       legend: { show: false },
       padding: [small ? 8 : 22, small ? 34 : 40, small ? 4 : 0, 0],
-      cursor: { show: !small, y: false, drag: { x: false, y: false }, sync: small ? undefined : { key: "control" } },
+      cursor: { show: !small, y: false, drag: { x: false, y: false }, sync: small ? undefined : { key: pair } },
       scales: {
         x: {
           time: false,
@@ -84,7 +86,7 @@ export function createControlChart(parent, { panel, height, small = false, onPoi
       ],
       hooks: {
         drawClear: [(/** @type {Plot} */ u) => drawZones(u, limits(), colors, small)],
-        draw: [(/** @type {Plot} */ u) => drawMarks(u, points(u), colors, small)],
+        draw: [(/** @type {Plot} */ u) => drawMarks(u, chart ? markedPoints(chart, panel) : [], colors, small)],
         setCursor: [(/** @type {Plot} */ u) => onPoint?.(u.cursor.idx ?? undefined)],
       },
     },
@@ -115,18 +117,6 @@ export function createControlChart(parent, { panel, height, small = false, onPoi
 
   function limits() {
     return chart?.limits?.[panel];
-  }
-
-  /** The marked points, with their rules. @param {Plot} u */
-  function points(u) {
-    const rules = new Map();
-    for (const mark of [...(chart?.marks ?? [])].sort((a, b) => a.point - b.point)) {
-      if (mark.panel === panel) rules.set(mark.point, [...(rules.get(mark.point) ?? []), mark.rule]);
-    }
-    return [...rules].flatMap(([at, numbers]) => {
-      const value = u.data[1]?.[u.data[0].indexOf(at)];
-      return value == null ? [] : [{ at, value, text: numbers.join(" ") }];
-    });
   }
 
   const resized = new ResizeObserver(() => {
@@ -209,7 +199,7 @@ function drawZones({ ctx, bbox, valToPos }, limits, { color, ratio }, small) {
 
 /**
  * @param {Plot} u
- * @param {readonly { at: number, value: number, text: string }[]} points
+ * @param {readonly import("../src/gateway/marked-points.ts").MarkedPoint[]} points
  * @param {Colors} colors
  * @param {boolean} small
  */
@@ -219,8 +209,9 @@ function drawMarks({ ctx, bbox, valToPos }, points, { color, ratio }, small) {
   ctx.textAlign = "center";
   // Right ends of the labels above and below the line. Where two would overlap, the later one is placed further out.
   const ends = { above: { x: 0, level: 0 }, below: { x: 0, level: 0 } };
-  for (const { at, value, text } of points) {
-    const x = valToPos(at, "x", true);
+  for (const { number, value, rules } of points) {
+    const text = rules.join(" ");
+    const x = valToPos(number, "x", true);
     const y = valToPos(value, "y", true);
     if (x < bbox.left) continue;
     ctx.fillStyle = color("alarm");

@@ -4,19 +4,18 @@ import { clock } from "./format.js";
 /** @typedef {import("../src/gateway/events.ts").PageState} PageState */
 /** @typedef {import("../src/gateway/events.ts").JournalEntry} JournalEntry */
 
-const kindLabels = { you: "you", gossip: "gossip", service: "service", problem: "problem" };
-
 /** Shows the journal: actions and their effects, newest first. @returns {(state: PageState) => void} */
 export function createJournal() {
   const show = keyedChildren(
     byId("journal"),
-    (/** @type {JournalEntry} */ { id }) => String(id),
+    // A restarted gateway counts from 1 again.
+    (/** @type {JournalEntry} */ { id, atMs }) => `${id} ${atMs}`,
     (entry) => ({
       element: h(
         "li",
         { "data-kind": entry.kind },
         h("time", {}, clock(entry.atMs)),
-        h("span", { class: "kind" }, kindLabels[entry.kind]),
+        h("span", { class: "kind" }, entry.kind),
         h("span", {}, entry.text),
       ),
       update() {},

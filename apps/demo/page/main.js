@@ -6,6 +6,7 @@ import { byId } from "./dom.js";
 import { follow } from "./follow.js";
 import { createJournal } from "./journal.js";
 import { createKpis } from "./kpis.js";
+import { createLiveChart } from "./live-chart.js";
 import { createSensors } from "./sensors.js";
 import { createServicesMap } from "./services-map.js";
 import { emptyState, reduce } from "./state.js";
@@ -24,6 +25,7 @@ const pick = {
 };
 
 let state = emptyState;
+let current = "overview";
 let isScheduled = false;
 
 const kpis = createKpis();
@@ -31,6 +33,7 @@ const kpis = createKpis();
 const views = {
   overview: [
     createServicesMap(pick, draw),
+    createLiveChart(pick, draw),
     createTour(),
     createCanary(),
     createSensors(),
@@ -46,13 +49,10 @@ const views = {
   tickets: [createTicketsView()],
 };
 
-function currentView() {
-  const name = location.hash.slice(1);
-  return name in views ? name : "overview";
-}
-
 function showView() {
-  const current = currentView();
+  // The skip link changes the fragment too, but not the view.
+  const fragment = location.hash.slice(1) || "overview";
+  if (Object.hasOwn(views, fragment)) current = fragment;
   for (const name of Object.keys(views)) byId(`view-${name}`).hidden = name !== current;
   // The introduction is above the totals, which all views share, so it is not inside its view.
   byId("intro").hidden = current !== "overview";
@@ -70,7 +70,7 @@ function draw() {
   requestAnimationFrame(() => {
     isScheduled = false;
     kpis(state);
-    for (const update of views[currentView()] ?? []) update(state);
+    for (const update of views[current] ?? []) update(state);
   });
 }
 

@@ -18,7 +18,7 @@ export function createTour() {
   play.addEventListener("click", () => {
     if (!running) showResult(gateway.playTour({}), "Tour started");
   });
-  byId("tour").append(steps, h("footer", {}, play, verdict));
+  byId("tour").append(h("div", { class: "tour-start" }, play, verdict), steps);
 
   const show = keyedChildren(
     steps,

@@ -7,7 +7,7 @@ import { startSystem } from "../src/supervisor/start-system.ts";
 import { assertRealCode, noBrowser, openPage, type Page } from "nodes/browser";
 
 /*
- * The page on real processes, in a real browser: what is crashed here is crashed with SIGKILL. One system serves all the tests below, in
+ * The page on real processes, in a real browser: Kill sends a real SIGKILL. One system serves all the tests below, in
  * order, since starting it is what takes time; each leaves it healthy.
  */
 
@@ -42,6 +42,7 @@ test("the page on real processes", { skip: noBrowser }, async (t) => {
   await t.test("draws points as they are measured, and marks those that break a rule", async () => {
     await open(page, "charts");
     await pointAfter(page, await pointAfter(page, 0));
+    await page.waitForSelector("#big-chart >> text=/^Subgroup size 5 · \\d+ of [1-9][\\d,]* parts out of/");
     await page.waitForSelector("#capability rect.bar");
     await page.waitForSelector("#alarms li");
   });
@@ -52,7 +53,7 @@ test("the page on real processes", { skip: noBrowser }, async (t) => {
     const mine = await ticketRow(page);
     await page.click(`${mine} button >> text="Assign to me"`);
     await page.waitForSelector(`${mine}:has-text("Ursula")`);
-    await crash(page, "non-conformance-1");
+    await kill(page, "non-conformance-1");
 
     await open(page, "tickets");
     const closed = await ticketRow(page);
@@ -61,7 +62,7 @@ test("the page on real processes", { skip: noBrowser }, async (t) => {
     await page.keyboard.press("Enter");
     await page.click('[data-filter="closed"]');
     await page.waitForSelector(`${closed}:has-text("Gauge calibrated")`);
-    await revive(page, "non-conformance-1");
+    await restart(page, "non-conformance-1");
 
     await open(page, "tickets");
     await page.waitForSelector(`${closed}:has-text("Gauge calibrated")`);
@@ -69,14 +70,14 @@ test("the page on real processes", { skip: noBrowser }, async (t) => {
     await findTicket(page, `${mine}:has-text("Ursula")`);
   });
 
-  await t.test("the charts go on when the instance that keeps one is crashed", async () => {
+  await t.test("the charts go on when the instance that keeps one is killed", async () => {
     await open(page, "charts");
     const owner = /owned by (\S+),/.exec((await page.textContent("#big-chart .hint")) ?? "")?.[1] ?? "";
-    await crash(page, owner);
+    await kill(page, owner);
     await open(page, "charts");
     await page.waitForSelector(`#big-chart .hint:not(:has-text("owned by ${owner},"))`);
     await pointAfter(page, await pointAfter(page, 0));
-    await revive(page, owner);
+    await restart(page, owner);
   });
 
   await t.test("freeze, slow, offline and drain do what they say, and are undone", async () => {
@@ -101,7 +102,7 @@ test("the page on real processes", { skip: noBrowser }, async (t) => {
     await page.waitForSelector('.node[data-instance="inspection-3"][data-look="well"]');
   });
 
-  await t.test("the tour kills, is noticed, moves the calls, revives, and no user's call fails", async () => {
+  await t.test("the tour kills, is noticed, moves the calls, restarts, and no user's call fails", async () => {
     await open(page, "overview");
     await page.click("#play-tour");
     await page.waitForSelector('.verdict[data-state="done"], .verdict[data-state="failed"]');
@@ -198,13 +199,13 @@ async function press(page: Page, instance: string, label: string): Promise<void>
   await page.click(`tr[data-instance="${instance}"] button[aria-disabled="false"] >> text="${label}"`);
 }
 
-async function crash(page: Page, instance: string): Promise<void> {
+async function kill(page: Page, instance: string): Promise<void> {
   await open(page, "cluster");
   await press(page, instance, "Kill");
   await page.waitForSelector(`tr[data-instance="${instance}"] [data-head="Gossip"] >> text=/gone|stale/`);
 }
 
-async function revive(page: Page, instance: string): Promise<void> {
+async function restart(page: Page, instance: string): Promise<void> {
   await open(page, "cluster");
   await press(page, instance, "Restart");
   await page.waitForSelector(`tr[data-instance="${instance}"][data-look="well"]`);

@@ -76,6 +76,7 @@ export class SampleChart {
   readonly #random: SeededRandom;
   readonly #counts = new Array<number>(bins).fill(0);
   #count = 0;
+  #outside = 0;
   #mean = 0;
   /** Sum of squared differences from the mean (Welford, 1962). */
   #squares = 0;
@@ -110,7 +111,7 @@ export class SampleChart {
       this.#owner = owner;
       events.push({
         type: "chart",
-        chart: { characteristic: name, unit, kind, limits, owner, version: ++this.#version },
+        chart: { characteristic: name, unit, kind, subgroupSize: size, limits, owner, version: ++this.#version },
       });
     }
 
@@ -123,6 +124,8 @@ export class SampleChart {
     for (const value of values) this.#tally(value);
 
     events.push({ type: "points", characteristic: name, points: [{ number, atMs, location, spread }] });
+    const parts = { measured: this.#count, outOfSpecification: this.#outside };
+    events.push({ type: "parts", characteristic: name, parts });
     if (number % 4 === 0) events.push({ type: "capability", capability: this.#capability() });
     const rules = this.#rules(location, limits.location);
     return {
@@ -165,6 +168,7 @@ export class SampleChart {
 
   #tally(value: number): void {
     const { target, tolerance } = this.#one;
+    if (Math.abs(value - target) > tolerance) this.#outside++;
     const difference = value - this.#mean;
     this.#mean += difference / ++this.#count;
     this.#squares += difference * (value - this.#mean);
