@@ -9,12 +9,3 @@ test("only the attachments that exceed the size limit are dropped", () => {
   for (const metadata of [readRequestAttachments(sent, 30).metadata, readReplyAttachments(sent, 30).trailers])
     assert.deepEqual(Object.fromEntries(metadata ?? []), { user: "ann", tenant: "acme" });
 });
-
-test("a Java service that passes on a Pipit client's attachments is not a Pipit client", () => {
-  // A Pipit handler may pass on the `remote.application` of its Java caller.
-  const fromPipit = { pipit: "1", "pipit-key": "k1", path: "org.acme.Probe", "remote.application": "relay" };
-  assert.equal(readRequestAttachments(attachments(fromPipit)).isPipitClient, true);
-  const fromJava = readRequestAttachments(attachments({ input: "143", ...fromPipit }));
-  assert.equal(fromJava.isPipitClient, false);
-  assert.equal(fromJava.idempotencyKey, "k1");
-});

@@ -112,16 +112,8 @@ export function readRequestAttachments(from: Attachments, maxBytes?: number): Re
     retriesLent: parseRetryBudget(textOf(from, PipitHeader.retryBudget)),
     criticality: parseCriticality(textOf(from, PipitHeader.criticality)),
     tag: textOf(from, tagName) ?? textOf(from, PipitHeader.tag),
-    isPipitClient: isFromPipit(from),
+    isPipitClient: from.has(Attachment.isPipitClient),
   };
-}
-
-/**
- * Whether a Pipit client sent a request. A Java service passes its caller's attachments on to nested calls, including
- * Pipit's mark. It also passes on `input`, the request size that its decoder adds, which Pipit never sends.
- */
-function isFromPipit(attachments: Attachments): boolean {
-  return attachments.has(Attachment.isPipitClient) && !attachments.has("input");
 }
 
 /** The attachments of a successful reply. @throws RpcError `invalid_argument` for metadata that cannot be sent */
