@@ -40,7 +40,9 @@ export function findMethod(
   if (name === echoName) return echoMethod(acceptor, service);
   const found = context.signatures.find(acceptor.lookup.bind(acceptor), service, name, types?.map(typeOfName));
   // Without types, only the number of arguments distinguishes overloads. A method without parameters accepts any.
-  const hasSameCount = (one: Method): boolean => context.typesOf(one).argumentCount === given.length;
+  // Its Java signature may list the parameters that it ignores.
+  const hasSameCount = (one: Method): boolean =>
+    context.typesOf(one).argumentCount === given.length || context.signatures.of(one).types?.length === given.length;
   const method = (types === undefined ? found.find(hasSameCount) : undefined) ?? found[0];
   if (method !== undefined) return method;
   throw new RpcError("unimplemented", `No method ${service}.${name} here`, { handled: "no" });
