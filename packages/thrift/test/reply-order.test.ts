@@ -12,20 +12,21 @@ import { IdlFormats } from "../src/transport/idl-formats.ts";
 const idl = parseThrift("service Bank { string slow() string fast() string huge() oneway void note() }");
 const method = unary(struct({}), string);
 const Bank = service("Bank", { slow: method, fast: method, huge: method, note: oneway(struct({})) });
-const limits = { maxStreams: 4, maxMessageBytes: 2000 };
+const limits = { maxStreams: 4, maxMessageBytes: 1024 };
 const slowMs = 100;
 /** The most requests that can wait behind a call. */
 const queueLimit = limits.maxStreams + 1024;
 
 const repeat = <T>(count: number, item: T): T[] => Array.from({ length: count }, () => item);
 
-/** A framed binary call without arguments. `name` has four letters. */
+/** A framed binary call without arguments. */
 function call(name: string, { seqid = 0, bodyBytes = 1 } = {}): Buffer {
-  const frame = Buffer.alloc(20 + bodyBytes);
+  const frame = Buffer.alloc(16 + name.length + bodyBytes);
   frame.writeInt32BE(frame.length - 4);
-  frame.write("8001000100000004", 4, "hex");
+  frame.write("80010001", 4, "hex");
+  frame.writeInt32BE(name.length, 8);
   frame.write(name, 12);
-  frame.writeInt32BE(seqid, 16);
+  frame.writeInt32BE(seqid, 12 + name.length);
   return frame;
 }
 
@@ -66,6 +67,12 @@ test("errors for an unknown function, a long request and a long reply keep their
   const { exchange } = await connect(t);
   const calls = [call("slow"), call("none"), call("fast", { bodyBytes: 3000 }), call("huge"), call("fast")];
   assert.deepEqual(await exchange(calls), ["slow ok", "none failed", "fast failed", "huge failed", "fast ok"]);
+});
+
+test("a refusal whose function name fills the send limit does not block later replies", async (t) => {
+  const { exchange } = await connect(t);
+  const calls = [call("slow"), call("none".repeat(250)), call("fast")];
+  assert.deepEqual(await exchange(calls), ["slow ok", "none failed", "fast ok"]);
 });
 
 test("a refusal with another sequence id is sent at once", async (t) => {

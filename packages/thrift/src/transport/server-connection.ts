@@ -128,7 +128,10 @@ export class ThriftServerConnection extends UnaryServerConnection<ThriftServerCa
       // The response exceeds the send limit. Its handler has ended, so the error is sent from here.
       const { code, message } = RpcError.from(thrown);
       const error = toApplicationError(new RpcError(code, message), false);
-      this.#send(MessageType.exception, owner, applicationErrorFormat(this.style.protocol), error);
+      // The function name alone may fill the limit, and nothing would catch a second failure.
+      const unlimited = { output: this.output, maxSendBytes: Infinity };
+      const format = applicationErrorFormat(this.style.protocol);
+      writeMessage(unlimited, this.style, MessageType.exception, owner, format, error);
     }
   }
 
