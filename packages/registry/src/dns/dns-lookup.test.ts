@@ -21,17 +21,20 @@ test("SRV targets above the limit give one warning, and the best priority is kep
   assert.match(String(warn.mock.calls[0]?.arguments[0]), /"_a" has 129 SRV targets/);
 });
 
-test("a failed bare name ends the search only if the system would have tried it first", async () => {
-  for (const [ndots, expected] of [
-    [5, ["127.0.0.1:1"]],
-    [2, undefined],
+test("a failed bare name ends the search, unless it is an SRV name that the system would have tried last", async () => {
+  for (const [type, ndots, expected] of [
+    ["srv", 5, ["127.0.0.1:1"]],
+    ["srv", 2, undefined],
+    ["host", 5, undefined],
   ] as const) {
     const search = { domains: ["cluster.local"], ndots };
     const resolver = fakeResolver();
     resolver.fullNames = (name) => fullNames(name, search);
     resolver.isShortName = (name) => isShortName(name, search);
     resolver.v4.set("orders.shop.svc", "ESERVFAIL").set("orders.shop.svc.cluster.local", ["127.0.0.1"]);
-    const query = { type: "host", name: "orders.shop.svc", port: 1 } as const;
+    const target = { name: "127.0.0.1", port: 1, priority: 0, weight: 1 };
+    resolver.srv.set("_rpc._tcp.orders", "ESERVFAIL").set("_rpc._tcp.orders.cluster.local", [target]);
+    const query = { type, name: type === "srv" ? "_rpc._tcp.orders" : "orders.shop.svc", port: 1 };
     const { endpoints } = await new DnsLookup(query, { resolver, clock: fakeClock(), timeoutMs: 1000 }).run();
     assert.deepEqual(
       endpoints?.map(({ id }) => id),

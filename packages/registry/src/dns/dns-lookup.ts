@@ -130,7 +130,8 @@ export class DnsLookup {
 
   /**
    * Finds the first fully qualified name that has records. A failed query ends the search, because the same short name
-   * in a later domain may be a different service. The exception is a bare name that the system would have tried last.
+   * in a later domain may be a different service. The exception is a bare SRV name that the system would have tried
+   * last. A host name gets no exception, since a search domain with a wildcard record would answer for it.
    *
    * @param ask queries one name and returns whether it has records, or `undefined` if unanswered.
    */
@@ -141,8 +142,9 @@ export class DnsLookup {
       if (fullName === last) continue;
       const hasRecords = await ask(fullName);
       if (hasRecords === true) return fullName;
-      const isBareShortName = fullName === this.#query.name && this.#resolver.isShortName?.(fullName) === true;
-      if (hasRecords === undefined && !isBareShortName) return undefined;
+      const isBareSrvName = this.#query.type === "srv" && fullName === this.#query.name;
+      const maySkip = isBareSrvName && this.#resolver.isShortName?.(fullName) === true;
+      if (hasRecords === undefined && !maySkip) return undefined;
     }
     return undefined;
   }
