@@ -16,5 +16,7 @@ test("with port 0, gossip leaves a block of ports that Windows has reserved for 
   await using registry = gossipRegistry({ port: 0 });
   assert.equal(isReserved((await registry.open()).port), false);
   await using fixed = gossipRegistry({ port: first });
+  const close = t.mock.method(Socket.prototype, "close");
   await assert.rejects(fixed.open(), { code: "EACCES", message: /not reserved/ });
+  assert.equal(close.mock.callCount(), 1, "the socket that could not be bound is closed");
 });

@@ -36,6 +36,9 @@ export async function openDatagramSocket(
       socket.off("error", reject);
       resolve();
     });
+  }).catch((error: unknown) => {
+    socket.close();
+    throw error;
   });
   // Send errors and ICMP errors are treated as packet loss.
   socket.on("error", ignore);
