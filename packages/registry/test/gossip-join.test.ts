@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { gossipRegistry } from "@pipit/registry";
+import { fakeClock } from "./fake-clock.ts";
 import { greeter, withCluster } from "./gossip-nodes.ts";
 import { slowDownGossip } from "./gossip-slow-link.ts";
 
@@ -18,3 +20,19 @@ test("over a slow link, the first list has all instances that the seed knows", {
     assert.deepEqual(await Promise.all(counts), [100, 100]);
   }),
 );
+
+test("a lone member does not take the lookups of its seeds for event loop stalls", async () => {
+  const clock = fakeClock();
+  const seeds: string[] = [];
+  const events: string[] = [];
+  const timing = { probePeriodMs: 60_000, joinRetryMs: 60_000 };
+  await using registry = gossipRegistry({
+    clock,
+    timing,
+    seeds: () => seeds,
+    onEvent: ({ type }) => events.push(type),
+  });
+  seeds.push(`127.0.0.1:${(await registry.open()).port}`);
+  await clock.advance(10_000);
+  assert.deepEqual([events, registry.stats()?.localHealth], [["notJoined"], 0]);
+});

@@ -850,7 +850,7 @@ test("an observer finds the cluster through a seed when the last member that it 
   world.crash(old, "dark");
   const successor = world.add("new", "10.0.0.2:1");
   world.start(successor);
-  observer.core.setSeeds([successor.address]);
+  observer.core.setSeeds([successor.address], world.nowMs);
   world.run(15_000);
   assert.deepEqual(
     observer.core.members().map((m) => m.id),
@@ -861,7 +861,7 @@ test("an observer finds the cluster through a seed when the last member that it 
 test("a partition heals within a minute, also where hundreds of members have died before", () => {
   const { world, members } = cluster(4);
   const [seed] = members as [SimNode];
-  for (const m of members) m.core.setSeeds([seed.address]);
+  for (const m of members) m.core.setSeeds([seed.address], world.nowMs);
   for (let i = 0; i < 300; i++) {
     const short = world.add(`short-${i}`, `10.5.0.${i}:7946`, { seeds: [seed.address] });
     world.start(short);

@@ -40,7 +40,7 @@ test("a node does not answer its own join, which a load balancer returns after t
   });
   core.start(0);
   core.tick(0);
-  core.setSeeds(["other:1"]);
+  core.setSeeds(["other:1"], 0);
   core.tick(4_000);
   core.receiveStream("#1", sent[0] as Uint8Array, 4_000);
   assert.equal(sent.length, 2);

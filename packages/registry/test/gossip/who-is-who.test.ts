@@ -46,7 +46,7 @@ test("a process that gets the address of a dead member, and belongs to another c
     for (let seed = 1; seed <= sampleSize(10); seed++) {
       const { world, members, seen } = cluster(4, { seed });
       const [lost] = members as [SimNode];
-      for (const { core } of members) core.setSeeds([]);
+      for (const { core } of members) core.setSeeds([], world.nowMs);
       const observer = world.add("observer", "10.8.0.1:1", { member: false, seeds: seedsOf(members.slice(1)) });
       world.start(observer);
       world.run(world.nowMs + 2_000);

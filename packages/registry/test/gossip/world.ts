@@ -420,7 +420,11 @@ export class World {
     }
     this.crash(boot, "dark");
     this.#byAddress.delete("boot:1");
-    for (const m of members) m.core.setSeeds(members.slice(0, 3).map((s) => s.address));
+    for (const m of members)
+      m.core.setSeeds(
+        members.slice(0, 3).map((s) => s.address),
+        this.nowMs,
+      );
     this.run(this.nowMs + 5_000);
     return members;
   }
