@@ -44,7 +44,8 @@ export class GossipRounds {
       if (node.broadcasts.size === 0) break;
       this.#send(member);
     }
-    if (node.broadcasts.size > 0) node.heap.set(this.#round, nowMs + node.timing.gossipIntervalMs);
+    // The queue does not drain while all peers are suspect, so an interval of 0 would loop forever.
+    if (node.broadcasts.size > 0) node.heap.set(this.#round, nowMs + Math.max(1, node.timing.gossipIntervalMs));
   }
 
   #send(member: Member): void {
