@@ -9,7 +9,12 @@ test("a shutdown destroys exactly the open requests, whichever ended before", ()
     const destroyed = new Set<number>();
     const ends = ids.map((id) => {
       const end = (): void => calls.onExchangeEnd(exchange);
-      const exchange = { openIndex: -1, fields: [], destroy: (): void => (destroyed.add(id), end()) };
+      const exchange = {
+        openIndex: -1,
+        isPausable: false,
+        fields: [],
+        destroy: (): void => (destroyed.add(id), end()),
+      };
       calls.onExchangeStart(exchange);
       return end;
     });
