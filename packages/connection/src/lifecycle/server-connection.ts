@@ -3,11 +3,9 @@ import { debugLog } from "@pipit/core/internal";
 import { Connection } from "./connection.ts";
 import { CloseTimer } from "../liveness/close-timer.ts";
 import { keepaliveTimeout } from "../liveness/keepalive.ts";
+import { unsentLimitOf } from "../limits/message-size.ts";
 import type { ReadGate } from "../limits/read-gate.ts";
 import { lostConnection } from "./lost-connection.ts";
-
-/** The socket's backpressure threshold. Reading pauses only above it, where a drain event is sure to follow. */
-const highWaterMark = 64 * 1024;
 
 /** The error of calls that are open when the server closes their connection. */
 export function serverClosing(): RpcError {
@@ -101,7 +99,7 @@ export abstract class BaseServerConnection extends Connection<ServeOptions> impl
   /** Pauses reading while more than `limits.maxUnsentBytes` are waiting for the client to read them. */
   protected applyBackpressure(): void {
     if (this.isEnded || this.closeTimer.isPaused) return;
-    if (this.stream.unsentBytes <= Math.max(this.options.limits.maxUnsentBytes, highWaterMark)) return;
+    if (this.stream.unsentBytes <= unsentLimitOf(this.options.limits)) return;
     this.closeTimer.pause();
     // The client cannot complete a message now, so other connections must not wait for it.
     if (this.gate?.isPaused === false) this.gate.open();

@@ -18,3 +18,8 @@ export function sendLimitOf(limits: SessionLimits): number {
 export function receiveLimitOf(limits: SessionLimits): number {
   return limits.maxReceiveMessageBytes ?? limits.maxMessageBytes;
 }
+
+/** `maxUnsentBytes`, but at least the socket's high-water mark of 64 KiB, below which no drain event would follow. */
+export function unsentLimitOf(limits: SessionLimits): number {
+  return Math.max(limits.maxUnsentBytes, 64 * 1024);
+}
