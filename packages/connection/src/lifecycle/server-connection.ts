@@ -1,11 +1,14 @@
 import { type ByteStream, RpcError, type ServeOptions, type StreamPeer, type WireConnection } from "@pipit/core";
 import { debugLog } from "@pipit/core/internal";
 import { Connection } from "./connection.ts";
-import { CloseTimer } from "../liveness/close-timer.ts";
+import { CloseTimer, lingerMs } from "../liveness/close-timer.ts";
 import { keepaliveTimeout } from "../liveness/keepalive.ts";
 import { unsentLimitOf } from "../limits/message-size.ts";
 import type { ReadGate } from "../limits/read-gate.ts";
 import { lostConnection } from "./lost-connection.ts";
+
+/** How often a connection that the client has ended checks whether decompression is done, in milliseconds. */
+const decompressionCheckMs = 10;
 
 /** The error of calls that are open when the server closes their connection. */
 export function serverClosing(): RpcError {
@@ -58,7 +61,19 @@ export abstract class BaseServerConnection extends Connection<ServeOptions> impl
 
   /** The client has half-closed the stream, and reads no more replies. */
   onEnd(): void {
-    this.end(new RpcError("unavailable", "The client closed the connection"));
+    this.#endAfterDecompression(lingerMs);
+  }
+
+  /** Waits up to `leftMs` for one-way calls to start, since their callers have already seen them succeed. */
+  #endAfterDecompression(leftMs: number): void {
+    if (leftMs > 0 && this.isDecompressingOneways)
+      this.options.clock.after(decompressionCheckMs, () => this.#endAfterDecompression(leftMs - decompressionCheckMs));
+    else this.end(new RpcError("unavailable", "The client closed the connection"));
+  }
+
+  /** Whether a request is being decompressed, and all open calls are one-way, so that a close would cancel no handler. */
+  protected get isDecompressingOneways(): boolean {
+    return false;
   }
 
   onClose(error: Error | undefined): void {
