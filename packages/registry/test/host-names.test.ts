@@ -35,7 +35,7 @@ for (const [name, open, portOffset] of [
   });
 }
 
-test("ZooKeeper's TLS handshake names the host, unless it is an IP address or serverName is set", async (t) => {
+test("ZooKeeper's TLS handshake names the host, unless it is no valid SNI name or serverName is set", async (t) => {
   const names = new Set<string>();
   using server = await listenOnLoopback(
     createTlsServer({
@@ -46,7 +46,7 @@ test("ZooKeeper's TLS handshake names the host, unless it is an IP address or se
     }),
   );
   resolveTo(t, ["127.0.0.1"]);
-  for (const [host, serverName] of [["a.test"], ["127.0.0.1"], ["b.test", "c.test"]]) {
+  for (const [host, serverName] of [["a.test"], ["127.0.0.1"], ["d.test."], ["zoo_1"], ["b.test", "c.test"]]) {
     const registry = zookeeperRegistry({ servers: [`${host}:${server.port}`], tls: { serverName }, onEvent() {} });
     await assert.rejects(registry.list("quotes"));
     await registry.close();

@@ -184,7 +184,7 @@ export function connectZooKeeper(options: ConnectionOptions): Promise<ZooKeeperC
   return new Promise((resolve, reject) => {
     const to = { host, port, lookup: socketLookup(options.turn) };
     // Unlike `https`, `tls` sends no server name (SNI) by itself.
-    const name = ipVersion(host) === 0 ? { servername: host } : {};
+    const name = isServerName(host) ? { servername: host } : {};
     const socket =
       tls === undefined ? builtin("node:net").connect(to) : builtin("node:tls").connect({ ...to, ...name, ...tls });
     const frames = juteFrames();
@@ -225,6 +225,11 @@ export function connectZooKeeper(options: ConnectionOptions): Promise<ZooKeeperC
     const hello = new JuteWriter().int(0).long(0n).int(session.timeoutMs).long(session.id).bytes(session.password);
     socket.write(hello.bool(false).frame());
   });
+}
+
+/** Whether SNI may name the host (RFC 6066, section 3). Java ends the handshake for a trailing dot or an underscore. */
+function isServerName(host: string): boolean {
+  return ipVersion(host) === 0 && host.split(".").every((label) => /^[a-z\d](?:[a-z\d-]*[a-z\d])?$/i.test(label));
 }
 
 function authRequest(digest: string): Uint8Array {
