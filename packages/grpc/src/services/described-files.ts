@@ -12,16 +12,8 @@ export class DescribedFiles {
   readonly #encoded = new Map<string, Uint8Array>();
 
   constructor(protos: readonly Proto[]) {
-    const imports = protos.flatMap(({ files }) => files.slice(1)).filter((file) => symbolsOf(file).length > 0);
-    const importNames = new Map(imports.map((file) => [identityOf(file), file.path]));
     for (const [index, { files }] of protos.entries()) {
-      const main = files[0] as ProtoFile;
-      this.#addWithImports(files, importNames.get(identityOf(main)) ?? this.#mainName(main, index), (file) => {
-        const owners = this.#ownersOf(file).filter((name) => name !== undefined);
-        // Two copies of one import may differ a little, and a client rejects a symbol that two files declare.
-        if (file !== main && owners.includes(file.path)) return file.path;
-        return owners.find((name) => identityOf(this.#files.get(name) as ProtoFile) === identityOf(file));
-      });
+      for (const file of files) this.add(file, file === files[0] ? this.#mainName(file, index) : file.path);
     }
   }
 
@@ -37,33 +29,17 @@ export class DescribedFiles {
     }
   }
 
-  /** Adds the files of a generated module, except those whose symbols one file of the index already declares. */
-  addModule({ files }: Proto): void {
-    this.#addWithImports(files, (files[0] as ProtoFile).path, (file) => {
-      const owners = this.#ownersOf(file);
-      return owners.length === 1 ? owners[0] : undefined;
-    });
-  }
-
-  /** The distinct names of the indexed files that declare the symbols of `file`, with `undefined` for new symbols. */
-  #ownersOf(file: ProtoFile): (string | undefined)[] {
-    return [...new Set(symbolsOf(file).map((symbol) => this.#symbols.get(symbol)))];
-  }
-
   /**
-   * Adds a main file and its imports. A file that the index already has keeps its first name, which `findCopy` returns.
-   * Another file with a name that is taken gets a new one.
+   * Adds the files of a generated module. Each module names its files on its own, so a file that the index already has
+   * keeps its first name, and another file with a name that is taken gets a new one.
    */
-  #addWithImports(
-    files: readonly ProtoFile[],
-    mainName: string,
-    findCopy: (file: ProtoFile) => string | undefined,
-  ): void {
+  addModule({ files }: Proto): void {
     const names = new Map<string, string>();
-    for (const file of files) {
-      let name = file === files[0] ? mainName : file.path;
+    for (const { path, types, services } of files) {
+      const known = new Set([...types, ...services].map(({ name }) => this.#symbols.get(name)));
+      let name = path;
       while (this.#files.has(name) || [...names.values()].includes(name)) name = `other/${name}`;
-      names.set(file.path, findCopy(file) ?? name);
+      names.set(path, (known.size === 1 ? [...known][0] : undefined) ?? name);
     }
     for (const file of files) {
       const imports = file.imports.map((one) => ({ ...one, path: names.get(one.path) ?? one.path }));
@@ -112,23 +88,9 @@ export class DescribedFiles {
 
   #addExtensions(extensions: readonly ProtoExtension[], scope: string, file: string): void {
     for (const { name, number, extendee } of extensions) {
-      this.#symbols.set(fullName(scope, name), file);
+      this.#symbols.set(scope === "" ? name : `${scope}.${name}`, file);
       const known = this.#extensions.get(extendee) ?? new Map<number, string>();
       this.#extensions.set(extendee, known.set(number, file));
     }
   }
-}
-
-/** The full names of a file's top-level declarations. */
-function symbolsOf({ types, services, extensions, package: scope }: ProtoFile): string[] {
-  return [...types, ...services].map(({ name }) => name).concat(extensions.map(({ name }) => fullName(scope, name)));
-}
-
-/** Identifies a file by its symbols, because its path depends on who lists or imports it. */
-function identityOf(file: ProtoFile): string {
-  return symbolsOf(file).join();
-}
-
-function fullName(scope: string, name: string): string {
-  return scope === "" ? name : `${scope}.${name}`;
 }
