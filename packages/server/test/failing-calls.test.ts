@@ -40,3 +40,9 @@ test("a call that is cancelled while its error is encoded counts as cancelled", 
   }
   assert.deepEqual(await runCall(t, notFound, { fail }), { codes: ["cancelled", "cancelled"], reported: [] });
 });
+
+test("a call ends although its protocol can send no error", async (t) => {
+  const fail = t.mock.fn(() => assert.fail("Too long"));
+  const { codes, reported } = await runCall(t, notFound, { fail });
+  assert.deepEqual([codes, reported.length, fail.mock.callCount()], [["internal", "internal"], 2, 2]);
+});
