@@ -1,5 +1,12 @@
 import { type InterceptorReply, RpcError, streamsOutput } from "@pipit/core";
-import { contextEnabled, isThenable, orEmptyStruct, runInContext, type Validator } from "@pipit/core/internal";
+import {
+  contextEnabled,
+  isThenable,
+  messageOf,
+  orEmptyStruct,
+  runInContext,
+  type Validator,
+} from "@pipit/core/internal";
 import { decodeAndCharge, mustWaitToDecode, waitToDecode } from "./call/request-memory.ts";
 import { endWithReply, endWith } from "./call/end-call.ts";
 import { flushAtFirstWait } from "./call/flush-headers.ts";
@@ -130,7 +137,7 @@ function finish(call: ServerCall, result: unknown): void {
 }
 
 function returnedError(error: Error): TypeError {
-  return new TypeError(`A handler returned an error, which must be thrown: ${error.message}`, { cause: error });
+  return new TypeError(`A handler returned an error, which must be thrown: ${messageOf(error)}`, { cause: error });
 }
 
 /** Ends the call after its handler threw or rejected. */

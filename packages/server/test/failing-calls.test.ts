@@ -46,3 +46,9 @@ test("a call ends although its protocol can send no error", async (t) => {
   const { codes, reported } = await runCall(t, notFound, { fail });
   assert.deepEqual([codes, reported.length, fail.mock.callCount()], [["internal", "internal"], 2, 2]);
 });
+
+test("a returned error fails only its call, even if its message cannot be converted to text", async (t) => {
+  const error = Object.assign(new Error(), { message: { toString: 1 } });
+  const { codes, reported } = await runCall(t, () => Promise.resolve(error));
+  assert.deepEqual([codes, reported.length], [["internal", "internal"], 1]);
+});
