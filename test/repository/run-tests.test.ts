@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { test } from "node:test";
+import { test, type TestContext } from "node:test";
 import { Worker } from "node:worker_threads";
 import { briefLine, summaryOf } from "../../scripts/support/test-summary.ts";
 
@@ -15,25 +15,52 @@ test("a test can start a worker thread, which inherits the options of its proces
   assert.deepEqual(await once(worker, "message"), ["started"]);
 });
 
-test("a file that cannot be imported shows its error and its command, and the later files still run", (t) => {
+/** Returns what the runner prints for two test files that share a process. */
+function outputFor(t: TestContext, a: string, b: string): string {
   const folder = mkdtempSync(join(tmpdir(), "pipit-runner-"));
   t.after(() => rmSync(folder, { recursive: true }));
   const write = (name: string, text: string): string => {
     writeFileSync(join(folder, name), text);
     return join(folder, name);
   };
-  const files = [
-    write("a.test.mjs", 'import "./missing.mjs";'),
-    write("b.test.mjs", 'import { test } from "node:test"; test("passes", () => {});'),
-  ];
+  const imports = 'import { describe, test } from "node:test";';
+  const files = [write("a.test.mjs", imports + a), write("b.test.mjs", imports + b)];
   const runner = JSON.stringify(new URL("../../scripts/support/run-tests.ts", import.meta.url).href);
-  const main = write("main.mjs", `await (await import(${runner})).runTests(${JSON.stringify(files)}, { repeat: 1 });`);
+  // The test files start faster without tsx.
+  const main = write(
+    "main.mjs",
+    `process.execArgv.length = 0; await (await import(${runner})).runTests(${JSON.stringify(files)}, { repeat: 1 });`,
+  );
   const env = { ...process.env, NODE_TEST_CONTEXT: undefined };
-  const { stdout } = spawnSync(process.execPath, ["--import", "tsx", main], { env, encoding: "utf8" });
+  return spawnSync(process.execPath, ["--import", "tsx", main], { env, encoding: "utf8" }).stdout;
+}
+
+test("a file that cannot be imported shows its error and its command, and the later files still run", (t) => {
+  const stdout = outputFor(t, 'import "./missing.mjs";', 'test("passes", () => {});');
   assert.match(stdout, /^failed: .*a\.test\.mjs\n.*Cannot find module .*missing\.mjs/m);
   assert.match(stdout, /To repeat it: npm test -- .*a\.test\.mjs$/m);
   assert.match(stdout, /^ok .*b\.test\.mjs: 1 test,/m);
   assert.match(stdout, /^FAILED, [^]*^# pass 1\n# fail 1$/m);
+});
+
+test("a crash of a shared process fails the run, even if each file passes alone", (t) => {
+  const stdout = outputFor(
+    t,
+    'test("a", () => { globalThis.leak = true; });',
+    'test("b", () => { if (globalThis.leak) process.exit(1); });',
+  );
+  assert.match(stdout, /To repeat it: npm test -- .*a\.test\.mjs .*b\.test\.mjs$/m);
+  assert.match(stdout, /^FAILED, /m);
+});
+
+test("a suite's own error is shown, and an exit with code 0 fails its file", (t) => {
+  const stdout = outputFor(
+    t,
+    'describe("a", () => { throw new Error("No fixture"); });',
+    'test("passes", () => {}); test("exits", () => new Promise(() => setTimeout(() => setImmediate(process.exit, 0), 50)));',
+  );
+  assert.match(stdout, /^ {2}Error: No fixture$/m);
+  assert.match(stdout, /^failed: .*b\.test\.mjs\n.*exited before the end of "exits"/m);
 });
 
 test("a whole run prints each workspace's result and its unexpected output, and adds up the rest", () => {
