@@ -44,7 +44,7 @@ For [tests](testing.md), clients, servers, \`tcp\` and network registries also t
 
 Convert environment variables before you pass them: the text \`"false"\` is not \`false\`, and \`Number()\` of an unset variable is \`NaN\`. Most such
 values get an error, or one warning per process, that names the option. The switches of codecs and the simulated network are not checked.
-Pass \`undefined\` for the default; \`null\` and 0 are no general way to turn an option off. To lift a limit, pass \`Infinity\` where it is accepted, and not 0 or -1.`;
+Pass \`undefined\` for the default. Do not assume that \`null\` or 0 turns an option off. To lift a limit, pass \`Infinity\` where it is accepted, and not 0 or -1.`;
 
 /** The text of `docs/options.md`. */
 export function optionsPage(): string {
