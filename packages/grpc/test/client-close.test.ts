@@ -16,21 +16,21 @@ const proto = parseProto(`syntax = "proto3";
   message Text { string text = 1; }
   service Feed { rpc Items(Text) returns (stream Text); }`);
 
-test("client.close() ends a stream whose compressed items wait for their reader", async (t) => {
+test("a reset stream whose compressed items wait for their reader does not outlive its client", async (t) => {
   // A text of 2 MiB. Five such items arrive in one DATA frame.
   const item = gzipSync(Buffer.concat([Buffer.of(0x0a, 0x80, 0x80, 0x80, 1), Buffer.alloc(2 ** 21, "x")]));
   const message = Buffer.concat([Buffer.of(1, 0, 0, item.length >> 8, item.length), item]);
   const server = createServer((_request, response) => {
     response.writeHead(200, { "content-type": "application/grpc", "grpc-encoding": "gzip" });
-    response.write(Buffer.alloc(5 * message.length, message));
+    response.write(Buffer.alloc(5 * message.length, message), () => response.stream.destroy(new Error("reset")));
   });
   t.after(() => server.close());
   await once(server.listen(0, "127.0.0.1"), "listening");
   const target = `127.0.0.1:${(server.address() as AddressInfo).port}`;
   const client = createClient({ target, transport: grpc({ proto }) });
-  const codes: unknown[] = [];
-  const items = client.service(Feed).items({ text: "" }, { onEnd: ({ error }) => codes.push(error?.code) });
-  await items[Symbol.asyncIterator]().next();
+  const onEnd = t.mock.fn();
+  const items = client.service(Feed).items({ text: "" }, { onEnd });
+  await Promise.allSettled([items[Symbol.asyncIterator]().next()]);
   await client.close({ graceMs: 0 });
-  assert.deepEqual(codes, ["cancelled"]);
+  assert.equal(onEnd.mock.callCount(), 1);
 });

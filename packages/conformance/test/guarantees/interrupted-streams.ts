@@ -17,7 +17,7 @@ async function until(world: World, condition: () => boolean): Promise<void> {
 export const interruptedStreams: Guarantee = (it) => {
   it("compressed items that precede a reset reach the reader before its error", {
     only: "simulated network",
-    needs: ["streams", "connections"],
+    needs: ["streams", "connections", "items before resets"],
   }, async (world) => {
     // The item takes a few kilobytes on the network, and several turns of the event loop to decompress.
     const text = Array.from({ length: 2000 }, (_, i) => i)

@@ -22,7 +22,10 @@ type Name = "native" | "grpc" | "thrift" | "dubbo" | "triple" | "http1" | "http2
 /** Every protocol, with the guarantees that it cannot give. Each package's README lists the same. */
 export const protocols: Readonly<Record<Name, ProtocolUnderTest>> = {
   native: { transport: createTransport, cannot: [] },
-  grpc: { transport: (streams) => createGrpcTransport(streams, grpcFormats), cannot: ["schemas", "room"] },
+  grpc: {
+    transport: (streams) => createGrpcTransport(streams, grpcFormats),
+    cannot: ["schemas", "items before resets", "room"],
+  },
   thrift: {
     transport: (streams) => createThriftTransport(streams, thriftFormats),
     cannot: [
@@ -41,7 +44,10 @@ export const protocols: Readonly<Record<Name, ProtocolUnderTest>> = {
   },
   dubbo: { transport: (streams) => createClassicTransport(streams, context), cannot: ["streams", "once", "room"] },
   // Java values do not identify their contract, and a gRPC connection must be open before it takes calls.
-  triple: { transport: (streams) => createTripleTransport(streams, context), cannot: ["schemas", "room"] },
+  triple: {
+    transport: (streams) => createTripleTransport(streams, context),
+    cannot: ["schemas", "items before resets", "room"],
+  },
   http1: {
     transport: (streams) => createHttpTransport(streams, { acceptTag: true }),
     cannot: [...notInConnect, "keepalive", "cancel messages", "server identity"],

@@ -27,6 +27,7 @@ import { type MakeTransport, type MakeWorld, type World, worlds, worldsOf } from
  * - `early headers`: the headers of a unary response can be sent before its outcome is known
  * - `cancel messages`: a cancellation is a message that follows its request, not a closed connection
  * - `server identity`: the client learns which process has its `once` call, and so can send it again
+ * - `items before resets`: compressed items that arrive before a reset are still delivered
  * - `room`: a connection takes calls before it is open, and the server says how many bytes of messages it holds
  */
 export type Promised =
@@ -52,6 +53,7 @@ export type Promised =
   | "early headers"
   | "cancel messages"
   | "server identity"
+  | "items before resets"
   | "room";
 
 /** Options for one test of a guarantee. */
