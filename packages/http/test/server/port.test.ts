@@ -182,19 +182,23 @@ test("a client that does not read its reply is disconnected", async (t) => {
   assert.equal(server.stats().connections, 0);
 });
 
-test("a reader may pause before the tail of a stream that has ended", async (t) => {
+test("a reader may pause before the tail of a stream that has ended, but not forever", async (t) => {
   // The error's message is written with the end, so the handler never meets backpressure.
   const watch = (): never => {
     throw new RpcError("aborted", "x".repeat(1_000_000));
   };
-  const { clock, open } = await simulate(t, { handlers: { watch } });
-  const peer = await open(post("echo"));
-  peer.stream.pause();
-  peer.write(post("watch", `\0\0\0\0\x0c${json("a")}`).replace("/json", "/connect+json"));
-  await clock.advance(700_000);
+  const { clock, server, open } = await simulate(t, { handlers: { watch } });
+  const [peer, absent] = [await open(post("echo")), await open(post("echo"))];
+  for (const reader of [peer, absent]) {
+    reader.stream.pause();
+    reader.write(post("watch", `\0\0\0\0\x0c${json("a")}`).replace("/json", "/connect+json"));
+  }
+  await clock.advance(500_000);
   peer.stream.resume();
   await clock.advance(60_000);
   assert.deepEqual([peer.received.slice(-8), peer.isClosed], ["}\r\n0\r\n\r\n", false]);
+  await clock.advance(700_000);
+  assert.equal(server.stats().connections, 0);
 });
 
 test("a connection is kept alive after an early answer, once the request's body has arrived", async (t) => {

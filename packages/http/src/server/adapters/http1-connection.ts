@@ -71,7 +71,7 @@ export class Http1Connection implements WireConnection, ConnectionOwner {
   /** How long the connection has been seen without an exchange, and with an incomplete request, in milliseconds. */
   #idleMs = 0;
   #hadPartial = true;
-  /** Whether the last response was a stream of replies, whose reader may also pause before its tail. */
+  /** Whether the last response was a stream of replies, whose reader may pause before its tail for {@link idleMs}. */
   #isPausable = false;
   #sentBytes: number | undefined = undefined;
 
@@ -184,12 +184,11 @@ export class Http1Connection implements WireConnection, ConnectionOwner {
     // The body of a request has its own timeout, and a stream of replies may be paused for any time.
     if (this.#requests.current !== undefined) return false;
     const { bytesRead, writableLength } = this.#socket;
-    if (writableLength > 0 && this.#isPausable) return false;
     const sentBytes = this.#stream.sentBytes ?? -this.#stream.unsentBytes;
     if (writableLength > 0 && sentBytes !== this.#sentBytes) this.#idleMs = 0;
     this.#sentBytes = sentBytes;
     this.#idleMs += this.#options.limits.handshakeTimeoutMs;
-    if (writableLength > 0) return this.#idleMs > unreadTimeoutMs;
+    if (writableLength > 0) return this.#idleMs > (this.#isPausable ? idleMs : unreadTimeoutMs);
     if (this.#hadPartial || this.#socket.writableEnded) return true;
     this.#hadPartial = bytesRead > this.#servedBytes;
     return this.#idleMs > idleMs;
