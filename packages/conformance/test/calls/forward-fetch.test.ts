@@ -104,15 +104,20 @@ test("forward refuses what a fetch client cannot do safely", () => {
   assert.throws(() => forward(createFetchClient(Chat, { url }), Chat), /cannot stream requests/);
 });
 
-test("a gateway passes content-disposition on, but no checksum of the backend's body", async () => {
+test("a gateway passes content-disposition on, but not the backend's checksums and security policy", async () => {
   const Notes = service("test.Notes", { get: unary(string, string) });
-  const headers = { "content-disposition": "attachment", "content-digest": "sha-256=:AA==:", "content-md5": "AA==" };
+  const headers = {
+    "content-disposition": "attachment",
+    "content-digest": "sha-256=:AA==:",
+    "content-md5": "AA==",
+    "content-security-policy": "default-src *",
+  };
   const backend = createFetchClient(Notes, { url, fetch: async () => Response.json("a", { headers }) });
   await using gateway = createServer().handle(Notes, forward(backend, Notes));
   const init = { method: "POST", headers: { "content-type": "application/json" }, body: '""' };
   const response = await httpHandler(gateway).fetch(new Request(`${url}/test.Notes/get`, init));
   assert.deepEqual(
     Object.keys(headers).map((name) => response.headers.get(name)),
-    ["attachment", null, null],
+    ["attachment", null, null, null],
   );
 });

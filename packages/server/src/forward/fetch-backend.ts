@@ -8,7 +8,8 @@ const reservedHeaders =
   /^(?:(?:proxy-)?connection|keep-alive|transfer-encoding|upgrade|te|host|accept-encoding|user-agent)$/;
 
 /** Headers that servers and proxies add to every response. */
-const transportHeaders = /^(?:date|vary|x-accel-buffering|x-content-type-options|access-control-.*)$/;
+const transportHeaders =
+  /^(?:date|vary|x-accel-buffering|x-content-type-options|access-control-.*|content-security-policy.*)$/;
 
 /** Headers about the bytes of the backend's body, which the gateway encodes anew. */
 const bodyHeaders = /^content-(?:digest|md5|range|location)$/;
