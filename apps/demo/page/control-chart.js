@@ -10,6 +10,9 @@ import { decimalsFor } from "./format.js";
 /** Width of a chart in points. Older ones scroll out of it. */
 export const visiblePoints = 60;
 
+/** In a chart narrower than this many pixels, the labels of the rules and zones would overlap, and are left out. */
+const minLabelledWidth = 560;
+
 /** @typedef {"location" | "spread"} Panel */
 
 /** @type {Readonly<Record<Chart["kind"], Readonly<Record<Panel, string>>>>} */
@@ -81,12 +84,12 @@ export function createControlChart(parent, { panel, height, small = false, pair,
         {
           stroke: () => colors.color("ink-line"),
           width: small ? 1.25 : 1.5,
-          points: { show: true, size: small ? 3.5 : 5.5, fill: () => colors.color("ink-line"), width: 0 },
+          points: { show: true, size: small ? 3.5 : 4.5, fill: () => colors.color("ink-line"), width: 0 },
         },
       ],
       hooks: {
-        drawClear: [(/** @type {Plot} */ u) => drawZones(u, limits(), colors, small)],
-        draw: [(/** @type {Plot} */ u) => drawMarks(u, chart ? markedPoints(chart, panel) : [], colors, small)],
+        drawClear: [(/** @type {Plot} */ u) => drawZones(u, limits(), colors, isCompact(u))],
+        draw: [(/** @type {Plot} */ u) => drawMarks(u, chart ? markedPoints(chart, panel) : [], colors, isCompact(u))],
         setCursor: [(/** @type {Plot} */ u) => onPoint?.(u.cursor.idx ?? undefined)],
       },
     },
@@ -113,6 +116,11 @@ export function createControlChart(parent, { panel, height, small = false, pair,
   function number(value) {
     const { lower = 0, upper = 0 } = limits() ?? {};
     return value.toFixed(decimalsFor((upper - lower) / 6));
+  }
+
+  /** @param {Plot} u */
+  function isCompact({ width }) {
+    return small || width < minLabelledWidth;
   }
 
   function limits() {

@@ -25,7 +25,7 @@ export function createLiveChart(pick, onPick) {
   );
   const readout = h("span", {}, "");
   const owner = h("span", {}, "");
-  const showPair = createChartPair(card, { location: 225, spread: 135 }, readout);
+  const showPair = createChartPair(card, { location: 205, spread: 125 }, readout);
   card.append(h("footer", { class: "hint" }, readout, owner));
 
   return ({ charts }) => {
