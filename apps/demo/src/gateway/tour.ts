@@ -125,17 +125,13 @@ function outcomeOf(step: TourStepId, target: Instance, run: TourRun, view: TourV
       return moved ? `${others} all ${Math.round(calls)} calls/s` : undefined;
     }
     case "restart":
-      // Its share is still small: a new process answers its first calls slowly, and the balancer notices that.
+      // Any call counts: a new process answers its first calls slowly, and the balancer notices that.
       return target.seen === "up" && target.callsPerSecond > 0
-        ? `${target.id} is back, with ${percent(target.share)} of the calls so far`
+        ? `${target.id} is back, and serves calls again`
         : undefined;
   }
 }
 
 function put(steps: readonly TourStep[], step: TourStep): readonly TourStep[] {
   return steps.map((known) => (known.id === step.id ? step : known));
-}
-
-function percent(share: number): string {
-  return `${Math.round(share * 100)} %`;
 }
