@@ -167,3 +167,15 @@ for (const [chart, subgroupSize, expected] of [
     }
   });
 }
+
+test("the limits of an i-mr chart wait for moving ranges, which the stations' first values lack", async (t) => {
+  const plan = new Map([["width", { ...width, chart: "i-mr", subgroupSize: 1, baselinePoints: 3 } as const]]);
+  const store = await ChartStore.open(":memory:");
+  t.after(() => store.close());
+  const owner = new ChartKeeper({ owner: "charts", store, plan, now: () => time, onEvents() {} });
+  for (const value of [10, 12]) {
+    for (const station of "abc") owner.record("width", [{ station, sequence: value, value, time, verdict: "ok" }]);
+  }
+  const limits = store.list()[0]?.state.limits;
+  assert.deepEqual([limits?.basedOn, limits?.spread.centre], [5, 2]);
+});
