@@ -1,14 +1,19 @@
 // CPU time per call. Needs Linux. `npm run bench -- realistic [TABLE…] [--only ROW,…] [--rounds N] [--quick]`
 //
-// - `workloads`, the default: gRPC with tokens, request ids and deadlines, beside tonic, grpc-go and grpc-js (`--systems NAME,…`).
+// - `workloads`: gRPC with tokens, request ids and deadlines, beside tonic, grpc-go and grpc-js (`--systems NAME,…`).
 //   Needs Go and Rust; `--quick` needs neither, and runs three rows beside grpc-js. `--runs N` takes the median of N runs in fresh
 //   processes. `--save` updates the tables in docs/benchmarks.md, and the README's chart and paragraph.
+// - `methods`: a server with 300 methods in a skewed mix, and a control (`--only 300-methods,1-method`). It has the same options, with
+//   `--systems Pipit,grpc-go,grpc-js,zod`, where `zod` is Pipit with Zod over the native protocol. Needs Go, except with `--quick`.
+// - `container`: the peak memory of that server when all methods get busy at once, with the manual's settings for 512 MB
+//   (`--systems Pipit,native,zod`, `--only pinned,unpinned`, `--calls N`). Needs Go, except with `--quick`.
 // - `features`: what production features cost, with Pipit on both ends (`--protocol native|grpc|triple`).
 // - `protocols`: tiny calls, large messages and streams over each protocol, with Pipit on both ends.
 // - `tuning`: Pipit's server with and without the manual's performance advice. Needs Go.
 // - `startup`: from the import to the first reply, beside grpc-js.
 //
-// `--against CHECKOUT` compares the rows of the first three tables with another built checkout. Add `--runs 7`: at a fixed
+// The default is `workloads methods`, or `workloads` alone with `--only` or `--systems`.
+// `--against CHECKOUT` compares Pipit's rows of the first five tables with another built checkout. Add `--runs 7`: at a fixed
 // call rate, two processes of the same build can differ by a third, even over many rounds.
 // The programs run on Node 24, or on the binary in PIPIT_BENCH_NODE. PIPIT_BENCH_NODE_FLAGS passes flags to it, such as `--cpu-prof`.
 import { execFileSync } from "node:child_process";
@@ -19,6 +24,7 @@ import { parseArgs } from "node:util";
 import { root } from "../tooling/repository.ts";
 import { checkGeneratedContracts, nodePrograms, protoPath } from "./realistic/install.ts";
 import { type Measurement, measure, type Setup } from "./realistic/measure.ts";
+import { figuresOf, medianOf, pairCells, type Runs, repeat } from "./realistic/runs.ts";
 import { node, nodeFolder, setUpFeature, setUpWorkload } from "./realistic/systems.ts";
 import { rivalVersions } from "./realistic/versions.ts";
 import {
@@ -32,13 +38,7 @@ import {
   type Workload,
   workloads,
 } from "./realistic/workloads.ts";
-import {
-  benchmarkFiles,
-  type Figures,
-  type ResultRow,
-  type Results,
-  resultsPath,
-} from "./support/benchmark-results.ts";
+import { benchmarkFiles, type ResultRow, type Results, readResults, resultsPath } from "./support/benchmark-results.ts";
 import { choose } from "./support/choose.ts";
 import { machineLine } from "./support/machine.ts";
 import { median } from "./support/statistics.ts";
@@ -49,6 +49,7 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
     against: { type: "string" },
+    calls: { type: "string" },
     only: { type: "string" },
     systems: { type: "string" },
     rounds: { type: "string" },
@@ -67,19 +68,25 @@ const effort = values.quick
 const longer = values.quick ? effort : { ...effort, rounds: Number(values.rounds ?? 9) };
 const partner = values.quick ? "default grpc-js" : "default grpc-go";
 const [protocol] = choose(values.protocol, ["native", "grpc", "triple"]) as ["native" | "grpc" | "triple"];
+const runs = Number(values.runs);
+const against = values.against === undefined ? undefined : resolve(values.against);
+const manyOptions = { only: values.only, systems: values.systems, quick: values.quick, runs, effort };
 const tables = {
   workloads: compareSystems,
+  methods: compareManyMethods,
+  container: compareContainers,
   features: compareFeatures,
   protocols: compareProtocols,
   tuning: compareTunings,
   startup: compareStartup,
 };
-const chosenTables = choose(positionals.join(",") || "workloads", Object.keys(tables)) as (keyof typeof tables)[];
+const defaultTables = (values.only ?? values.systems) === undefined ? "workloads,methods" : "workloads";
+const chosenTables = choose(positionals.join(",") || defaultTables, Object.keys(tables)) as (keyof typeof tables)[];
 const machine = machineLine(String(execFileSync(node, ["--version"])).trim());
 
 console.log(`${machine}\n`);
 checkGeneratedContracts();
-if (values.against !== undefined) await compareCheckouts(resolve(values.against));
+if (against !== undefined) await compareCheckouts(against);
 else for (const table of chosenTables) await tables[table]();
 console.log(`\nLoad average at the end: ${loadavg()[0]?.toFixed(1)}`);
 
@@ -94,36 +101,30 @@ async function compareSystems(): Promise<void> {
     const { about } = workload;
     const compared = systems.filter((system) => canRun(system, workload));
     if (compared.length === 0) continue;
-    const runs: Measurement[][] = [];
-    while (runs.length < Number(values.runs)) runs.push(await runWorkload(workload, compared));
-    const results = compared.map((_, i) => mediansOf(runs.map((run) => run[i] as Measurement)));
-    const figures: Record<string, Figures> = {};
+    const results = await repeat(runs, () => runWorkload(workload, compared));
     for (const [i, system] of compared.entries()) {
-      const result = results[i] as Measurement;
-      const ratio = result.cpuUs / (results[0] as Measurement).cpuUs;
-      rows.push([i === 0 ? `${name}: ${about}` : "", system, short(ratio), ...cellsOf(result)]);
-      figures[system] = {
-        cpuUs: Number(result.cpuUs.toPrecision(3)),
-        p99Ms: Number(result.p99Ms.toPrecision(2)),
-        peakMiB: Math.round(result.peakMiB),
-      };
+      const own = results[i] as Runs;
+      const ratio = medianOf(own, "cpuUs") / medianOf(results[0] as Runs, "cpuUs");
+      rows.push([i === 0 ? `${name}: ${about}` : "", system, short(ratio), ...cellsOf(...own)]);
     }
-    saved.push({ name, about, figures });
+    saved.push({ name, about, figures: figuresOf(compared, results) });
   }
   printTable(["workload", "system", "ratio", "CPU µs", "spread", "kernel", "peak MiB", "p99 ms"], rows);
   if (values.save) save({ machine, rivals, rows: saved });
 }
 
-function mediansOf(runs: readonly Measurement[]): Measurement {
-  const of = (key: keyof Measurement): number => median(runs.map((run) => run[key]));
-  return {
-    cpuUs: of("cpuUs"),
-    spread: of("spread"),
-    kernelShare: of("kernelShare"),
-    peakMiB: of("peakMiB"),
-    writes: of("writes"),
-    p99Ms: of("p99Ms"),
-  };
+async function compareManyMethods(): Promise<void> {
+  // Imported on demand, because the import generates the contract.
+  const { compareMethods, compareMethodsWith } = await import("./realistic/many/tables.ts");
+  if (against !== undefined) return compareMethodsWith(against, { ...manyOptions, effort: longer });
+  const results = await compareMethods(manyOptions);
+  if (values.save) save({ methods: { machine, ...results } });
+}
+
+async function compareContainers(): Promise<void> {
+  const { measureContainer } = await import("./realistic/many/tables.ts");
+  // V8 optimizes a function after some thousand calls, so each method gets 4,000.
+  await measureContainer(Number(values.calls ?? (values.quick ? 3000 : 1_200_000)), against, manyOptions);
 }
 
 function canRun(system: SystemName, { hasClient, side }: Workload): boolean {
@@ -137,7 +138,8 @@ async function runWorkload(workload: Workload, systems: readonly SystemName[]): 
   return measure(setups, workload, effort);
 }
 
-function save(results: Results): void {
+function save(measured: Partial<Results>): void {
+  const results = { ...readResults(), ...measured };
   writeFileSync(join(root, resultsPath), `${JSON.stringify(results, undefined, 2)}\n`);
   for (const [path, text] of benchmarkFiles()) writeFileSync(join(root, path), text);
 }
@@ -179,12 +181,17 @@ async function compareCheckouts(checkout: string): Promise<void> {
   const loads = new Map<string, { readonly pace: Pace; setUp(folder: string): Promise<Setup> }>();
   for (const table of chosenTables) {
     if (table === "startup" || table === "tuning") throw new Error(`--against does not compare the table "${table}"`);
+    if (table === "methods" || table === "container") {
+      await tables[table]();
+      continue;
+    }
     for (const [name, pace] of Object.entries<Workload | Feature>({ workloads, features, protocols }[table])) {
       const setUp = (folder: string): Promise<Setup> =>
         "side" in pace ? setUpWorkload(pace, "Pipit", partner, folder) : setUpFeature(pace, protocol, folder);
       loads.set(name, { pace, setUp });
     }
   }
+  if (loads.size === 0) return;
   const names = choose(values.only, [...loads.keys()]);
   const rows: string[][] = [];
   for (const [name, { pace, setUp }] of [...loads].filter(([name]) => names.includes(name))) {
@@ -199,20 +206,11 @@ async function comparePair<T>(
   setUp: (variant: T) => Promise<Setup>,
   pace: Pace,
 ): Promise<string[]> {
-  const runs: [Measurement, Measurement][] = [];
-  while (runs.length < Number(values.runs)) {
+  const pair = await repeat(runs, async () => {
     const setups = [await setUp(variants[0]), await setUp(variants[1])];
-    runs.push((await measure(setups, pace, { ...longer, together: true })) as [Measurement, Measurement]);
-  }
-  const medians = (key: keyof Measurement): number[] =>
-    ([0, 1] as const).map((side) => median(runs.map((run) => run[side][key])));
-  const ratios = runs.map(([first, second]) => first.cpuUs / second.cpuUs);
-  return [
-    ...medians("cpuUs").map(short),
-    short(median(ratios)),
-    ratios.map(short).join(" "),
-    medians("peakMiB").map(Math.round).join("/"),
-  ];
+    return measure(setups, pace, { ...longer, together: true });
+  });
+  return pairCells(pair, "cpuUs");
 }
 
 function compareStartup(): void {
@@ -233,7 +231,14 @@ function compareStartup(): void {
   printTable(["Pipit by", "grpc-js by", "ratio", "Pipit, CPU ms", "grpc-js, CPU ms"], rows);
 }
 
-function cellsOf({ cpuUs, spread, kernelShare, peakMiB, p99Ms }: Measurement): string[] {
+function cellsOf(...results: Runs): string[] {
+  const of = medianOf.bind(undefined, results);
   const percent = (share: number): string => `${Math.round(share * 100)} %`;
-  return [short(cpuUs), `±${percent(spread)}`, percent(kernelShare), peakMiB.toFixed(0), short(p99Ms)];
+  return [
+    short(of("cpuUs")),
+    `±${percent(of("spread"))}`,
+    percent(of("kernelShare")),
+    of("peakMiB").toFixed(0),
+    short(of("p99Ms")),
+  ];
 }

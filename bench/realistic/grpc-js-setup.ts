@@ -15,21 +15,21 @@ export const clientOptions: ChannelOptions = {
 
 /** Returns the argument of `loadPackageDefinition`. */
 export async function loadDefinitions(): Promise<Parameters<typeof loadPackageDefinition>[0]> {
-  if (job.tuned) return { "bench.Bench": await tunedService() };
+  if (job.tuned) return { "bench.Bench": await tunedService("Bench") };
   const { loadSync } = await import("@grpc/proto-loader");
   return loadSync(job.proto, { longs: Number, enums: String, defaults: true, oneofs: true });
 }
 
 /** Calls the encoders that protobufjs generates, with one writer. proto-loader also converts each message from or to a plain object. */
-async function tunedService(): Promise<ServiceDefinition> {
+export async function tunedService(name: string): Promise<ServiceDefinition> {
   const { default: protobuf } = await import("protobufjs");
   const writer = protobuf.Writer.create();
   const service: Record<string, MethodDefinition<object, object>> = {};
-  for (const method of protobuf.loadSync(job.proto).lookupService("Bench").methodsArray) {
+  for (const method of protobuf.loadSync(job.proto).lookupService(name).methodsArray) {
     method.resolve();
     const [request, response] = [method.resolvedRequestType, method.resolvedResponseType] as [Type, Type];
     service[method.name] = {
-      path: `/bench.Bench/${method.name}`,
+      path: `/bench.${name}/${method.name}`,
       originalName: method.name.replace(/^./, (letter) => letter.toLowerCase()),
       requestStream: method.requestStream === true,
       responseStream: method.responseStream === true,

@@ -1,7 +1,7 @@
 /** Builds the programs of the benchmark. Those of other languages are built once per machine and version of their source. */
 import { execFileSync } from "node:child_process";
 import { cpSync, mkdirSync, readdirSync, rmSync, symlinkSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 import { installDebianPackages } from "../../tooling/debian-packages.ts";
@@ -50,6 +50,8 @@ export async function nodePrograms(checkout?: string): Promise<string> {
     "first-reply.ts",
     "gateway/pipit.ts",
     "gateway/grpc-js.ts",
+    "many/pipit.ts",
+    "many/grpc-js.ts",
   ].map(here);
   const output = { format: "esm", splitting: true, outdir, outExtension: { ".js": ".mjs" } } as const;
   await build({ entryPoints, bundle: true, packages: "external", platform: "node", ...output });
@@ -66,16 +68,17 @@ export async function certificateFiles(): Promise<{ certificate: string; key: st
   return { certificate: join(folder, "certificate.pem"), key: join(folder, "key.pem") };
 }
 
-/** Returns the path of the program that is built on grpc-go. Needs Go. */
-export async function goProgram(): Promise<string> {
+/** Returns the path of the program that is built on grpc-go. Needs Go. `generated` has the paths of further Go and Protobuf sources. */
+export async function goProgram(generated: readonly string[] = []): Promise<string> {
   const plugins = ["google.golang.org/protobuf/cmd/protoc-gen-go", "google.golang.org/grpc/cmd/protoc-gen-go-grpc"];
   const generate = ["go", "go-grpc"].flatMap((name) => [
     `--plugin=protoc-gen-${name}`,
     `--${name}_out=module=pipit.test/bench:.`,
   ]);
-  const folder = await buildOnce("go", [
+  const protos = [protoPath, ...generated].filter((path) => path.endsWith(".proto")).map((path) => basename(path));
+  const folder = await buildOnce("go", generated, [
     ["go", "build", "-o", ".", ...plugins],
-    ["protoc", ...generate, "bench.proto"],
+    ["protoc", ...generate, ...protos],
     ["go", "build", "-o", "program", "."],
   ]);
   return join(folder, "program");
@@ -83,19 +86,27 @@ export async function goProgram(): Promise<string> {
 
 /** Returns the path of the server that is built on tonic. Needs Rust. */
 export async function tonicProgram(): Promise<string> {
-  const folder = await buildOnce("tonic", [["cargo", "install", "--quiet", "--locked", "--path", ".", "--root", "."]]);
+  const folder = await buildOnce(
+    "tonic",
+    [],
+    [["cargo", "install", "--quiet", "--locked", "--path", ".", "--root", "."]],
+  );
   return join(folder, "bin/tonic-server");
 }
 
-/** Runs `commands` in a copy of the folder `name`, and returns the copy. */
-function buildOnce(name: string, commands: readonly (readonly [string, ...string[]])[]): Promise<string> {
+/** Runs `commands` in a copy of the folder `name` that also has the `generated` files, and returns the copy. */
+function buildOnce(
+  name: string,
+  generated: readonly string[],
+  commands: readonly (readonly [string, ...string[]])[],
+): Promise<string> {
   const files = readdirSync(here(name)).sort();
-  const hash = hashOf([protoPath, ...files.map((file) => here(`${name}/${file}`))]);
+  const hash = hashOf([protoPath, ...generated, ...files.map((file) => here(`${name}/${file}`))]);
   return installOnce(`bench-${name}-${hash}`, async (cwd) => {
     console.error(`Building the program in bench/realistic/${name}, which takes some minutes once`);
     await installDebianPackages(protocPackages);
     cpSync(here(name), cwd, { recursive: true });
-    cpSync(protoPath, join(cwd, "bench.proto"));
+    for (const path of [protoPath, ...generated]) cpSync(path, join(cwd, basename(path)));
     let result: RunResult | undefined;
     for (const [command, ...args] of commands) if (result?.ok !== false) result = await run(command, args, { cwd });
     return result as RunResult;

@@ -33,6 +33,10 @@ export interface Effort {
 /** The medians of the rounds. Kernel share and memory are those of the first measured process. */
 export interface Measurement {
   readonly cpuUs: number;
+  /** The time per call of each round. */
+  readonly roundsUs: readonly number[];
+  /** The mean time of the pace's `firstCalls`, or NaN. */
+  readonly firstUs: number;
   /** Half the range of the rounds, relative to their median. */
   readonly spread: number;
   readonly kernelShare: number;
@@ -61,7 +65,8 @@ interface Sample {
  * @throws Error if a call or a verification fails
  */
 export async function measure(setups: readonly Setup[], pace: Pace, effort: Effort): Promise<Measurement[]> {
-  const { rate, messages = 1 } = pace;
+  const { rate, messages = 1, firstCalls = 0 } = pace;
+  const first = firstCalls === 0 ? [] : await runEach(setups, effort, (setup) => sample(setup, firstCalls));
   const started = await Promise.all(setups.map((setup) => startWarmUp(setup, pace, effort)));
   // A phase of its own, because V8 shrinks the heap of a process that has waited for the others.
   const warm = effort.quick ? started : await Promise.all(started.map((run) => finishWarmUp(run, pace, effort)));
@@ -72,20 +77,16 @@ export async function measure(setups: readonly Setup[], pace: Pace, effort: Effo
     samples: [] as Sample[],
   }));
   for (let i = 0; i < effort.rounds; i++) {
-    const turns = runs.map(
-      ({ setup, calls, samples }) =>
-        async () =>
-          samples.push(await sample(setup, calls, rate)),
-    );
-    if (effort.together) await Promise.all(turns.map((turn) => turn()));
-    else for (const turn of turns) await turn();
+    await runEach(runs, effort, async ({ setup, calls, samples }) => samples.push(await sample(setup, calls, rate)));
   }
-  const results = runs.map(({ setup, calls, ticks, writes, samples }) => {
+  const results = runs.map(({ setup, calls, ticks, writes, samples }, i) => {
     const { measured } = setup;
     const times = samples.map(({ cpuUs }) => cpuUs / messages);
     const [user, kernel] = measured[0].ticks();
     return {
       cpuUs: median(times),
+      roundsUs: times,
+      firstUs: first[i]?.cpuUs ?? Number.NaN,
       spread: (Math.max(...times) - Math.min(...times)) / median(times) / 2,
       kernelShare: (kernel - ticks[1]) / (user + kernel - ticks[0] - ticks[1]),
       peakMiB: measured[0].peakMiB(),
@@ -94,9 +95,16 @@ export async function measure(setups: readonly Setup[], pace: Pace, effort: Effo
     };
   });
   for (const { setup, calls, earlierCalls } of runs) {
-    await setup.verify?.(earlierCalls + calls * effort.rounds);
+    await setup.verify?.(firstCalls + earlierCalls + calls * effort.rounds);
     for (const each of new Set([setup.caller, ...setup.measured, ...setup.others])) each.stop();
   }
+  return results;
+}
+
+async function runEach<T, R>(items: readonly T[], { together }: Effort, run: (item: T) => Promise<R>): Promise<R[]> {
+  if (together) return Promise.all(items.map(run));
+  const results: R[] = [];
+  for (const item of items) results.push(await run(item));
   return results;
 }
 

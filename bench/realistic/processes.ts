@@ -38,9 +38,13 @@ export function coreOf(side: "server" | "client"): string[] {
 }
 
 /** Starts a program (see program.ts), and waits until it is ready. */
-export async function startProgram(side: "server" | "client", command: readonly string[]): Promise<Program> {
+export async function startProgram(
+  side: "server" | "client" | "unpinned",
+  command: readonly string[],
+): Promise<Program> {
   const env = { ...process.env, GOMAXPROCS: "1" };
-  const child = spawn("taskset", [...coreOf(side), ...command], { env, stdio: ["pipe", "pipe", "inherit"] });
+  const [file = "", ...args] = side === "unpinned" ? command : ["taskset", ...coreOf(side), ...command];
+  const child = spawn(file, args, { env, stdio: ["pipe", "pipe", "inherit"] });
   running.add(child);
   const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
   const nextLine = async (): Promise<string> => {

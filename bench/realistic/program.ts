@@ -24,6 +24,19 @@ export interface Job extends Load, DataFiles {
   readonly proto: string;
   readonly certificate: string;
   readonly key: string;
+  /** Selects the programs with 300 methods, which call these instead of `method`. */
+  readonly many?: ManyFiles;
+}
+
+/** The paths of the files that many/setup.ts generates. */
+export interface ManyFiles {
+  /** Pipit's generated module. */
+  readonly contract: string;
+  readonly goSources: readonly string[];
+  /** The `exchanges` of many/traffic.ts, as JSON. */
+  readonly exchanges: string;
+  /** One of its `orders`, as JSON. */
+  readonly order: string;
 }
 
 /** A number of calls to make. Only the client in Go can keep a `rate`, in calls per second. */
@@ -75,16 +88,16 @@ export function metadataSource(users: number): () => Record<string, string> {
 }
 
 /** Runs the rounds that arrive on standard input, and exits at its end. */
-export async function runRounds(call: () => PromiseLike<unknown>): Promise<never> {
+export async function runRounds(call: (worker: number) => PromiseLike<unknown>): Promise<never> {
   console.log("ready");
   for await (const line of createInterface({ input: process.stdin })) {
     const { calls } = JSON.parse(line) as Round;
     const durations: number[] = [];
     let [started, failure] = [0, ""];
-    const work = async (): Promise<void> => {
+    const work = async (worker: number): Promise<void> => {
       for (let startMs = performance.now(); started++ < calls; ) {
         try {
-          await call();
+          await call(worker);
         } catch (error) {
           failure = String(error);
         }
@@ -94,7 +107,7 @@ export async function runRounds(call: () => PromiseLike<unknown>): Promise<never
         startMs = endMs;
       }
     };
-    await Promise.all(Array.from({ length: job.inFlight }, work));
+    await Promise.all(Array.from({ length: job.inFlight }, (_, worker) => work(worker)));
     console.log(JSON.stringify({ failure, p99Ms: percentile(durations, 0.99) } satisfies RoundResult));
   }
   process.exit();

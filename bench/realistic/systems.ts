@@ -9,7 +9,7 @@ import type { Job } from "./program.ts";
 import { verifyReplies } from "./verify.ts";
 import type { Feature, Load, SystemName, Workload } from "./workloads.ts";
 
-type JobOptions = Omit<Job, "tuned" | keyof typeof files>;
+type JobOptions = Omit<Job, "tuned" | keyof typeof files> & { readonly proto?: string };
 
 /** The folder of the compiled programs for Node.js. */
 export const nodeFolder = await nodePrograms();
@@ -19,21 +19,29 @@ const files = { proto: protoPath, ...writeDataFiles(nodeFolder), ...(await certi
 
 async function commandOf(library: string, job: Job, folder: string): Promise<string[]> {
   if (library === "tonic") return [await tonicProgram(), job.records, ...(job.tls ? [job.certificate, job.key] : [])];
-  if (library === "grpc-go") return [await goProgram(), JSON.stringify(job)];
-  const flags = process.env["PIPIT_BENCH_NODE_FLAGS"]?.split(" ") ?? [];
+  if (library === "grpc-go") return [await goProgram(job.many?.goSources), JSON.stringify(job)];
+  const isLoadOnly = job.many !== undefined && job.ports !== undefined;
+  const flags = isLoadOnly ? [] : (process.env["PIPIT_BENCH_NODE_FLAGS"]?.split(" ") ?? []);
   const program = job.textLength === undefined ? library.toLowerCase() : "pipit-text";
   return [
     node,
-    ...flags,
     ...(job.nodeFlags ?? []),
-    join(folder, job.gateway ? "gateway" : "", `${program}.mjs`),
+    ...flags,
+    join(folder, job.gateway ? "gateway" : job.many ? "many" : "", `${program}.mjs`),
     JSON.stringify(job),
   ];
 }
 
-async function start(system: SystemName, job: JobOptions, folder = nodeFolder, side?: "client"): Promise<Program> {
+/** Starts the program of `system`, which is a server unless the job has `ports`. */
+export async function start(
+  system: SystemName,
+  job: JobOptions,
+  folder = nodeFolder,
+  side?: "client",
+): Promise<Program> {
   const library = system.replace("default ", "");
-  const command = await commandOf(library, { ...job, ...files, tuned: library === system }, folder);
+  const command = await commandOf(library, { ...files, ...job, tuned: library === system }, folder);
+  if (job.unpinned) return startProgram("unpinned", command);
   return startProgram(side ?? (job.ports === undefined ? "server" : "client"), command);
 }
 

@@ -15,6 +15,10 @@ export interface Load {
   /** Pipit's `Watch` handler is a synchronous generator. */
   readonly syncGenerator?: boolean;
   readonly nodeFlags?: readonly string[];
+  /** The process may use every core. */
+  readonly unpinned?: boolean;
+  /** The server of 300 methods has the manual's limits for a container of 512 MB. */
+  readonly container?: boolean;
   /** The rest is for Pipit on both ends. */
   readonly protocol?: "native" | "grpc" | "triple" | "thrift" | "dubbo";
   /** Calls carry only a text of this length, without a deadline. `Watch` streams `count` copies of it. */
@@ -36,6 +40,8 @@ export type SystemName = (typeof systemNames)[number];
 
 /** How a load is measured. */
 export interface Pace {
+  /** Calls that are measured before the warm-up. Default: none. */
+  readonly firstCalls?: number;
   /** Calls in each step of the warm-up. Default: 5,000. */
   readonly warmUpCalls?: number;
   /** Calls per second. Default: as many as possible. */

@@ -11,3 +11,12 @@ export function percentile(samples: readonly number[], quantile: number): number
   const sorted = [...samples].sort((a, b) => a - b);
   return sorted[Math.max(0, Math.ceil(sorted.length * quantile) - 1)] ?? Number.NaN;
 }
+
+/** The lowest and the highest value of a ratio. */
+export type Spread = readonly [low: number, high: number];
+
+/** The spread of the ratios of samples that were taken in pairs, to two decimals. */
+export function ratioSpread(numerators: readonly number[], denominators: readonly number[]): Spread {
+  const ratios = numerators.map((sample, i) => Number((sample / (denominators[i] as number)).toFixed(2)));
+  return [Math.min(...ratios), Math.max(...ratios)];
+}

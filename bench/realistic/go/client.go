@@ -89,6 +89,10 @@ func newCaller(j job) func(*grpc.ClientConn) error {
 		}
 		newReply = func() any { return reply }
 	}
+	nextRequest := func() (string, any) { return path, requests[rand.IntN(len(requests))] }
+	if j.Many != nil {
+		nextRequest = mixedRequests(j)
+	}
 	tokens := make([]string, j.Users)
 	for i := range tokens {
 		// The format is described in ../tokens.ts.
@@ -107,7 +111,7 @@ func newCaller(j job) func(*grpc.ClientConn) error {
 	return func(connection *grpc.ClientConn) error {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 		defer cancel()
-		request := requests[rand.IntN(len(requests))]
+		path, request := nextRequest()
 		if j.Users > 0 {
 			id := rand.IntN(len(ids))
 			ctx = metadata.AppendToOutgoingContext(ctx,

@@ -11,6 +11,7 @@ type job struct {
 	Connections, InFlight, Count, Users         int
 	Method, Certificate, Key, Records, Requests string
 	TLS, Decode, Tuned                          bool
+	Many                                        *struct{ Exchanges, Order string }
 }
 
 func main() {

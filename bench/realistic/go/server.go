@@ -25,10 +25,14 @@ func (*bench) Echo(_ context.Context, request *pb.Small) (*pb.Small, error) { re
 func (*bench) Bulk(_ context.Context, request *pb.Blob) (*pb.Blob, error)   { return request, nil }
 
 func (*bench) EchoLater(ctx context.Context, request *pb.Small) (*pb.Small, error) {
+	return request, checkRequestID(ctx)
+}
+
+func checkRequestID(ctx context.Context) error {
 	if metadata.ValueFromIncomingContext(ctx, "x-request-id") == nil {
-		return nil, errors.New("the request id is missing")
+		return errors.New("the request id is missing")
 	}
-	return request, nil
+	return nil
 }
 
 func (b *bench) List(_ context.Context, query *pb.Query) (*pb.Page, error) {
@@ -65,6 +69,9 @@ func serve(j job) {
 	}
 	server := grpc.NewServer(options...)
 	pb.RegisterBenchServer(server, service)
+	if j.Many != nil {
+		registerMany(server, readJSON[[]exchange](j.Many.Exchanges))
+	}
 	listener := must(net.Listen("tcp", "127.0.0.1:0"))
 	fmt.Println(listener.Addr().(*net.TCPAddr).Port)
 	check(server.Serve(listener))
