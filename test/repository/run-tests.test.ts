@@ -7,6 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { Worker } from "node:worker_threads";
+import { programs } from "../../packages/codec/src/support/compile-counter.ts";
 import { briefLine, summaryOf } from "../../scripts/support/test-summary.ts";
 
 test("a test can start a worker thread, which inherits the options of its process", async () => {
@@ -26,11 +27,7 @@ function outputFor(t: TestContext, a: string, b: string): string {
   const imports = 'import { describe, test } from "node:test";';
   const files = [write("a.test.mjs", imports + a), write("b.test.mjs", imports + b)];
   const runner = JSON.stringify(new URL("../../scripts/support/run-tests.ts", import.meta.url).href);
-  // The test files start faster without tsx.
-  const main = write(
-    "main.mjs",
-    `process.execArgv.length = 0; await (await import(${runner})).runTests(${JSON.stringify(files)}, { repeat: 1 });`,
-  );
+  const main = write("main.mjs", `await (await import(${runner})).runTests(${JSON.stringify(files)}, { repeat: 1 });`);
   const env = { ...process.env, NODE_TEST_CONTEXT: undefined };
   return spawnSync(process.execPath, ["--import", "tsx", main], { env, encoding: "utf8" }).stdout;
 }
@@ -85,4 +82,8 @@ test("a whole run prints each workspace's result and its unexpected output, and 
     notes: ["Skipped 3 tests: needs Chromium"],
     totals: new Map([["pass", 5]]),
   });
+});
+
+test("a test process compiles each codec early, however many it has", () => {
+  assert.equal(programs.count, Number.NEGATIVE_INFINITY);
 });
