@@ -83,3 +83,22 @@ test("among many types, Protobuf's and Thrift's codecs wait too, in each directi
   for (let i = 0; i < 2; i++) codec.decode(new Uint8Array(21_000));
   assert.deepEqual(counts(), [1, 1]);
 });
+
+test("among many types, wide rows do not wait, because interpreted ones take more memory", { skip }, (t) => {
+  countProgramsFrom(t, 16);
+  const wide = <T>(value: T) => Object.fromEntries(Array.from({ length: 60 }, (_, i) => [`f${i}`, value]));
+  const codec = array(struct(wide(u32)));
+  const sources = sourcesOf(() => {
+    for (let i = 0; i < 20; i++) codec.decode(codec.encode([wide(1)]));
+  });
+  assert.equal(sources.length, 1);
+});
+
+test("among many types, a type in use is compiled before it decodes a long message", { skip }, (t) => {
+  countProgramsFrom(t, 16);
+  const codec = Order();
+  for (let i = 0; i < 20; i++) codec.encode(order);
+  // A rejected message is not counted afterwards.
+  const sources = sourcesOf(() => assert.throws(() => codec.decode(new Uint8Array(21_000)), { name: "CodecError" }));
+  assert.equal(sources.length, 1);
+});
