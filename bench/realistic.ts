@@ -123,8 +123,8 @@ async function compareManyMethods(): Promise<void> {
 
 async function compareContainers(): Promise<void> {
   const { measureContainer } = await import("./realistic/many/tables.ts");
-  // V8 optimizes a function after some thousand calls, so each method gets 4,000.
-  await measureContainer(Number(values.calls ?? (values.quick ? 3000 : 1_200_000)), against, manyOptions);
+  // Each method gets 5,000 calls until Pipit compiles its codecs, and 4,000 more until V8 optimizes them.
+  await measureContainer(Number(values.calls ?? (values.quick ? 3000 : 2_700_000)), against, manyOptions);
 }
 
 function canRun(system: SystemName, { hasClient, side }: Workload): boolean {
