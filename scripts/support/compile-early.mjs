@@ -3,6 +3,7 @@
 import { isMainThread } from "node:worker_threads";
 
 if (isMainThread) {
+  // oxlint-disable-next-line no-restricted-imports -- an entry point would load the whole codec into every test process
   const { programs } = await import("../../packages/codec/src/support/compile-counter.ts");
   programs.count = Number.NEGATIVE_INFINITY;
 }

@@ -7,6 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { Worker } from "node:worker_threads";
+// oxlint-disable-next-line no-restricted-imports -- the counter that the runner sets is not exported
 import { programs } from "../../packages/codec/src/support/compile-counter.ts";
 import { briefLine, summaryOf } from "../../scripts/support/test-summary.ts";
 
