@@ -62,7 +62,7 @@ test("a spread pairs the samples of each round", () => {
 test("a large gap within the spread is a tie, in either direction", () => {
   const noisy = withTimes([80, 130], 0.3);
   assert.match(paragraphOf(noisy), /grpc-go, its CPU time is tied in every workload\./);
-  assert.match(ratiosOf(noisy), /\| lists \| 4\.0 \(2\.80 to 5\.20\) \| tie \(0\.56 to 1\.04\) \|/);
+  assert.match(ratiosOf(noisy), /\| lists \| 4\.0 \(2\.80 to 5\.20\) \| tie, 0\.80 \(0\.56 to 1\.04\) \|/);
   assert.match(paragraphOf(withTimes([130], 0.3)), /which is more than tonic needs\./);
   for (const time of [18, 22]) assert.ok(tablesOf(withTimes([time], 0.3)).includes(`| **${time}** | **20** | 100 |`));
 });
