@@ -28,7 +28,7 @@ export const exceptions: readonly Exception[] = [
   {
     rule: "the registry differs from a lease",
     page: "registries.md",
-    sentence: "Metadata that the registry's server has refused stays in the lease",
+    sentence: "The refused value stays in the lease",
     admits: ({ hasRefusedMetadata }) => hasRefusedMetadata === true,
     example: {
       seed: 1,
