@@ -4,9 +4,11 @@ import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import type { RunningNodes } from "nodes";
 import { frameMs } from "nodes/page";
+import { captureWarnings } from "../../../tooling/warnings.ts";
 import { serveStorePage } from "./serve-page.ts";
 
 test("the page asks for the digest of a small table in every frame, and rarely for that of a large one", async (t) => {
+  await using _warnings = await captureWarnings(/MockTimers/);
   t.mock.timers.enable({ apis: ["setInterval"] });
   const states = [3, 100_000].map((rows) => t.mock.fn(() => ({ rows, digest: "", newest: [], repairs: [] })));
   const nodes = states.map((state, i) => ({
