@@ -30,7 +30,8 @@ const zipf = randomOrder((id) => 1 / (id + 1));
 /** The calls of each mix, as indexes of {@link exchanges}. Clients repeat them. */
 export const orders: Readonly<Record<Mix, readonly number[]>> = {
   zipf,
-  uniform: randomOrder(() => 1),
+  // In turns, so that V8 optimizes all types at the same moment. A random order spreads that work, and hides the peak.
+  uniform: Array.from({ length: pageCount }, (_, page) => methods.map(({ id }) => id * pageCount + page)).flat(),
   one: closestMethod(meanSize(zipf)),
 };
 
