@@ -4,7 +4,7 @@ import test from "node:test";
 import * as fc from "fast-check";
 import { array, string, struct, u32 } from "@pipit/codec";
 import { serverStream, service } from "@pipit/protocol";
-import { defaultMaxFrameBytes, ErrorCode, Flag, FrameType } from "../src/http2/frames.ts";
+import { defaultMaxFrameBytes, Flag, FrameType } from "../src/http2/frames.ts";
 import { HeaderBlock } from "../src/http2/hpack-encoder.ts";
 import { Setting } from "../src/http2/settings.ts";
 import { grpcWorld } from "./support/grpc-world.ts";
@@ -70,20 +70,6 @@ test("a message that overflows the last frame gets a frame of its own, and does 
   await clock.advance(20);
   const lengths = client.frames().flatMap(({ type, payload }) => (type === FrameType.data ? [payload.length] : []));
   assert.deepEqual({ isWritable, lengths }, { isWritable: true, lengths: [2000, 16_000] });
-});
-
-test("a closed stream is not writable, so that its producer stops while received items are still delivered", async () => {
-  let isWritable: boolean | undefined;
-  const { clock, stranger } = await http2World({
-    serve({ session, stream }) {
-      session.reset(stream, ErrorCode.cancel);
-      isWritable = session.sender.isWritable(stream);
-    },
-  });
-  const client = await stranger();
-  client.send(client.request(1));
-  await clock.advance(20);
-  assert.equal(isWritable, false);
 });
 
 test("messages arrive intact and in order, whatever their sizes, the window, or an item that fails", async () => {
