@@ -33,10 +33,11 @@ function call(name: string, { seqid = 0, bodyBytes = 1 } = {}): Buffer {
 async function connect(t: TestContext) {
   const clock = virtualClock();
   const streams = memoryTransport();
+  const note = t.mock.fn(() => undefined);
   const server = createServer({ clock, limits }).handle(Bank, {
     slow: () => new Promise<string>((resolve) => void clock.after(slowMs, () => resolve(""))),
     fast: () => "",
-    note: () => undefined,
+    note,
     huge: () => "x".repeat(limits.maxMessageBytes),
   });
   await clock.runUntil(server.listen({ transport: createThriftTransport(streams, new IdlFormats([idl], false)) }));
@@ -60,7 +61,7 @@ async function connect(t: TestContext) {
       responses.push(`${rest.toString("latin1", 12, 16)} ${rest[7] === 2 ? "ok" : "failed"}`);
     return isClosed ? [...responses, "closed"] : responses;
   };
-  return { server, clock, exchange };
+  return { server, clock, exchange, note };
 }
 
 test("errors for an unknown function, a long request and a long reply keep their order", async (t) => {
@@ -106,4 +107,13 @@ test("a refusal beyond the reply queue's limit closes the connection", async (t)
 test("a refused one-way call gets no response, even with the message type of ordinary calls", async (t) => {
   const { exchange } = await connect(t);
   assert.deepEqual(await exchange([call("note", { bodyBytes: 3000 }), call("fast")]), ["fast ok"]);
+});
+
+test("a closing server runs a one-way call in transit, even with the message type of ordinary calls", async (t) => {
+  const { server, clock, exchange, note } = await connect(t);
+  await exchange([call("fast")]);
+  void server.close();
+  await clock.advance(1);
+  assert.deepEqual(await exchange([call("note"), call("fast")]), ["fast failed"]);
+  assert.equal(note.mock.callCount(), 1);
 });

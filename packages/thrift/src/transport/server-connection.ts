@@ -77,7 +77,7 @@ export class ThriftServerConnection extends UnaryServerConnection<ThriftServerCa
     if (head.type !== MessageType.call && head.type !== MessageType.oneway)
       return this.onFault("expected a Thrift message of type CALL or ONEWAY");
     // One-way calls are accepted in the grace period, because their client would not learn of a refusal.
-    const ignoresDrain = head.type === MessageType.oneway && this.isInGrace;
+    const ignoresDrain = this.isInGrace && this.#isOneway(bytes);
     const route = this.refusal(ignoresDrain) ?? this.#routeOf(bytes);
     if (isRpcError(route)) {
       this.#refuse(route, bytes);
@@ -174,13 +174,18 @@ export class ThriftServerConnection extends UnaryServerConnection<ThriftServerCa
     }
   }
 
+  /** Whether the current message is a one-way call. Older clients send such calls with the type of ordinary calls. */
+  #isOneway(bytes: Uint8Array): boolean {
+    if (this.#head.type === MessageType.oneway) return true;
+    const route = this.#routeOf(bytes);
+    return !isRpcError(route) && route.format.isOneway;
+  }
+
   /** Responds to the current message with an error, without running a handler. */
   #refuse(error: RpcError, bytes: Uint8Array, isRefused = true): void {
     const { type, seqid, nameStart, nameEnd } = this.#head;
-    if (type !== MessageType.call) return;
-    // Older clients send one-way calls with this type too, and would take the error for their next call's response.
-    const route = this.#routeOf(bytes);
-    if (!isRpcError(route) && route.format.isOneway) return;
+    // The sender of a one-way call would take the error for its next call's response.
+    if (type !== MessageType.call || this.#isOneway(bytes)) return;
     // Omits the service prefix, as Apache Thrift's servers do.
     const name = bytes.subarray(bytes.subarray(0, nameEnd).indexOf(colon, nameStart) + 1 || nameStart, nameEnd);
     const format = applicationErrorFormat(this.style.protocol);
