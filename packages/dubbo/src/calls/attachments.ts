@@ -116,7 +116,7 @@ export function readRequestAttachments(from: Attachments, maxBytes?: number): Re
   };
 }
 
-/** The attachments of a successful reply. @throws RpcError `invalid_argument` for metadata that cannot be sent */
+/** The attachments of a successful reply. @throws RpcError `internal` for metadata that cannot be sent */
 export function replyAttachments(
   metadata: Metadata | undefined,
   trailers: Metadata | undefined,
