@@ -33,17 +33,12 @@ export function unwrapGeneric(invocation: Invocation): Invocation {
 export function findMethod(
   context: DubboContext,
   acceptor: CallAcceptor,
-  { service, name, types, given }: Invocation,
+  { service, name, types }: Invocation,
   asked: VersionAndGroup,
 ): Method {
   assertVersionAndGroup(context, service, asked);
   if (name === echoName) return echoMethod(acceptor, service);
-  const found = context.signatures.find(acceptor.lookup.bind(acceptor), service, name, types?.map(typeOfName));
-  // Without types, only the number of arguments distinguishes overloads. A method without parameters accepts any.
-  // Its Java signature may list the parameters that it ignores.
-  const hasSameCount = (one: Method): boolean =>
-    context.typesOf(one).argumentCount === given.length || context.signatures.of(one).types?.length === given.length;
-  const method = (types === undefined ? found.find(hasSameCount) : undefined) ?? found[0];
+  const [method] = context.signatures.find(acceptor.lookup.bind(acceptor), service, name, types?.map(typeOfName));
   if (method !== undefined) return method;
   throw new RpcError("unimplemented", `No method ${service}.${name} here`, { handled: "no" });
 }
