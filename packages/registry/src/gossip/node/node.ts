@@ -55,7 +55,7 @@ export class Node {
   };
   /** Lifeguard's local health multiplier; 0 is healthy. See {@link Node.adjustHealth}. */
   localHealth = 0;
-  /** Lifecycle state of the gossip node: "leaving" after `leave`, "stopped" after losing a member id conflict. */
+  /** new → running (`start`) → leaving (`leave`) or stopped (another process has won this member id). Both are final. */
   phase: "new" | "running" | "leaving" | "stopped" = "new";
   /** The current time, as passed in by the latest call from the I/O layer. The protocol has no clock of its own. */
   nowMs = 0;
