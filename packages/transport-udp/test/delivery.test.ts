@@ -1,7 +1,8 @@
 // Loss, duplication, reordering and restarts, in virtual time.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { RpcError } from "@pipit/core";
+import { string } from "@pipit/codec";
+import { type RpcError, service, unary } from "@pipit/core";
 import { sampleOf } from "../../../tooling/sample.ts";
 import { At, Type } from "../src/format/datagram.ts";
 import { maxSessionBytes, overheadBytes } from "../src/server/sessions.ts";
@@ -226,6 +227,28 @@ test("a slow handler is not mistaken for a dead server, and runs once", async ()
   await serve();
   assert.equal(await run(connect().read(request("slow", 0, 40_000), { timeoutMs: 60_000 })), "slow");
   assert.deepEqual(runs, ["slow"]);
+});
+
+test("a client's keepalive timeout cancels its calls, except a once call, whose retry gets the reply", async () => {
+  const { serve, connect, run, sockets, clock, runs } = scene();
+  const Orders = service("test.Orders", {
+    add: unary(string, string, { idempotency: "once" }),
+    edit: unary(string, string),
+  });
+  async function handler(text: string, { signal }: { signal: AbortSignal }): Promise<string> {
+    await new Promise<void>((resolve) => clock.after(20_000, resolve));
+    runs.push(`${text} ${(signal.reason as RpcError | undefined)?.code ?? "done"}`);
+    signal.throwIfAborted();
+    return text;
+  }
+  (await serve()).handle(Orders, { add: handler, edit: handler });
+  const { add, edit } = connect({ retry: { sharedReplyStore: true } }).client.service(Orders);
+  const untilMs = clock.now() + 17_000;
+  sockets.filter = (datagram) => !isFromServer(datagram) || clock.now() > untilMs;
+  const options = { timeoutMs: 60_000 };
+  const [added] = await run(Promise.allSettled([add("add", options), edit("edit", options)]));
+  assert.deepEqual(runs.toSorted(), ["add done", "edit cancelled"]);
+  assert.deepEqual(added, { status: "fulfilled", value: "add" });
 });
 
 test("calls beyond maxCallsInFlight wait in the client", async () => {

@@ -157,7 +157,11 @@ export class UdpListener extends DatagramListener {
     const session = this.#sessions.all.get(header.session);
     if (session === undefined || !isAt(session.path, from)) return;
     if (header.type === Type.close) {
-      for (const slot of session.slots.values()) this.#clear(session, slot);
+      for (const slot of session.slots.values()) {
+        // A client also closes after a keepalive timeout. A `once` handler then runs on, so that the retry gets its reply.
+        if (slot.call?.method.idempotency === "once") slot.call.cancel(connectionClosed());
+        this.#clear(session, slot);
+      }
       session.answeredAtMs = -Infinity;
       return this.closeIfDrained();
     }
@@ -223,4 +227,8 @@ function isAt(path: Path, { address, port }: SocketAddress): boolean {
 
 function cancelled(): RpcError {
   return new RpcError("cancelled", "The caller cancelled the call");
+}
+
+function connectionClosed(): RpcError {
+  return new RpcError("unavailable", "The client closed the connection");
 }
