@@ -4,7 +4,8 @@ import { test } from "node:test";
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { times } from "../fuzz/support/growth.ts";
-import { array, codecFromSchema, struct, u8 } from "../src/index.ts";
+import { below, seededRandom } from "../fuzz/support/random.ts";
+import { array, bool, codecFromSchema, f64, optional, readerOf, struct, u8 } from "../src/index.ts";
 
 setFlagsFromString("--expose-gc");
 const collectGarbage = runInNewContext("gc") as () => void;
@@ -25,4 +26,19 @@ test("a field whose name is a number does not allocate an array of that length i
   const bytesPerRow = (usedBytes() - before) / rowCount;
   assert.ok(bytesPerRow < 1000, `${bytesPerRow} bytes for each row`);
   assert.deepEqual(decoded, rows);
+});
+
+test("rows that the reader skips do not get a hidden class for each combination of optional fields", () => {
+  const names = times(41, (i) => `flag${i}`);
+  const Sent = struct({ rows: array(struct(Object.fromEntries(names.map((name) => [name, optional(bool)])))) });
+  const random = seededRandom(1);
+  // One object with getters, because separate rows would create the hidden classes before the measurement.
+  const row = {};
+  for (const name of names) Object.defineProperty(row, name, { get: () => below(random, 2) === 0 || undefined });
+  const encoded = Sent.encode({ rows: times(rowCount, () => row) });
+  // The default is computed while the skipped rows are still in memory.
+  const reader = readerOf(struct({ used: optional(f64, { default: usedBytes }) }), Sent);
+  const before = usedBytes();
+  const bytesPerRow = (reader.decode(encoded).used - before) / rowCount;
+  assert.ok(bytesPerRow < 500, `${bytesPerRow} bytes for each row`);
 });
