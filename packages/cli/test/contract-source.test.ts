@@ -147,3 +147,10 @@ test("a struct inside others has a named type, unless it refers to itself", () =
   assert.match(source, /^export const Codec2: CodecFor<Codec2> = Codec2Struct;$/m);
   assert.match(source, /^export const Node = struct\(/m);
 });
+
+test("a list that a recursive struct uses twice is declared so that the module loads", () => {
+  const Kids: Codec<unknown> = array(lazy(() => Node)) as never;
+  const Node = struct({ kids: Kids, archived: Kids }, { name: "Node" });
+  const Nodes = service("a.Nodes", { get: unary(Node, Node) });
+  assert.deepEqual(evaluate(contractSource([Nodes])).map(shapeOf), [shapeOf(Nodes)]);
+});

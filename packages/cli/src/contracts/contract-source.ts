@@ -36,8 +36,8 @@ interface NamedType {
   readonly name: string;
   /** The types declared inside this type, kept so that another method that reuses this type can refer to them. */
   nestedTypes: readonly NamedType[];
-  /** While this type is being printed: the number of struct fields that enclose it. Undefined afterwards. */
-  openMembers: number | undefined;
+  /** True while the type is being printed. Its parts can then refer to it only in a getter, or with `lazy`. */
+  isOpen: boolean;
   /** The order in which printing of this type began: lower than that of the types first declared inside it. */
   readonly order: number;
   /** For a recursive type, the outermost enclosing type that it refers back to. Otherwise undefined. */
@@ -70,6 +70,8 @@ class SchemaSourceWriter {
   #byId = new Map<number, NamedType>();
   /** The nested fields whose source is being generated, outermost first. Recursive fields are marked as getters. */
   readonly #members: { isGetter: boolean }[] = [];
+  /** How many of `#members` are outside the constant that is being printed. Their getters do not delay its code. */
+  #outerMemberCount = 0;
 
   #begunTypes = 0;
   /** The outermost enclosing type that the type being printed refers back to. Undefined if it is not recursive. */
@@ -118,11 +120,11 @@ class SchemaSourceWriter {
   }
 
   #reference(type: NamedType): string {
-    const { name, openMembers } = type;
+    const { name, isOpen } = type;
     const member = this.#members.at(-1);
-    this.#reach(openMembers === undefined ? type.reached : type);
-    if (openMembers === undefined) return name;
-    if (member === undefined || this.#members.length <= openMembers) {
+    this.#reach(isOpen ? type : type.reached);
+    if (!isOpen) return name;
+    if (member === undefined || this.#members.length === this.#outerMemberCount) {
       this.#import("type Codec");
       type.annotation = ": Codec<unknown>";
       return `${this.#import("lazy")}(() => ${name})`;
@@ -132,7 +134,7 @@ class SchemaSourceWriter {
   }
 
   #reach(type: NamedType | undefined): void {
-    if (type?.openMembers === undefined) return;
+    if (type?.isOpen !== true) return;
     if (this.#reached === undefined || type.order < this.#reached.order) this.#reached = type;
   }
 
@@ -151,7 +153,7 @@ class SchemaSourceWriter {
     const type: NamedType = {
       name: this.#constant(wanted),
       nestedTypes: [],
-      openMembers: this.#members.length,
+      isOpen: true,
       order: this.#begunTypes++,
       reached: undefined,
       annotation: "",
@@ -160,7 +162,10 @@ class SchemaSourceWriter {
     const outer = this.#reached;
     this.#reached = undefined;
     const isInner = this.#members.length > 0 || schema.id !== undefined;
+    const outerMemberCount = this.#outerMemberCount;
+    this.#outerMemberCount = this.#members.length;
     const text = this.#composite(schema);
+    this.#outerMemberCount = outerMemberCount;
     type.reached = this.#reached;
     this.#reached = outer;
     this.types.push(
@@ -168,7 +173,7 @@ class SchemaSourceWriter {
         ? this.#struct(type.name, text)
         : format(surround(`export const ${type.name}${type.annotation} = `, text, ";")),
     );
-    type.openMembers = undefined;
+    type.isOpen = false;
     this.#reach(type.reached);
     type.nestedTypes = ids.map((id) => this.#byId.get(id) as NamedType);
     this.#namedTypes.set(key, type);
