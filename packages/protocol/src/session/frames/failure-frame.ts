@@ -47,7 +47,7 @@ export function writeFailure(writer: Writer, failure: FailureFrame): void {
   if (trailers !== undefined) writeField(writer, ReplyField.trailers, trailers);
   if (retriesUsed > 0) writeNumberField(writer, ReplyField.retriesUsed, retriesUsed);
   if (denied) writeNumberField(writer, ReplyField.denied, 1);
-  else if (error.handled !== undefined && error.handled !== "yes") {
+  else if (error.handled === "no" || error.handled === "maybe") {
     writeNumberField(writer, ReplyField.handled, handledOrder.indexOf(error.handled));
   }
   if (error.retryAfterMs !== undefined) {

@@ -1,0 +1,17 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Reader, Writer } from "@pipit/codec";
+import { type Handled, RpcError } from "@pipit/core";
+import { readFailure, writeFailure } from "./failure-frame.ts";
+
+function received(handled: unknown): Handled {
+  const writer = new Writer(64);
+  const error = new RpcError("aborted", "", { handled: handled as Handled });
+  writeFailure(writer, { error, data: undefined, trailers: undefined, retriesUsed: 0, denied: false });
+  return readFailure(new Reader(writer.take())).handled;
+}
+
+test("an error whose handled is invalid arrives as handled, and is no protocol error", () => {
+  assert.deepEqual(["no", "maybe", "yes"].map(received), ["no", "maybe", "yes"]);
+  for (const handled of [undefined, null, false, true, ""]) assert.equal(received(handled), "yes");
+});
