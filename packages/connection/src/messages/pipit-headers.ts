@@ -63,7 +63,7 @@ export function parseHandled(text: string | undefined): Handled | undefined {
  *   a nested call as its own, and its caller would then retry a call that has run.
  */
 export function formatHandled(error: RpcError, isRefused: boolean, isPipitClient: boolean): string | undefined {
-  const handled = isRefused ? "refused" : (error.handled ?? "yes");
+  const handled = isRefused ? "refused" : (parseHandled(error.handled) ?? "yes");
   return isPipitClient || (handled !== "refused" && handled !== "no") ? handled : undefined;
 }
 
