@@ -263,6 +263,14 @@ test("a Headers object as metadata may have a non-ASCII cookie, and its -bin val
   assert.deepEqual([requests[0]?.headers.get("cookie"), requests[0]?.headers.get("name-bin")], [cookie, "YW5uYQ"]);
 });
 
+test("non-ASCII metadata in a Map or a list of pairs is refused, since a server would drop it", async () => {
+  const { shop } = scripted(() => Response.json(text));
+  const pairs = [["user", "müller"]] as const;
+  for (const metadata of [new Map(pairs), pairs]) {
+    await assert.rejects(shop.echo(text, { metadata: metadata as never }), { code: "invalid_argument" });
+  }
+});
+
 test("content-* headers are reply metadata, except those that frame the body", async () => {
   const headers = { "content-disposition": "attachment", "content-length": "12", "content-encoding": "identity" };
   const { shop } = scripted(() => Response.json(text, { headers }));

@@ -47,10 +47,10 @@ export async function encodeRequest(
     const text = withFiles(files, stringify);
     message = new TextEncoder().encode(text);
     if (files.length > 0) blob = toFilesBody(text, files, isStream);
-    // Only `Headers` has `forEach`. Next.js wraps it in a proxy, and a polyfill has its own class.
+    // Next.js wraps `Headers` in a proxy, and a polyfill has its own class. A `Map` has `forEach`, but no `append`.
     const isHeaders = typeof (metadata as Partial<Headers> | undefined)?.forEach === "function";
     const forwarded = isHeaders && (Object.fromEntries(entriesOf(metadata as Headers)) as Record<string, string>);
-    appendMetadata(headers, new Metadata(forwarded || metadata), isHeaders);
+    appendMetadata(headers, new Metadata(forwarded || metadata), isHeaders && "append" in (metadata as Headers));
     if (method.idempotency === "once") {
       // Browsers resend a request if a reused connection fails, so every call needs a key.
       const key =
