@@ -426,3 +426,24 @@ test("a client that resets its connection is not taken for a trusted proxy", asy
   client.write(`POST /shop.Shop/echo HTTP/1.1\r\n${headers}\r\n\r\n${init.body}`);
   assert.match(await address, /^(?:0\.0\.0\.0|127\.0\.0\.1):/);
 });
+
+test("a client of node:http2 whose socket closes during middleware is not taken for a trusted proxy", async (t) => {
+  const [address, onCall] = signal<string>();
+  const server = createShop(t, { handlers: { echo: (request, { peer }) => (onCall(peer.address), request) } });
+  const rpc = httpHandler(server, { trustedProxies: ["10.0.0.0/8"] });
+  const app = createHttp2Server();
+  t.after(() => app.close());
+  await once(app.listen(0, "127.0.0.1"), "listening");
+  const session = connectHttp2(`http://127.0.0.1:${(app.address() as AddressInfo).port}`).on("error", () => undefined);
+  t.after(() => session.destroy());
+  const path = { ":method": "POST", ":path": "/shop.Shop/echo" };
+  const sent = session.request({ ...path, ...init.headers, "x-forwarded-for": "10.1.1.1" });
+  sent.on("error", () => undefined).end(init.body);
+  const [socket] = (await once(app, "connection")) as [Socket];
+  const [request, response] = (await once(app, "request")) as [IncomingMessage, ServerResponse];
+  const rawBody = await buffer(request);
+  // As after a reset. The stream learns of it only in a later turn of the event loop.
+  socket.destroy();
+  rpc.node(Object.assign(request, { rawBody }), response);
+  assert.equal(await address, "0.0.0.0:0");
+});
