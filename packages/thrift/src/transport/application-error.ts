@@ -1,6 +1,6 @@
 import { CodecError, type Reader } from "@pipit/codec";
 import { type Code, type Handled, isCode, RpcError } from "@pipit/core";
-import { decodeDetails, detailsOf, encodeDetails, type MessageFormat } from "@pipit/connection/unstable";
+import { decodeDetails, detailsOf, encodeDetails, type MessageFormat, parseHandled } from "@pipit/connection/unstable";
 import { StructCodec } from "../codec/struct-codec.ts";
 import type { MemberPlan, ScalarPlan, StructPlan } from "../match/plan.ts";
 import { binary, compact, type Protocol } from "../protocol/protocol.ts";
@@ -97,7 +97,7 @@ const unknownMethod = 1;
 export function toApplicationError(error: RpcError, isRefused: boolean): object {
   const { code, message, retryAfterMs } = error;
   const type = code === "unimplemented" ? unknownMethod : code === "invalid_argument" ? 7 : 6;
-  const handled = isRefused ? "refused" : (error.handled ?? "yes");
+  const handled = isRefused ? "refused" : (parseHandled(error.handled) ?? "yes");
   const nestedFailure = error.raisedBy === "nested call" ? 1 : undefined;
   const fields: ApplicationError = {
     message,
