@@ -251,6 +251,16 @@ test("a client's keepalive timeout cancels its calls, except a once call, whose 
   assert.deepEqual(added, { status: "fulfilled", value: "add" });
 });
 
+test("a first burst of one-way calls arrives whole, although each waits for a token", async () => {
+  const settings = { keyring: keyring(7), maxCallsInFlight: 1024 };
+  const { serve, connect, run, clock, runs } = scene(1, { minLatencyMs: 1, maxLatencyMs: 1 }, settings);
+  await serve();
+  const { report } = connect();
+  await run(Promise.all(Array.from({ length: 400 }, (_, i) => report(request(String(i))))));
+  await clock.advance(5000);
+  assert.equal(runs.length, 400);
+});
+
 test("calls beyond maxCallsInFlight wait in the client", async () => {
   const { serve, connect, run, clock, runs } = scene();
   await serve();

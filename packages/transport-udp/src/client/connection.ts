@@ -152,7 +152,8 @@ export class UdpConnection extends DatagramConnection implements ClientConnectio
     if (isNew || idempotency === "safe" || idempotency === "idempotent") {
       // Calls that cannot have run need not wait for their own challenges.
       const others = this.#slots.filter((other) => other !== undefined && other !== call && this.#needsToken(other));
-      for (const waiting of [call, ...others] as UdpClientCall[]) {
+      // In order, since the server drops a one-way call that is 64 or more behind the latest.
+      for (const waiting of ([call, ...others] as UdpClientCall[]).sort((a, b) => a.sequence - b.sequence)) {
         waiting.token = token;
         this.#retransmit(waiting, this.receivedAtMs);
       }
