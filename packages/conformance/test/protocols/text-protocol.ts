@@ -84,8 +84,9 @@ class ServerConnection extends layer.UnaryServerConnection {
   }
 
   /** The frame's kind tells the client whether a handler ran, and so whether a retry is safe. */
-  sendError(id: number, { code, message, handled = "yes" }: RpcError, isRefused: boolean): void {
-    send(this, `${id} ${isRefused ? "refused" : handled} ${code}`, Buffer.from(message).subarray(0, 1000));
+  sendError(id: number, { code, message, handled }: RpcError, isRefused: boolean): void {
+    const kind = isRefused ? "refused" : (layer.parseHandled(handled) ?? "yes");
+    send(this, `${id} ${kind} ${code}`, Buffer.from(message).subarray(0, 1000));
   }
 }
 
