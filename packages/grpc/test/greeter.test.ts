@@ -318,3 +318,13 @@ test("reflection lists a service with an embedded .proto that is added after lis
   server.handle(loadProto(proto)["helloworld.Greeter"] as Service, { sayHello: () => ({}) } as never);
   assert.deepEqual(await listServices(client), ["helloworld.Greeter", "grpc.health.v1.Health"]);
 });
+
+test("reflection omits a late service whose .proto is invalid, and lists the others", async () => {
+  await using server = createServer();
+  const { port } = await server.listen({ transport: grpc({ reflection: true }) });
+  const idl = { format: "protobuf", files: { "invalid.proto": "nonsense" } };
+  server.handle(service("Invalid", { get: unary(struct({}), struct({})) }, { idl }), { get: () => ({}) });
+  server.handle(loadProto(proto)["helloworld.Greeter"] as Service, { sayHello: () => ({}) } as never);
+  await using client = createClient({ target: `127.0.0.1:${port}`, transport: grpc({ proto: reflectionProto }) });
+  assert.deepEqual(await listServices(client), ["helloworld.Greeter", "grpc.health.v1.Health"]);
+});
