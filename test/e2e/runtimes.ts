@@ -101,13 +101,15 @@ function testsOn({ tool }: Runtime, binary: string, files: readonly string[]): P
   const options = { timeoutMs: values.quick ? quickTimeoutMs : runtimeTimeoutMs, env: { NO_COLOR: "1" } };
   const paths = files.map((path) => `./${path}`);
   const condition = "--conditions=pipit-source";
+  // On Node, scripts/test.ts loads this file.
+  const flags = [condition, "--preload=./scripts/support/compile-early.mjs"];
   switch (tool) {
     case "node":
       return run(binary, [condition, "--import", "tsx", "scripts/test.ts", ...files], options);
     case "bun":
-      return run(binary, ["test", "--timeout", String(testTimeoutMs), condition, ...paths], options);
+      return run(binary, ["test", "--timeout", String(testTimeoutMs), ...flags, ...paths], options);
     case "deno":
-      return run(binary, ["test", "--allow-all", "--no-check", "--no-lock", condition, ...paths], options);
+      return run(binary, ["test", "--allow-all", "--no-check", "--no-lock", ...flags, ...paths], options);
   }
 }
 
