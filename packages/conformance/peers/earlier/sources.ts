@@ -19,6 +19,7 @@ export const commits = {
   "1.6": "963290841ce87102143a6bcb35ba43c15fdd888c",
   "1.7": "3e1b1361ba3a0f12557b0771e98083b002541328",
   "1.8": "c528c8831796b026cfefba96ed93e703c8ae1de8",
+  "1.9": "11311fe8cae24fed24e63d666cd1a9b7c5ea77ac",
 } as const;
 
 export type EarlierRelease = keyof typeof commits;
