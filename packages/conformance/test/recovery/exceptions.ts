@@ -40,23 +40,6 @@ export const exceptions: readonly Exception[] = [
     },
   },
   {
-    rule: "a call needs a retry after healing",
-    page: "call-rules.md",
-    sentence: "such a client's next call of that method makes it reconnect",
-    admits: ({ call }, { options }) =>
-      options.lateService === true &&
-      call !== undefined &&
-      call.attempts.slice(0, -1).every(({ message }) => message?.includes("has added the method")),
-    example: {
-      seed: 1,
-      options: { lateService: true, method: "plain" },
-      events: [
-        { kind: "crash", forMs: 50 },
-        { kind: "reset", gapMs: 1000, callsAfter: 1 },
-      ],
-    },
-  },
-  {
     rule: "a handler starts after close()",
     page: "shutdown-and-health.md",
     sentence:
