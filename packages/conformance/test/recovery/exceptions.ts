@@ -35,7 +35,7 @@ export const exceptions: readonly Exception[] = [
       options: { registry: "remote" },
       events: [
         { kind: "lease", variant: 5 },
-        { kind: "lease", variant: 1, gapMs: 100 },
+        { kind: "lease", variant: 4, gapMs: 100 },
       ],
     },
   },
