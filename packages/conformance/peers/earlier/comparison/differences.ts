@@ -17,7 +17,7 @@ interface Difference {
 
 const json = ["HTTP", "fetch"];
 
-/** Regressions of 1.1 to 1.3. They also prove that the comparison is able to find a regression. */
+/** Regressions of earlier releases. They also prove that the comparison is able to find a regression. */
 const regressions: readonly Difference[] = [
   {
     reason: "1.1 passed undefined properties to handlers, so that merging a patch erased stored values",
@@ -97,6 +97,12 @@ const regressions: readonly Difference[] = [
     programs: ["entities with a toJSON"],
     observations: ["a replaced author"],
     since: { "1.0": "internal", "1.3": { author: { name: "Anonymous", email: "ada@example.com" } }, "1.4": "internal" },
+  },
+  {
+    reason: "1.9 drained the connection for a service that was added late, which failed the calls of other services",
+    programs: ["a late service, without retries"],
+    observations: ["other calls in transit"],
+    since: { "1.8": ["ok"], "1.9": ["unavailable"], today: ["ok"] },
   },
 ];
 

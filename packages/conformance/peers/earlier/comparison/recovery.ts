@@ -31,6 +31,18 @@ async function lateService(simulation: Simulation): Promise<Observations> {
   };
 }
 
+async function lateServiceWithoutRetries(simulation: Simulation): Promise<Observations> {
+  const server = await simulation.serve("a", Names, { get: () => "ok" });
+  const client = simulation.connect(["a"], { retries: false });
+  await replyOrCode(client.service(Late).get(""));
+  server.handle(Late, { get: () => "ok" });
+  const [, others] = await Promise.all([
+    replyOrCode(client.service(Late).get("")),
+    burst(20, () => client.service(Names).get("")),
+  ]);
+  return { "other calls in transit": others };
+}
+
 /** Only some idle timeouts leave the endpoint without a connection while it counts as stalled. */
 async function longFreeze(simulation: Simulation): Promise<Observations> {
   const hosts = ["a", "b"];
@@ -76,6 +88,7 @@ const forkingInOutage = simulated(async (simulation) => {
 /** Programs in which a second event arrives while the first is half handled. */
 export const recoveryPrograms: Readonly<Record<string, Program>> = {
   "a service that is added after listen": { native: simulatedOver(createTransport, lateService) },
+  "a late service, without retries": { native: simulatedOver(createTransport, lateServiceWithoutRetries) },
   "a freeze that outlasts idleTimeoutMs": simulated(longFreeze),
   "a shutdown during authenticate": { native: simulatedOver(createTransport, shutdownInAuthenticate) },
   "a one-way call in transit at a shutdown": { native: simulatedOver(createTransport, onewayAtShutdown) },
