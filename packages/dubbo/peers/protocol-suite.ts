@@ -4,7 +4,7 @@ import { after, test } from "node:test";
 import { dubbo } from "@pipit/dubbo";
 import { grpc } from "@pipit/grpc";
 import { parseProto } from "@pipit/protobuf";
-import { createClient, createServer, RpcError, service, struct, tcp, unary } from "pipit";
+import { createClient, createServer, RpcError, service, string, struct, tcp, unary } from "pipit";
 import { generatedSuite } from "./generated-suite.ts";
 import { type DubboVersion, JavaPeer } from "./java-peer.ts";
 import { attachments, handlers, overloads, user, Users } from "./user-service.ts";
@@ -96,6 +96,11 @@ export function protocolSuite(protocol: "dubbo" | "triple", port: number, versio
     const other = await failure(users.findUser([0, "eu"]));
     assert.match(other.message, /java.lang.IllegalStateException: The database is down/);
     assert.equal((await failure(users.sleep(2_000, { timeoutMs: 300 }))).code, "deadline_exceeded");
+
+    // Java does not choose an overload for a generic call without parameter types.
+    await using generic = createClient({ target: `${host}:${port}`, transport: dubbo({ protocol }) });
+    const { describe } = generic.service(service(Users.name, { describe: unary(string, string) }));
+    assert.match((await failure(describe("seven"))).message, /Not unique method/);
     await client.close();
   });
 

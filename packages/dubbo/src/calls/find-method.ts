@@ -1,5 +1,5 @@
 import { type CallAcceptor, type Method, RpcError } from "@pipit/core";
-import { JavaList } from "../hessian/java-values.ts";
+import { JavaList, JavaMap } from "../hessian/java-values.ts";
 import type { DubboContext } from "./dubbo-context.ts";
 import { echoMethod, echoName } from "./echo.ts";
 import { type VersionAndGroup, wildcard } from "./provider-target.ts";
@@ -29,18 +29,43 @@ export function unwrapGeneric(invocation: Invocation): Invocation {
   };
 }
 
-/** Finds the server's method for an invocation. @throws RpcError `unimplemented` if there is none */
+/**
+ * Finds the server's method for an invocation.
+ *
+ * @throws RpcError `unimplemented` if there is none, and `invalid_argument` if the arguments are for another overload
+ */
 export function findMethod(
   context: DubboContext,
   acceptor: CallAcceptor,
-  { service, name, types }: Invocation,
+  { service, name, types, given }: Invocation,
   asked: VersionAndGroup,
 ): Method {
   assertVersionAndGroup(context, service, asked);
   if (name === echoName) return echoMethod(acceptor, service);
-  const [method] = context.signatures.find(acceptor.lookup.bind(acceptor), service, name, types?.map(typeOfName));
-  if (method !== undefined) return method;
-  throw new RpcError("unimplemented", `No method ${service}.${name} here`, { handled: "no" });
+  const found = context.signatures.find(acceptor.lookup.bind(acceptor), service, name, types?.map(typeOfName));
+  const [method] = found;
+  if (method === undefined) throw new RpcError("unimplemented", `No method ${service}.${name} here`, { handled: "no" });
+  if (types === undefined && found.length > 1 && dropsArguments(context, found, given)) {
+    const problem = `${service}.${name} is overloaded, and this generic call of ${given.length} argument(s) has no types`;
+    const remedy = "Send the parameter types. A Pipit client lists them in dubbo({ overloads })";
+    throw new RpcError("invalid_argument", `${problem}. ${remedy}`, { handled: "no" });
+  }
+  return method;
+}
+
+/**
+ * Whether the first overload has no parameters, and would ignore arguments that another overload takes. Without such
+ * an overload, the arguments may come from an old consumer that still sends a removed parameter.
+ */
+function dropsArguments(context: DubboContext, overloads: readonly Method[], given: readonly unknown[]): boolean {
+  const counts = overloads.map((one) => context.signatures.of(one).types?.length ?? context.typesOf(one).argumentCount);
+  return counts[0] === 0 && counts.includes(given.length) && !meansNoArguments(given);
+}
+
+/** A Pipit client sends one argument for every validator, so `z.void()` arrives as null, and `z.object({})` as a map. */
+function meansNoArguments(given: readonly unknown[]): boolean {
+  const [only = null] = given;
+  return given.length <= 1 && (only === null || (only instanceof JavaMap && only.values.every((one) => one === null)));
 }
 
 /** Converts the result of `Class.getName` to a type name: `[Ljava.lang.String;` to `java.lang.String[]`. */
