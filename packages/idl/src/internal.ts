@@ -17,6 +17,7 @@ export {
   readableChoices,
   readableName,
   readableNames,
+  splitWords,
 } from "./match/names.ts";
 export { choiceOf, type EnumPlan, type ScalarPlan } from "./match/plan.ts";
 export {

@@ -107,7 +107,7 @@ export function readableNames(declarations: readonly Named[]): readonly string[]
 }
 
 /** Separates the words of a name with underscores: `Permission_Denied` for `PermissionDenied`. */
-function splitWords(name: string): string {
+export function splitWords(name: string): string {
   return name.replaceAll(/([a-z0-9])([A-Z])|([A-Z])(?=[A-Z][a-z])/g, "$1$3_$2");
 }
 
