@@ -1,5 +1,7 @@
+import { warnOnce } from "@pipit/codec/internal";
 import type { EmbeddedIdl } from "@pipit/core";
 import { assertSize, failAt, folderOf, joinPath } from "@pipit/idl/internal";
+import { ambiguousNames } from "./ambiguous-names.ts";
 import { link } from "./link.ts";
 import type { Thrift } from "./model.ts";
 import { parseFile } from "./parse-file.ts";
@@ -15,12 +17,13 @@ interface FileText {
 }
 
 /** Finds the file that `importer` includes as `path`, if any. */
-type FindInclude = (path: string, importer: string) => FileText | undefined;
+export type FindInclude = (path: string, importer: string) => FileText | undefined;
 
 /**
  * Parses a `.thrift` file.
  *
- * A missing include is an error only if one of its names is used.
+ * A missing include is an error only if one of its names is used. A process warning names each type or service that
+ * Thrift's compiler resolves differently: one that two includes of the same name declare, or a type named `uuid`.
  *
  * @param text the text of the file, with or without a byte order mark
  * @param includes the texts of the included files, keyed by include path
@@ -51,8 +54,12 @@ export function embeddedThrift(idl: EmbeddedIdl | undefined): Thrift | undefined
   return parsedIdls.get(idl);
 }
 
-/** Parses several files and their includes as one whole. */
-export function parseFiles(roots: readonly FileText[], find: FindInclude): Thrift {
+/** Parses several files and their includes as one whole. `warn` gets the names that Thrift's compiler reads otherwise. */
+export function parseFiles(
+  roots: readonly FileText[],
+  find: FindInclude,
+  warn: (text: string) => void = warnOnce,
+): Thrift {
   const scopes = new Map<string, Scope>();
   let chars = 0;
   const visit = (name: string, content: string, open: readonly string[]): Scope => {
@@ -81,5 +88,7 @@ export function parseFiles(roots: readonly FileText[], find: FindInclude): Thrif
     return scope;
   };
   for (const { path, text } of roots) if (!scopes.has(path)) visit(path, text, []);
-  return link([...scopes.values()]);
+  const thrift = link([...scopes.values()]);
+  for (const scope of scopes.values()) for (const text of ambiguousNames(scope)) warn(text);
+  return thrift;
 }

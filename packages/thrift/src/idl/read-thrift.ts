@@ -1,6 +1,6 @@
 import { decodeText, folderOf, foldersAbove, joinPath, type ReadFile, readText } from "@pipit/idl/internal";
 import type { Thrift } from "./model.ts";
-import { parseFiles } from "./parse-thrift.ts";
+import { type FindInclude, parseFiles } from "./parse-thrift.ts";
 
 /**
  * Reads and parses a `.thrift` file and its includes. An include is searched for in the folder of the including file,
@@ -13,16 +13,17 @@ export function readThrift(path: string, read: ReadFile, includePaths: readonly 
   return readThriftFiles([path], read, includePaths);
 }
 
-/** Like {@link readThrift}, for several files. A file that several of them include is read once. */
+/** Like {@link readThrift}, for several files. A file that several of them include is read once. `warn` replaces process warnings. */
 export function readThriftFiles(
   paths: readonly string[],
   read: ReadFile,
   includePaths: readonly string[] = [],
+  warn?: (text: string) => void,
 ): Thrift {
   const files = paths.map((path) => ({ path: joinPath("", path), text: readText(path, read, "parseThrift") }));
   const given = includePaths.map((folder) => folder.replace(/(?<=[^\\/])$/, "/"));
   const roots = new Set<string>();
-  return parseFiles(files, (name, importer) => {
+  const find: FindInclude = (name, importer) => {
     const own = folderOf(importer);
     for (const folder of [own, ...given, ...[...foldersAbove(own)].slice(1), ...roots]) {
       const found = joinPath(folder, name);
@@ -32,5 +33,6 @@ export function readThriftFiles(
       return { path: found, text: decodeText(content) };
     }
     return undefined;
-  });
+  };
+  return parseFiles(files, find, warn);
 }
