@@ -7,6 +7,7 @@ import { interruptedStreams } from "./interrupted-streams.ts";
 import { lateServices } from "./late-services.ts";
 import { messageSize } from "./message-size.ts";
 import { metadataGuarantee } from "./metadata.ts";
+import { silentConnections } from "./silent-connections.ts";
 import { subscriptionGuarantee } from "./subscriptions.ts";
 import { tagGuarantee } from "./tags.ts";
 import { settlementGuarantee } from "./1-settlement.ts";
@@ -48,6 +49,7 @@ export const guarantees: readonly Guarantee[] = [
   lateServices,
   messageSize,
   metadataGuarantee,
+  silentConnections,
   subscriptionGuarantee,
   tagGuarantee,
 ];

@@ -60,8 +60,8 @@ export type Promised =
 export interface GuaranteeTestOptions {
   /** Why the test needs Node over TCP. In other runtimes it is then skipped over TCP. */
   readonly tcpNeedsNode?: string;
-  /** The one world in which the test means something, if it needs a link of limited speed. */
-  readonly only?: "simulated network";
+  /** Limits the test to the world that has links of limited speed, or to the worlds in which minutes pass at once. */
+  readonly only?: "simulated network" | "virtual clock";
   /** What the wire must be able to promise. */
   readonly needs?: readonly Promised[];
 }
@@ -80,6 +80,9 @@ export interface ProtocolUnderTest {
   /** What it cannot promise. Its documentation names the same. */
   readonly cannot: readonly Promised[];
 }
+
+/** The names of the worlds that each value of `only` selects. */
+const worldNames = { "simulated network": /^simulated network$/, "virtual clock": /^(?:memory|simulated )/ } as const;
 
 const isNode = !("Bun" in globalThis || "Deno" in globalThis);
 
@@ -118,7 +121,8 @@ export function holdsEverywhere(
   const places = Object.keys(over);
   for (const [place, make] of Object.entries(over)) {
     for (const [turn, { name, body, tcpNeedsNode, only, needs = [] }] of testsOf(guarantee).entries()) {
-      const placesOfTest = only === undefined ? sampleOf(places, turn) : [only];
+      const suitable = only === undefined ? places : places.filter((each) => worldNames[only].test(each));
+      const placesOfTest = sampleOf(suitable, turn);
       if (!placesOfTest.includes(place)) continue;
       const lacking = needs.find((need) => cannot.includes(need));
       const skip =
