@@ -60,17 +60,17 @@ export class ChannelLink implements ConnectionHandler {
   }
 
   #superviseIdleness(connection: ClientConnection, clock: Clock, timeoutMs: number): void {
-    let seen = this.#channel.callCount;
+    const countCalls = (): number => connection.callCount ?? this.#channel.callCount;
+    let seen = countCalls();
     let lastReceivedAtMs = connection.receivedAtMs;
     let idleCount = 0;
     const intervalMs = timeoutMs / idleChecks;
     const check = (sinceMs: number): void => {
       // Calls may have gone to other connections of the endpoint.
       const isUnused =
-        this.#channel.callCount === seen ||
-        (lastReceivedAtMs !== undefined && lastReceivedAtMs === connection.receivedAtMs);
+        countCalls() === seen || (lastReceivedAtMs !== undefined && lastReceivedAtMs === connection.receivedAtMs);
       const isIdle = isUnused && connection.openCalls === 0;
-      seen = this.#channel.callCount;
+      seen = countCalls();
       lastReceivedAtMs = connection.receivedAtMs;
       // In a process that was frozen, one check covers several intervals.
       idleCount = isIdle ? idleCount + Math.max(1, (clock.now() - sinceMs) / intervalMs) : 0;
