@@ -18,6 +18,8 @@ export interface ClientExchangeHandler {
   readonly template: RequestTemplate;
   /** Whether the response is a stream of messages. */
   readonly isStream?: boolean;
+  /** Whether the call succeeds once it is sent, and its protocol has the server end it at its deadline. */
+  readonly expiresAtServer?: boolean;
   /** The request's own headers. Called when they are sent, so that a timeout excludes the wait for a socket. */
   fields(): readonly string[];
   /** Milliseconds until the deadline; Infinity if there is none. */

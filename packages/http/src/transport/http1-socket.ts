@@ -2,7 +2,7 @@ import type * as Http from "node:http";
 import type * as Stream from "node:stream";
 import { BaseClientConnection, type StallTarget } from "@pipit/connection/unstable";
 import { type AsyncScope, maxMetadataBytes, RpcError } from "@pipit/core";
-import { keepScope, loadBuiltin } from "@pipit/core/internal";
+import { keepScope, loadBuiltin, startPeerTimeout } from "@pipit/core/internal";
 import { fieldOf, type RequestTarget } from "@pipit/grpc/internal";
 import type { ClientExchange, ClientExchangeHandler } from "./exchange.ts";
 import { SocketAgent } from "./socket-agent.ts";
@@ -23,6 +23,8 @@ export class Http1ClientExchange implements ClientExchange {
   socket: Http1Socket | undefined;
   request: Http.ClientRequest | undefined;
   response: Http.IncomingMessage | undefined;
+  /** Stops the timer that limits the wait for the response to a one-way call. */
+  stopExpiry: (() => void) | undefined;
   /** The caller's async context, in which a tracer looks for the parent of the request's span. */
   readonly scope: AsyncScope = keepScope();
   readonly #batch: Uint8Array[] = [];
@@ -63,6 +65,7 @@ export class Http1ClientExchange implements ClientExchange {
   /** Ends the exchange. Returns the handler if it still awaits its last event. */
   finish(): ClientExchangeHandler | undefined {
     const { handler } = this;
+    this.stopExpiry?.();
     this.handler = this.socket = this.request = undefined;
     return handler;
   }
@@ -129,7 +132,7 @@ export class Http1Socket extends BaseClientConnection {
     exchange.request = sending;
     sending.on("response", (response) => this.#onResponse(exchange, sending, response));
     sending.on("error", (error) => this.#onError(error));
-    sending.on("finish", () => exchange.handler?.onSent());
+    sending.on("finish", () => this.#onSent(exchange));
     if (body !== undefined) {
       sending.end(body);
       return;
@@ -200,6 +203,27 @@ export class Http1Socket extends BaseClientConnection {
   #createAgent(target: RequestTarget): SocketAgent {
     const maxHeaderSize = 4 * (this.options.limits.maxMetadataBytes ?? maxMetadataBytes);
     return new SocketAgent(this.#duplex, target, maxHeaderSize, () => this.options.clock.soon(() => this.#onFree()));
+  }
+
+  #onSent(exchange: Http1ClientExchange): void {
+    const { handler } = exchange;
+    if (handler?.expiresAtServer === true) this.#expireAfter(exchange, Math.max(0, handler.leftMs));
+    handler?.onSent();
+  }
+
+  /**
+   * Closes the socket of a one-way call whose response is overdue, since no caller is left to cancel it. The server's
+   * deadline starts only when the request arrives, so it gets as much more time as keepalive allows a silent peer.
+   */
+  #expireAfter(exchange: Http1ClientExchange, leftMs: number): void {
+    const { clock, limits } = this.options;
+    const delayMs = leftMs + limits.keepaliveMs + limits.keepaliveTimeoutMs;
+    if (delayMs === Number.POSITIVE_INFINITY) return;
+    exchange.stopExpiry = startPeerTimeout(clock, delayMs, () => {
+      // Closing would drop the bytes that the operating system has not accepted yet.
+      if (this.traffic.unsentBytes > 0) this.#expireAfter(exchange, 0);
+      else exchange.abort();
+    });
   }
 
   #onResponse(exchange: Http1ClientExchange, sending: Http.ClientRequest, response: Http.IncomingMessage): void {

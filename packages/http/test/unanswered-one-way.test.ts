@@ -1,0 +1,98 @@
+// Over HTTP/1.1, a one-way call succeeds once it is sent, but needs its socket until the response arrives.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { createClient } from "@pipit/client";
+import { string } from "@pipit/codec";
+import { oneway, service } from "@pipit/core";
+import { createServer } from "@pipit/server";
+import { simulatedNetwork, virtualClock } from "@pipit/simulation";
+import { createHttpTransport } from "../src/http.ts";
+
+const Log = service("late.Log", { append: oneway(string, { timeoutMs: 10_000 }) });
+
+/** Connects a client. The handler takes 9 s, and then records its request's length, unless it was cancelled. */
+async function connect(options: { readonly windowBytes?: number } = {}) {
+  const clock = virtualClock();
+  const network = simulatedNetwork({ clock, latencyMs: 1, ...options });
+  const serverHost = network.host("server");
+  const lengths: number[] = [];
+  const server = createServer({ clock: serverHost.clock, onError: () => undefined }).handle(Log, {
+    async append(text, { signal }) {
+      if (text !== "") await new Promise<void>((resolve) => clock.after(text === "hang" ? 60_000 : 9000, resolve));
+      if (!signal.aborted) lengths.push(text.length);
+    },
+  });
+  await clock.runUntil(server.listen({ port: 1, transport: createHttpTransport(serverHost, {}) }));
+  const client = createClient({
+    target: "server:1",
+    clock,
+    transport: createHttpTransport(network.host("client"), {}),
+  });
+  const append = (text: string): Promise<unknown> => clock.runUntil(client.service(Log).append(text));
+  /** node:http needs turns of the real event loop, so time passes in steps. */
+  async function pass(seconds: number): Promise<void> {
+    for (let step = 0; step < 4 * seconds; step++) await clock.advance(250);
+  }
+  const openCalls = (): number | undefined => client.stats().endpoints[0]?.openCalls;
+  await append("");
+  await pass(1);
+  lengths.length = 0;
+  return { network, serverHost, lengths, append, pass, openCalls };
+}
+
+test("an unanswered one-way call frees its socket 15 s after its deadline", async () => {
+  const { network, lengths, append, pass, openCalls } = await connect();
+  network.links[0]?.silence();
+  await append("lost");
+  await pass(24);
+  assert.equal(openCalls(), 1);
+  await pass(2);
+  assert.equal(openCalls(), 0);
+  await append("next");
+  await pass(10);
+  assert.deepEqual(lengths, [4]);
+});
+
+test("a one-way call that a server ends at its deadline keeps its socket", async () => {
+  const { network, append, pass, openCalls } = await connect();
+  const [link] = network.links;
+  await append("hang");
+  await pass(11);
+  assert.equal(openCalls(), 0);
+  await append("hang");
+  await pass(16);
+  assert.ok(network.links.length === 1 && network.links[0] === link);
+});
+
+for (const seconds of [20, 40]) {
+  test(`a one-way handler runs to its end after its server was blocked for ${seconds} s`, async () => {
+    const { serverHost, lengths, append, pass } = await connect();
+    serverHost.freeze();
+    await append("late");
+    await pass(seconds);
+    serverHost.thaw();
+    await pass(10);
+    assert.deepEqual(lengths, [4]);
+  });
+
+  test(`a one-way handler runs to its end after a partition of ${seconds} s`, async () => {
+    const { network, lengths, append, pass } = await connect();
+    network.partition(["client"], ["server"]);
+    await append("late");
+    await pass(seconds);
+    network.heal();
+    await pass(10);
+    assert.deepEqual(lengths, [4]);
+  });
+}
+
+test("a one-way request is not cut while the socket still has a part of it to send", async () => {
+  const { serverHost, lengths, append, pass, openCalls } = await connect({ windowBytes: 1000 });
+  serverHost.freeze();
+  await append("x".repeat(5000));
+  await pass(45);
+  assert.equal(openCalls(), 1);
+  serverHost.thaw();
+  await pass(10);
+  assert.deepEqual(lengths, [5000]);
+});
