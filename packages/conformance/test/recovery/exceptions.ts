@@ -47,19 +47,6 @@ export const exceptions: readonly Exception[] = [
     admits: isOneWayInTransit,
     example: { seed: 1, options: { method: "tell" }, events: [{ kind: "close", variant: 1, callsAfter: 1 }] },
   },
-  {
-    rule: "a client keeps surplus connections",
-    page: "dubbo.md",
-    sentence:
-      "the second connection that a client opens to a stalled server can stay open for as long as that server gets calls",
-    admits: ({ surplusCount = 0 }, { options: { protocol, servers = 1, connectionsPerEndpoint = 1 } }) =>
-      protocol === "dubbo" && connectionsPerEndpoint === 1 && surplusCount <= servers,
-    example: {
-      seed: 1,
-      options: { protocol: "dubbo", method: "plain", handlerMs: 0 },
-      events: [{ kind: "partition", callsAfter: 1 }],
-    },
-  },
 ];
 
 export function exceptionFor(failure: Failure, scenario: Scenario): Exception | undefined {

@@ -24,8 +24,6 @@ export interface Failure {
   readonly call?: Call;
   /** How long after its server had closed a handler started. */
   readonly lateMs?: number;
-  /** How many connections a client has beyond those of a fresh one. */
-  readonly surplusCount?: number;
   /** Whether the lease in question has metadata that the registry refuses. */
   readonly hasRefusedMetadata?: boolean;
 }

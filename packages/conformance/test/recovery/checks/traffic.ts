@@ -56,9 +56,7 @@ export function checkConnections({ environment: { options, protocol }, client, m
   // With these, a fresh client opens further connections too.
   if (protocol === "http1" || options.serverStreams || options.maxAgeMs) return [];
   const surplusCount = client.resources.connectionCount - machines.length * (options.connectionsPerEndpoint ?? 1);
-  return surplusCount > 0
-    ? [{ rule: "a client keeps surplus connections", detail: String(surplusCount), surplusCount }]
-    : [];
+  return surplusCount > 0 ? [{ rule: "a client keeps surplus connections", detail: String(surplusCount) }] : [];
 }
 
 function shareOf({ id }: Backend, calls: readonly Call[]): number {
