@@ -1,5 +1,5 @@
 import { type Items, RpcError } from "@pipit/core";
-import { isPrintableError, type ItemStream } from "@pipit/core/internal";
+import { isPrintableError, type ItemStream, TurnPacer } from "@pipit/core/internal";
 import { WheelTimer } from "../time/wheel-timer.ts";
 import type { ClientCall } from "./client-call.ts";
 import { InputPump, type InputSink } from "./input-pump.ts";
@@ -11,6 +11,8 @@ export class CallStreams implements InputSink {
   sentRequests: readonly Uint8Array[] | undefined = undefined;
   readonly #call: ClientCall;
   readonly #input: InputPump | undefined;
+  /** Created with the first request that is sent. */
+  #pacer: TurnPacer | undefined = undefined;
   readonly #timer: WheelTimer | undefined;
   /** Whether a server accepted the current attempt. No request is read from the caller before, so retries stay safe. */
   #isAccepted = false;
@@ -55,7 +57,7 @@ export class CallStreams implements InputSink {
     this.sentRequests = undefined;
     this.#timer?.stop();
     if (this.#hasInputEnded) this.onInputEnd();
-    else this.pull();
+    else this.onWritable();
   }
 
   onAttemptFailed(sentRequests: readonly Uint8Array[] | undefined): void {
@@ -69,7 +71,7 @@ export class CallStreams implements InputSink {
   }
 
   /** Sends requests from the caller's stream while flow control allows. */
-  pull(): void {
+  onWritable(): void {
     const input = this.#input;
     if (input !== undefined) this.#call.runAsCaller(() => input.pull());
   }
@@ -85,11 +87,14 @@ export class CallStreams implements InputSink {
 
   get writable(): boolean {
     const { dispatcher } = this.#call;
+    if (this.#pacer?.isPaused === true) return false;
     return this.#isAccepted && dispatcher?.isSent === true && dispatcher.stream?.writable === true;
   }
 
   send(item: unknown): void {
-    this.#call.dispatcher?.stream?.send(item);
+    const stream = this.#call.dispatcher?.stream;
+    stream?.send(item);
+    (this.#pacer ??= new TurnPacer(this.#call.plan.core.clock, this)).countItem(stream?.lastItemBytes);
   }
 
   onInputEnd(): void {

@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
-import { bytes, clientStream, serverStream, service, struct, u32, unary } from "pipit";
+import { bytes, clientStream, oneway, serverStream, service, struct, u32, unary } from "pipit";
 import { deferred, failure } from "../support/outcome.ts";
+import { ReadyProducer } from "../support/ready-producer.ts";
 import type { Guarantee } from "../support/suite.ts";
+import type { World } from "../support/world.ts";
 
 const mebibyte = 1024 * 1024;
 const Chunk = struct({ chunk: bytes });
@@ -14,6 +16,8 @@ const Files = service("laws.Files", {
   get: unary(Size, Chunk),
 });
 const { upload, download, watch, put, get } = Files.methods;
+const Log = service("laws.Log", { report: oneway(Chunk) });
+const { report } = Log.methods;
 const longTimeout = { timeoutMs: 600_000 };
 
 /** Small limits, which the streams of each test exceed together. */
@@ -35,7 +39,27 @@ async function sizeOf(items: AsyncIterable<Item>): Promise<number> {
   return size;
 }
 
-/** Streams that nobody reads delay neither the streams that are read, nor other calls, nor cancellations. */
+/**
+ * Creates a producer that competes with a call. That call has its own server, because a flood of datagrams would
+ * overflow the buffer of a shared socket.
+ */
+async function readyProducer(world: World): Promise<ReadyProducer> {
+  const server = world.server().handle(Files, { get: () => ({ chunk: new Uint8Array(1) }) } as never);
+  const client = world.client(await world.listen(server));
+  await world.run(client.call(get, { size: 0 }));
+  return new ReadyProducer(world, () => client.call(get, { size: 0 }));
+}
+
+async function countOf(items: AsyncIterable<unknown>): Promise<{ size: number }> {
+  let size = 0;
+  for await (const _ of items) size++;
+  return { size };
+}
+
+/**
+ * Streams that nobody reads delay neither the streams that are read, nor other calls, nor cancellations. A producer that
+ * never waits does not block its process.
+ */
 export const progressGuarantee: Guarantee = (it) => {
   for (const [streams, items, size] of [
     [12, 10, 30_000],
@@ -129,6 +153,40 @@ export const progressGuarantee: Guarantee = (it) => {
       assert.ok(maxLag < ends.length / 2, `${maxLag} long ${direction} overtook an item`);
     });
   }
+
+  for (const generator of ["synchronous", "asynchronous"] as const) {
+    it(`an always-ready ${generator} producer of replies lets timers and other calls run`, {
+      needs: ["streams"],
+    }, async (world) => {
+      const producer = await readyProducer(world);
+      const server = world.server().handle(Files, { download: () => producer[generator]() } as never);
+      const client = world.client(await world.listen(server));
+      const { size } = await world.run(countOf(client.call(download, { size: 0 })));
+      await producer.assertFair();
+      assert.equal(size, producer.count);
+    });
+
+    it(`an always-ready ${generator} producer of requests lets timers and other calls run`, {
+      needs: ["streams"],
+    }, async (world) => {
+      const producer = await readyProducer(world);
+      const client = world.client(await world.listen(world.server().handle(Files, { upload: countOf } as never)));
+      const { size } = await world.run(client.call(upload, producer[generator]()));
+      await producer.assertFair();
+      assert.equal(size, producer.count);
+    });
+  }
+
+  it("a loop of one-way calls lets timers and other calls run", { needs: ["one-way"] }, async (world) => {
+    const producer = await readyProducer(world);
+    const client = world.client(await world.listen(world.server().handle(Log, { report: () => {} })));
+    async function loop(): Promise<void> {
+      for (const request of producer.synchronous()) await client.call(report, request);
+    }
+    await world.run(client.call(report, { chunk: new Uint8Array(1) }));
+    await world.run(loop());
+    await producer.assertFair();
+  });
 
   it("cancellations take effect while requests wait for the memory that the cancelled streams hold", {
     needs: ["streams", "cancel messages"],
