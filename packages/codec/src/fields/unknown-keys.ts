@@ -4,6 +4,12 @@ import { versionsOf } from "../engine/versions.ts";
 /** The property of a `message` that holds the encoded fields which its schema does not declare. */
 export const unknownKey = "$unknown";
 
+/** Adds the unknown fields to a decoded message. A computed key would turn a wide message into a hash table. */
+export function withUnknown<T extends object>(message: T, fields: Uint8Array): T {
+  (message as { $unknown?: Uint8Array }).$unknown = fields;
+  return message;
+}
+
 /** Names are compared by at most this many characters, which bounds the cost of an error message. */
 const maxCompared = 64;
 

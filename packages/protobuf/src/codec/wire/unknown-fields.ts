@@ -1,5 +1,13 @@
 /** Preserves the fields of a message that its contract does not declare, in the message's `$unknown` property. */
-import { chargeMemory, expected, heavyWords, isBytes, unknownKey, withSegment } from "@pipit/codec/internal";
+import {
+  chargeMemory,
+  expected,
+  heavyWords,
+  isBytes,
+  unknownKey,
+  withSegment,
+  withUnknown,
+} from "@pipit/codec/internal";
 import { Input } from "./input.ts";
 
 /** Adds the position of an unknown field, with its tag, to a list of start and end pairs. Joins adjacent fields. */
@@ -19,7 +27,7 @@ export function keepUnknown(message: unknown, bytes: Uint8Array, ranges: readonl
     joined.set(field, pos);
     pos += field.length;
   }
-  (message as Record<string, unknown>)[unknownKey] = joined;
+  withUnknown(message as object, joined);
 }
 
 /** Returns the value of a `$unknown` property. Throws unless it is a sequence of whole Protobuf fields. */

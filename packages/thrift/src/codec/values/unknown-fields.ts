@@ -3,7 +3,16 @@
  * arrived in, so that they can be written back in either.
  */
 import { Writer } from "@pipit/codec";
-import { chargeMemory, expected, fail, heavyWords, isBytes, unknownKey, withSegment } from "@pipit/codec/internal";
+import {
+  chargeMemory,
+  expected,
+  fail,
+  heavyWords,
+  isBytes,
+  unknownKey,
+  withUnknown,
+  withSegment,
+} from "@pipit/codec/internal";
 import { BinaryInput, BinaryOutput } from "../../protocol/binary.ts";
 import type { Input } from "../../protocol/input.ts";
 import type { Output } from "../../protocol/output.ts";
@@ -28,7 +37,7 @@ export class UnknownFields {
 
   /** Sets `$unknown` of a decoded struct, and returns the struct. */
   addTo(struct: object): object {
-    return Object.assign(struct, { [unknownKey]: this.take() });
+    return withUnknown(struct, this.take());
   }
 }
 
