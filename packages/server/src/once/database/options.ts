@@ -29,13 +29,16 @@ export interface DatabaseReplyStoreOptions<Transaction> {
    * Deletes rows with `expires < now`. Runs in the background, at the first call and then once in 1,000 calls. Limit it
    * to about 10,000 rows, so that a backlog does not block calls.
    *
-   * Keep the servers' clocks in sync, because one that is ahead deletes replies early, and a retry can then run again.
+   * Also compare `expires` with the database's clock, or a server whose clock is ahead deletes replies early.
    */
   prune(transaction: Transaction, now: Date): Awaitable<unknown>;
   /**
    * How long a reply is kept, in milliseconds, and always past the call's deadline. Default 86,400,000: a day.
    *
    * After that time the same key runs again, so set it well above the time for which a caller may retry.
+   *
+   * @remarks The time starts by the clock of the server that runs the call. If that clock is behind the others, its
+   * replies are deleted that much earlier.
    */
   readonly ttlMs?: number | undefined;
 }
