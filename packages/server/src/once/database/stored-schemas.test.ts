@@ -3,8 +3,10 @@ import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { setImmediate as turn } from "node:timers/promises";
+import { inflateRawSync } from "node:zlib";
 import * as c from "@pipit/codec";
 import { RpcError, service, unary } from "@pipit/core";
+import { warningsOf } from "../../../../../tooling/warnings.ts";
 import { ListeningTransport } from "../../../test/support/listening-transport.ts";
 import { ModelDatabase } from "../../../test/support/model-database.ts";
 import { createServer } from "../../create-server.ts";
@@ -163,10 +165,96 @@ function large(count: number): c.AnyCodec {
   return c.message({ id: c.u32, details: c.optional(c.message(Object.fromEntries(fields))) });
 }
 
-test("a reply whose schema is too large to store is read with the reader's schema", async () => {
+/** A struct with 400 numbers after these fields. Its schema is stored deflated. */
+function wide(fields: object, last: object = {}): c.AnyCodec {
+  const numbers = Object.fromEntries(Object.keys(filler).map((name) => [name, c.u32]));
+  return c.struct({ ...fields, ...numbers, ...last });
+}
+const filler = Object.fromEntries(Array.from({ length: 400 }, (_, i) => [`someDescriptiveName${i}`, i]));
+const state = (...names: [string, ...string[]]) => ({ state: c.enumeration(names) });
+const pay = (...tags: string[]) => ({ pay: c.union(Object.fromEntries(tags.map((tag) => [tag, c.string]))) });
+const [ids, reordered] = [
+  { id: c.u32, n: c.u32 },
+  { n: c.u32, id: c.u32 },
+];
+const tree = (name: string): c.AnyCodec => {
+  const Tree: c.AnyCodec = c.struct({ [name]: c.u32, children: c.array(c.lazy(() => Tree)) });
+  return Tree;
+};
+
+for (const [change, writer, reader, value, expected = value] of [
+  ["no change", wide(ids), wide(ids), order],
+  ["a new order of fields", wide(ids), wide(reordered), order],
+  ["a new order of nested fields", wide({ a: c.array(Order) }), wide({ a: c.array(Reordered) }), { a: [order] }],
+  ["a new order of enumeration values", wide(state("new", "paid")), wide(state("paid", "new")), { state: "paid" }],
+  ["a new optional field at the end", wide(ids), wide(ids, { note: c.optional(c.string) }), order],
+  ["a rename without an alias", wide(ids), wide({ id: c.u32, count: c.u32 }), order, { id: 7, count: 1 }],
+  ["a rename of its enumeration value", wide(state("paid")), wide(state("done")), { state: "paid" }, { state: "done" }],
+  ["a rename of its case", wide(pay("iban")), wide(pay("bank")), iban, { pay: { type: "bank", value: "DE1" } }],
+  [
+    "a rename in a recursive type",
+    wide({ a: tree("x") }),
+    wide({ a: tree("y") }),
+    { a: { x: 1, children: [] } },
+    { a: { y: 1, children: [] } },
+  ],
+  [
+    "a rename, and a new order in a part that the reply lacks",
+    wide({ x: c.u32, a: c.optional(Order), b: c.array(Order) }),
+    wide({ y: c.u32, a: c.optional(Reordered), b: c.array(Reordered) }),
+    { x: 1, b: [] },
+    { y: 1, b: [] },
+  ],
+] as const) {
+  test(`a retry gets a reply with hundreds of fields after ${change}`, async () => {
+    assert.deepEqual(await replay(writer, reader, { ...filler, ...value }), { ...filler, ...expected });
+  });
+}
+
+for (const [change, writer, reader, value] of [
+  ["a new required field", wide(ids), wide(ids, { tax: c.u32 }), order],
+  ["a rename and a new order", wide(ids), wide({ count: c.u32, id: c.u32 }), order],
+  [
+    "a rename and a new order of nested fields",
+    wide({ x: c.u32, a: c.array(Order) }),
+    wide({ y: c.u32, a: c.array(Reordered) }),
+    { x: 1, a: [order] },
+  ],
+  ["the removal of its enumeration value", wide(state("new", "paid")), wide(state("paid")), { state: "new" }],
+  ["the removal of its case", wide(pay("iban", "card")), wide(pay("card")), iban],
+] as const) {
+  test(`a retry of a reply with hundreds of fields fails with data_loss after ${change}`, async () => {
+    await assert.rejects(replay(writer, reader, { ...filler, ...value }), { code: "data_loss" });
+  });
+}
+
+test("a large schema is stored in a member that earlier releases ignore", async () => {
   const database = new ModelDatabase();
   assert.deepEqual(await replay(large(150), large(151), { id: 7 }, openStore(database)), { id: 7 });
-  assert.deepEqual(schemasIn(database), [undefined]);
+  const [{ deflated, ...others }] = schemasIn(database) as [{ deflated: string }];
+  assert.deepEqual(others, {});
+  const inflated: unknown = JSON.parse(inflateRawSync(Buffer.from(deflated, "base64")).toString());
+  assert.deepEqual(inflated, { reply: compactSchema(large(150).schema) });
+});
+
+test("the data of an error with hundreds of fields is read by name, beside such a reply", async () => {
+  const store = openStore();
+  const soldOut = { error: "soldOut", data: { ...filler, ...order } };
+  const thrown = new RpcError("failed_precondition", "Sold out", soldOut);
+  await assert.rejects(buy(store, large(150), thrown, { soldOut: wide(ids) }), soldOut);
+  await assert.rejects(buy(store, large(150), undefined, { soldOut: wide(reordered) }), soldOut);
+});
+
+test("a schema that is too large even when deflated is not stored, with a warning", async () => {
+  const names = Array.from({ length: 600 }, (_, i) => `f${createHash("sha256").update(`${i}`).digest("hex")}`);
+  const incompressible = c.message({ id: c.u32, ...Object.fromEntries(names.map((n) => [n, c.optional(c.u32)])) });
+  for (const Reply of [incompressible, large(2000)]) {
+    const database = new ModelDatabase();
+    const warnings = await warningsOf(() => buy(openStore(database), Reply, { id: 7 }));
+    assert.match(warnings.join(), /^test.Shop\/buy: the reply store cannot keep the schema of the reply,/);
+    assert.deepEqual(schemasIn(database), [undefined]);
+    await warningsOf(async () => assert.deepEqual(await buy(openStore(database), Reply), { id: 7 }));
+  }
 });
 
 test("the data of an error is read by name, even beside a schema that is too large", async () => {

@@ -1,17 +1,27 @@
+import { codecFromSchema } from "@pipit/codec";
 import type { Method } from "@pipit/core";
-import type { CompactSchema } from "../compact-schema.ts";
+import { emitWarning, methodPath } from "@pipit/core/internal";
+import { type CompactSchema, expandSchema } from "../compact-schema.ts";
 import { convertible, schemaOf, select } from "../convert-result.ts";
 import type { StoredReply } from "../reply-store.ts";
 import { calledMethod, type ConvertibleReply, type MethodClaimRequest } from "../store-extensions.ts";
+import { deflateJson, inflateJson } from "./deflated-json.ts";
 
 /** The schemas that wrote a row's result (docs/exactly-once-rules.md, "Row format"). A codec's bytes have no field names. */
-export interface StoredSchemas {
+export interface StoredSchemas extends Schemas {
+  /** Further {@link Schemas}, which are too large as plain text. Releases up to 1.9 ignore them. */
+  readonly deflated?: string | undefined;
+}
+
+interface Schemas {
   readonly reply?: CompactSchema | undefined;
   readonly errors?: Readonly<Record<string, CompactSchema | undefined>>;
 }
 
-/** The most characters that schemas add to a row. Every row repeats them, since the stores have only one table. */
+/** The most characters that plain schemas add to a row. Every row repeats them, since the stores have only one table. */
 const maxSchemasLength = 4096;
+/** The most characters that deflated schemas add to a row. */
+const maxDeflatedLength = 8192;
 /** The characters that the column `call` must hold to get schemas. It also has the caller, the method and the key. */
 export const minCallLength = 16_384;
 
@@ -25,20 +35,44 @@ export function schemasToStore(request: MethodClaimRequest): string | undefined 
   return schemasByMethod.get(method);
 }
 
-/** Leaves out each schema that would exceed the limit. Its message is then read with the reader's own schema. */
-function describeResults({ response, errors }: Method): string | undefined {
-  let schemas: StoredSchemas | undefined;
-  const add = (more: StoredSchemas): void => {
-    const extended = { ...schemas, ...more };
-    if (asciiJson(extended).length <= maxSchemasLength) schemas = extended;
+/** Deflates the schemas that exceed the limit, and warns of those that still do. */
+function describeResults(method: Method): string | undefined {
+  let plain: Schemas | undefined;
+  let large: Schemas | undefined;
+  let deflated: string | undefined;
+  const omitted: string[] = [];
+  const add = (type: unknown, error?: string): void => {
+    const schema = schemaOf(type);
+    if (schema === undefined) return;
+    const addTo = (schemas: Schemas | undefined): Schemas =>
+      error === undefined ? { reply: schema } : { ...schemas, errors: { ...schemas?.errors, [error]: schema } };
+    if (asciiJson(addTo(plain)).length <= maxSchemasLength) {
+      plain = addTo(plain);
+      return;
+    }
+    const text = isReadable(schema) ? deflateJson(asciiJson(addTo(large))) : undefined;
+    if (text !== undefined && text.length <= maxDeflatedLength) [large, deflated] = [addTo(large), text];
+    else omitted.push(error === undefined ? "the reply" : `the error "${error}"`);
   };
-  const reply = schemaOf(response);
-  if (reply !== undefined) add({ reply });
-  for (const [name, type] of Object.entries(errors)) {
-    const data = schemaOf(type);
-    if (data !== undefined) add({ errors: { ...schemas?.errors, [name]: data } });
+  add(method.response);
+  for (const [name, type] of Object.entries(method.errors)) add(type, name);
+  if (omitted.length > 0) {
+    emitWarning(
+      `${methodPath(method)}: the reply store cannot keep the schema of ${omitted.join(" or ")}, which is too large. ` +
+        "After a deployment that reorders its fields, a retry would get swapped values. Keep their order, or use a smaller message",
+    );
   }
-  return schemas === undefined ? undefined : asciiJson(schemas);
+  return plain === undefined && deflated === undefined ? undefined : asciiJson({ ...plain, deflated });
+}
+
+/** Whether a schema is within the limits of `codecFromSchema`, which a replay needs. */
+function isReadable(schema: CompactSchema): boolean {
+  try {
+    codecFromSchema(expandSchema(schema));
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 /** JSON that survives a column in Latin-1, whatever the names of fields and values. */
@@ -54,5 +88,10 @@ export function withConverter(
   request: MethodClaimRequest,
 ): ConvertibleReply {
   const method = request[calledMethod]?.();
-  return method === undefined ? result : convertible(result, select(result, schemas?.reply, schemas?.errors), method);
+  if (method === undefined) return result;
+  const plain = select(result, schemas?.reply, schemas?.errors);
+  if (plain !== undefined || schemas?.deflated === undefined) return convertible(result, plain, method);
+  const large = inflateJson(schemas.deflated) as Schemas | undefined;
+  // Releases up to 1.9 read these results by position, so a deployment that was safe with them must stay safe.
+  return convertible(result, select(result, large?.reply, large?.errors), method, true);
 }
