@@ -13,8 +13,8 @@ export interface EtcdServer {
   call<T>(path: string, body: object, token?: string): Promise<T>;
 }
 
-/** Starts an etcd: a new cluster, or a member in the cluster of `leader`, by default a learner. */
-export async function startEtcd(leader?: EtcdServer, { isLearner = true } = {}): Promise<EtcdServer> {
+/** Starts an etcd: a new cluster, or a learner in the cluster of `leader`. */
+export async function startEtcd(leader?: EtcdServer): Promise<EtcdServer> {
   const [port, securePort, peerPort] = [await freePort(), await freePort(), await freePort()];
   const url = `http://127.0.0.1:${port}`;
   const peerUrl = `http://127.0.0.1:${peerPort}`;
@@ -25,8 +25,8 @@ export async function startEtcd(leader?: EtcdServer, { isLearner = true } = {}):
     return (await response.json()) as T;
   };
   type Members = { members: { name?: string; peerURLs: string[] }[] };
-  const cluster = await leader?.call<Members>("/v3/cluster/member/add", { peerURLs: [peerUrl], isLearner });
-  const own = leader === undefined ? "default" : `member-${peerPort}`;
+  const cluster = await leader?.call<Members>("/v3/cluster/member/add", { peerURLs: [peerUrl], isLearner: true });
+  const own = leader === undefined ? "default" : "learner";
   const members = cluster?.members ?? [{ name: own, peerURLs: [peerUrl] }];
   const command: ServerCommand = {
     name: "etcd",

@@ -3,8 +3,10 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { test } from "node:test";
 import { fakeClock } from "../../test/fake-clock.ts";
+import { listenOnLoopback } from "../../test/remote/loopback-server.ts";
 import { RegistryRefusal } from "../remote/driver.ts";
 import { EtcdClient, EtcdError } from "./etcd-client.ts";
+import { etcdDriver } from "./etcd-driver.ts";
 
 /** How etcd refuses a token, by what has happened to it. */
 const refusals = {
@@ -62,6 +64,25 @@ test("a request that a learner rejects goes to the next member", async (t) => {
   await assert.rejects(learner.client.call("/v3/kv/range", {}), /not supported for learner/);
   const { client } = await startServer(t, [learner.url]);
   assert.deepEqual(await client.call("/v3/kv/range", {}), { token: "token-1" });
+});
+
+// Traefik cuts a request whose body stays open after 60 s, and nginx after `client_body_timeout`.
+test("a watch sends a complete request", async (t) => {
+  let length: string | undefined;
+  const server = createServer((request, response) => {
+    if (request.url !== "/v3/watch") return void response.end('{"header":{"revision":"1"}}');
+    length = request.headers["content-length"];
+    response.end();
+  });
+  using loopback = await listenOnLoopback(server);
+  const clock = fakeClock();
+  const endpoints = [new URL(`http://127.0.0.1:${loopback.port}`)];
+  const client = new EtcdClient({ endpoints, tls: undefined, credentials: undefined, clock });
+  t.after(() => client.close());
+  const driver = etcdDriver({ client, server: "etcd", prefix: "", ttlMs: 10_000, clock });
+  const listener = { onEntries() {}, onIgnored() {} };
+  await assert.rejects(driver.watch("quotes", listener, new AbortController().signal), /closed the connection/);
+  assert.notEqual(length, undefined);
 });
 
 interface FakeEtcd {

@@ -3,52 +3,29 @@ import { type TestContext, test } from "node:test";
 import type { Registry } from "@pipit/core";
 import { fakeClock, settled } from "../../test/fake-clock.ts";
 import { listServices, remoteRegistry } from "../remote/remote-registry.ts";
-import type { StreamPing } from "../remote/stream-keepalive.ts";
 import { type EtcdClient, EtcdError, etcdCodes } from "./etcd-client.ts";
 import { etcdDriver } from "./etcd-driver.ts";
 
 const ids = Array.from({ length: 1_200 }, (_, index) => `pod-${1_000 + index}`);
 
-test("a large service is read in pages of one revision, and watched from that one", async (t) => {
+test("a large service is read in pages of one revision, and watched from the next", async (t) => {
   const { registry, requests } = open(t);
   assert.deepEqual(await listedIds(registry), ids);
   await settled();
-  assert.deepEqual(requests, ["500 keys of latest", "500 keys of 1", "200 keys of 1", "watch from 1"]);
+  assert.deepEqual(requests, ["500 keys of latest", "500 keys of 1", "200 keys of 1", "watch from 2"]);
 });
 
 test("after a compaction between two pages, a service is read in one request", async (t) => {
   const { registry, requests } = open(t, { compacts: true });
   assert.deepEqual(await listedIds(registry), ids);
   await settled();
-  assert.deepEqual(requests, ["500 keys of latest", "1200 keys of latest", "watch from 2"]);
+  assert.deepEqual(requests, ["500 keys of latest", "1200 keys of latest", "watch from 3"]);
 });
 
 test("the names of services are read in pages", async (t) => {
   const { registry, requests } = open(t);
   assert.deepEqual(await listServices(registry), ["quotes"]);
   assert.equal(requests.length, 3);
-});
-
-test("a watch pings with progress requests, and skips the events that its list has", async () => {
-  const kv = (id: string, mod_revision: string) => ({
-    key: btoa(`quotes/${id}`),
-    value: btoa("invalid"),
-    mod_revision,
-  });
-  const client = {
-    call: async () => ({ header: { revision: "7" }, kvs: [kv("a", "7")] }),
-    stream(_path: string, _body: object, _signal: AbortSignal, ping: StreamPing) {
-      assert.deepEqual(JSON.parse(ping.message), { progress_request: {} });
-      const lines = ['{"result":{"watch_id":"-1"}}', '{"result": {"watch_id": "-1"}}', '{"result":{"created":true}}'];
-      assert.deepEqual(lines.map(ping.isAnswer), [true, true, false]);
-      return [{ events: [{ kv: kv("a", "7") }] }, {}, { events: [{ kv: kv("b", "8") }] }];
-    },
-  };
-  const options = { client: client as unknown as EtcdClient, server: "etcd", prefix: "", ttlMs: 1, clock: fakeClock() };
-  const ignored: string[] = [];
-  const listener = { onEntries() {}, onIgnored: (name: string) => void ignored.push(name) };
-  await assert.rejects(etcdDriver(options).watch("quotes", listener, new AbortController().signal), /closed/);
-  assert.deepEqual(ignored, ["a", "b"]);
 });
 
 async function listedIds(registry: Registry): Promise<string[]> {

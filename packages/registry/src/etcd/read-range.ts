@@ -7,7 +7,6 @@ const pageKeys = 500;
 export interface KeyValue {
   readonly key: string;
   readonly value?: string;
-  readonly mod_revision?: string;
 }
 
 /** etcd's response to a range request. */

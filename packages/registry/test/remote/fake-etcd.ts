@@ -1,4 +1,3 @@
-import type { ServerResponse } from "node:http";
 import { type LoopbackServer, serveHttp } from "./loopback-server.ts";
 
 /** The fields of all requests together. */
@@ -22,8 +21,7 @@ export function startFakeEtcd(isSecure: boolean): Promise<LoopbackServer> {
   const write = (key: string, entry?: Fields): void => {
     if (entry === undefined) stored.delete(key);
     else stored.set(key, entry);
-    const kv = { ...entry, key, mod_revision: String(history.length + 1) };
-    const event = entry === undefined ? { type: "DELETE", kv } : { kv };
+    const event = entry === undefined ? { type: "DELETE", kv: { key } } : { kv: entry };
     const line = `${JSON.stringify({ result: { events: [event] } })}\n`;
     history.push(line);
     for (const send of watches) send(line);
@@ -40,14 +38,12 @@ export function startFakeEtcd(isSecure: boolean): Promise<LoopbackServer> {
       kvs: [...stored.values()].filter((entry) => range_end !== undefined || entry.key === key),
     }),
   };
-  const handle = ({ pathname }: URL, body: string, response: ServerResponse): void => {
+  return serveHttp(({ pathname }, body, response) => {
     const fields = JSON.parse(body || "{}") as Fields;
     if (pathname !== "/v3/watch") return void response.end(JSON.stringify(calls[pathname]?.(fields) ?? {}));
     const send = (line: string): void => void response.write(line);
-    const missed = history.slice(Math.max(0, Number(fields.create_request.start_revision) - 1));
-    send(`{"result":{"created":true}}\n${missed.join("")}`);
+    send(`{"result":{"created":true}}\n${history.slice(Number(fields.create_request.start_revision) - 1).join("")}`);
     watches.add(send);
     response.on("close", () => watches.delete(send));
-  };
-  return serveHttp(handle, isSecure, "/v3/watch");
+  }, isSecure);
 }

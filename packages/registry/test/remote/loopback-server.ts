@@ -30,22 +30,15 @@ export async function listenOnLoopback(server: Server): Promise<LoopbackServer> 
   };
 }
 
-/**
- * Starts an HTTP server that handles each complete request, and leaves it to clients to close idle connections.
- *
- * @param streamingPath the path whose requests stay open, and are handled at the first part of their body
- */
+/** Starts an HTTP server that handles each complete request, and leaves it to clients to close idle connections. */
 export function serveHttp(
   handle: (url: URL, body: string, response: ServerResponse) => void,
   isSecure: boolean,
-  streamingPath?: string,
 ): Promise<LoopbackServer> {
   const onRequest = (request: IncomingMessage, response: ServerResponse): void => {
     let body = "";
     request.on("data", (part: Buffer) => (body += part.toString()));
-    request.once(request.url === streamingPath ? "data" : "end", () =>
-      handle(new URL(request.url ?? "", "http://127.0.0.1"), body, response),
-    );
+    request.on("end", () => handle(new URL(request.url ?? "", "http://127.0.0.1"), body, response));
   };
   const server = isSecure ? createHttpsServer(serverTls, onRequest) : createServer(onRequest);
   server.keepAliveTimeout = 0;
