@@ -46,3 +46,8 @@ test("a default that the contract can represent, or never uses, causes no warnin
   });
   assert.deepEqual(warnings, []);
 });
+
+test("the default of a required field, which every peer sends, causes no warning", async () => {
+  const idl = parseThrift("enum Role { UNSET, MEMBER } struct User { 1: required Role duty = Role.UNSET }");
+  assert.deepEqual(await warningsOf(() => void thriftCodec(struct({ duty: Role }), idl, "User")), []);
+});

@@ -11,11 +11,13 @@ import type {
 } from "../idl/model.ts";
 import type { ValuePlan } from "./plan.ts";
 
+type Field = Pick<ThriftField, "default" | "type" | "requiredness">;
 type Entries = ReadonlyMap<ThriftValue, ThriftValue>;
 
 /** Warns once if the default of the field `name` has an enum value that the contract lacks, and so reads as `undefined`. */
-export function warnOfLostDefault(name: string, field: Pick<ThriftField, "default" | "type">, plan: ValuePlan): void {
-  if (field.default === undefined) return;
+export function warnOfLostDefault(name: string, field: Field, plan: ValuePlan): void {
+  // No peer omits a required field, so its default is never read.
+  if (field.default === undefined || field.requiredness === "required") return;
   for (const lost of lostValues(field.default, field.type, plan)) {
     warnOnce(
       `The .thrift's default of the field ${name} has ${lost}, which the contract's enumeration lacks, ` +
