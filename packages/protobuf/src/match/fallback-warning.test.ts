@@ -16,6 +16,8 @@ test("a fallback that is sent as a zero value with a meaning causes one warning,
     ["Role", "ADMIN"],
     ["DefaultRole", "DEFAULT_ROLE_ADMIN"],
     ["Relative", "MOTHER"],
+    ["Quota", "UNLIMITED"],
+    ["Post", "NOTARY"],
   ] as const) {
     const warnings = await warningsOf(() => {
       codecOf(name, `${zero} = 0; MEMBER = 1;`);
@@ -36,6 +38,15 @@ test("a zero value that is a placeholder causes no warning", async () => {
       "ROLE_NOT_SET",
       "invalid",
       "NONE",
+      "NO_ROLE",
+      "ROLE_NIL",
+      "ROLE_NOT_KNOWN",
+      "NOT_APPLICABLE",
+      "ROLE_UNINITIALIZED",
+      "UNASSIGNED",
+      "UNDETERMINED",
+      "UNKNOWNROLE",
+      "UNKNOWN0",
     ]) {
       codecOf("Role", `${zero} = 0; MEMBER = 1;`);
     }

@@ -4,7 +4,7 @@ import type { ProtoEnum } from "../proto/model/proto.ts";
 
 /** The words by which `.proto` files mark a zero value that stands for no particular value. */
 const placeholder =
-  /(?:^|_)(?:un(?:specified|known|defined|recogni[sz]ed|set|used)|not_(?:set|specified)|do_not_use|invalid|none|null|default|other|reserved)(?:_|$)/i;
+  /(?:^|_)(?:un(?:specified|known[a-z]*|defined|recogni[sz]ed|set|used|initiali[sz]ed|assigned|determined)|not_(?:set|specified|known|applicable)|do_not_use|invalid|no|none|null|nil|default|other|reserved)(?![a-z])/i;
 
 /** Warns once if a fallback that is sent as 0, because the `.proto` lacks it, arrives as a value such as `ADMIN`. */
 export function warnIfZeroHasMeaning(type: ProtoEnum, fallback: string): void {
