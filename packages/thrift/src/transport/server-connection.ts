@@ -14,7 +14,7 @@ import { recogniseStyle, type Style } from "../protocol/recognise.ts";
 import { describeUnsupported, detectUnsupported, type Unsupported } from "../protocol/unsupported.ts";
 import { applicationErrorFormat, toApplicationError } from "./application-error.ts";
 import type { MethodFormat } from "./formats.ts";
-import { type MessageOwner, writeMessage } from "./write-message.ts";
+import { type MessageOwner, type MessageSender, writeMessage } from "./write-message.ts";
 import { rejectUnsupported } from "./reject-unsupported.ts";
 import { ReplyQueue } from "./reply-queue.ts";
 import { ThriftServerCall } from "./server-call.ts";
@@ -98,8 +98,11 @@ export class ThriftServerConnection extends UnaryServerConnection<ThriftServerCa
   /** Sends a response, or holds it until its turn. @throws RpcError if it cannot be encoded, or is too long */
   write(type: MessageType, owner: ThriftServerCall, format: MessageFormat, value: unknown): void {
     const { position } = owner;
-    if (position === undefined || this.#replies.stateOf(position) === "ready") this.#send(type, owner, format, value);
-    else this.#replies.hold(position, { type, owner, body: encodeWhole(format, value, "internal") });
+    if (position === undefined || this.#replies.stateOf(position) === "ready")
+      return this.#send(type, owner, format, value);
+    const body = encodeWhole(format, value, "internal");
+    if (type === MessageType.reply) this.replies.assertRoom(body.length);
+    this.#hold(position, { type, owner, body });
   }
 
   /** Removes a call, and sends the responses that waited for it. */
@@ -116,14 +119,27 @@ export class ThriftServerConnection extends UnaryServerConnection<ThriftServerCa
     }
   }
 
-  #send(type: MessageType, owner: MessageOwner, format: MessageFormat, value: unknown): void {
-    const sender = type === MessageType.exception ? this.errorSender : this;
+  #hold(position: number, response: HeldResponse): void {
+    this.replies.heldBytes += response.body.length;
+    this.#replies.hold(position, response);
+  }
+
+  #send(
+    type: MessageType,
+    owner: MessageOwner,
+    format: MessageFormat,
+    value: unknown,
+    replySender: MessageSender = this,
+  ): void {
+    const sender = type === MessageType.exception ? this.errorSender : replySender;
     if (!this.closed) writeMessage(sender, this.style, type, owner, format, value);
   }
 
   #sendHeld({ type, owner, body }: HeldResponse): void {
+    this.replies.heldBytes -= body.length;
     try {
-      this.#send(type, owner, rawMessages, body);
+      // The reply has been given its room in memory, so only the send limit applies.
+      this.#send(type, owner, rawMessages, body, { output: this.output, maxSendBytes: this.maxSendBytes });
     } catch (thrown) {
       // The response exceeds the send limit. Its handler has ended, so the error is sent from here.
       const { code, message } = RpcError.from(thrown);
@@ -196,6 +212,6 @@ export class ThriftServerConnection extends UnaryServerConnection<ThriftServerCa
       return this.onFault("too many unanswered requests with one sequence id (limits.maxStreams)");
     const position = this.#replies.add(seqid);
     const owner = { name: copyBytes(name), seqid };
-    this.#replies.hold(position, { type: MessageType.exception, owner, body: encodeWhole(format, exception) });
+    this.#hold(position, { type: MessageType.exception, owner, body: encodeWhole(format, exception) });
   }
 }

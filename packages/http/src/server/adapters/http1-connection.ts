@@ -79,8 +79,9 @@ export class Http1Connection implements WireConnection, ConnectionOwner {
     this.#router = router;
     this.#options = options;
     this.#stream = stream;
-    this.#requests = new NodeConnection(router, this, stream.peer, options.caller);
+    const { peer } = stream;
     const socket = (this.#socket = toSocket(stream));
+    this.#requests = new NodeConnection(router, this, socket, peer, options.caller);
     connections.set(socket, this);
     socket.once("close", () => {
       this.#stopTimer?.();
