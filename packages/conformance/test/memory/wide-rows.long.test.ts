@@ -114,6 +114,19 @@ const shapes: Readonly<Record<string, Table>> = {
     names: () => ["1000"],
     rows: (names) => new Array<object>(50_000).fill(objectOf(names, true)),
   },
+  "rows with the numeric name 1": {
+    names: () => ["1"],
+    rows: (names) => new Array<object>(50_000).fill(objectOf(names, true)),
+  },
+  "rows with a number for each hour": {
+    names: () => times(24, String),
+    rows: (names) => new Array<object>(20_000).fill(objectOf(names, true)),
+    isCompact: true,
+  },
+  "rows that lack one hour": {
+    names: () => times(24, String),
+    rows: (names) => new Array<object>(5000).fill(objectOf(names.toSpliced(9, 1), true)),
+  },
   "rows of 1,100 fields": {
     names: () => namesOf(1100),
     rows: (names) => new Array<object>(80).fill(objectOf(names, true)),
