@@ -2,7 +2,8 @@
  * Loads the code that `compileToSource` has saved. Its text must not change, so it neither counts colliding map keys nor
  * checks wide rows. It therefore hands a large request that may have those to the interpreter, which does both.
  */
-import { chargeMemory, decodedSize } from "../bytes/decoded-size.ts";
+import { minKeys } from "../bytes/colliding-keys.ts";
+import { chargeMemory, decodedSize, entryWords } from "../bytes/decoded-size.ts";
 import type { StructNode } from "../kinds/struct.ts";
 import { isSmallIndex } from "../support/own-properties.ts";
 import { needsRowCheck } from "../support/wide-rows.ts";
@@ -17,12 +18,16 @@ const maxWordsWithCostlyKeys = 8192;
 export function loadSavedCode(plan: Plan, create: Factory, externals: readonly unknown[]): Compiled {
   const nodes = new Set([plan.node]);
   for (const { children } of nodes) for (const child of children) nodes.add(child);
-  const isCostly = [...nodes].some(hasCostlyKeys);
-  if (!isCostly && ![...nodes].some(hasCheckedRows)) return create(externals);
+  let minCostlyCharge = Infinity;
+  for (const node of nodes) minCostlyCharge = Math.min(minCostlyCharge, minCostlyChargeOf(node));
+  if (minCostlyCharge === Infinity && ![...nodes].some(hasCheckedRows)) return create(externals);
   let wordsAtStart = Infinity;
-  let stopBelow = -Infinity;
+  let costlyWords = 0;
   const chargeOrBailOut = (words: number): void => {
-    if (decodedSize.wordsLeft - words >= stopBelow) return chargeMemory(words);
+    if (words >= minCostlyCharge) costlyWords += words;
+    const { wordsLeft, largeBelow } = decodedSize;
+    const isLarge = costlyWords > maxWordsWithCostlyKeys || wordsLeft - words < largeBelow;
+    if (!isLarge || largeBelow === 0) return chargeMemory(words);
     decodedSize.wordsLeft = wordsAtStart;
     throw new RangeError("The interpreter decodes this request");
   };
@@ -30,19 +35,24 @@ export function loadSavedCode(plan: Plan, create: Factory, externals: readonly u
   return {
     ...code,
     decode(bytes, view, start, end, views) {
-      const { wordsLeft, largeBelow } = decodedSize;
-      wordsAtStart = wordsLeft;
-      stopBelow = largeBelow === 0 ? -Infinity : isCostly ? wordsLeft - maxWordsWithCostlyKeys : largeBelow;
+      wordsAtStart = decodedSize.wordsLeft;
+      costlyWords = 0;
       return code.decode(bytes, view, start, end, views);
     },
   };
 }
 
-/** Whether a type is a map whose keys may be colliding numbers, or a struct whose numeric names may take 12 kB. */
-function hasCostlyKeys(node: Node): boolean {
-  if (node.kind === "map") return !["string", "uuid", "bool"].includes((node.children[0] as Node).kind);
+/**
+ * The fewest machine words that are charged at once for a value with costly keys: a long map whose keys may be colliding
+ * numbers, or a struct whose numeric names may take 12 kB. `Infinity` for any other type.
+ */
+function minCostlyChargeOf(node: Node): number {
+  if (node.kind === "map") {
+    const { kind } = node.children[0] as Node;
+    return ["string", "uuid", "bool", "enumeration"].includes(kind) ? Infinity : minKeys * entryWords;
+  }
   const fields = fieldsOf(node);
-  return fields.some(({ optional }) => optional) && fields.some(({ name }) => isSmallIndex(name));
+  return fields.some(({ optional }) => optional) && fields.some(({ name }) => isSmallIndex(name)) ? 0 : Infinity;
 }
 
 function hasCheckedRows(node: Node): boolean {
