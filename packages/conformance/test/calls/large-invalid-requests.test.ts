@@ -63,6 +63,14 @@ test("the issues after which Zod continues get a bounded number of messages", as
   assert.deepEqual([issues.length, messages], [100, 100]);
 });
 
+test("a small request gets fewer issues only if it is deep and has hundreds of them", async () => {
+  const Folder: z.ZodType = z.lazy(() => z.object({ ids: z.array(z.number()).optional(), sub: Folder.optional() }));
+  const folder = (depth: number, ids: unknown[]): object => (depth === 0 ? { ids } : { sub: folder(depth - 1, ids) });
+  for (const value of [folder(10, rows(2000, "")), folder(40, rows(50, ""))])
+    assert.deepEqual((await validateRequest(Folder, value)).issues, Folder.safeParse(value).error?.issues);
+  assert.ok((await validateRequest(Folder, folder(40, rows(2000, "")))).issues.length < 500);
+});
+
 test("a large valid request has the schema's usual output, also where the schema recovers from issues", async () => {
   const [A, B] = [z.strictObject({ a: z.string() }), z.strictObject({ b: z.number() })];
   const schemas = [
