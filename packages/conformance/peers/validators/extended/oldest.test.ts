@@ -15,6 +15,8 @@ const textOf = (path: string): string => readFileSync(join(root, path), "utf8");
 const files = workspaces()
   .flatMap((workspace) => [...filesUnder(`${workspace}/src`), ...filesUnder(`${workspace}/test`)])
   .filter((path) => path.endsWith(".test.ts") && !path.includes(".long."))
+  // All files run in one process, which prints that warning only once.
+  .filter((path) => !path.endsWith("zod3-warning.test.ts"))
   .filter((path) => /^import .* from "(zod|valibot|\.\/5-once-replays)/mu.test(textOf(path)));
 
 describe(`with Valibot ${oldest.valibot}`, { concurrency: true }, () => {
