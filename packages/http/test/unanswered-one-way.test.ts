@@ -40,17 +40,29 @@ async function connect(options: { readonly windowBytes?: number } = {}) {
   return { network, serverHost, lengths, append, pass, openCalls };
 }
 
-test("an unanswered one-way call frees its socket 15 s after its deadline", async () => {
+test("an unanswered one-way call frees its socket five minutes after its deadline", async () => {
   const { network, lengths, append, pass, openCalls } = await connect();
   network.links[0]?.silence();
   await append("lost");
-  await pass(24);
+  await pass(309);
   assert.equal(openCalls(), 1);
   await pass(2);
   assert.equal(openCalls(), 0);
   await append("next");
   await pass(10);
   assert.deepEqual(lengths, [4]);
+});
+
+test("a one-way call does not leave a proxy that holds it for a minute", async () => {
+  const { network, serverHost, append, pass, openCalls } = await connect();
+  const [link] = network.links;
+  serverHost.freeze();
+  await append("held");
+  await pass(60);
+  serverHost.thaw();
+  await pass(10);
+  assert.equal(openCalls(), 0);
+  assert.ok(network.links.length === 1 && network.links[0] === link);
 });
 
 test("a one-way call that a server ends at its deadline keeps its socket", async () => {
@@ -64,7 +76,7 @@ test("a one-way call that a server ends at its deadline keeps its socket", async
   assert.ok(network.links.length === 1 && network.links[0] === link);
 });
 
-for (const seconds of [20, 40]) {
+for (const seconds of [20, 320]) {
   test(`a one-way handler runs to its end after its server was blocked for ${seconds} s`, async () => {
     const { serverHost, lengths, append, pass } = await connect();
     serverHost.freeze();
@@ -90,7 +102,7 @@ test("a one-way request is not cut while the socket still has a part of it to se
   const { serverHost, lengths, append, pass, openCalls } = await connect({ windowBytes: 1000 });
   serverHost.freeze();
   await append("x".repeat(5000));
-  await pass(45);
+  await pass(320);
   assert.equal(openCalls(), 1);
   serverHost.thaw();
   await pass(10);

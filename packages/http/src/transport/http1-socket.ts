@@ -10,6 +10,12 @@ import { SocketAgent } from "./socket-agent.ts";
 /** How long a socket may be idle unless the server names its timeout, in ms. Node's and Apache's close after 5 s. */
 const defaultIdleMs = 4000;
 
+/**
+ * How long after its deadline a one-way call waits for its response, in ms. A proxy may still hold the request, or a
+ * third-party handler may still run, and both may give up if the client leaves. Node's `fetch` waits as long.
+ */
+const onewayGraceMs = 300_000;
+
 /** The bytes of a request stream that are written in one event loop turn, at most. */
 const maxBatchBytes = 64 * 1024;
 
@@ -211,15 +217,10 @@ export class Http1Socket extends BaseClientConnection {
     handler?.onSent();
   }
 
-  /**
-   * Closes the socket of a one-way call whose response is overdue, since no caller is left to cancel it. The server's
-   * deadline starts only when the request arrives, so it gets as much more time as keepalive allows a silent peer.
-   */
+  /** Closes the socket of a one-way call whose response is overdue, since no caller is left to cancel it. */
   #expireAfter(exchange: Http1ClientExchange, leftMs: number): void {
-    const { clock, limits } = this.options;
-    const delayMs = leftMs + limits.keepaliveMs + limits.keepaliveTimeoutMs;
-    if (delayMs === Number.POSITIVE_INFINITY) return;
-    exchange.stopExpiry = startPeerTimeout(clock, delayMs, () => {
+    if (leftMs === Number.POSITIVE_INFINITY) return;
+    exchange.stopExpiry = startPeerTimeout(this.options.clock, leftMs + onewayGraceMs, () => {
       // Closing would drop the bytes that the operating system has not accepted yet.
       if (this.traffic.unsentBytes > 0) this.#expireAfter(exchange, 0);
       else exchange.abort();
