@@ -334,3 +334,16 @@ test("a notice that one datagram exceeds the path MTU fails no call", async () =
   assert.deepEqual(await run(Promise.all(texts.map((text) => write(request(text, 0, 100))))), texts);
   assert.deepEqual(runs, texts);
 });
+
+test("a client keeps its socket while its callers cancel each call before the server answers", async () => {
+  const { serve, connect, failure, clock, sockets } = scene();
+  await serve();
+  const { write } = connect();
+  for (let i = 0; i < 10; i++) {
+    const controller = new AbortController();
+    clock.after(20, () => controller.abort());
+    assert.equal((await failure(write(request("a", 0, 5000), { signal: controller.signal }))).code, "cancelled");
+    await clock.advance(4000);
+  }
+  assert.ok(!typesOf(sockets.sent).includes(Type.close));
+});
