@@ -90,6 +90,10 @@ export class Http1Pool implements HttpClientConnection {
     if (this.openCalls === 0) this.destroy();
   }
 
+  closeIdleSockets(): void {
+    for (const socket of [...this.#idle]) socket.close();
+  }
+
   destroy(error?: RpcError): void {
     if (this.state === "closed") return;
     this.state = "closed";
