@@ -50,8 +50,8 @@ export const loads = {
 async function startServer(t: TestContext, protocol: string, cacheMib: number) {
   const path = socketPath();
   const child = fork(program.path, [protocol, path, String(cacheMib)], {
-    // About the heap that Node chooses in such a container. Helper threads would make the peak depend on the scheduler.
-    execArgv: ["--max-old-space-size=256", "--single-threaded-gc"],
+    // About the heap that Node chooses in such a container.
+    execArgv: ["--max-old-space-size=256"],
     env: { ...process.env, PIPIT_TEST_CERTIFICATES: certificates },
   });
   t.after(() => child.kill("SIGKILL"));

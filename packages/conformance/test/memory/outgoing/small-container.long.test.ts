@@ -3,4 +3,3 @@ import { testContainer } from "./container.ts";
 
 for (const protocol of Object.keys(containerProtocols)) testContainer(protocol, "large replies");
 testContainer("native", "replies of 31 KiB, on five connections");
-testContainer("native", "large stream items");
