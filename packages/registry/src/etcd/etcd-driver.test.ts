@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { type TestContext, test } from "node:test";
 import type { Registry } from "@pipit/core";
 import { fakeClock, settled } from "../../test/fake-clock.ts";
@@ -28,6 +29,50 @@ test("the names of services are read in pages", async (t) => {
   assert.equal(requests.length, 3);
 });
 
+test("a quiet watch stays while etcd reports its progress, and starts anew once its member is silent", async (t) => {
+  const clock = fakeClock();
+  const registered = ["a"];
+  let watches = 0;
+  let isFrozen = false;
+  const client = {
+    call: async () => ({ header: { revision: "1" }, kvs: registered.map(kvOf) }),
+    async *stream(_path: string, { create_request }: { create_request: object }, signal: AbortSignal) {
+      watches++;
+      const aborted = once(signal, "abort");
+      while (!signal.aborted) {
+        await Promise.race([aborted, new Promise<void>((resolve) => clock.after(22 * 60_000, resolve))]);
+        if ("progress_notify" in create_request && !isFrozen) yield {};
+      }
+    },
+    close() {},
+  } as unknown as EtcdClient;
+  const events: unknown[] = [];
+  const driver = etcdDriver({ client, server: "etcd", prefix: "", ttlMs: 10_000, clock });
+  const registry = remoteRegistry(driver, { clock, onEvent: (event) => void events.push(event) });
+  t.after(() => registry.close());
+  let seen: string[] = [];
+  void (async () => {
+    for await (const { instances } of registry.watch("quotes")) seen = instances.map(({ id }) => id);
+  })();
+  const pass = async (minutes: number): Promise<void> => {
+    for (let i = 0; i < minutes; i++) {
+      await settled();
+      await clock.advance(60_000);
+    }
+  };
+
+  await pass(120);
+  assert.equal(watches, 1);
+  isFrozen = true;
+  registered.push("b");
+  await pass(28);
+  assert.deepEqual({ watches, seen, events }, { watches: 2, seen: ["a", "b"], events: [] });
+});
+
+function kvOf(id: string) {
+  return { key: btoa(`quotes/${id}`), value: btoa(JSON.stringify({ id, host: "h", port: 1 })) };
+}
+
 async function listedIds(registry: Registry): Promise<string[]> {
   return (await registry.list("quotes")).instances.map(({ id }) => id);
 }
@@ -35,7 +80,6 @@ async function listedIds(registry: Registry): Promise<string[]> {
 /** Connects to an etcd whose revision grows with each read. */
 function open(t: TestContext, { compacts = false } = {}): { registry: Registry; requests: string[] } {
   const requests: string[] = [];
-  const kvOf = (id: string) => ({ key: btoa(`quotes/${id}`), value: btoa(JSON.stringify({ id, host: "h", port: 1 })) });
   const client = {
     async call(_path: string, { key, limit, revision }: { key: string; limit?: number; revision?: string }) {
       if (compacts && revision !== undefined) throw new EtcdError("range", etcdCodes.outOfRange, "compacted");
