@@ -169,17 +169,23 @@ test("the compact copy of a row keeps inherited and numeric names", () => {
   assert.deepEqual(measure(codec, codec.encode(row), true).value, row);
 });
 
-test("an unknown field does not turn a wide message into a hash table", () => {
-  const names = namesOf(90);
-  const tableOf = (fields: readonly string[]) =>
-    message({ rows: array(message(objectOf(fields, optional(bool)))) }) as unknown as Codec<unknown>;
-  const newer = [...names, "added"];
-  const senders = new Map(binaryDecoders(tableOf(newer), ...idlOf(newer)));
-  const rows = new Array<object>(1000).fill(objectOf(newer, true));
-  for (const [name, decoder] of binaryDecoders(tableOf(names), ...idlOf(names))) {
-    if (!/Protobuf|Thrift/.test(name)) continue;
-    const { value, charged, used } = measure(decoder, (senders.get(name) as Decoder).encode({ rows }), true);
-    assert.ok(Object.hasOwn((value as { rows: object[] }).rows[0] as object, "$unknown"), name);
-    assert.ok(used < 1.5 * charged + otherBytes, `${name} took ${used} bytes, and charged ${charged}`);
-  }
-});
+// From 128 fields on, V8 creates the object literal of generated code in another way.
+for (const width of [90, 127, 128, 172]) {
+  test(`an unknown field does not turn a message of ${width} fields into a hash table`, () => {
+    const names = namesOf(width);
+    const tableOf = (fields: readonly string[]) =>
+      message(
+        { rows: array(message(objectOf(fields, optional(bool)), { name: "test.Row" })) },
+        { name: "test.Table" },
+      ) as unknown as Codec<unknown>;
+    const newer = [...names, "added"];
+    const senders = new Map(binaryDecoders(tableOf(newer), ...idlOf(newer)));
+    const rows = new Array<object>(1000).fill(objectOf(newer, true));
+    for (const [name, decoder] of binaryDecoders(tableOf(names), ...idlOf(names))) {
+      if (!/Protobuf|Thrift|Hessian/.test(name)) continue;
+      const { value, charged, used } = measure(decoder, (senders.get(name) as Decoder).encode({ rows }), true);
+      assert.ok(Object.hasOwn((value as { rows: object[] }).rows[0] as object, "$unknown"), name);
+      assert.ok(used < 1.5 * charged + otherBytes, `${name} took ${used} bytes, and charged ${charged}`);
+    }
+  });
+}

@@ -18,8 +18,8 @@ export function addRange(ranges: number[] | undefined, start: number, end: numbe
   return ranges;
 }
 
-/** Copies the unknown fields at `ranges` of `bytes` to the decoded `message`. */
-export function keepUnknown(message: unknown, bytes: Uint8Array, ranges: readonly number[]): void {
+/** Copies the unknown fields at `ranges` of `bytes` to the decoded `message`, and returns it. */
+export function keepUnknown(message: unknown, bytes: Uint8Array, ranges: readonly number[]): object {
   chargeMemory(heavyWords + 1);
   const joined = new Uint8Array(ranges.reduce((size, at, i) => size + (i % 2 === 0 ? -at : at), 0));
   for (let i = 0, pos = 0; i < ranges.length; i += 2) {
@@ -27,7 +27,7 @@ export function keepUnknown(message: unknown, bytes: Uint8Array, ranges: readonl
     joined.set(field, pos);
     pos += field.length;
   }
-  withUnknown(message as object, joined);
+  return withUnknown(message as object, joined);
 }
 
 /** Returns the value of a `$unknown` property. Throws unless it is a sequence of whole Protobuf fields. */
