@@ -25,5 +25,20 @@ test("an estimate runs no getter, and survives cycles, depth and a revoked Proxy
 
   const { proxy, revoke } = Proxy.revocable({}, {});
   revoke();
-  assert.equal(estimateSize({ proxy }), 0);
+  assert.equal(estimateSize({ proxy }), 8);
+});
+
+test("an object that many items share is measured and counted once", () => {
+  const data = new Uint8Array(1000);
+  const index = { a: "x".repeat(500) };
+  assert.equal(estimateSize({ data, index }), 1500);
+  assert.equal(estimateSize({ data, index }), 16);
+});
+
+test("an estimate runs no trap of a Proxy, and no iterator of a subclass", (t) => {
+  const run = t.mock.fn(() => []);
+  const collections = [[], new Map(), new Set()].map((empty) => Object.assign(empty, { [Symbol.iterator]: run }));
+  estimateSize({ proxy: new Proxy({}, { ownKeys: run }) });
+  for (const collection of collections) estimateSize(collection);
+  assert.equal(run.mock.callCount(), 0);
 });

@@ -1,40 +1,57 @@
+import { loadBuiltin } from "@pipit/core/internal";
+
 /** How many elements of a collection are measured. The others are assumed to be like them. */
 const sampleCount = 8;
 
-/** How many objects one estimate visits, which bounds its time and the depth of its recursion. */
+/** How many objects one estimate visits, which bounds the depth of its recursion. */
 const maxObjects = 128;
 
 const scalarBytes = 8;
 
-/** A rough estimate of a value's encoded size, in bytes. It runs no getter, and counts a shared object once. */
+/**
+ * The objects that any estimate has visited. A broadcast's event takes its memory once, however many streams hold it.
+ * So does an index that every entity links to, and listing its keys for each item would block the process.
+ */
+const counted = /* @__PURE__ */ new WeakSet<object>();
+
+/** How many more objects the current estimate may visit. */
+let objectsLeft = 0;
+
+let isProxy: ((value: object) => boolean) | undefined;
+
+/** A rough estimate of the memory that a value adds to those estimated before, in bytes. It runs no getter of a field. */
 export function estimateSize(value: unknown): number {
+  objectsLeft = maxObjects;
   try {
-    return sizeOf(value, undefined);
+    isProxy ??= (loadBuiltin("node:util") as { types: { isProxy: (value: object) => boolean } }).types.isProxy;
+    return sizeOf(value);
   } catch {
-    // A Proxy has thrown. If that matters, the encoder reports it.
+    // A runtime without Node's modules does not report its memory either, so no reply is refused there.
     return 0;
   }
 }
 
-function sizeOf(value: unknown, visited: Set<object> | undefined): number {
+function sizeOf(value: unknown): number {
   if (typeof value === "string") return value.length;
-  if (typeof value !== "object" || value === null) return scalarBytes;
-  if (ArrayBuffer.isView(value) || value instanceof ArrayBuffer) return value.byteLength;
-  const seen = visited ?? new Set<object>();
-  if (seen.size >= maxObjects || seen.has(value)) return scalarBytes;
-  seen.add(value);
-  if (Array.isArray(value)) return sizeOfAll(value.length, value, seen);
-  if (value instanceof Map || value instanceof Set) return sizeOfAll(value.size, value, seen);
+  if (typeof value !== "object" || value === null || counted.has(value) || isProxy?.(value)) return scalarBytes;
+  const isBytes = ArrayBuffer.isView(value) || value instanceof ArrayBuffer;
+  if (!isBytes && objectsLeft-- <= 0) return scalarBytes;
+  counted.add(value);
+  if (isBytes) return value.byteLength;
+  // A subclass's own iterator might load or consume its elements.
+  if (Array.isArray(value)) return sizeOfAll(value.length, Array.prototype.values.call(value));
+  if (value instanceof Map) return sizeOfAll(value.size, Map.prototype.entries.call(value));
+  if (value instanceof Set) return sizeOfAll(value.size, Set.prototype.values.call(value));
   let bytes = 0;
-  for (const key of Object.keys(value)) bytes += sizeOf(Object.getOwnPropertyDescriptor(value, key)?.value, seen);
+  for (const key of Object.keys(value)) bytes += sizeOf(Object.getOwnPropertyDescriptor(value, key)?.value);
   return bytes;
 }
 
-function sizeOfAll(count: number, elements: Iterable<unknown>, seen: Set<object>): number {
+function sizeOfAll(count: number, elements: Iterable<unknown>): number {
   let bytes = 0;
   let measured = 0;
   for (const element of elements) {
-    bytes += sizeOf(element, seen);
+    bytes += sizeOf(element);
     if (++measured === sampleCount) return Math.round((bytes * count) / measured);
   }
   return bytes;
