@@ -9,7 +9,7 @@ import * as mini from "zod/mini";
 import { largeRequests } from "./large-requests.ts";
 import { largeRequestZods } from "./versions.ts";
 
-/* A default server with a heap of 512 MB refuses each of these requests, and goes on. */
+/* A server with a heap of 512 MB refuses each of these requests, and goes on. */
 
 const zodFolders = JSON.parse(process.env["ZOD"] ?? "{}") as Readonly<Record<string, string>>;
 const program = fileURLToPath(new URL("programs/large-request-server.ts", import.meta.url));
@@ -21,11 +21,17 @@ for (const { zod, only } of largeRequestZods) {
     t.after(() => server.kill("SIGKILL"));
     const [port] = (await once(server, "message")) as [number];
     // On a busy machine, one validation can outlast the default wait for a ping.
-    await using client = createClient({ target: `127.0.0.1:${port}`, limits: { keepaliveTimeoutMs: 300_000 } });
+    await using client = createClient({ target: `127.0.0.1:${port}`, limits: { keepaliveTimeoutMs: 3_600_000 } });
+    const cpuSeconds = async (): Promise<number> => {
+      server.send("cpu");
+      return ((await once(server, "message")) as [number])[0];
+    };
     for (const [index, [name, [, request]]] of Object.entries(largeRequests(z, mini)).entries()) {
       if (only?.test(name) === false) continue;
       const { send } = client.service(service(`test.Row${index}`, { send: unary(z.any(), z.any()) }));
-      await assert.rejects(send(request(1), { timeoutMs: 300_000 }), { code: "invalid_argument" }, name);
+      const before = await cpuSeconds();
+      await assert.rejects(send(request(1), { timeoutMs: 3_600_000 }), { code: "invalid_argument" }, name);
+      t.diagnostic(`${name}: ${((await cpuSeconds()) - before).toFixed(1)} CPU seconds`);
     }
   });
 }

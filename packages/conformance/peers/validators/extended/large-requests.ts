@@ -104,6 +104,10 @@ export function largeRequests(z: typeof Zod, mini: typeof ZodMini): Record<strin
     "asynchronous array": [() => z.array(Known), zeros],
     "asynchronous array whose last item is invalid": [() => z.array(Known), (scale) => lastIsInvalid(zeros(scale))],
     "asynchronous rows": [() => z.array(z.object({ kind: Name, id: Known })), rows],
+    "asynchronous wide rows": [
+      () => z.array(z.object(Object.fromEntries(entries(20, Known)))),
+      (scale) => times(45_000 * scale, () => Object.fromEntries(entries(20, 0))),
+    ],
     "asynchronous nested arrays": [() => z.array(z.array(z.array(Known))), cube],
     "asynchronous rows with invalid lists": [
       () => z.array(z.object({ id: Known, ids: z.array(Positive) })),
