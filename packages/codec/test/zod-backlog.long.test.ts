@@ -5,8 +5,10 @@ import type { StandardSchemaV1 } from "../src/engine/types.ts";
 import { runSchema } from "../src/validators/run-schema.ts";
 import { boundedCopy } from "../src/zod/bounded-copy.ts";
 
+/** A heap for about 10,000 of the members below, each of which has two promises. */
+const heapLimitBytes = 29_998 * 4096;
 const validate = async (schema: StandardSchemaV1, value: unknown) =>
-  runSchema(schema, value, { abortEarly: true, copyZod: boundedCopy, canWait: true });
+  runSchema(schema, value, { abortEarly: true, copyZod: boundedCopy, canWait: true, heapLimitBytes });
 
 const ids = Array.from({ length: 11_500 }, (_, i) => i + 1);
 const entries = ids.map((id) => [`k${id}`, id] as const);
@@ -56,6 +58,13 @@ test("nested collections share a batch", async () => {
   mostRunning = 0;
   const { issues } = await validate(z.array(z.array(Id)), [ids.slice(0, 6000), ids.slice(0, 6000)]);
   assert.ok(issues === undefined && mostRunning <= 10_000, `${mostRunning} at once`);
+});
+
+test("fewer members start at once if each has many refinements", async () => {
+  mostRunning = 0;
+  const rows = ids.slice(0, 5000).map((id) => [id, id, id, id, id]);
+  const { issues } = await validate(z.array(z.tuple([Id, Id, Id, Id, Id])), rows);
+  assert.ok(issues === undefined && mostRunning <= 15_000, `${mostRunning} at once`);
 });
 
 test("a postponed member's issue has its path", async () => {

@@ -1,20 +1,25 @@
 /*
  * Zod starts the asynchronous refinements of all members of a collection at once, and each holds about a kilobyte until
- * it settles. So once enough have started, Zod gets a placeholder for each further member, and a promise that keeps the
- * collection waiting. The postponed members are validated in batches, and their outputs replace the placeholders.
+ * it settles. So once they may take about a fifth of the heap, Zod gets a placeholder for each further member,
+ * and a promise that keeps the collection waiting. The postponed members are validated in batches, and their outputs
+ * replace the placeholders. That is slower, and can change the order of a set, map or record, so it starts only then.
  */
 import type { IssueLimit } from "./limit-issues.ts";
 import type { ZodInternals, ZodPayload, ZodRunContext } from "./zod-internals.ts";
 
-/** The members and issues after which further members are postponed, counted across nested collections. */
-const maxLoad = 10_000;
+/**
+ * Members are postponed after one member, promise or issue for this many bytes of the heap's limit, counted across nested
+ * collections. Most of the heap must stay free: the placeholders of a full request take 300 MB.
+ */
+const heapBytesPerLoad = 4096;
 
 /** The load of each later batch. Its promises are collected while they are young, which halves the time. */
-const batchLoad = 1000;
+const batchLoad = 2000;
 
 /** Adds members or issues to the current batch of a validation. Returns whether the batch is complete. */
 export function addLoad(context: ZodRunContext, count: number): boolean {
-  return (context.load = (context.load ?? 0) + count) >= maxLoad;
+  context.loadLeft ??= (context.heapLimitBytes ?? Number.POSITIVE_INFINITY) / heapBytesPerLoad;
+  return (context.loadLeft -= count) <= 0;
 }
 
 /** Takes the place of a postponed member in a collection's output. */
@@ -85,7 +90,7 @@ export class Backlog {
     let settled = 0;
     while (started < members.length && !limit.enforce()) {
       const batch: ReturnType<ZodInternals["run"]>[] = [];
-      context.load = maxLoad - batchLoad;
+      context.loadLeft = batchLoad;
       do {
         const { schema, value } = members[started++] as Placeholder;
         batch.push(schema.run({ value, issues: [] }, context));

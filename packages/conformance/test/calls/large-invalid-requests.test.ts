@@ -63,12 +63,27 @@ test("the issues after which Zod continues get a bounded number of messages", as
   assert.deepEqual([issues.length, messages], [100, 100]);
 });
 
-test("a small request gets fewer issues only if it is deep and has hundreds of them", async () => {
+test("a small request gets fewer issues only if it is deep enough for them to fill the heap", async () => {
   const Folder: z.ZodType = z.lazy(() => z.object({ ids: z.array(z.number()).optional(), sub: Folder.optional() }));
   const folder = (depth: number, ids: unknown[]): object => (depth === 0 ? { ids } : { sub: folder(depth - 1, ids) });
-  for (const value of [folder(10, rows(2000, "")), folder(40, rows(50, ""))])
+  for (const value of [folder(10, rows(2000, "")), folder(40, rows(2000, "")), folder(100, rows(100, ""))])
     assert.deepEqual((await validateRequest(Folder, value)).issues, Folder.safeParse(value).error?.issues);
-  assert.ok((await validateRequest(Folder, folder(40, rows(2000, "")))).issues.length < 500);
+  assert.ok((await validateRequest(Folder, folder(100, rows(2000, "")))).issues.length < 500);
+});
+
+test("while the heap has room, all asynchronous refinements start at once, and a record keeps Zod's order", async () => {
+  let running = 0;
+  let mostRunning = 0;
+  const Id = z.number().refine(async () => {
+    mostRunning = Math.max(mostRunning, ++running);
+    await Promise.resolve();
+    return running--;
+  });
+  const schema = z.record(z.string(), Id.nullable());
+  const ids = Object.fromEntries(rows(12_000, 0).map((_, i) => [`k${i}`, i % 12 === 0 ? null : i]));
+  const { value } = await validateRequest(schema, ids);
+  assert.equal(mostRunning, 11_000);
+  assert.deepEqual(Object.keys(value), Object.keys(await schema.parseAsync(ids)));
 });
 
 test("a large valid request has the schema's usual output, also where the schema recovers from issues", async () => {
