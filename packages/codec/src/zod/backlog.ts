@@ -5,7 +5,7 @@
  * replace the placeholders. That is slower, and can change the order of a set, map or record, so it starts only then.
  */
 import type { IssueLimit } from "./limit-issues.ts";
-import type { ZodInternals, ZodPayload, ZodRunContext } from "./zod-internals.ts";
+import type { ZodInternals, ZodIssue, ZodPayload, ZodRunContext } from "./zod-internals.ts";
 
 /**
  * Members are postponed after one member, promise or issue for this many bytes of the heap's limit, counted across nested
@@ -22,15 +22,26 @@ export function addLoad(context: ZodRunContext, count: number): boolean {
   return (context.loadLeft -= count) <= 0;
 }
 
-/** Takes the place of a postponed member in a collection's output. */
+/**
+ * Takes the place of a postponed member in a collection's output. It is also the member's result for now, because a tuple
+ * or map may hold all results until its end.
+ */
 class Placeholder {
   readonly schema: ZodInternals;
   /** The member's input, and later its output. */
-  value: unknown;
+  content: unknown;
 
-  constructor(schema: ZodInternals, value: unknown) {
+  constructor(schema: ZodInternals, content: unknown) {
     this.schema = schema;
-    this.value = value;
+    this.content = content;
+  }
+
+  get value(): this {
+    return this;
+  }
+
+  get issues(): ZodIssue[] {
+    return [];
   }
 }
 
@@ -50,7 +61,7 @@ export class Backlog {
   add(schema: ZodInternals, { value }: ZodPayload): ZodPayload {
     const member = new Placeholder(schema, value);
     this.#members.push(member);
-    return { value: member, issues: [] };
+    return member;
   }
 
   /** Replaces the placeholders in the collection's finished output. Their members come last, as they have settled last. */
@@ -63,7 +74,7 @@ export class Backlog {
     } else if (output instanceof Map) {
       for (const [given, value] of output) {
         if (!(given instanceof Placeholder || value instanceof Placeholder)) continue;
-        const key = given instanceof Placeholder ? given.value : given;
+        const key = given instanceof Placeholder ? given.content : given;
         output.delete(given);
         output.set(this.#outputOf(given, key), this.#outputOf(value, key));
       }
@@ -81,7 +92,7 @@ export class Backlog {
     if (!(member instanceof Placeholder)) return member;
     const keys = typeof key === "string" || typeof key === "number" ? [key] : [];
     for (const path of this.#paths.get(member) ?? []) path.splice(0, 1, ...keys);
-    return member.value;
+    return member.content;
   }
 
   async #validate(context: ZodRunContext, limit: IssueLimit): Promise<void> {
@@ -92,8 +103,8 @@ export class Backlog {
       const batch: ReturnType<ZodInternals["run"]>[] = [];
       context.loadLeft = batchLoad;
       do {
-        const { schema, value } = members[started++] as Placeholder;
-        batch.push(schema.run({ value, issues: [] }, context));
+        const { schema, content } = members[started++] as Placeholder;
+        batch.push(schema.run({ value: content, issues: [] }, context));
       } while (started < members.length && !addLoad(context, 1));
       // oxlint-disable-next-line await-thenable -- only some members may return a promise
       for (const result of await Promise.all(batch)) this.#settle(members[settled++] as Placeholder, result, limit);
@@ -101,7 +112,7 @@ export class Backlog {
   }
 
   #settle(member: Placeholder, { value, issues }: ZodPayload, limit: IssueLimit): void {
-    member.value = value;
+    member.content = value;
     if (issues.length === 0 || limit.enforce()) return;
     const paths = issues.map(({ path = [] }): PropertyKey[] => ["", ...path]);
     this.#paths.set(member, paths);
