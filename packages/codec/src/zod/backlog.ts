@@ -17,9 +17,10 @@ const heapBytesPerLoad = 4096;
 const batchLoad = 2000;
 
 /** Adds members or issues to the current batch of a validation. Returns whether the batch is complete. */
-export function addLoad(context: ZodRunContext, count: number): boolean {
-  context.loadLeft ??= (context.heapLimitBytes ?? Number.POSITIVE_INFINITY) / heapBytesPerLoad;
-  return (context.loadLeft -= count) <= 0;
+export function addLoad({ batch }: ZodRunContext, count: number): boolean {
+  if (batch === undefined) return false;
+  batch.loadLeft ??= batch.heapLimitBytes / heapBytesPerLoad;
+  return (batch.loadLeft -= count) <= 0;
 }
 
 /**
@@ -101,7 +102,7 @@ export class Backlog {
     let settled = 0;
     while (started < members.length && !limit.enforce()) {
       const batch: ReturnType<ZodInternals["run"]>[] = [];
-      context.loadLeft = batchLoad;
+      if (context.batch !== undefined) context.batch.loadLeft = batchLoad;
       do {
         const { schema, content } = members[started++] as Placeholder;
         batch.push(schema.run({ value: content, issues: [] }, context));
