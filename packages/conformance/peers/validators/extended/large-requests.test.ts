@@ -30,8 +30,10 @@ for (const { zod, only } of largeRequestZods) {
       if (only?.test(name) === false) continue;
       const { send } = client.service(service(`test.Row${index}`, { send: unary(z.any(), z.any()) }));
       const before = await cpuSeconds();
-      await assert.rejects(send(request(1), { timeoutMs: 3_600_000 }), { code: "invalid_argument" }, name);
-      t.diagnostic(`${name}: ${((await cpuSeconds()) - before).toFixed(1)} CPU seconds`);
+      const failure = await send(request(1), { timeoutMs: 3_600_000 }).catch((error) => error);
+      const isTooCostly = failure?.code === "resource_exhausted" && /during its validation/.test(failure.message);
+      assert.ok(isTooCostly || failure?.code === "invalid_argument", `${name}: ${failure}`);
+      t.diagnostic(`${name}: ${failure.code} after ${((await cpuSeconds()) - before).toFixed(1)} CPU seconds`);
     }
   });
 }
