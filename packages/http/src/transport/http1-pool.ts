@@ -91,7 +91,7 @@ export class Http1Pool implements HttpClientConnection {
   }
 
   closeIdleSockets(): void {
-    for (const socket of [...this.#idle]) socket.close();
+    for (const socket of this.#idle) socket.close();
   }
 
   destroy(error?: RpcError): void {

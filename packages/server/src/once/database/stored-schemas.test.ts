@@ -234,7 +234,7 @@ test("a large schema is stored in a member that earlier releases ignore", async 
   const [{ deflated, ...others }] = schemasIn(database) as [{ deflated: string }];
   assert.deepEqual(others, {});
   const inflated: unknown = JSON.parse(inflateRawSync(Buffer.from(deflated, "base64")).toString());
-  assert.deepEqual(inflated, { reply: compactSchema(large(150).schema) });
+  assert.deepEqual(inflated, { reply: compactSchema((large(150) as c.Codec<unknown>).schema) });
 });
 
 test("the data of an error with hundreds of fields is read by name, beside such a reply", async () => {
