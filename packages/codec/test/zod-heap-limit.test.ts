@@ -27,9 +27,11 @@ for (const isAsync of [false, true]) {
     test(`${name} with ${isAsync ? "an asynchronous" : "a"} transform stops when the heap has no room`, async () => {
       calls = 0;
       const refined = schema.refine(() => assert.fail("A refinement got unvalidated members"));
-      const options = { abortEarly: true, copyZod: boundedCopy, canWait: true, hasRoom: () => calls < 100 };
+      const memory = { hasRoom: () => calls < 100, isAsync: false };
+      const options = { abortEarly: true, copyZod: boundedCopy, canWait: true, memory };
       const { issues } = await runSchema(refined, value, options);
       assert.deepEqual([calls, issues !== undefined], [100, true]);
+      assert.equal(memory.isAsync, isAsync, "Only promises need a reserve in the heap");
     });
   }
 }

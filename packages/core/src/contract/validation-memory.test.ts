@@ -6,8 +6,9 @@ import { ValidationMemory } from "./validation-memory.ts";
 function isStopped(usages: readonly number[], isAsync = false): boolean {
   let usedBytes = 0;
   const memory = new ValidationMemory(() => ({ usedBytes, limitBytes: 100 }));
+  memory.isAsync = isAsync;
   let hasRoom = true;
-  for (usedBytes of usages) for (let i = 0; i < 1000; i++) hasRoom = memory.hasRoom(isAsync);
+  for (usedBytes of usages) for (let i = 0; i < 1000; i++) hasRoom = memory.hasRoom();
   if (hasRoom) assert.equal(memory.confirm("result"), "result");
   else assert.throws(() => memory.confirm("result"), { code: "resource_exhausted" });
   return !hasRoom;
@@ -28,4 +29,23 @@ test("garbage at the start does not hide the growth", () => {
 
 test("a stopped validation stays stopped after a collection", () => {
   assert.ok(isStopped([5, 70, 5]));
+});
+
+test("what other code allocates while a validation waits does not stop it", async () => {
+  let usedBytes = 5;
+  const memory = new ValidationMemory(() => ({ usedBytes, limitBytes: 100 }));
+  memory.hasRoom();
+  await Promise.resolve();
+  usedBytes = 80;
+  for (let i = 0; i < 1000; i++) assert.ok(memory.hasRoom());
+});
+
+test("a validation that fills the heap in small steps between its waits is stopped", async () => {
+  let usedBytes = 5;
+  const memory = new ValidationMemory(() => ({ usedBytes, limitBytes: 100 }));
+  while (usedBytes < 100 && memory.hasRoom()) {
+    usedBytes++;
+    await Promise.resolve();
+  }
+  assert.equal(usedBytes, 61);
 });

@@ -12,17 +12,23 @@ const allowedGrowth = 1 / 5;
 /** Above this share of its limit, the heap counts as full. The limit includes up to 192 MiB for the young generation. */
 const fullShare = 3 / 5;
 
-/** The same share for a validation that may be asynchronous. Its started refinements take half as much again to finish. */
+/** The same share for a validation that is asynchronous. Its started refinements take half as much again to finish. */
 const asyncFullShare = 2 / 5;
 
 const valuesPerMeasurement = 128;
 
 /** Watches the heap during one validation. */
 export class ValidationMemory {
+  /** Whether a refinement or transform has returned a promise. */
+  isAsync = false;
   readonly #measure: typeof heapStatistics;
   #values = 0;
   /** The lowest usage counts as the start, since the first measurement may include garbage. */
   #lowestBytes = Number.POSITIVE_INFINITY;
+  /** What was allocated while the validation ran. What other code allocates while it waits must not stop it. */
+  #allocatedBytes = 0;
+  /** The last measured usage. Undefined while the validation waits. */
+  #lastBytes: number | undefined;
   #isExhausted = false;
 
   constructor(measure: typeof heapStatistics = heapStatistics) {
@@ -30,15 +36,15 @@ export class ValidationMemory {
   }
 
   /** Call this before each of many values. Once it has returned false, the validation must skip all further ones. */
-  readonly hasRoom = (isAsync: boolean): boolean => {
-    if (!this.#isExhausted && this.#values++ % valuesPerMeasurement === 0) {
-      const { usedBytes, limitBytes } = this.#measure();
-      this.#lowestBytes = Math.min(this.#lowestBytes, usedBytes);
-      const hasGrown = usedBytes - this.#lowestBytes > allowedGrowth * limitBytes;
-      this.#isExhausted = hasGrown && usedBytes > (isAsync ? asyncFullShare : fullShare) * limitBytes;
-    }
+  hasRoom(): boolean {
+    if (this.#isExhausted) return false;
+    if (this.#lastBytes === undefined) void Promise.resolve().then(() => this.#pause());
+    else if (++this.#values % valuesPerMeasurement !== 0) return true;
+    const { usedBytes, limitBytes } = this.#sample();
+    const hasGrown = Math.min(this.#allocatedBytes, usedBytes - this.#lowestBytes) > allowedGrowth * limitBytes;
+    this.#isExhausted = hasGrown && usedBytes > (this.isAsync ? asyncFullShare : fullShare) * limitBytes;
     return !this.#isExhausted;
-  };
+  }
 
   /**
    * Returns the result of a validation that has not been stopped.
@@ -53,4 +59,17 @@ export class ValidationMemory {
         "Send fewer values per message, or raise the receiver's --max-old-space-size",
     );
   };
+
+  #sample(): ReturnType<typeof heapStatistics> {
+    const heap = this.#measure();
+    this.#lowestBytes = Math.min(this.#lowestBytes, heap.usedBytes);
+    this.#allocatedBytes += Math.max(0, heap.usedBytes - (this.#lastBytes ?? heap.usedBytes));
+    this.#lastBytes = heap.usedBytes;
+    return heap;
+  }
+
+  #pause(): void {
+    this.#sample();
+    this.#lastBytes = undefined;
+  }
 }
