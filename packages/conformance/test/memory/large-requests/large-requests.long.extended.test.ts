@@ -107,9 +107,7 @@ for (const [shapeName, shape] of Object.entries(shapes))
   for (const schema of shape.schemas)
     for (const [name, protocol] of Object.entries(protocols))
       if (canCarry(name, protocol, shape, schema))
-        test(`${shapeName}, ${schema}, ${name}`, { todo: shape.openFault ?? false }, (t) =>
-          checkShape(t, shapeName, schema, name),
-        );
+        test(`${shapeName}, ${schema}, ${name}`, (t) => checkShape(t, shapeName, schema, name));
 
 for (const [name, { server: args, body, send }] of Object.entries(rawRequests)) {
   test(name, async (t) => {

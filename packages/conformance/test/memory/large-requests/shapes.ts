@@ -49,8 +49,6 @@ export interface Shape extends RowType {
   readonly isInvalid?: boolean;
   /** Whether the server must refuse the largest request. */
   readonly isTooCostly?: boolean;
-  /** Why the server may end or take too long. */
-  readonly openFault?: string;
 }
 
 const times = <T>(length: number, make: (i: number) => T): T[] => Array.from({ length }, (_, i) => make(i));
@@ -209,14 +207,13 @@ export const shapes: Readonly<Record<string, Shape>> = {
     schemas: ["Pipit"],
     rows: repeated({}),
   },
-  // These three are costly only after decoding, so one protocol suffices.
+  // These three are costly only after decoding, so one protocol suffices. The first takes over 5 s: Zod's time has no limit.
   "empty rows whose many fields Zod looks for": {
     ...narrow,
     zod: z.object(objectOf(wide, z.boolean().optional())),
     schemas: ["Zod"],
     rows: repeated({}),
     protocols: /HTTP JSON/,
-    openFault: "Zod's time for absent fields has no limit",
   },
   "empty rows that Zod fills with defaults": {
     ...narrow,
