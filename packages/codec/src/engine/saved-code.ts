@@ -4,7 +4,6 @@
  */
 import { minKeys } from "../bytes/colliding-keys.ts";
 import { chargeMemory, decodedSize, entryWords } from "../bytes/decoded-size.ts";
-import type { StructNode } from "../kinds/struct.ts";
 import { isSmallIndex } from "../support/own-properties.ts";
 import { needsRowCheck } from "../support/wide-rows.ts";
 import type { Compiled, Factory } from "./compile.ts";
@@ -61,6 +60,11 @@ function hasCheckedRows(node: Node): boolean {
     fields,
     fields.some(({ optional }) => optional),
   );
+}
+
+/** The part of a struct's node that matters here. The engine does not import the kinds. */
+interface StructNode extends Node {
+  readonly fields: readonly { readonly name: string; readonly optional: boolean }[];
 }
 
 function fieldsOf(node: Node): StructNode["fields"] {
