@@ -26,9 +26,9 @@ export function copyApps(release: EarlierRelease): string {
   cpSync(join(sources[release], "apps"), join(folder, "apps"), { recursive: true });
   const nodes = nodesFolderOf(release);
   cpSync(join(sources[release], nodes), join(folder, nodes), { recursive: true });
-  // The apps' tests import it since 1.6.
-  const sample = "tooling/sample.ts";
-  if (existsSync(join(sources[release], sample))) cpSync(join(sources[release], sample), join(folder, sample));
+  // The apps' tests import these since 1.6 and 1.9.
+  for (const file of ["tooling/sample.ts", "tooling/warnings.ts"])
+    if (existsSync(join(sources[release], file))) cpSync(join(sources[release], file), join(folder, file));
   writeFileSync(join(folder, "package.json"), JSON.stringify({ type: "module" }));
   mkdirSync(join(folder, "node_modules"));
   symlinkSync(join(folder, nodes), join(folder, "node_modules/nodes"));
