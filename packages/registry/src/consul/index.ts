@@ -64,6 +64,9 @@ const ownOptionNames: OptionNames<Omit<ConsulRegistryOptions, keyof RemoteRegist
  *
  * During an outage, calls continue with the last known instances. Local instances are re-registered afterwards.
  *
+ * While one of an instance's checks warns, a whole-numbered weight becomes 1. If all instances that take calls have a
+ * warning, and Pipit registered them, they keep their weights.
+ *
  * @example
  * const registry = consulRegistry({ token: () => readFile("consul-token", "utf8") });
  * @throws TypeError or RangeError that names the invalid option
