@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
+import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { mkdtempSync, rmSync } from "node:fs";
+import type { ClientRequest, IncomingMessage } from "node:http";
 import { request } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { after, before, test } from "node:test";
+import { after, before, type TestContext, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Registry } from "@pipit/core";
 import { freePort } from "../../../../tooling/free-port.ts";
@@ -319,6 +321,28 @@ test("a client that the API server throttles waits for Retry-After", { timeout }
   }
 });
 
+test("a report of an unreachable pod resumes the watch, without another list", { timeout }, async (t) => {
+  const service = new Service();
+  await service.serve(["a"]);
+  const responses = recordResponses(t);
+  const ofService = () => responses.filter(({ path }) => path.includes(`%3D${service.name}`));
+  const clock = fakeClock();
+  const registry = service.connect(port, { clock });
+  t.after(() => registry.close());
+  const snapshots = registry.watch(suiteService)[Symbol.asyncIterator]();
+  await snapshots.next();
+  while (ofService().length < 2) await sleep(10, undefined, { signal: t.signal });
+  registry.report?.("a", "timeout");
+  await clock.advance(5_000);
+  await service.serve(["a", "b"]);
+  await snapshots.next();
+  assert.equal(await show(registry), "a,b");
+  assert.deepEqual(
+    ofService().map(({ path }) => (path.includes("watch=1") ? "watch" : "list")),
+    ["list", "watch", "watch"],
+  );
+});
+
 test("serviceLabel merges Services, and the label pipit-tag tags their pods", { timeout }, async (t) => {
   const service = new Service();
   for (const [pod, own] of Object.entries({ a: {}, c: { "pipit-tag": "canary" } })) {
@@ -338,4 +362,16 @@ test("serviceLabel merges Services, and the label pipit-tag tags their pods", { 
 
 async function show(registry: Registry): Promise<string> {
   return (await firstOf(registry)).instances.map(({ id }) => id).join();
+}
+
+/** Collects the HTTP responses that this process receives during a test, each with the path of its request. */
+function recordResponses(t: TestContext): { readonly path: string; readonly response: IncomingMessage }[] {
+  const responses: { path: string; response: IncomingMessage }[] = [];
+  const record = (message: unknown): void => {
+    const exchange = message as { request: ClientRequest; response: IncomingMessage };
+    responses.push({ path: exchange.request.path, response: exchange.response });
+  };
+  subscribe("http.client.response.finish", record);
+  t.after(() => unsubscribe("http.client.response.finish", record));
+  return responses;
 }
