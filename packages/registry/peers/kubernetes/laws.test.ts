@@ -283,6 +283,20 @@ test("a dual-stack pod is one instance, and two ports of a host are two", { time
   }
 });
 
+test("a dual-stack pod keeps its family while the slices of the two families disagree", { timeout }, async (t) => {
+  const service = new Service();
+  await service.write([ready("a"), terminating("b"), unready("c")]);
+  const inIpv6 = ["a", "b", "c"].map((pod) => ({ ...ready(pod), addresses: [`fd00::${pod}`] }));
+  await service.addSlice("IPv6", 50_051, inIpv6);
+  const registry = service.connect();
+  t.after(() => registry.close());
+  const { instances } = await registry.list(suiteService);
+  assert.deepEqual(
+    instances.map(({ host, state }) => `${host} ${state}`),
+    [`${addressOf("a")} up`, `${addressOf("b")} draining`],
+  );
+});
+
 test("a client that the API server throttles waits for Retry-After", { timeout }, async (t) => {
   const accounts = "/api/v1/namespaces/default/serviceaccounts";
   const flowControl = "/apis/flowcontrol.apiserver.k8s.io/v1";
