@@ -264,6 +264,20 @@ test("unready pods leave at once, and terminating pods take calls only if none i
   }
 });
 
+test("the health check of a watch is exempt from the API server's queues", { timeout }, async (t) => {
+  const responses = recordResponses(t);
+  const clock = fakeClock();
+  const registry = new Service().connect(port, { clock });
+  t.after(() => registry.close());
+  await registry.watch(suiteService)[Symbol.asyncIterator]().next();
+  while (responses.length < 2) await sleep(10, undefined, { signal: t.signal });
+  await clock.advance(10_000);
+  while (responses.length < 3) await sleep(10, undefined, { signal: t.signal });
+  const exempt = "/apis/flowcontrol.apiserver.k8s.io/v1/prioritylevelconfigurations/exempt";
+  const { metadata } = await api.request<{ metadata: { uid: string } }>("GET", exempt);
+  assert.equal(responses[2]?.response.headers["x-kubernetes-pf-prioritylevel-uid"], metadata.uid);
+});
+
 test("a dual-stack pod is one instance, and two ports of a host are two", { timeout }, async (t) => {
   const service = new Service();
   await service.write([ready("a")]);
