@@ -1,5 +1,7 @@
 // Requests that a server rejects before they become calls, after a proxy has tried them on another server.
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { connect, type IncomingHttpHeaders } from "node:http2";
 import { test } from "node:test";
 import { tcpStreams } from "@pipit/transport-tcp";
 import { createClient, createServer, serverStream, service, string, unary } from "pipit";
@@ -25,6 +27,17 @@ for (const name of ["grpc", "triple", "http1", "http2"] as const) {
     await assert.rejects(shop.send(""), { code: "unimplemented", handled: "no" });
   });
 }
+
+test("grpc: the rejection of a proxy's retry is marked, even if the proxy has replaced the user-agent", async () => {
+  await using server = createServer();
+  const { port } = await server.listen({ transport: protocols.grpc.transport(tcpStreams()) });
+  const session = connect(`http://127.0.0.1:${port}`);
+  const call = { ":method": "POST", ":path": "/test.Shop/send", "content-type": "application/grpc", te: "trailers" };
+  const stream = session.request({ ...call, ...retried.metadata, "user-agent": "proxy" }).end();
+  const [response] = (await once(stream, "response")) as [IncomingHttpHeaders];
+  session.destroy();
+  assert.deepEqual([response["pipit-proxy-retried"], response["pipit-handled"]], ["1", undefined]);
+});
 
 test("after a proxy's retry, the fetch client does not resend a none call that a closed server refused", async () => {
   const server = createServer().handle(Shop, { send: () => "", find: () => "", async *watch() {} });
