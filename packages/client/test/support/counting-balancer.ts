@@ -3,7 +3,7 @@ import type { ClientOptions } from "../../src/index.ts";
 
 /** A round-robin balancer for a client's options, and the number of its picks that still lack their outcome. */
 export function countingBalancer(onDone?: () => void): {
-  balancer: ClientOptions["balancer"];
+  balancer: NonNullable<ClientOptions["balancer"]>;
   openPicks(this: void): number;
 } {
   let count = 0;
