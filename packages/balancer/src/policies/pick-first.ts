@@ -6,6 +6,9 @@ import type { Backend } from "../pool/backend.ts";
 /**
  * Sends all calls to the first endpoint in the list. After a failed call, moves to the next endpoint whose last call
  * did not fail, and stays there while it is among the most preferred endpoints. Suits a leader with standbys.
+ *
+ * Calls do not return to an endpoint because it has recovered. With `zone`, they stay in a zone whose endpoints all
+ * fail, even with `ejection`.
  */
 export function pickFirst<E extends Endpoint = Endpoint>(options?: BalancerOptions<E>): PolicyBalancer<E> {
   return createBalancer({ isOrdered: true, createSelector: () => new PickFirstSelector<E>() }, options);

@@ -15,6 +15,9 @@ export interface RingHashOptions<E extends Endpoint = Endpoint> extends Balancer
  * Consistent hashing on a ring: calls with the same key go to the same endpoint. Adding, removing or reweighting an
  * endpoint remaps only keys from or to that endpoint. A few other keys also move if the mean weight is below 1/4 or
  * above 4, or if there are more than about 400 endpoints.
+ *
+ * Without `ejection`, a failing endpoint keeps its keys. With `zone`, keys stay in a zone whose endpoints all fail,
+ * even with `ejection`.
  */
 export function ringHash<E extends Endpoint = Endpoint>(options: RingHashOptions<E> = {}): PolicyBalancer<E> {
   const pointsPerWeight = pointsPerWeightOf(options.pointsPerWeight);
