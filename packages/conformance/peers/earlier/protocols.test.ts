@@ -6,7 +6,7 @@ import { run } from "../../../../tooling/run.ts";
 import type { ClientCommand } from "./programs/shop-client.ts";
 import type { Protocol } from "./programs/shop.ts";
 import { keys, startShops } from "./shops.ts";
-import { pairsWithToday, peersSince } from "./sources.ts";
+import { pairsWithToday, peersSince, releasesBefore } from "./sources.ts";
 
 /* Processes of earlier releases and of today call each other over every protocol. */
 
@@ -16,6 +16,8 @@ after(() => shops[Symbol.asyncDispose]());
 
 const all: readonly Protocol[] = ["native", "grpc", "thrift", "thrift-compact", "dubbo", "triple"];
 const withMetadata: readonly Protocol[] = ["native", "grpc", "dubbo", "triple"];
+/** The releases that do not mark a stored error. */
+const withoutReplayMark: readonly string[] = [...releasesBefore("1.9"), "1.9"];
 
 /** The result of each scenario, and the protocols that support it. */
 const expectations: readonly (readonly [ClientCommand["scenario"], readonly Protocol[], unknown])[] = [
@@ -93,6 +95,16 @@ for (const [client, server] of pairsWithToday(earlier)) {
           assert.deepEqual({ key, caller, reply }, { key, caller, reply: { text: `run ${i + 1} at ${server}` } });
         }
       }
+    });
+
+    test(`${protocol}: a stored error is marked between ${pair} as far as each knows the mark`, async () => {
+      const target = [await shops.serve(server, { protocol })];
+      const error = { code: "failed_precondition", error: "soldOut", data: { left: 1 }, message: `run 1 at ${server}` };
+      const hasTrailer = !withoutReplayMark.includes(server);
+      assert.deepEqual(await shops.call(client, { protocol, target, scenario: "declinedTwice" }), [
+        { ...error, hasTrailer: false, hasHint: false },
+        { ...error, hasTrailer, hasHint: hasTrailer && !withoutReplayMark.includes(client) },
+      ]);
     });
   }
 

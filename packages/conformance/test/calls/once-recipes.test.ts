@@ -1,4 +1,4 @@
-// The manual's `stepKey` handler, as printed, and its advice on audit records, on tables in memory like Prisma's.
+// The manual's `stepKey` handler and `checkOut`, as printed, and its advice on audit records, on tables like Prisma's.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test, type TestContext } from "node:test";
@@ -196,4 +196,46 @@ test("an order has one audit record after a lost commit, a retry and a duplicate
   assert.deepEqual(logged, ["duplicate: buy"]);
   assert.deepEqual(database.tables.order, [{ id: orderId, item: "tea" }]);
   assert.deepEqual(database.tables.audit, [{ id: orderId + 1, action: "buy", orderId }]);
+});
+
+const Checkout = service("shop.Checkout", {
+  buy: unary(struct({ item: string }), u32, { idempotency: "once", errors: { declined: struct({ reason: string }) } }),
+});
+
+/** Returns a function that runs the guide's `checkOut` for one cart, and the keys that it has saved. */
+async function setUpCheckout(t: TestContext, options: ServerOptions, afterOrder = (): void => {}) {
+  const account = { funds: 0, orders: 0 };
+  const server = createServer({ ...options, onError() {} }).handle(Checkout, {
+    buy(_, context) {
+      if (account.funds === 0) throw context.error("declined", { reason: "no funds" });
+      account.orders++;
+      afterOrder();
+      return account.orders;
+    },
+  });
+  const savedKeys: string[] = [];
+  const cart = { item: "tea", key: "first" };
+  const names = { shop: await connect(t, server, Checkout), saveCart: () => savedKeys.push(cart.key), isRpcError };
+  const { code } = transformSync(codeBlock("docs/exactly-once.md", "function checkOut"), { loader: "ts" });
+  const checkOut = compileFunction(`${code}; return checkOut`, Object.keys(names))(...Object.values(names)) as (
+    cart: object,
+  ) => Promise<number>;
+  return { account, savedKeys, click: () => checkOut(cart) };
+}
+
+test("checkOut: a declined cart is bought once after a top-up, also with double clicks", async (t) => {
+  for (const options of [{}, { replyStore: new Database().newStore() }]) {
+    const { account, savedKeys, click } = await setUpCheckout(t, options);
+    const errors = await Promise.all([failure(click()), failure(click())]);
+    assert.deepEqual([...errors.map(({ error }) => error), savedKeys.length], ["declined", "declined", 1]);
+    account.funds = 100;
+    assert.deepEqual([...(await Promise.all([click(), click()])), await click(), account.orders], [1, 1, 1, 1]);
+  }
+});
+
+test("checkOut: the key stays after a stored internal error, whose order exists", async (t) => {
+  const { account, savedKeys, click } = await setUpCheckout(t, {}, () => assert.fail("A bug after the write"));
+  account.funds = 100;
+  for (let i = 0; i < 3; i++) assert.equal((await failure(click())).code, "internal");
+  assert.deepEqual([savedKeys, account.orders], [[], 1]);
 });

@@ -71,6 +71,32 @@ export const onceReplayGuarantee: Guarantee = (it) => {
     assert.deepEqual([await send(), runs()], ["permission_denied: Not yours", 1]);
   });
 
+  for (const failsWith of ["a declared error", "not_found", "a bug"]) {
+    it(`after ${failsWith}, only the stored error is marked`, { needs: ["keys", "metadata"] }, async (world) => {
+      const Text = struct({ text: string });
+      const Shop = service(Probe.name, { once: unary(Text, Text, { idempotency: "once", errors: { text: Text } }) });
+      const server = world.server({ onError() {} }).handle(Shop, {
+        once(data, context) {
+          if (failsWith === "a declared error") throw context.error("text", data);
+          throw failsWith === "not_found" ? new RpcError("not_found", "No such item") : new Error("A bug");
+        },
+      });
+      const client = world.client(await world.listen(server));
+      const send = (idempotencyKey: string): Promise<RpcError> =>
+        world.run(failure(client.call(Shop.methods.once, { text: "a" }, { idempotencyKey })));
+      const [first, stored, fresh] = [await send("k"), await send("k"), await send("another")];
+      const marksOf = ({ metadata, message }: RpcError): boolean[] => [
+        metadata?.has("replayed-error") === true,
+        message.includes(" (the stored answer for this idempotency key)"),
+      ];
+      assert.deepEqual([first, stored, fresh].flatMap(marksOf), [false, false, true, true, false, false]);
+      assert.deepEqual([stored.code, stored.error, stored.data], [first.code, first.error, first.data]);
+      // A gateway logs each fault under a new error id.
+      if (!world.hasGateways || failsWith !== "a bug") assert.equal(stored.serverMessage, first.serverMessage);
+      assert.doesNotMatch(stored.message, /new (idempotency )?key/);
+    });
+  }
+
   it("an interceptor that answers a replay without next does not reveal the stored reply", needs, async (world) => {
     const stub: Interceptor = async (request, next) =>
       request.metadata.has(guardHeader)

@@ -142,6 +142,19 @@ const scenarios = {
       .service(Orders)
       .place({ ...order, item }, { idempotencyKey: key, metadata })
       .catch(describe),
+  /** Repeats a call that fails with a declared error. */
+  async declinedTwice(client) {
+    const place = (): Promise<unknown> =>
+      client
+        .service(Orders)
+        .place({ ...order, item: "sold out" }, { idempotencyKey: "declined" })
+        .catch((error: RpcError) => ({
+          ...describe(error),
+          hasTrailer: error.metadata?.get("replayed-error") !== undefined,
+          hasHint: error.message.includes("the stored answer"),
+        }));
+    return [await place(), await place()];
+  },
   health: async (client) => (await client.service(Health).check({})).status,
   async watchHealth(_, { target }) {
     const proto = parseProto(`
