@@ -1,0 +1,54 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { type ClientOptions, createClient, createServer, RpcError, service, string, u32, unary } from "pipit";
+import { memory } from "pipit/testing";
+import { failure } from "../support/outcome.ts";
+
+const Bank = service("test.Bank", { charge: unary(string, u32) });
+
+/** A client of a server that counts its charges. The charge "fail" is counted, and then fails. */
+async function openBank(options: Partial<ClientOptions> = {}) {
+  const link = memory();
+  const counts = { charges: 0 };
+  const server = createServer().handle(Bank, {
+    charge(text) {
+      counts.charges++;
+      if (text === "fail") throw new RpcError("aborted", "Not confirmed");
+      return counts.charges;
+    },
+  });
+  await server.listen({ transport: link });
+  const client = createClient({ target: link.address, transport: link, ...options });
+  const close = async (): Promise<void> => void (await Promise.all([client.close(), server.close()]));
+  return { client, counts, ...client.service(Bank), [Symbol.asyncDispose]: close };
+}
+
+test("the error of an interceptor's or a fallback's own call does not deny that the handler has run", async () => {
+  await using standby = await openBank();
+  await standby.client.close();
+  await using bank = await openBank({ fallback: () => standby.charge("") });
+  assert.equal((await failure(bank.charge("fail"))).handled, "yes");
+
+  await using audited = await openBank();
+  audited.client.use(async (request, next) => {
+    if (!request.streaming && request.message === "early") await standby.charge("");
+    const reply = await next(request);
+    await standby.charge("");
+    return reply;
+  });
+  assert.equal((await failure(audited.charge("early"))).handled, "no");
+  const error = await failure(audited.charge(""));
+  assert.deepEqual([error.code, error.handled, audited.counts.charges], ["unavailable", "yes", 1]);
+});
+
+test("a fallback's error does not deny a call that an interceptor has left running", async () => {
+  await using bank = await openBank({ fallback: () => Promise.reject(new RpcError("unavailable", "No standby")) });
+  let running: Promise<unknown> | undefined;
+  bank.client.use((request, next) => {
+    running = next(request);
+    throw new RpcError("deadline_exceeded", "Too slow");
+  });
+  assert.equal((await failure(bank.charge(""))).handled, "maybe");
+  await running;
+  assert.equal(bank.counts.charges, 1);
+});
