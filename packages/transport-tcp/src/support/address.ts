@@ -1,4 +1,5 @@
 import { RpcError } from "@pipit/core";
+import { markFromCall } from "@pipit/core/internal";
 import { builtin } from "./builtin.ts";
 
 const highestPort = 65_535;
@@ -43,7 +44,6 @@ function parsePort(address: string, text: string): number {
 }
 
 function malformed(address: string, problem: string): RpcError {
-  return new RpcError("invalid_argument", `Address ${JSON.stringify(address)}: ${problem}`, {
-    handled: "no",
-  });
+  const text = `Address ${JSON.stringify(address)}: ${problem}`;
+  return markFromCall(new RpcError("invalid_argument", text, { handled: "no" }));
 }
