@@ -1,0 +1,34 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { clientStream, createClient, createServer, RpcError, service, u32 } from "pipit";
+import { memory } from "pipit/testing";
+import { failure } from "../support/outcome.ts";
+
+const Files = service("test.Files", { store: clientStream(u32, u32) });
+
+test("an upload that an interceptor sends after its call has ended is complete, or else cancelled", async () => {
+  const link = memory();
+  const stored: number[][] = [];
+  await using server = createServer().handle(Files, {
+    async store(parts) {
+      const file: number[] = [];
+      for await (const part of parts) file.push(part);
+      return stored.push(file);
+    },
+  });
+  await server.listen({ transport: link });
+  let sendLate = (): Promise<unknown> => assert.fail("No call was kept");
+  await using client = createClient({ target: link.address, transport: link }).use((request, next) => {
+    sendLate = () => next(request);
+    throw new RpcError("unavailable", "Kept for later");
+  });
+  async function* generate(): AsyncGenerator<number> {
+    yield* [1, 2];
+  }
+
+  await failure(client.service(Files).store(generate()));
+  assert.equal((await failure(sendLate())).code, "cancelled");
+  await failure(client.service(Files).store([3, 4]));
+  await sendLate();
+  assert.deepEqual(stored, [[3, 4]]);
+});
