@@ -1,10 +1,21 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type ClientOptions, createClient, createServer, RpcError, service, string, u32, unary } from "pipit";
+import {
+  type CallOptions,
+  type ClientOptions,
+  createClient,
+  createServer,
+  RpcError,
+  serverStream,
+  service,
+  string,
+  u32,
+  unary,
+} from "pipit";
 import { memory } from "pipit/testing";
-import { failure } from "../support/outcome.ts";
+import { deferred, failure } from "../support/outcome.ts";
 
-const Bank = service("test.Bank", { charge: unary(string, u32) });
+const Bank = service("test.Bank", { charge: unary(string, u32), statement: serverStream(string, u32) });
 
 /** A client of a server that counts its charges. The charge "fail" is counted, and then fails. */
 async function openBank(options: Partial<ClientOptions> = {}) {
@@ -15,6 +26,9 @@ async function openBank(options: Partial<ClientOptions> = {}) {
       counts.charges++;
       if (text === "fail") throw new RpcError("aborted", "Not confirmed");
       return counts.charges;
+    },
+    async *statement() {
+      yield counts.charges;
     },
   });
   await server.listen({ transport: link });
@@ -51,4 +65,63 @@ test("a fallback's error does not deny a call that an interceptor has left runni
   assert.equal((await failure(bank.charge(""))).handled, "maybe");
   await running;
   assert.equal(bank.counts.charges, 1);
+});
+
+test("a call that a slower interceptor may still send is not reported as unhandled", async () => {
+  await using bank = await openBank();
+  const token = deferred();
+  const late: Promise<unknown>[] = [];
+  bank.client.use((request, next) => {
+    if (!request.metadata.has("impatient")) return next(request);
+    late.push(next(request));
+    throw new RpcError("unavailable", "Too slow");
+  });
+  bank.client.use(async (request, next) => {
+    if (request.metadata.has("anonymous")) throw new RpcError("unauthenticated", "No token");
+    await token.promise;
+    return next(request);
+  });
+  for (const call of [bank.charge, (text: string, options: CallOptions) => bank.statement(text, options).next()]) {
+    assert.equal((await failure(call("", { metadata: { anonymous: "" } }))).handled, "no");
+    assert.equal((await failure(call("", { timeoutMs: 1 }))).handled, "no");
+    assert.equal((await failure(call("", { metadata: { impatient: "" } }))).handled, "maybe");
+  }
+  token.resolve();
+  await Promise.all(late);
+  assert.equal(bank.counts.charges, 1);
+});
+
+test("an interceptor's earlier run may still send a call whose later runs have failed", async () => {
+  await using bank = await openBank();
+  const token = deferred();
+  let first: Promise<unknown> | undefined;
+  bank.client.use(async (request, next) => {
+    first = next(request);
+    await next(request).catch(() => undefined);
+    return next(request);
+  });
+  bank.client.use(async (request, next) => {
+    if (first !== undefined) throw new RpcError("unauthenticated", "No token");
+    await token.promise;
+    return next(request);
+  });
+  assert.equal((await failure(bank.charge(""))).handled, "maybe");
+  token.resolve();
+  await first;
+  assert.equal(bank.counts.charges, 1);
+});
+
+test("a fallback's error does not deny a call that an outbox has sent meanwhile", async () => {
+  let sendLate = (): Promise<unknown> => assert.fail("No call was kept");
+  await using bank = await openBank({
+    async fallback(error) {
+      await sendLate();
+      throw error;
+    },
+  });
+  bank.client.use((request, next) => {
+    sendLate = () => next(request);
+    throw new RpcError("unavailable", "Kept for later");
+  });
+  assert.deepEqual([(await failure(bank.charge(""))).handled, bank.counts.charges], ["maybe", 1]);
 });
