@@ -35,11 +35,16 @@ export async function disturb(system: System): Promise<void> {
 
 function startCalls(system: System, choose: RandomChoices, count: number): void {
   const { options, methods } = system.environment;
-  const start = (): void => {
+  const batch = options.batches ? [] : undefined;
+  const start = (isOversized: boolean): void => {
     const method = methods.find((name) => name === options.method) ?? choose.of(methods);
-    void system.entry.call(method, options.handlerMs ?? choose.of([0, 0, 30, 700, 7000]), options.timeoutMs);
+    const handlerMs = options.handlerMs ?? choose.of([0, 0, 30, 700, 7000]);
+    const isLayered = method !== "follow" && (options.layers !== undefined || options.fallback === true);
+    void system.entry.call(method, handlerMs, options.timeoutMs, { batch, isOversized, isLayered });
   };
-  for (let index = 0; index < count; index++) system.entry.resources.host.clock.after(0, start);
+  const { clock } = system.entry.resources.host;
+  for (let index = 0; index < count; index++) clock.after(0, () => start(false));
+  if (batch !== undefined && count > 1) clock.after(0, () => start(true));
 }
 
 async function awaitMoment(environment: Environment, choose: RandomChoices, { on, offsetMs }: Event): Promise<void> {

@@ -31,12 +31,14 @@ class Choices extends RandomChoices {
   }
 }
 
-/** Draws two to four overlapping events, and a system in which they matter. */
+/** Draws two to four overlapping events, and a system in which they matter. Every third seed adds application code. */
 export function scenarioOf(seed: number): Scenario {
   const choose = new Choices(seededRandom(seed));
   const draw = choose.maybe(0.3, drawMild, drawFailover, drawFailover) ?? drawMixed;
+  const { options, events } = draw(choose);
+  const application = seed % 3 === 0 ? drawApplication(choose) : {};
   // JSON drops what is undefined, as in a scenario that is replayed.
-  return JSON.parse(JSON.stringify({ seed, ...draw(choose) })) as Scenario;
+  return JSON.parse(JSON.stringify({ seed, options: { ...options, ...application }, events })) as Scenario;
 }
 
 /** Events of two families. */
@@ -87,6 +89,14 @@ function drawFailover(choose: Choices): Omit<Scenario, "seed"> {
     credentials: choose.maybe(0.5, true),
   };
   return { options, events };
+}
+
+/** Interceptors and a fallback, or batches. */
+function drawApplication(choose: Choices): Options {
+  // The calls of a batch wait for one stream, so that the end of each resumes the next.
+  if (choose.below(3) === 2) return { batches: true, clientStreams: 1, connectionsPerEndpoint: undefined };
+  const length = choose.of([1, 2, 2, 3, 3]);
+  return { layers: Array.from({ length }, () => "any"), fallback: choose.maybe(0.5, true) };
 }
 
 function drawEvent(choose: Choices, kinds: readonly EventKind[]): DrawnEvent {

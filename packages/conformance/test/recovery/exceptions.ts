@@ -47,6 +47,30 @@ export const exceptions: readonly Exception[] = [
     admits: isOneWayInTransit,
     example: { seed: 1, options: { method: "tell" }, events: [{ kind: "close", variant: 1, callsAfter: 1 }] },
   },
+  {
+    // Nothing tells an outbox from an interceptor that has refused the call for good, whose "no" callers rely on.
+    rule: 'a call has run despite handled: "no"',
+    page: "status-codes.md",
+    sentence: "does not cover a client interceptor that calls `next` after it has returned or thrown",
+    admits: ({ call }) => call?.isSentFromOutbox === true && call.result?.runCount === 0,
+    example: {
+      seed: 1,
+      options: { layers: ["keeps in an outbox"], method: "plain" },
+      events: [{ kind: "reset", callsAfter: 1 }],
+    },
+  },
+  {
+    // To correct it, every interceptor of every call would need another promise, and would get copies of errors.
+    rule: 'an interceptor gets handled: "no" for a call that has run',
+    page: "status-codes.md",
+    sentence: "may be about another call that a later interceptor made",
+    admits: ({ isErrorOfOwnCall }) => isErrorOfOwnCall === true,
+    example: {
+      seed: 1,
+      options: { layers: ["retries", "calls after"], method: "plain" },
+      events: [{ kind: "reset", callsAfter: 12 }],
+    },
+  },
 ];
 
 export function exceptionFor(failure: Failure, scenario: Scenario): Exception | undefined {

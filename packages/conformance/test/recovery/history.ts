@@ -13,7 +13,16 @@ export interface Call {
   commitCount: number;
   onEndCount: number;
   attempts: CallRecord["attempts"];
-  result?: { readonly error: RpcError | undefined; readonly tookMs: number };
+  /** Whether interceptors or a fallback have delayed or failed the call on purpose. */
+  isLayered: boolean;
+  /** Whether an interceptor has called `next` after it had thrown. */
+  isSentFromOutbox: boolean;
+  result?: {
+    readonly error: RpcError | undefined;
+    readonly tookMs: number;
+    /** How many runs had started by then. */
+    readonly runCount: number;
+  };
 }
 
 /** A broken rule, with the facts that `exceptions.ts` needs. */
@@ -24,6 +33,8 @@ export interface Failure {
   readonly call?: Call;
   /** How long after its server had closed a handler started. */
   readonly lateMs?: number;
+  /** Whether the error in question is that of a call that an interceptor made. */
+  readonly isErrorOfOwnCall?: boolean;
   /** Whether the lease in question has metadata that the registry refuses. */
   readonly hasRefusedMetadata?: boolean;
 }
@@ -58,6 +69,8 @@ export class History {
       commitCount: 0,
       onEndCount: 0,
       attempts: [],
+      isLayered: false,
+      isSentFromOutbox: false,
     };
     this.calls.push(call);
     return call;

@@ -62,6 +62,21 @@ export const eventDefaults: Omit<Event, "kind"> = {
   callsAfter: 0,
 };
 
+/** What an interceptor can do. `system/layers.ts` implements each. */
+export const behaviors = [
+  "passes",
+  "refuses",
+  "waits",
+  "calls before",
+  "calls after",
+  "times out",
+  "reads ahead",
+  "retries",
+  "keeps in an outbox",
+] as const;
+
+export type Behavior = (typeof behaviors)[number];
+
 type Optional<T> = { readonly [Name in keyof T]?: T[Name] | undefined };
 
 export type DrawnEvent = Pick<Event, "kind"> & Optional<Event>;
@@ -119,6 +134,14 @@ export type Options = Optional<{
   /** The interval of further calls during the events. */
   trickleMs: number;
   keepsSubscriptions: boolean;
+
+  // What the application does around the calls that start during the events.
+  /** What each further interceptor does. With `any`, each of its runs draws a behavior. */
+  layers: readonly (Behavior | "any")[];
+  /** Adds a fallback that makes a call of its own, or times out. */
+  fallback: boolean;
+  /** Calls that start together are cancelled when one of them fails, and the last one cannot be sent. */
+  batches: boolean;
 }>;
 
 /** Plain JSON that determines a run. Every option and every detail of an event may be absent, so that it can shrink. */

@@ -31,7 +31,7 @@ function* brokenRules(call: Call, { database, events, options }: Environment): I
   if (error === undefined) return;
   if (!(error instanceof RpcError) || error.code === "internal" || error.code === "unknown")
     yield "a call fails with an internal error";
-  const isShort = method !== "follow" && call.handlerMs < 1000;
+  const isShort = method !== "follow" && call.handlerMs < 1000 && !call.isLayered;
   // A proxy or a gateway also accepts calls when no server is left, so its error alone shows no loss.
   const hasReachedServer = options.proxy || options.gateway ? call.runs.length > 0 : error.handled !== "no";
   const isLost = error.code === "unavailable" && hasReachedServer;

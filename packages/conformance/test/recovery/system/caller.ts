@@ -3,11 +3,23 @@ import { type CallOptions, type ClientOptions, createClient, type PipitClient, t
 import { type Call, describeResult, expectZero, type Failure } from "../history.ts";
 import { type Environment, ignore } from "./environment.ts";
 import { itemCount } from "./handlers.ts";
+import { Layers } from "./layers.ts";
 import { contractOf, type Message, type MethodName, type Protocol, Side, transportOf, type Work } from "./protocols.ts";
 import { Resources } from "./resources.ts";
 
 /** How much later than its deadline a call may fail. */
 const deadlineSlackMs = 200;
+
+/** More than any protocol sends. The call fails only when it has got a stream. */
+const oversizedMetadata = { padding: "x".repeat(200_000) };
+
+/** What the application does around a call. */
+interface Treatment {
+  /** The controllers of the calls that are cancelled when one of them fails. The call adds its own. */
+  readonly batch?: AbortController[] | undefined;
+  readonly isOversized?: boolean;
+  readonly isLayered?: boolean;
+}
 
 /** One client. It records its calls, and checks their replies. */
 export class Caller {
@@ -15,34 +27,47 @@ export class Caller {
   readonly resources: Resources;
   readonly #environment: Environment;
   readonly #open = new Map<Call, AbortController | undefined>();
+  readonly #layers: Layers | undefined;
   #closing: Promise<void> | undefined;
 
   constructor(environment: Environment, host: SimulatedHost, protocol: Protocol, options: ClientOptions) {
     this.#environment = environment;
     this.resources = new Resources(environment, host, "client");
+    const { layers, fallback } = environment.options;
+    this.#layers = layers || fallback ? new Layers(environment, host, this.call.bind(this)) : undefined;
     this.client = createClient({
       clock: this.resources.clock,
       random: environment.newRandom(),
       transport: transportOf(protocol)(this.resources),
       retry: { sharedReplyStore: environment.database !== undefined },
+      fallback: fallback ? this.#layers?.fallback : undefined,
       ...options,
     });
     if (environment.options.interceptor) this.client.use(async (request, next) => next(await Promise.resolve(request)));
+    for (const interceptor of this.#layers?.interceptors ?? []) this.client.use(interceptor);
     // An eager client connects when it gets a service.
     this.client.service(contractOf(environment.protocol));
   }
 
   /** Makes a call, and resolves when it has succeeded or failed. */
-  async call(method: MethodName, handlerMs: number, timeoutMs?: number): Promise<Call> {
+  async call(method: MethodName, handlerMs: number, timeoutMs?: number, treatment: Treatment = {}): Promise<Call> {
     const { history, clock } = this.#environment;
     const call = history.addCall(method, handlerMs);
-    const controller = method === "follow" || this.#environment.has("cancel") ? new AbortController() : undefined;
+    const { batch, isOversized, isLayered } = treatment;
+    const hasSignal = method === "follow" || this.#environment.has("cancel") || batch !== undefined || isLayered;
+    const controller = hasSignal ? new AbortController() : undefined;
+    if (controller !== undefined) {
+      batch?.push(controller);
+      if (isLayered) this.#layers?.add(call, controller.signal);
+    }
     const options: CallOptions = {
       timeoutMs: method === "follow" ? undefined : timeoutMs,
       signal: controller?.signal,
-      onEnd({ record }) {
+      metadata: isOversized ? oversizedMetadata : undefined,
+      onEnd({ record, error }) {
         call.onEndCount++;
         call.attempts = record?.attempts ?? [];
+        if (error !== undefined) for (const member of batch ?? []) member.abort();
       },
     };
     const startMs = clock.now();
@@ -50,10 +75,11 @@ export class Caller {
     this.#open.set(call, controller);
     const error = await this.#send(call, options).then(ignore, (thrown: RpcError) => thrown);
     this.#open.delete(call);
-    call.result = { error, tookMs: clock.now() - startMs };
+    call.result = { error, tookMs: clock.now() - startMs, runCount: call.runs.length };
     history.log(describeResult(call));
     const isLate = options.timeoutMs !== undefined && call.result.tookMs > options.timeoutMs + deadlineSlackMs;
-    if (isLate && !this.#environment.has("freezeClient")) history.fail({ rule: "a call outlives its deadline", call });
+    if (isLate && !call.isLayered && !this.#environment.has("freezeClient"))
+      history.fail({ rule: "a call outlives its deadline", call });
     return call;
   }
 
@@ -66,7 +92,7 @@ export class Caller {
   close(graceMs?: number): Promise<void> {
     this.#closing ??= this.resources.awaitClose(this.client.close({ graceMs }), () => {
       for (const call of this.#open.keys())
-        this.#environment.history.fail({ rule: "a call outlives its closed client", call });
+        if (!call.isLayered) this.#environment.history.fail({ rule: "a call outlives its closed client", call });
     });
     return this.#closing;
   }
