@@ -8,6 +8,7 @@ import { lateServices } from "./late-services.ts";
 import { messageSize } from "./message-size.ts";
 import { metadataGuarantee } from "./metadata.ts";
 import { silentConnections } from "./silent-connections.ts";
+import { strictGuarantee } from "./strict.ts";
 import { subscriptionGuarantee } from "./subscriptions.ts";
 import { tagGuarantee } from "./tags.ts";
 import { settlementGuarantee } from "./1-settlement.ts";
@@ -50,6 +51,7 @@ export const guarantees: readonly Guarantee[] = [
   messageSize,
   metadataGuarantee,
   silentConnections,
+  strictGuarantee,
   subscriptionGuarantee,
   tagGuarantee,
 ];

@@ -1,0 +1,4 @@
+import { holdsEverywhere } from "../support/suite.ts";
+import { strictGuarantee } from "./strict.ts";
+
+holdsEverywhere(strictGuarantee);
