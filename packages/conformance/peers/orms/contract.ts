@@ -25,6 +25,8 @@ export const ignoringErrors = "ignoring errors: ";
 export const beforeCommit = "before the commit: ";
 /** Before SQL, runs it on the transaction after the COMMIT, as an ORM's hook does. */
 export const afterCommit = "after the commit: ";
+/** Before SQL, runs it through the library's client, outside the call's transaction. */
+export const throughDb = "through db: ";
 
 /** The reply of a handler that has run. */
 export const reply: RegExp = /^run \d+ of process \d+$/;

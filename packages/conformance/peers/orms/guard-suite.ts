@@ -135,7 +135,11 @@ export function testNetworkFaults({ project, database, shops, first }: Setting, 
 
   void describe("faults of the network", { concurrency: true }, () => {
     before(async () => {
-      program = await project.buildShop((store) => replaced(replaced(store, "35_000", "2_000"), ": 20,", ": 2,"));
+      program = await project.buildShop((store) => {
+        const small = replaced(replaced(store, "35_000", "2_000"), ": 20,", ": 2,");
+        // As in earlier manuals, the pool has other users, whose connections the store then gets.
+        return isGuarded ? replaced(small, /(const \{ db.* = )(await )?connect\(\)/, "$1forStore") : small;
+      });
     });
 
     // The database does not answer within `query_timeout`, as when the network stalls, so `pg` never sends the ROLLBACK.

@@ -3,8 +3,9 @@ import { codeBlock } from "../../../../../tooling/manual.ts";
 import { root } from "../../../../../tooling/repository.ts";
 import type { Library } from "../libraries.ts";
 
-/** A library with the store that the manual of 1.4 printed, which users have copied. It has no guard. */
+/** A library with the store that the manual of 1.4 printed, which users have copied. It has one pool, and no guard. */
 export function withStoreOf14(library: Library, file: string): Library {
   const page = relative(root, process.env["MANUAL_1_4"] as string);
-  return { ...library, store: codeBlock(page, `// ${file}`), isGuarded: false, prunesAll: true };
+  const store = `${codeBlock(page, `// ${file}`)}\nexport const forStore = { db };`;
+  return { ...library, store, hasOnePool: true, isGuarded: false, prunesAll: true };
 }

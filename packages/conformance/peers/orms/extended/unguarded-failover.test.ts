@@ -9,7 +9,11 @@ import { drizzleOnPostgres } from "../libraries.ts";
 import { Project } from "../project.ts";
 
 function withoutGuard(store: string): string {
-  const unguarded = replaced(store, "guard(() => db.transaction(run))", "db.transaction(run)");
+  const unguarded = replaced(
+    store,
+    "forStore.guard(() => forStore.db.transaction(run))",
+    "forStore.db.transaction(run)",
+  );
   // As in a busy pool, no connection is closed for being idle.
   return replaced(unguarded, "max: 20", "max: 20, idleTimeoutMillis: 0");
 }

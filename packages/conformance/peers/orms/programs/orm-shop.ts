@@ -1,5 +1,5 @@
 import { databaseReplyStore, type DatabaseReplyStoreOptions, type ReplyRow } from "pipit";
-import { afterCommit, beforeCommit, ignoringErrors } from "../contract.ts";
+import { afterCommit, beforeCommit, ignoringErrors, throughDb } from "../contract.ts";
 import { recorded } from "./recording-pipit.ts";
 import { commitHooks, runCommitHook } from "./recording-postgres.ts";
 import { runShop } from "./shop.ts";
@@ -43,6 +43,7 @@ export function runOrmShop({ outside, execute, upsert, addOrder, unguarded, onCo
     else if (step.startsWith(beforeCommit)) lastStatements.set(transaction, step.replace(beforeCommit, ""));
     else if (step.startsWith(afterCommit))
       commitHooks.set(transaction, () => execute(transaction, step.replace(afterCommit, "")));
+    else if (step.startsWith(throughDb)) await execute(outside, step.replace(throughDb, ""));
     else await execute(transaction, step);
   }
 
