@@ -1,4 +1,6 @@
-import type { Route } from "../endpoints/route.ts";
+import type { ClientConnection, RpcError, ServerIdentity } from "@pipit/core";
+import type { EndpointChannel } from "../endpoints/endpoint-channel.ts";
+import type { Route, RoutePick } from "../endpoints/route.ts";
 import type { ClientCall } from "./client-call.ts";
 
 /**
@@ -17,6 +19,46 @@ export function nextRoute(call: ClientCall, current: Route | undefined, avoid?: 
     return !fallback || group.endpoints.some(({ id }) => id === plan.endpointId) ? group : plan.route;
   }
   return current?.isAvailable(avoid) === true ? current : plan.route.choose(tag, fallback, avoid);
+}
+
+/**
+ * Picks the endpoint of a dispatcher's first attempt.
+ *
+ * @param avoid for a hedge, the id of the endpoint that the other attempt went to
+ */
+export function pickFirst(
+  { options, plan }: ClientCall,
+  route: Route,
+  avoid: ReadonlySet<string> | undefined,
+): RoutePick | undefined {
+  const { endpointId, method } = plan;
+  if (endpointId !== undefined) return route.pickSame(endpointId, method);
+  if (avoid !== undefined) return route.pickAgain(options?.hashKey, avoid, method);
+  // A call with a key belongs on one endpoint, and a stream may not end for hours.
+  const trial = options?.hashKey === undefined && !plan.streams ? route.pickTrial(method) : undefined;
+  return trial ?? route.pickFirst(options?.hashKey, method);
+}
+
+/** Whether a channel still leads to the server process `instance`. A new connection takes a moment to tell. */
+export function processAt(
+  channel: EndpointChannel,
+  connection: ClientConnection | undefined,
+  instance: ServerIdentity,
+): "same" | "exited" | "unknown" {
+  if (connection === undefined) return channel.isRefused ? "exited" : "unknown";
+  const { server } = connection;
+  if (server === undefined) return "unknown";
+  return server.id === instance.id && server.generation === instance.generation ? "same" : "exited";
+}
+
+/** Whether a call that got no first pick waits whatever the reason: for name resolution, or since it asked to. */
+export function waitsForFirstPick({ options, plan }: ClientCall, route: Route): boolean {
+  return plan.endpointId === undefined && (!route.resolved || options?.waitForReady === true);
+}
+
+/** Whether a call that got no pick waits for one, instead of failing with `error`. */
+export function waitsAfter(error: RpcError, call: ClientCall, route: Route): boolean {
+  return call.plan.endpointId === undefined && error.code === "unavailable" && waitsForReady(call, route);
 }
 
 /** Whether a call that found no server in `route` waits for one. By default, only if a server may be restarting. */
