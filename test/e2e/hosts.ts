@@ -7,6 +7,7 @@ import { test } from "node:test";
 import { parseArgs } from "node:util";
 import { noBrowser } from "nodes/browser";
 import { freePort } from "../../tooling/free-port.ts";
+import { replaced } from "../../tooling/manual.ts";
 import { root } from "../../tooling/repository.ts";
 import { run } from "../../tooling/run.ts";
 import { Shell } from "../../tooling/shell.ts";
@@ -52,7 +53,9 @@ for (const name of positionals.length > 0 ? positionals : Object.keys(hosts)) {
 /** Writes the manual's files, and adds the suite's service to the manual's server. */
 function writeProject(project: string, host: Host): void {
   const service = filesIn("The service");
-  const rpc = `${service["rpc.ts"]}${probeHandlers(host)}`;
+  // That service is public too, and has only types.
+  const withProbe = replaced(service["rpc.ts"] ?? "", "[Greeter]", "[Greeter, Probe]");
+  const rpc = replaced(withProbe, "strict: true", 'strict: { except: ["schemas"] }') + probeHandlers(host);
   writeFiles(join(project, host.folder ?? ""), { ...service, "rpc.ts": rpc, "probe.ts": probeContract });
   writeFiles(project, { "package.json": { type: "module" }, ...host.scaffold, ...filesIn(host.heading) });
 }

@@ -56,11 +56,7 @@ async function load(t: TestContext, code: string): Promise<Untyped> {
   symlinkSync(join(root, "node_modules/pipit"), join(folder, "node_modules/pipit"), "junction");
   const withLongTimeouts = replaced(code, /createClient\(\{/g, `$& defaults: { timeoutMs: ${timeoutMs} },`);
   // The servers would log the failures that the tests provoke.
-  const quiet = replaced(
-    withLongTimeouts.replaceAll("createServer()", "createServer({})"),
-    /createServer\(\{/g,
-    "$& onError() {},",
-  );
+  const quiet = replaced(withLongTimeouts, /createServer\(\{/g, "$& onError() {},");
   writeFileSync(join(folder, "recipe.mts"), `export const hooks = {};\n${quiet}`);
   const recipe = await import(pathToFileURL(join(folder, "recipe.mts")).href);
   for (const end of recipe.ends) t.after(() => end.close({ graceMs: 0 }));
@@ -132,7 +128,7 @@ for (const [name, program] of Object.entries({ "a shared call": sharedCall, "a s
     const waiting = [ask().catch(codeOf), ask().catch(codeOf)];
     await arrival(2);
     (await dependency.call(1)).fail(new RpcError("not_found", "No such rate"));
-    assert.deepEqual(await Promise.all(waiting), ["not_found", "not_found"]);
+    assert.deepEqual(await Promise.all(waiting), ["internal", "internal"]);
     const next = ask();
     (await dependency.call(2)).answer("1.08");
     assert.equal(await next, reply);
@@ -177,7 +173,7 @@ test("a page that is cancelled or fails ends its other calls, and frees its conc
     const isCancelled = round % 2 === 0;
     if (isCancelled) user.abort();
     else last.fail(new RpcError("not_found", "No such item"));
-    assert.equal(await page, isCancelled ? "cancelled" : "not_found");
+    assert.equal(await page, isCancelled ? "cancelled" : "internal");
     await Promise.all(dependency.calls.slice(-callsPerPage, -1).map(({ signal }) => aborted(signal)));
     assert.equal(dependency.calls.at(-2)?.signal.reason.code, "cancelled");
   }

@@ -11,6 +11,7 @@ export const Quotes = service("example.Quotes", { price: unary(string, string) }
 const contractFile = `
 import { service, string, unary } from "pipit";
 export const Quotes = service("example.Quotes", { price: unary(string, string) });
+export const identify = () => "anyone";
 export const handlers = { price: (symbol) => symbol + " " + process.env.HOSTNAME };
 `;
 
