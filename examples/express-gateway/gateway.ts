@@ -22,6 +22,7 @@ const inventory = createClient({
 });
 
 const server = createServer({
+  strict: true,
   identify: ({ metadata }) => sessions.get(metadata.text("authorization")),
   publicMethods: [[PublicShop, "getProduct"]],
 }).handle(

@@ -1,4 +1,4 @@
-import { createServer, RpcError, service, unary } from "pipit";
+import { createServer, memoryReplyStore, RpcError, service, unary } from "pipit";
 import { httpHandler } from "pipit/http";
 import * as z from "zod";
 
@@ -15,6 +15,9 @@ export const Shop = service("example.Shop", {
 const users = new Map([["Bearer s3cret", "ada"]]);
 const prices = new Map([["tea", 450]]);
 export const server = createServer({
+  strict: true,
+  // This shop keeps its data in memory. With a database, use `databaseReplyStore`.
+  replyStore: memoryReplyStore(),
   identify: ({ metadata }) => users.get(metadata.text("authorization") ?? ""),
   publicMethods: [[Shop, "price"]],
 }).handle(Shop, {

@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import { createHash, randomUUID } from "node:crypto";
 import { service } from "pipit";
 import { toOpenApi } from "pipit/http";
 import { rpc, Shop } from "./shop.ts";
@@ -20,13 +20,13 @@ export const tools = offered.map((method) => {
   // A union has no type, and MCP's client then rejects the whole list.
   const inputSchema = { type: "object", ...root, ...(hasRefs && { $defs }) };
 
-  /** `callId`, if any, must be unique among all tool calls of this user. */
+  /** `callId` must be unique among all tool calls of this user. Without one, a repeated call runs again. */
   async function call(input: unknown, token: string, signal: AbortSignal | undefined, callId?: string) {
     const headers = new Headers({ "content-type": "application/json" });
     headers.set("authorization", token);
-    if (method.idempotency === "once" && callId !== undefined) {
+    if (method.idempotency === "once") {
       // A hash, because an id may have any length and any characters.
-      const key = createHash("sha256").update(callId).digest("hex");
+      const key = callId === undefined ? randomUUID() : createHash("sha256").update(callId).digest("hex");
       headers.set("pipit-key", key);
     }
     const request = new Request(`http://localhost${path}`, {

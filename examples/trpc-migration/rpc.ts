@@ -6,6 +6,7 @@ import { fromTrpcErrors } from "./errors.ts";
 import { handlers } from "./handlers.ts";
 
 export const server = createServer({
+  strict: true,
   identify,
   publicMethods: [[Posts, "get"]],
 })

@@ -49,7 +49,12 @@ export async function start(t: TestContext, transport: string, setup: Setup = {}
     tls && grpcJs.ServerCredentials.createSsl(tls.cert, [{ cert_chain: tls.cert, private_key: tls.key }], true);
   const microservice: MicroserviceOptions =
     transport === "Pipit"
-      ? { strategy: new PipitStrategy(options, { tls: tls && { ...tls, ca: tls.cert, requestClientCert: true } }) }
+      ? {
+          strategy: new PipitStrategy(options, {
+            strict: true,
+            tls: tls && { ...tls, ca: tls.cert, requestClientCert: true },
+          }),
+        }
       : { transport: Transport.GRPC, options: { ...options, credentials } };
   const app = await NestFactory.createMicroservice(moduleOf(setup), { ...microservice, logger: false });
   t.after(() => app.close());

@@ -1,6 +1,6 @@
 import "server-only";
 import { cookies, headers } from "next/headers";
-import { createServer, type Observer } from "pipit";
+import { createServer, type Observer, RpcError } from "pipit";
 import { createLocalClient, httpHandler } from "pipit/http";
 import { sessions, sightings } from "./backend";
 import { Board } from "./contract";
@@ -20,6 +20,7 @@ const accessLog: Observer = {
 };
 
 const server = createServer({
+  strict: true,
   observer: accessLog,
   async identify() {
     const token = await sessionToken();
@@ -49,7 +50,9 @@ const server = createServer({
   list: ({ before }) => sightings.list({ before, limit: 5 }),
   watch: ({ after }) => sightings.watch({ after }),
   getStars: (_, { user }) => sightings.getStars(user),
-  setStar: (star, { user }) => sightings.setStar({ ...star, user }),
+  // The browser chose the id, so it gets the backend's `not_found`. Uncaught, that would become `internal`.
+  setStar: (star, { user }) =>
+    sightings.setStar({ ...star, user }).catch((error) => Promise.reject(RpcError.forward(error))),
 
   async add({ photo, ...details }, { user }) {
     const stored = photo && { type: photo.type, data: new Uint8Array(await photo.arrayBuffer()) };
