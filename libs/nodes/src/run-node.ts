@@ -77,8 +77,17 @@ export async function runNode<S extends NodeSettings>(
   const client = connect({ registry });
   try {
     const node = await setUp(settings, { registry, client, connect });
-    const peers = createServer({ id, registry });
-    const users = createServer({ id });
+    const peers = createServer({
+      // logged-causes: while a database is down, every failed load would print a line in the user's terminal.
+      strict: { except: ["logged-causes"] },
+      id,
+      registry,
+    });
+    const users = createServer({
+      // logged-causes: so would every failed read, and the cache's page makes up to 150 a second.
+      strict: { except: ["logged-causes"] },
+      id,
+    });
     node.servePeers(peers);
     node.serveUsers(users);
     users.handle(Wire, {

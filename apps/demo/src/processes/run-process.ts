@@ -63,7 +63,13 @@ export async function runProcess(
   try {
     const definition = await setUp({ client, registry, settings });
     // #region server
-    const server = createServer({ id: settings.id, registry, tag: settings.tag, replyStore: definition.replyStore });
+    const server = createServer({
+      strict: true,
+      id: settings.id,
+      registry,
+      tag: settings.tag,
+      replyStore: definition.replyStore,
+    });
     serveAdmin(server, { token: readAdminToken(settings.adminTokenPath) });
     // #endregion
     // The first is the outermost: a call that a fault refuses is counted as failed, and one that it delays as slow.
