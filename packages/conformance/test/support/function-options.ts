@@ -6,7 +6,8 @@ const callPackages = ["balancer", "client", "core", "protocol", "registry", "ser
 /** Types of options that hold no function. */
 const data = `string number boolean undefined null unknown true false readonly in N Name Readonly Record Partial Uint8Array
   CallRecord Code Criticality E ErrorDetail GossipTiming Handled Idempotency Metadata MetadataInit ServerIdentity
-  SessionLimits Signal Overload Proto ProtoSource ThriftSource P T V Omit object Method MethodOverrides Service Schema`;
+  SessionLimits Signal Overload Proto ProtoSource ThriftSource P T V Omit object Method MethodOverrides Service Schema
+  RuleName`;
 /** Their functions have nothing to do with who runs them. */
 const tools = "AbortSignal AnyCodec BalancerRandom CallContext Clock Compression GossipRandom HasDef Pool Random";
 /** Implemented by Pipit itself. */
