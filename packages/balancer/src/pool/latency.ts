@@ -113,6 +113,7 @@ export class LatencyEstimator {
   /** Records a failed attempt by raising the backend's latency penalty, so that the backend gets fewer calls. */
   recordFailure<E extends Endpoint>(backend: Backend<E>, elapsedMs: number, nowMs: number): void {
     const streak = backend.failureStreak + 1;
+    backend.penaltyAtMs = nowMs;
     if (this.penaltyMs === 0) {
       this.recordResponse(backend, elapsedMs, nowMs);
       backend.failureStreak = streak;
@@ -121,7 +122,6 @@ export class LatencyEstimator {
     const baseMs = Math.max(this.typicalMs, backend.latencyMs, clamp(elapsedMs));
     backend.failureStreak = streak;
     backend.penaltyMs = Math.min(this.penaltyMs, baseMs * firstPenaltyFactor * 2 ** Math.min(streak - 1, 30));
-    backend.penaltyAtMs = nowMs;
     backend.isPenalized = true;
     backend.isPenaltyHeld = false;
     if (backend.hasLatency) this.recordLowerBound(backend, elapsedMs, nowMs);
