@@ -68,6 +68,11 @@ export class EntrySlot {
     return this.#wanted !== this.stored;
   }
 
+  /** Whether a pass must visit the slot. A release that needs no write still has a caller who waits. */
+  get needsPass(): boolean {
+    return this.needsWrite || this.#queued.length > 0;
+  }
+
   /** Whether a caller waits for a write. A refused write may stay pending for good, but has no such caller. */
   get isAwaited(): boolean {
     return this.needsWrite && this.#inPut.length + this.#queued.length > 0;
