@@ -254,6 +254,17 @@ test("a gossip registry beyond loopback needs keys", async () => {
   await assertOpens(open({}));
 });
 
+test("a gossip registry is judged through a Proxy", async () => {
+  function open(options: GossipRegistryOptions): Open {
+    return async (create) => {
+      await using registry = gossipRegistry(options);
+      await listen(create({ registry: new Proxy(registry, {}) }), [tcp()], {});
+    };
+  }
+  await assertRefused(["gossip-keys"], open({ host: "192.0.2.1" }));
+  await assertOpens(open({}));
+});
+
 test("a once method needs a reply store if the server is registered, and memoryReplyStore() will do", async () => {
   const handlers = { buy: echo.say };
   const registry = memoryRegistry();
