@@ -4,6 +4,7 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import {
   any,
+  type ByteTransport,
   createServer,
   memoryRegistry,
   oneway,
@@ -204,6 +205,24 @@ test("only loopback addresses, localhost and Unix sockets are private", async ()
     await assertRefused(["authentication", "tls"], (create) => listen(create(), [udp()], { host }));
 });
 
+test("a custom transport that binds all interfaces by default is exposed, and its port is closed again", async () => {
+  for (const host of ["0.0.0.0", "::"]) {
+    let openPorts = 0;
+    const streams: ByteTransport = {
+      ...memoryTransport(),
+      listen() {
+        openPorts++;
+        return Promise.resolve({ address: host, host, port: 1, close: () => Promise.resolve(void openPorts--) });
+      },
+    };
+    const transport = createTransport(streams);
+    await using server = createServer({ strict: true });
+    await assert.rejects(server.listen({ transport }), TypeError);
+    assert.deepEqual([openPorts, server.stats().addresses], [0, []]);
+    await assertRefused(["authentication", "tls"], (create) => create().listen({ transport }));
+  }
+});
+
 const mounts: Readonly<Record<string, (server: Server) => unknown>> = {
   httpHandler: (server) => httpHandler(server),
   "httpHandler with services": (server) => httpHandler(server, { services: [Echo] }),
@@ -225,6 +244,13 @@ test("identify, authenticate and authorize count as authentication, and nothing 
   const mutual = tcp({ tls: { ...tls, ca: tls.cert, requestClientCert: true } });
   const reject = (): Promise<never> => Promise.reject(new RpcError("unauthenticated", "No token"));
   await assertRefused(["authentication"], (create) => listen(create().use(reject), [mutual]));
+});
+
+test("options that are assigned after createServer have no effect, and so satisfy no rule", async () => {
+  const options: ServerOptions = { strict: true };
+  await using server = createServer(options).handle(Shop, { buy: echo.say });
+  Object.assign(options, { identify, replyStore: memoryReplyStore() });
+  assert.throws(() => httpHandler(server), /- authentication: .*- reply-store: /s);
 });
 
 test("a list of services must not be bypassed by another transport of an exposed port", async () => {
@@ -299,6 +325,23 @@ test("a service that is added to an open server is checked, and is not served if
   const handler = httpHandler(server);
   assert.throws(() => server.handle(Typed, { buy: echo.say }), TypeError);
   await assert.rejects(createLocalClient(Typed, handler).buy("tea"), { code: "unimplemented" });
+});
+
+test("a service that is added while the port is being bound is checked", async () => {
+  await assertRefused(["reply-store"], (create) => {
+    const server = create({ identify });
+    const listening = listen(server, [tcp({ tls })]);
+    server.handle(Shop, { buy: echo.say });
+    return listening;
+  });
+});
+
+test("a port that could not be bound does not expose the server", async () => {
+  await using server = createServer({ strict: true, identify });
+  const transport = { ...tcp({ tls }), listen: () => Promise.reject(new RpcError("already_exists", "Port in use")) };
+  await assert.rejects(server.listen({ ...exposed, transport }), { code: "already_exists" });
+  await listen(server, [tcp()], {});
+  server.handle(Shop, { buy: echo.say });
 });
 
 test("a refused listen leaves the server as it was", async () => {
