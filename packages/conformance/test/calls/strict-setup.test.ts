@@ -4,7 +4,6 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import {
   any,
-  type ByteTransport,
   createServer,
   memoryRegistry,
   oneway,
@@ -208,7 +207,7 @@ test("only loopback addresses, localhost and Unix sockets are private", async ()
 test("a custom transport that binds all interfaces by default is exposed, and its port is closed again", async () => {
   for (const host of ["0.0.0.0", "::"]) {
     let openPorts = 0;
-    const streams: ByteTransport = {
+    const streams = {
       ...memoryTransport(),
       listen() {
         openPorts++;
