@@ -5,7 +5,7 @@ import { replaced } from "../../../../tooling/manual.ts";
 import { afterCommit, beforeCommit, ignoringErrors, reply } from "./contract.ts";
 import type { Database } from "./databases.ts";
 import { type Deployment, eventually, gate, type Server } from "./deployment.ts";
-import type { Project } from "./project.ts";
+import { type Project, withPoolsOfTwo } from "./project.ts";
 import { Relay } from "./relay.ts";
 
 /** What `suite.ts` has started. */
@@ -136,7 +136,7 @@ export function testNetworkFaults({ project, database, shops, first }: Setting, 
   void describe("faults of the network", { concurrency: true }, () => {
     before(async () => {
       program = await project.buildShop((store) => {
-        const small = replaced(replaced(store, "35_000", "2_000"), ": 20,", ": 2,");
+        const small = withPoolsOfTwo(replaced(store, "35_000", "2_000"));
         // As in earlier manuals, the pool has other users, whose connections the store then gets.
         return isGuarded ? replaced(small, /(const \{ db.* = )(await )?connect\(\)/, "$1forStore") : small;
       });

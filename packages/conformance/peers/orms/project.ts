@@ -11,6 +11,7 @@ import { entriesIn } from "../earlier/sources.ts";
 import type { Library } from "./libraries.ts";
 
 const programs = fileURLToPath(new URL("programs", import.meta.url));
+const poolSize = /\b(max|connectionLimit): (\d+),/;
 
 /** A temporary project with the manual's code for one library. Its `node_modules` is that of `install.ts`. */
 export class Project {
@@ -102,4 +103,14 @@ export class Project {
     });
     return outfile;
   }
+}
+
+/** The size of each pool of a store. */
+export function poolSizeOf(store: string): number {
+  return Number(poolSize.exec(store)?.[2]);
+}
+
+/** Shrinks the pools of a store from this manual or an earlier one. */
+export function withPoolsOfTwo(store: string): string {
+  return replaced(store, poolSize, "$1: 2,");
 }

@@ -15,7 +15,7 @@ function withoutGuard(store: string): string {
     "forStore.db.transaction(run)",
   );
   // As in a busy pool, no connection is closed for being idle.
-  return replaced(unguarded, "max: 20", "max: 20, idleTimeoutMillis: 0");
+  return replaced(unguarded, "max: 10", "max: 10, idleTimeoutMillis: 0");
 }
 
 test("without the guard, calls fail after a failover until the read-only connections are closed", async (t) => {
