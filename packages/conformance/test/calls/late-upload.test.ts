@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { clientStream, createClient, createServer, RpcError, service, u32 } from "pipit";
+import { clientStream, createClient, createServer, Metadata, RpcError, service, u32 } from "pipit";
 import { memory } from "pipit/testing";
 import { failure } from "../support/outcome.ts";
 
@@ -31,4 +31,35 @@ test("an upload that an interceptor sends after its call has ended is complete, 
   await failure(client.service(Files).store([3, 4]));
   await sendLate();
   assert.deepEqual(stored, [[3, 4]]);
+});
+
+test("an upload that an interceptor repeats is complete, or else cancelled", async () => {
+  const link = memory();
+  const stored: number[][] = [];
+  const identify = ({ metadata }: { metadata: Metadata }) => (metadata.has("expired") ? undefined : "ada");
+  await using server = createServer({ identify }).handle(Files, {
+    async store(parts, { metadata }) {
+      const file: number[] = [];
+      for await (const part of parts) file.push(part);
+      if (metadata.has("conflict")) throw new RpcError("aborted", "Try again");
+      return stored.push(file);
+    },
+  });
+  await server.listen({ transport: link });
+  await using client = createClient({ target: link.address, transport: link }).use(async (request, next) => {
+    const reply = await next(request).catch(() => undefined);
+    return reply ?? next({ ...request, metadata: new Metadata() });
+  });
+  const { store } = client.service(Files);
+  async function* generate(): AsyncGenerator<number> {
+    yield* [1, 2];
+  }
+
+  for (const metadata of [{ expired: "" }, { conflict: "" }]) {
+    assert.match((await failure(store(generate(), { metadata }))).message, /a generator can be read only once/);
+    await store([], { metadata });
+  }
+  const queue = Object.assign(generate(), { return: async () => ({ done: true as const, value: undefined }) });
+  await store(queue, { metadata: { expired: "" } });
+  assert.deepEqual(stored, [[], [], [1, 2]]);
 });
