@@ -1,24 +1,23 @@
 // Tested in packages/conformance/test/calls/handled-in-layers.test.ts.
-import type { Interceptor } from "@pipit/core";
+import { type Handled, type Interceptor, type InterceptorReply, isRpcError } from "@pipit/core";
+import { isFromCall } from "@pipit/core/internal";
+import { withHandled } from "../call/call-error.ts";
 import type { ClientCall } from "../call/client-call.ts";
 
 /**
- * Tracks the interceptors of one call, since one may give up while a later one still runs and can send the call.
- * Observing a result costs a promise, so that waits until the call fails, or until an interceptor runs again.
+ * Keeps `handled: "no"` true among the interceptors of one call. One may give up while a later one still runs and can
+ * send the call. And one may throw the error of another call, which an earlier one would retry.
  */
 export class InterceptorRuns {
-  /** The interceptors, wrapped so that their runs are tracked. */
+  /** The interceptors. All but the first are wrapped, so that their runs are tracked. */
   readonly chain: readonly Interceptor[];
   readonly #call: ClientCall;
-  readonly #unobserved: Promise<unknown>[] = [];
-  /** The number of observed results that have not settled. */
-  #openCount = 0;
+  /** For each interceptor, the number of its runs that have not settled. */
+  readonly #openCounts: number[] = [];
 
   constructor(call: ClientCall) {
     this.#call = call;
-    this.chain = call.plan.core.interceptors.map(
-      (interceptor) => (request, next) => this.#add(Promise.resolve(interceptor(request, next))),
-    );
+    this.chain = call.plan.core.interceptors.map((one, index) => (index === 0 ? one : this.#tracked(one, index)));
   }
 
   /** Returns undefined for a sole interceptor, which has ended when its call fails. */
@@ -26,28 +25,48 @@ export class InterceptorRuns {
     return call.plan.core.interceptors.length > 1 ? new InterceptorRuns(call) : undefined;
   }
 
-  /** Whether the call would fail with `handled: "no"`, although `next()` could still send it. */
-  get needsCheck(): boolean {
-    return this.#call.log.handledSoFar === "no" && !this.#call.isRefused;
+  /** Called when the call fails. Makes it report `"maybe"` if an interceptor can still send it. */
+  onFailed(): void {
+    if (this.#maySendAfter(0)) this.#call.log.addHandled("maybe");
   }
 
-  /** Makes the call report `handled: "maybe"` if an interceptor is still running. */
-  async check(): Promise<void> {
-    this.#observe();
-    // The callbacks of settled results run first.
-    await Promise.resolve();
-    if (this.#openCount > 0) this.#call.log.addHandled("maybe");
+  #maySendAfter(index: number): boolean {
+    return !this.#call.isRefused && this.#openCounts.slice(index + 1).some((count) => count > 0);
   }
 
-  #add<T>(result: Promise<T>): Promise<T> {
-    // An interceptor may restart a stream for months, so the list must not grow.
-    if (this.#unobserved.push(result) > this.chain.length) this.#observe();
-    return result;
+  #tracked(interceptor: Interceptor, index: number): Interceptor {
+    return (request, next) => {
+      let passedOn: Promise<InterceptorReply> | undefined;
+      let result: Promise<InterceptorReply>;
+      try {
+        result = interceptor(request, (passed) => (passedOn = next(passed)));
+      } catch (thrown) {
+        result = Promise.reject(thrown);
+      }
+      // Tracking costs a promise, and is needless if the interceptor only returns the result of `next()`.
+      if (result === passedOn) return result;
+      this.#count(index, 1);
+      return Promise.resolve(result).then(
+        (reply) => (this.#count(index, -1), reply),
+        (thrown: unknown) => {
+          this.#count(index, -1);
+          throw this.#corrected(thrown, index);
+        },
+      );
+    };
   }
 
-  #observe(): void {
-    const onSettled = (): number => this.#openCount--;
-    this.#openCount += this.#unobserved.length;
-    for (const result of this.#unobserved.splice(0)) result.then(onSettled, onSettled);
+  #count(index: number, change: number): void {
+    this.#openCounts[index] = (this.#openCounts[index] ?? 0) + change;
+  }
+
+  /** Copies another call's error that says `"no"`, if this call's handler may have run, or may still. */
+  #corrected(thrown: unknown, index: number): unknown {
+    const { log } = this.#call;
+    if (!isRpcError(thrown) || thrown.handled !== "no" || !isFromCall(thrown)) return thrown;
+    // The error of one `next()` describes only that attempt, as it does for a sole interceptor.
+    if (log.isInnerError(thrown)) return thrown;
+    const handled: Handled = log.handledSoFar === "no" && this.#maySendAfter(index) ? "maybe" : log.handledSoFar;
+    return handled === "no" ? thrown : withHandled(thrown, handled);
   }
 }

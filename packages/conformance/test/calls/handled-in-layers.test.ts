@@ -125,3 +125,46 @@ test("a fallback's error does not deny a call that an outbox has sent meanwhile"
   });
   assert.deepEqual([(await failure(bank.charge(""))).handled, bank.counts.charges], ["maybe", 1]);
 });
+
+test("an interceptor that retries unhandled calls does not repeat one whose audit has failed", async () => {
+  await using audit = await openBank();
+  await audit.client.close();
+  await using bank = await openBank();
+  const seen: unknown[] = [];
+  let running: Promise<unknown> = Promise.resolve();
+  bank.client.use((request, next) => {
+    const reply = (running = next(request));
+    return request.metadata.has("impatient") ? Promise.reject(new RpcError("unavailable", "Too slow")) : reply;
+  });
+  bank.client.use(async (request, next) => {
+    const error = await failure(next(request));
+    seen.push(error.handled);
+    if (error.handled !== "no") throw error;
+    return next(request);
+  });
+  bank.client.use(async (request, next) => {
+    if (request.metadata.has("early")) await audit.charge("");
+    const reply = await next(request);
+    await audit.charge("");
+    return reply;
+  });
+  assert.equal((await failure(bank.charge("", { metadata: { early: "" } }))).handled, "no");
+  assert.equal((await failure(bank.charge(""))).handled, "yes");
+  await failure(bank.charge("", { metadata: { impatient: "" } }));
+  await failure(running);
+  assert.deepEqual([seen, bank.counts.charges], [["no", "yes", "yes"], 2]);
+});
+
+test("an interceptor learns that its own attempt was not sent, after an earlier one and from an outbox", async () => {
+  await using bank = await openBank();
+  let sendUnsent = (): Promise<unknown> => assert.fail("No call was kept");
+  bank.client.use(async (request, next) => {
+    sendUnsent = () => next({ ...request, signal: AbortSignal.abort() });
+    const reply = await next(request);
+    assert.equal((await failure(sendUnsent())).handled, "no");
+    return reply;
+  });
+  bank.client.use(async (request, next) => await next(request));
+  await bank.charge("");
+  assert.equal((await failure(sendUnsent())).handled, "no");
+});

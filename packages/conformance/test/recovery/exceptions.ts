@@ -59,18 +59,6 @@ export const exceptions: readonly Exception[] = [
       events: [{ kind: "reset", callsAfter: 1 }],
     },
   },
-  {
-    // To correct it, every interceptor of every call would need another promise, and would get copies of errors.
-    rule: 'an interceptor gets handled: "no" for a call that has run',
-    page: "status-codes.md",
-    sentence: "may be about another call that a later interceptor made",
-    admits: ({ isErrorOfOwnCall }) => isErrorOfOwnCall === true,
-    example: {
-      seed: 1,
-      options: { layers: ["retries", "calls after"], method: "plain" },
-      events: [{ kind: "reset", callsAfter: 12 }],
-    },
-  },
 ];
 
 export function exceptionFor(failure: Failure, scenario: Scenario): Exception | undefined {

@@ -33,8 +33,6 @@ export interface Failure {
   readonly call?: Call;
   /** How long after its server had closed a handler started. */
   readonly lateMs?: number;
-  /** Whether the error in question is that of a call that an interceptor made. */
-  readonly isErrorOfOwnCall?: boolean;
   /** Whether the lease in question has metadata that the registry refuses. */
   readonly hasRefusedMetadata?: boolean;
 }

@@ -24,7 +24,6 @@ export class Layers {
   readonly #choose: RandomChoices;
   /** An upload has no message by which an interceptor could tell its call. */
   readonly #callsBySignal = new WeakMap<AbortSignal, Call>();
-  readonly #errorsOfOwnCalls = new WeakSet<RpcError>();
   /** The calls that are in an outbox, and so must not be repeated. */
   readonly #kept = new WeakSet<Call>();
 
@@ -91,12 +90,10 @@ export class Layers {
     } catch (error) {
       // An upload's messages can be read only once.
       if (!isRpcError(error) || error.handled !== "no" || call.method === "upload" || this.#kept.has(call)) throw error;
-      const isErrorOfOwnCall = this.#errorsOfOwnCalls.has(error);
       if (call.runs.length > 0) {
         const rule = 'an interceptor gets handled: "no" for a call that has run';
-        this.#environment.history.fail({ rule, call, isErrorOfOwnCall });
+        this.#environment.history.fail({ rule, call });
       }
-      if (isErrorOfOwnCall) throw error;
       return this.#pause().then(send);
     }
   }
@@ -114,9 +111,7 @@ export class Layers {
   /** Makes another call, and throws its error. With a timeout of 0, that call is never sent. */
   async #ownCall(): Promise<void> {
     const { result } = await this.#makeCall("plain", this.#choose.of([0, 700]), this.#choose.of([0, 300]));
-    if (result?.error === undefined) return;
-    this.#errorsOfOwnCalls.add(result.error);
-    throw result.error;
+    if (result?.error !== undefined) throw result.error;
   }
 
   async #timeout(): Promise<never> {
