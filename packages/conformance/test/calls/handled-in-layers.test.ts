@@ -13,6 +13,7 @@ import {
   unary,
 } from "pipit";
 import { memory } from "pipit/testing";
+import { captureWarnings } from "../../../../tooling/warnings.ts";
 import { deferred, failure } from "../support/outcome.ts";
 
 const Bank = service("test.Bank", { charge: unary(string, u32), statement: serverStream(string, u32) });
@@ -112,6 +113,7 @@ test("an interceptor's earlier run may still send a call whose later runs have f
 });
 
 test("a fallback's error does not deny a call that an outbox has sent meanwhile", async () => {
+  await using _warnings = await captureWarnings(/called next\(\) after/);
   let sendLate = (): Promise<unknown> => assert.fail("No call was kept");
   await using bank = await openBank({
     async fallback(error) {
@@ -167,4 +169,27 @@ test("an interceptor learns that its own attempt was not sent, after an earlier 
   bank.client.use(async (request, next) => await next(request));
   await bank.charge("");
   assert.equal((await failure(sendUnsent())).handled, "no");
+});
+
+test("a late next warns once, and only if its call was reported as unhandled", async () => {
+  await using warnings = await captureWarnings();
+  await using bank = await openBank();
+  // Other tests have used up the warning of `Bank`.
+  const { charge } = bank.client.service(service("test.Bank", { charge: unary(string, u32) }));
+  let sendLate = (): Promise<unknown> => assert.fail("No call was kept");
+  bank.client.use(async (request, next) => {
+    sendLate = () => next(request);
+    if (request.metadata.has("slow")) throw new RpcError("deadline_exceeded", "Too slow");
+    return next(request);
+  });
+  await charge("");
+  await sendLate();
+  await failure(charge("fail"));
+  await failure(sendLate());
+  assert.deepEqual(await warnings.messages(), []);
+
+  await failure(charge("", { metadata: { slow: "" } }));
+  await sendLate();
+  await sendLate();
+  assert.match((await warnings.messages()).join("\n"), /^An interceptor called next\(\) after .*charge.* twice$/);
 });

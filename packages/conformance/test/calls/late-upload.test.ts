@@ -2,11 +2,13 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { clientStream, createClient, createServer, Metadata, RpcError, service, u32 } from "pipit";
 import { memory } from "pipit/testing";
+import { captureWarnings } from "../../../../tooling/warnings.ts";
 import { failure } from "../support/outcome.ts";
 
 const Files = service("test.Files", { store: clientStream(u32, u32) });
 
 test("an upload that an interceptor sends after its call has ended is complete, or else cancelled", async () => {
+  await using _warnings = await captureWarnings(/called next\(\) after/);
   const link = memory();
   const stored: number[][] = [];
   await using server = createServer().handle(Files, {
