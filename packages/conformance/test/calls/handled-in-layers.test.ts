@@ -84,7 +84,7 @@ test("a call that a slower interceptor may still send is not reported as unhandl
   });
   for (const call of [bank.charge, (text: string, options: CallOptions) => bank.statement(text, options).next()]) {
     assert.equal((await failure(call("", { metadata: { anonymous: "" } }))).handled, "no");
-    assert.equal((await failure(call("", { timeoutMs: 1 }))).handled, "no");
+    assert.equal((await failure(call("", { signal: AbortSignal.abort() }))).handled, "no");
     assert.equal((await failure(call("", { metadata: { impatient: "" } }))).handled, "maybe");
   }
   token.resolve();
