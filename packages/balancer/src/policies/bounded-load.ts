@@ -22,8 +22,9 @@ export interface BoundedLoadOptions<E extends Endpoint = Endpoint> extends RingH
  * Consistent hashing with bounded loads (V. Mirrokni, M. Thorup, M. Zadimoghaddam 2016), for hot keys: a call goes to
  * its key's endpoint, or to the next on the ring if that is at capacity. Counts only this client's calls in flight.
  *
- * Without `ejection`, an endpoint that fails quickly keeps its keys, and attracts other calls, since it looks idle.
- * With `zone`, keys stay in a zone whose endpoints all fail, even with `ejection`.
+ * Without `ejection`, an endpoint that fails quickly keeps its keys, and attracts other calls, since it looks idle. By
+ * default, `ejection` removes only one endpoint, or a tenth of them, even if a whole zone fails. With `zone`, keys stay
+ * in a zone whose endpoints all fail, even with `ejection`.
  */
 export function boundedLoad<E extends Endpoint = Endpoint>(options: BoundedLoadOptions<E> = {}): PolicyBalancer<E> {
   const { factor = defaultFactor } = options;

@@ -8,7 +8,8 @@ import { TwoChoicesSelector } from "./two-choices.ts";
  * Counts only this client's calls, so prefer `peakEwma` if many clients share the servers.
  *
  * Without `ejection`, calls stay in a failing zone, and an endpoint that fails quickly attracts calls, since it looks
- * idle. Endpoints that hang get the calls for which both samples hang, which may be too few for `ejection` to judge.
+ * idle. By default, `ejection` removes only one endpoint, or a tenth of them, even if a whole zone fails. Endpoints
+ * that hang get the calls for which both samples hang, which may be too few for `ejection` to judge.
  */
 export function leastRequest<E extends Endpoint = Endpoint>(options?: BalancerOptions<E>): PolicyBalancer<E> {
   return createBalancer({ createSelector: () => new TwoChoicesSelector<E>(isBetter) }, options);

@@ -16,8 +16,8 @@ export interface RingHashOptions<E extends Endpoint = Endpoint> extends Balancer
  * endpoint remaps only keys from or to that endpoint. A few other keys also move if the mean weight is below 1/4 or
  * above 4, or if there are more than about 400 endpoints.
  *
- * Without `ejection`, a failing endpoint keeps its keys. With `zone`, keys stay in a zone whose endpoints all fail,
- * even with `ejection`.
+ * Without `ejection`, a failing endpoint keeps its keys. By default, `ejection` removes only one endpoint, or a tenth
+ * of them, even if a whole zone fails. With `zone`, keys stay in a zone whose endpoints all fail, even with `ejection`.
  */
 export function ringHash<E extends Endpoint = Endpoint>(options: RingHashOptions<E> = {}): PolicyBalancer<E> {
   const pointsPerWeight = pointsPerWeightOf(options.pointsPerWeight);

@@ -29,7 +29,6 @@ const limits: Record<string, Limit> = {
     policies: [...hashing, ...spreading],
     applies: ({ ejection }) => ejection === undefined,
   },
-  // The doc comment of the option `ejection` says this for all policies.
   "ejects only one of a few hosts by default": {
     goal: "calls leave",
     policies: [...hashing, ...spreading],
