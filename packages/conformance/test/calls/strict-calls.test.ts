@@ -1,6 +1,8 @@
 // Edge cases of the rules of `strict` that do not concern every protocol. The others are in guarantees/strict.ts.
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
 import { any, createClient, createServer, RpcError, type ServerOptions, service, string, unary } from "pipit";
 import { createLocalClient, httpHandler } from "pipit/http";
 import { memoryReplyStore } from "pipit/server";
@@ -33,6 +35,25 @@ test("undefined-properties leaves the codec any alone", async () => {
   await using server = createServer({ strict: true }).handle(Rows, { keys: keysOf });
   await using client = createClient({ target: `127.0.0.1:${(await server.listen()).port}` });
   assert.equal(await client.service(Rows).keys({ id: 1, note: undefined }), "id,note");
+});
+
+test("undefined-properties takes little heap for a request that waits in its validator", async () => {
+  setFlagsFromString("--expose-gc");
+  const collectGarbage = runInNewContext("gc") as () => void;
+  const heapBytes = (): number => (collectGarbage(), process.memoryUsage().heapUsed);
+  let bytesInValidator = 0;
+  const List = z.array(z.object({ note: z.string().optional() })).refine(() => (bytesInValidator = heapBytes()));
+  const Rows = service("t.Rows", { last: unary(List, string) });
+  await using server = createServer({ strict: true }).handle(Rows, { last: (rows) => keysOf(rows.at(-1)) });
+  await using client = createClient({ target: `127.0.0.1:${(await server.listen()).port}` });
+  const { last } = client.service(Rows);
+  const rows = Array.from({ length: 20_000 }, () => ({ note: undefined }));
+  await last(rows.slice(0, 1));
+  const bytesBefore = bytesInValidator;
+  assert.equal(await last(rows), "");
+  // The decoded row, its copy and the validator's output take about 200 bytes.
+  const bytesPerRow = (bytesInValidator - bytesBefore) / rows.length;
+  assert.ok(bytesPerRow < 350, `${bytesPerRow} bytes per row`);
 });
 
 test("a retry gets its stored reply from a server that has become strict", async () => {
