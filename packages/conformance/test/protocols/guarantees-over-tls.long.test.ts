@@ -4,6 +4,7 @@ import { holdsEverywhere } from "../support/suite.ts";
 import { realWorld } from "../support/world.ts";
 import { settlementGuarantee } from "../guarantees/1-settlement.ts";
 import { drainGuarantee } from "../guarantees/7-drain.ts";
+import { strictGuarantee } from "../guarantees/strict.ts";
 
 // To test another transport with the suites of the guarantees, only its byte streams are needed.
 const pem = (name: string): Buffer =>
@@ -14,4 +15,4 @@ const overTls = {
     realWorld(tcpStreams({ tls: { cert: pem("server"), key } }), tcpStreams({ tls: { ca: pem("authority") } })),
 };
 
-for (const guarantee of [settlementGuarantee, drainGuarantee]) holdsEverywhere(guarantee, overTls);
+for (const guarantee of [settlementGuarantee, drainGuarantee, strictGuarantee]) holdsEverywhere(guarantee, overTls);
