@@ -8,6 +8,7 @@ import { createLocalClient, httpHandler } from "pipit/http";
 import { memoryReplyStore } from "pipit/server";
 import * as z from "zod";
 import { overEveryTransport } from "../support/every-transport.ts";
+import { deferred } from "../support/outcome.ts";
 
 const keysOf = (value: unknown): string => Object.keys(value as object).join();
 
@@ -54,6 +55,24 @@ test("undefined-properties takes little heap for a request that waits in its val
   // The decoded row, its copy and the validator's output take about 200 bytes.
   const bytesPerRow = (bytesInValidator - bytesBefore) / rows.length;
   assert.ok(bytesPerRow < 350, `${bytesPerRow} bytes per row`);
+});
+
+test("timeouts names itself if the method's time ends in the server's queue", async () => {
+  const Shop = service("t.Shop", { hold: unary(string, string), quick: unary(string, string, { timeoutMs: 20 }) });
+  const [started, released] = [deferred<string>(), deferred<string>()];
+  await using server = createServer({ strict: true, maxConcurrentCalls: 1, overloadProtection: false }).handle(Shop, {
+    hold: (text) => (started.resolve(text), released.promise),
+    quick: (text) => text,
+  });
+  await using client = createClient({ target: `127.0.0.1:${(await server.listen()).port}` });
+  const { hold, quick } = client.service(Shop, { retries: false });
+  const held = hold("");
+  await started.promise;
+  await assert.rejects(
+    quick("", { timeoutMs: Number.POSITIVE_INFINITY }).finally(() => released.resolve("")),
+    { code: "resource_exhausted", handled: "no", message: /maxConcurrentCalls.*strict rule timeouts/ },
+  );
+  await held;
 });
 
 test("a retry gets its stored reply from a server that has become strict", async () => {
