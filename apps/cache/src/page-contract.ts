@@ -23,7 +23,6 @@ export type CacheView = Infer<typeof CacheView>;
 export const CachePage = service("cache.Page", {
   watch: serverStream(struct({}), CacheView, { subscription: true }),
   write: unary(struct({ node: string, value: string }), Done, actionOptions),
-  /** No timeout: each write may wait for a lease to end, and none is cancelled. */
-  writeMany: unary(struct({}), Done, { timeoutMs: Number.POSITIVE_INFINITY }),
+  writeMany: unary(struct({}), Done, actionOptions),
   ...nodeMethods,
 });

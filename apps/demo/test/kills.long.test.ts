@@ -2,8 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
+import { service, struct, unary } from "pipit";
 import { seededRandom } from "pipit/testing";
-import { type Alarm, NonConformance, Process, Stations } from "../src/contracts/index.ts";
+import { Alarm, NonConformance, Process, Stations, Ticket } from "../src/contracts/index.ts";
 import { audit } from "../src/headless/audit.ts";
 import { chartsOf } from "../src/processes/connect.ts";
 import { startSystem, type System } from "../src/supervisor/start-system.ts";
@@ -59,6 +60,9 @@ test("while instances are killed, each alarm gets one ticket and no call fails; 
     const ids = ["non-conformance-1", "non-conformance-2"];
     for (const id of ids) await untilSeen(system, id);
     const tickets = system.client.service(NonConformance, patient);
+    // A script's own contract may lack `once`, and then sends no key.
+    const Keyless = service(NonConformance.name, { open: unary(struct({ alarm: Alarm }), Ticket) });
+    assert.equal((await system.client.service(Keyless, patient).open({ alarm: alarm(1) })).number, 1);
     const numbers = new Map<string, number>();
     const enough = new AbortController();
     const opening = (async () => {

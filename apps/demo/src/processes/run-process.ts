@@ -64,7 +64,8 @@ export async function runProcess(
     const definition = await setUp({ client, registry, settings });
     // #region server
     const server = createServer({
-      strict: true,
+      // once-key: scripts may change a ticket without a key.
+      strict: { except: ["once-key"] },
       id: settings.id,
       registry,
       tag: settings.tag,
