@@ -147,12 +147,12 @@ test("one error lists every violated rule, with its cause and its fix, and nothi
   await assert.rejects(listen(server, [tcp(), http({ services: [Echo] })]), (error: Error) => {
     const entries = error.message.split("\n- ").slice(1);
     const expected = [
-      /^authentication: .*"0\.0\.0\.0".*\n +Fix: createServer\(\{ identify: .*\n +Waive it/,
-      /^tls: .*"0\.0\.0\.0" unencrypted.*\n +Fix: listen\(\{ transport: tcp\(\{ tls: .*\n +Waive it/,
+      /^authentication: .*"0\.0\.0\.0".*\n +Fix: createServer\(\{ identify: .*undefined, publicMethods: .*\n +Waive it/,
+      /^tls: .*"0\.0\.0\.0" unencrypted.*\n +Fix: listen\(\{ transport: tcp\(\{ tls: .*\n +Waive it.*allowPlaintext/,
       /^listed-services: .*t\.Typed.*\n +Fix: .*listen\(\{ host: "127\.0\.0\.1".*\n +Waive it/,
       /^gossip-keys: .*gossip port.*\n +Fix: gossipRegistry\(\{ keys: .*\n +Waive it/,
       /^reply-store: .*t\.Typed\/buy.*\n +Fix: createServer\(\{ replyStore: .*\n.*memoryReplyStore\(\)/,
-      /^schemas: .*t\.Typed\/buy.*\n +Fix: write unary\(Request, Reply\).*\n +Waive it/,
+      /^schemas: .*t\.Typed\/buy.*\n +Fix: write unary\(Request, Reply\).*use a validator.*\n +Waive it/,
     ];
     assert.equal(entries.length, expected.length);
     for (const [index, pattern] of expected.entries()) assert.match(entries[index] ?? "", pattern);
