@@ -72,9 +72,10 @@ export class PoolMonitor {
     if ((this.#pool.waitingCount ?? 0) <= this.#waitingCount) return this.#startTimerIfFull();
     this.#hasWarned = true;
     emitWarning(
-      `A pg pool is exhausted: transactions have held all ${this.#size} connections for ${stallMs} ms, and other ` +
-        "queries wait. If once handlers make those queries, this is a deadlock: query through the call's transaction, " +
-        "or give the reply store a pool of its own. Otherwise shorten the transactions, or enlarge the pool",
+      `A pg pool is exhausted: transactions hold all ${this.#size} connections, none has ended in ${stallMs} ms, ` +
+        "and other queries wait. If once handlers make those queries, this is a deadlock: query through the call's " +
+        "transaction, or give the reply store a pool of its own. Otherwise shorten the transactions, " +
+        "or enlarge the pool",
     );
   }
 }
