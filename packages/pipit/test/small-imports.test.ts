@@ -22,19 +22,19 @@ async function join(input: string): Promise<string> {
 const asPublished: Plugin = {
   name: "as-published",
   setup(bundler) {
-    bundler.onLoad({ filter: /server.src.(admin.)?index\.ts$/ }, async ({ path }) => {
+    bundler.onLoad({ filter: /(core|server).src.(admin.)?index\.ts$/ }, async ({ path }) => {
       if (!joinedFiles.has(path)) joinedFiles.set(path, join(path));
       return { contents: (await joinedFiles.get(path)) as string, loader: "js" };
     });
   },
 };
 
-/** The minified bytes that `@pipit/server` contributes to a bundle of one export. */
-async function serverBytesOf(name: string, from = "pipit"): Promise<number> {
-  const { metafile } = await build({
+/** Bundles one export. */
+function bundleOf(name: string, from: string, minify: boolean) {
+  return build({
     stdin: { contents: `export { ${name} } from "${from}";`, resolveDir: fileURLToPath(new URL(".", import.meta.url)) },
     bundle: true,
-    minify: true,
+    minify,
     platform: "node",
     format: "esm",
     conditions: ["pipit-source"],
@@ -42,6 +42,11 @@ async function serverBytesOf(name: string, from = "pipit"): Promise<number> {
     write: false,
     metafile: true,
   });
+}
+
+/** The minified bytes that `@pipit/server` contributes to a bundle of one export. */
+async function serverBytesOf(name: string, from = "pipit"): Promise<number> {
+  const { metafile } = await bundleOf(name, from, true);
   const inputs = Object.values(metafile.outputs).flatMap((output) => Object.entries(output.inputs));
   const ofServer = inputs.filter(([path]) => path.includes("server/src/"));
   return ofServer.reduce((sum, [, { bytesInOutput }]) => sum + bytesInOutput, 0);
@@ -54,4 +59,11 @@ test("a contract or helper of the server's package is bundled without the server
     const bytes = await serverBytesOf(name, from);
     assert.ok(bytes > 0 && bytes < maxBytes, `${name} bundles ${bytes} bytes of the server`);
   }
+});
+
+test("a registry is bundled without the code that defines methods", async () => {
+  const definesMethods = async (name: string, from: string): Promise<boolean | undefined> =>
+    (await bundleOf(name, from, false)).outputFiles[0]?.text.includes("function methodOf");
+  assert.equal(await definesMethods("unary", "pipit"), true);
+  assert.equal(await definesMethods("staticRegistry", "pipit/registry"), false);
 });

@@ -64,6 +64,10 @@ test("only pipit-json-server omits the native protocol, WebSockets and Protobuf 
   }
 });
 
+test("under pipit-json-server, a Worker without codecs of its own has no binary encoders of arrays and structs", async () => {
+  assert.doesNotMatch(await filesOfWorker(conditions), /\bcodec\/src\/kinds\/(?:array|struct)\.ts/);
+});
+
 test("under pipit-json-server, an option that needs omitted code fails at the start", async () => {
   await using server = createServer().handle(Echo, handlers);
   const needsProtobuf = (option: string) => ({
