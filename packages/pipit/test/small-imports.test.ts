@@ -22,7 +22,7 @@ async function join(input: string): Promise<string> {
 const asPublished: Plugin = {
   name: "as-published",
   setup(bundler) {
-    bundler.onLoad({ filter: /(core|server).src.(admin.)?index\.ts$/ }, async ({ path }) => {
+    bundler.onLoad({ filter: /(core|registry|server).src.(admin.)?index\.ts$/ }, async ({ path }) => {
       if (!joinedFiles.has(path)) joinedFiles.set(path, join(path));
       return { contents: (await joinedFiles.get(path)) as string, loader: "js" };
     });
