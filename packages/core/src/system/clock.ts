@@ -16,8 +16,8 @@ export interface Clock {
    */
   after(delayMs: number, fn: () => void, options?: TimerOptions): () => void;
   /**
-   * Calls `fn` once at the end of this turn of the event loop, after the promise callbacks that are due. Used to flush
-   * output.
+   * Calls `fn` once, later in this turn of the event loop, before any timer or I/O. Promise callbacks that are due may
+   * run before or after it. Used to flush output.
    */
   soon(fn: () => void): void;
 }
