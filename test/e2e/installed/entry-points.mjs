@@ -1,7 +1,9 @@
 // Runs in a project that has `pipit`. The arguments are the entry points of all packages, such as `@pipit/grpc`.
 // The project `../single` has the single packages.
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { createRequire } from "node:module";
+import { basename } from "node:path";
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
 
@@ -30,6 +32,29 @@ for (const [system, load] of Object.entries({ import: (name) => import(name), re
     assert.equal((await load("pipit/testing")).createTransport, (await load("pipit/protocol")).createTransport);
   });
 }
+
+for (const [subpath, layers] of Object.entries({
+  codec: ["codec"],
+  balancer: ["balancer"],
+  client: ["balancer", "client", "codec", "core", "tcp"],
+  server: ["codec", "core", "server", "tcp"],
+})) {
+  test(`pipit/${subpath} loads only its own layers`, () => {
+    const program = `require("pipit/${subpath}"); JSON.stringify(Object.keys(require.cache))`;
+    const files = JSON.parse(execFileSync(process.execPath, ["--print", program], { encoding: "utf8" }));
+    // A file is named after its layer, and perhaps a hash.
+    const loaded = new Set(files.map((file) => basename(file).split(/[-.]/)[0]));
+    assert.deepEqual(loaded, new Set(layers));
+  });
+}
+
+test("fake timers that are installed after an import of pipit/codec do not stop the clock", () => {
+  const program = `
+    require("pipit/codec");
+    require("node:timers").setTimeout = () => {};
+    require("pipit/core").systemClock.after(1, () => console.log("fired"));`;
+  assert.equal(execFileSync(process.execPath, ["--eval", program], { encoding: "utf8" }), "fired\n");
+});
 
 test("import and require give the same copy of pipit", async () => {
   assert.deepEqual({ ...(await import("pipit")) }, { ...require("pipit") });
