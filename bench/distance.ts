@@ -1,4 +1,4 @@
-// `npm run bench -- distance [--rtt MS]`: how many round trips a workload takes, through a relay that delays the bytes. The relay has no
+// `npm run bench -- distance [--rtt MS] [--save]`: how many round trips a workload takes, through a relay that delays the bytes. The relay has no
 // bandwidth limit, and hides TCP's slow start. Times are rounded down to whole round trips, so raise `--rtt` on a slow or busy machine.
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -6,11 +6,12 @@ import { parseArgs } from "node:util";
 import { startDelayingRelay } from "../tooling/delaying-relay.ts";
 import { type FarClient, message, messages, type System, systems, totalBytes } from "./distance/systems.ts";
 import { machineLine } from "./support/machine.ts";
+import { saveCounts } from "./support/results.ts";
 import { printTable } from "./support/table.ts";
 
 type Workload = (client: FarClient) => Promise<unknown>;
 
-const { values } = parseArgs({ options: { rtt: { type: "string", default: "400" } } });
+const { values } = parseArgs({ options: { rtt: { type: "string", default: "400" }, save: { type: "boolean" } } });
 const roundTripMs = Number(values.rtt);
 if (!(roundTripMs > 0)) throw new RangeError(`--rtt: expected a positive number of milliseconds, got "${values.rtt}"`);
 
@@ -55,5 +56,7 @@ for (const [name, workload] of Object.entries(workloads)) {
   rows.push(Promise.all(cells).then((trips) => [name, ...trips]));
 }
 console.log(`${machineLine()}\nRound trips of ${roundTripMs} ms, on a new / a warm connection.\n`);
-printTable(["workload", ...systems.map(({ name }) => name)], await Promise.all(rows));
+const [head, lines] = [["workload", ...systems.map(({ name }) => name)], await Promise.all(rows)];
+printTable(head, lines);
+if (values.save) saveCounts("distance", { machine: machineLine(), versions: "" }, head, lines);
 process.exit(0);

@@ -1,5 +1,5 @@
 // `npm run bench -- NAME [OPTIONS]` runs `bench/NAME.ts`. The libraries it compares with are installed on first use: they do not belong to
-// the workspaces. It measures the built packages, as they are published; `--source` measures the sources without a build.
+// the workspaces. It measures the built packages, as they are published.
 import { spawnSync } from "node:child_process";
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
@@ -13,15 +13,12 @@ if (name === undefined || !existsSync(file)) {
   console.error(`No bench is called "${name ?? ""}": there are ${names.map((entry) => entry.slice(0, -3)).join(", ")}`);
   process.exit(2);
 }
-const fromSource = rest.includes("--source");
 if (!existsSync(join(folder, "node_modules"))) runOrExit("npm", ["ci", "--prefix", folder, "--no-audit", "--no-fund"]);
-if (!fromSource) runOrExit("npm", ["run", "--silent", "build"]);
-const flags = [...(fromSource ? ["--conditions=pipit-source"] : []), "--import", "tsx"];
-runOrExit(process.execPath, [...flags, file, ...rest.filter((option) => option !== "--source")]);
+runOrExit("npm", ["run", "--silent", "build"]);
+runOrExit(process.execPath, ["--import", "tsx", file, ...rest]);
 
 function runOrExit(command: string, args: readonly string[]): void {
-  const env = { ...process.env, PIPIT_BENCH_COMMAND: [name, ...rest].join(" ") };
-  const { status, error } = spawnSync(command, args, { cwd: root, stdio: "inherit", env });
+  const { status, error } = spawnSync(command, args, { cwd: root, stdio: "inherit" });
   if (error !== undefined) throw error;
   if (status !== 0) process.exit(status ?? 1);
 }

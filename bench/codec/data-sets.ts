@@ -1,11 +1,13 @@
 import type { Shape, StructShape } from "./shape.ts";
 
-/** One row of the tables. */
+/** A message of the table `native`. */
 export interface DataSet {
   readonly name: string;
   readonly title: string;
   readonly shape: Shape;
   readonly make: () => unknown;
+  /** How often it is encoded or decoded in one slice. */
+  readonly slice: number;
 }
 
 const bool: Shape = { kind: "bool" };
@@ -13,22 +15,10 @@ const u32: Shape = { kind: "u32" };
 const i32: Shape = { kind: "i32" };
 const int: Shape = { kind: "int" };
 const f64: Shape = { kind: "f64" };
-const u64: Shape = { kind: "u64" };
 const text: Shape = { kind: "string" };
-const blob: Shape = { kind: "bytes" };
 const list = (of: Shape): Shape => ({ kind: "list", of });
 
 const tiny: Shape = { kind: "struct", name: "Tiny", fields: { id: u32, name: text, ok: bool } };
-const tree: Shape = {
-  kind: "struct",
-  name: "Tree",
-  fields: { id: u32, label: text, children: list({ kind: "ref", name: "Tree" }) },
-};
-const chain: Shape = {
-  kind: "struct",
-  name: "Chain",
-  fields: { id: u32, tag: text, next: { kind: "optional", of: { kind: "ref", name: "Chain" } } },
-};
 const address: StructShape = {
   kind: "struct",
   name: "Address",
@@ -69,20 +59,15 @@ const user: StructShape = {
 
 /** All data sets, in the order of the tables. Their values are the same on every machine. */
 export const dataSets: readonly DataSet[] = [
-  { name: "tiny", title: "tiny request", shape: tiny, make: () => ({ id: 4711, name: "Ada L.", ok: true }) },
-  { name: "userAscii", title: "user, ASCII", shape: user, make: () => makeUser(generator(1), 1, ascii) },
-  { name: "user", title: "user, CJK + emoji", shape: user, make: () => makeUser(generator(2), 1, mixed) },
-  { name: "users", title: "1,000 users", shape: list(user), make: () => makeUsers(1000) },
-  { name: "tree", title: "recursive tree", shape: tree, make: () => makeTree(generator(3), 4, { next: 1 }) },
-  { name: "chain", title: "deep chain", shape: chain, make: () => makeChain(generator(4), 90) },
-  { name: "map", title: "map of 1,000 keys", shape: { kind: "record", of: u32 }, make: () => makeMap(1000) },
-  { name: "i32", title: "10,000 i32", shape: list(i32), make: () => makeReadings(10_000) },
-  { name: "int", title: "10,000 int (53 bit)", shape: list(int), make: () => makeIntegers(10_000) },
-  { name: "f64", title: "10,000 f64", shape: list(f64), make: () => many(10_000, generator(8)) },
-  { name: "u64", title: "1,000 u64", shape: list(u64), make: () => makeBigints(1000) },
-  { name: "textAscii", title: "100 kB ASCII", shape: text, make: () => repeated(ascii, 100_000) },
-  { name: "textChinese", title: "100 kB Chinese", shape: text, make: () => repeated(chinese, 33_333) },
-  { name: "blob", title: "1 MiB blob, as a view", shape: blob, make: () => makeBlob(1 << 20) },
+  {
+    name: "tiny",
+    title: "a tiny request",
+    shape: tiny,
+    make: () => ({ id: 4711, name: "Ada L.", ok: true }),
+    slice: 100_000,
+  },
+  { name: "user", title: "a user", shape: user, make: () => makeUser(generator(2), 1, mixed), slice: 4000 },
+  { name: "users", title: "1,000 users", shape: list(user), make: () => makeUsers(1000), slice: 5 },
 ];
 
 type Uniform = () => number;
@@ -113,10 +98,6 @@ function words(random: Uniform, source: string, shortest: number, longest: numbe
   const start = below(random, characters.length);
   const length = shortest + below(random, longest - shortest + 1);
   return Array.from({ length }, (_, i) => characters[(start + i) % characters.length]).join("");
-}
-
-function repeated(source: string, length: number): string {
-  return source.repeat(Math.ceil(length / source.length)).slice(0, length);
 }
 
 function digits(random: Uniform, count: number): string {
@@ -164,51 +145,4 @@ function makeUser(random: Uniform, id: number, source: string): unknown {
 function makeUsers(count: number): unknown {
   const random = generator(5);
   return Array.from({ length: count }, (_, i) => makeUser(random, i + 1, i % 10 === 0 ? mixed : ascii));
-}
-
-/** A tree of more than a thousand nodes. Each inner node has 5 or 6 children. */
-function makeTree(random: Uniform, depth: number, ids: { next: number }): unknown {
-  const id = ids.next++;
-  const children = depth === 0 ? [] : many(5 + below(random, 2), () => makeTree(random, depth - 1, ids));
-  return { id, label: words(random, ascii, 6, 12), children };
-}
-
-/** A linked list. Some peers can read only 100 levels, so it must not be deeper. */
-function makeChain(random: Uniform, depth: number): unknown {
-  const here = { id: below(random, 1000), tag: words(random, ascii, 2, 3) };
-  return depth === 1 ? here : { ...here, next: makeChain(random, depth - 1) };
-}
-
-function makeMap(count: number): unknown {
-  const random = generator(9);
-  return Object.fromEntries(many(count, () => [`k${digits(random, 12)}`, below(random, 1 << 20)]));
-}
-
-/** Half of them are small counts, and half are readings of 16 bits, a few of which are negative. */
-function makeReadings(count: number): number[] {
-  const random = generator(6);
-  return many(count, () => (random() < 0.5 ? below(random, 128) : below(random, 39_321) - 6553));
-}
-
-/** Integers of 35 to 53 bits. Each length is equally likely. */
-function makeIntegers(count: number): number[] {
-  const random = generator(7);
-  return many(count, () => {
-    const size = Math.floor(2 ** (35 + random() * 18));
-    return random() < 0.5 ? -size : size;
-  });
-}
-
-/** 64-bit hashes and counters. */
-function makeBigints(count: number): bigint[] {
-  const random = generator(10);
-  const word = (): bigint => BigInt(below(random, 2 ** 32));
-  return many(count, () =>
-    random() < 0.55 ? (word() << 32n) | word() : BigInt(below(random, 2 ** (8 + below(random, 17)))),
-  );
-}
-
-function makeBlob(length: number): Uint8Array {
-  const random = generator(11);
-  return Uint8Array.from({ length }, () => below(random, 256));
 }

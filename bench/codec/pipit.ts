@@ -1,7 +1,6 @@
 import {
   type AnyCodec,
   type Codec,
-  any,
   array,
   bool,
   bytes,
@@ -9,7 +8,6 @@ import {
   f64,
   i32,
   int,
-  interpreted,
   lazy,
   optional,
   record,
@@ -19,33 +17,12 @@ import {
   u64,
 } from "@pipit/codec";
 import type { Peer, Prepared } from "./peer.ts";
-import { type Shape, convert } from "./shape.ts";
-
-/** Name of Pipit in the results. */
-export const pipitName = "pipit";
+import type { Shape } from "./shape.ts";
 
 /** Pipit with a schema and generated code. */
 export const pipit: Peer = {
-  name: pipitName,
-  prepare(shape, value) {
-    const codec = codecOf(shape) as Codec<unknown>;
-    return shape.kind === "bytes" ? asView(value, codec) : prepared(value, codec);
-  },
-};
-
-/** Pipit with a schema, but without generated code. */
-export const pipitInterpreted: Peer = {
-  name: pipitName,
-  prepare: (shape, value) => prepared(value, interpreted(codecOf(shape)) as Codec<unknown>),
-};
-
-/** Pipit without a schema, as CBOR. */
-export const pipitAny: Peer = {
-  name: pipitName,
-  prepare: (shape, value) => ({
-    ...(shape.kind === "bytes" ? asView : prepared)(value, any as unknown as Codec<unknown>),
-    restore: (decoded) => convert(shape, decoded, { u64: (item: number | bigint) => BigInt(item), int: Number }),
-  }),
+  name: "Pipit",
+  prepare: (shape, value) => prepared(value, codecOf(shape) as Codec<unknown>),
 };
 
 function prepared(value: unknown, codec: Codec<unknown>): Prepared {
@@ -57,15 +34,10 @@ function prepared(value: unknown, codec: Codec<unknown>): Prepared {
   };
 }
 
-/** Decodes a blob as a view of the input, as the peers do. */
-function asView(value: unknown, codec: Codec<unknown>): Prepared {
-  return { ...prepared(value, codec), decode: (encoded) => codec.decode(encoded, { views: true }) };
-}
-
 const leaves = { bool, u32, i32, int, f64, u64, string, bytes };
 
 /** The codec for a shape. `enclosing` has the structs that contain it, for recursion. */
-export function codecOf(shape: Shape, enclosing: ReadonlyMap<string, () => AnyCodec> = new Map()): AnyCodec {
+function codecOf(shape: Shape, enclosing: ReadonlyMap<string, () => AnyCodec> = new Map()): AnyCodec {
   switch (shape.kind) {
     case "list":
       return array(codecOf(shape.of, enclosing));

@@ -1,5 +1,5 @@
 /** The two calls of the HTTP benchmarks, which every system implements in the same way. */
-import { type Order, sampleOrder } from "../rpc/system.ts";
+import { type Order, sampleOrder } from "../support/order.ts";
 
 /** The handler of the tiny call. */
 export const hello = ({ name }: { name: string }): { message: string } => ({ message: `Hello, ${name}!` });

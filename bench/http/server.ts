@@ -4,7 +4,9 @@ import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { PipitServer } from "pipit";
 import { echo, hello, samples, typeOf } from "./messages.ts";
-import type { SystemName } from "./systems.ts";
+
+/** The servers of this program. */
+export type SystemName = "node" | "fastify" | "hono" | "connect" | "trpc" | "pipit-struct" | "pipit-zod" | "pipit-hono";
 
 const handlers = { hello, echo } as Readonly<Record<string, (request: never) => unknown>>;
 const host = "127.0.0.1";
@@ -99,4 +101,4 @@ const servers: Readonly<Record<SystemName, () => Promise<number>>> = {
 
 // A normal exit writes the profile of `--cpu-prof`.
 process.on("SIGTERM", () => process.exit());
-console.log(await servers[process.argv[2] as SystemName]());
+console.log(String(await servers[process.argv[2] as SystemName]()));

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { finished } from "node:stream/promises";
 import * as grpc from "@grpc/grpc-js";
 import { clientOptions, loadDefinitions, serverOptions } from "./grpc-js-setup.ts";
-import { chunk, cycle, job, metadataSource, readTls, runRounds } from "./program.ts";
+import { chunk, cycle, job, metadataSource, readTls, runSlices } from "./program.ts";
 import { makeProtobufjsRequests } from "./protobufjs-requests.ts";
 import { makeRecords } from "./records.ts";
 
@@ -22,7 +22,6 @@ function connect(port: number) {
 }
 
 function serve(): void {
-  if (job.backend !== undefined) connect(job.backend);
   const records = makeRecords();
   const echo: Unary = ({ request }, reply) => reply(null, request);
   const echoLater: Unary = ({ request, metadata }, reply) => {
@@ -50,11 +49,11 @@ function call(port: number): Promise<never> {
   const client = connect(port);
   const send = (client[job.method] as (...args: unknown[]) => grpc.ClientUnaryCall).bind(client);
   if (job.method === "Watch" || job.method === "Download") {
-    return runRounds(() => finished((send({ count: job.count }) as grpc.ClientReadableStream<unknown>).resume()));
+    return runSlices(() => finished((send({ count: job.count }) as grpc.ClientReadableStream<unknown>).resume()));
   }
   const nextMetadata = job.users === undefined ? undefined : metadataSource(job.users);
   const nextRequest = cycle(job.method === "List" ? [{ count: job.count }] : makeProtobufjsRequests());
-  return runRounds(
+  return runSlices(
     () =>
       new Promise((resolve, reject) => {
         const metadata = new grpc.Metadata();

@@ -1,13 +1,12 @@
-/** Builds the programs of the benchmark. Those of other languages are built once per machine and version of their source. */
+/** Builds the programs in Go and Rust, once per machine and version of their source. */
 import { execFileSync } from "node:child_process";
-import { cpSync, mkdirSync, readdirSync, rmSync, symlinkSync } from "node:fs";
+import { cpSync, readdirSync } from "node:fs";
 import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { build } from "esbuild";
 import { installDebianPackages } from "../../tooling/debian-packages.ts";
 import { root } from "../../tooling/repository.ts";
 import { type RunResult, run } from "../../tooling/run.ts";
-import { hashOf, installedTool, installOnce } from "../../tooling/tools.ts";
+import { hashOf, installOnce } from "../../tooling/tools.ts";
 
 const here = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
 
@@ -17,45 +16,16 @@ const protocPackages: Readonly<Record<string, string>> = {
   "/usr/include/google/protobuf": "libprotobuf-dev",
 };
 
+/** By the hash of their source. The sides of a round start at the same time, and must not each build a program. */
+const builds = new Map<string, Promise<string>>();
+
 /** The path of the service definition. */
 export const protoPath = here("bench.proto");
-
-/** Returns the path of the Node.js that runs the programs: the version that the manual recommends, or PIPIT_BENCH_NODE. */
-export async function nodeBinary(): Promise<string> {
-  return process.env["PIPIT_BENCH_NODE"] ?? join(await installedTool("node", "24"), "../.bin/node");
-}
 
 /** Throws if bench.gen.ts differs from what `pipit generate` writes. */
 export function checkGeneratedContracts(): void {
   const args = ["generate", "bench/realistic/bench.proto", "--out", "bench/realistic/bench.gen.ts", "--check"];
   execFileSync("npm", ["run", "--silent", "pipit", "--", ...args], { cwd: root });
-}
-
-/**
- * Compiles the programs for Node.js and returns their folder. A TypeScript loader would add to their memory and startup time.
- *
- * @param checkout another built checkout, whose packages the programs import
- */
-export async function nodePrograms(checkout?: string): Promise<string> {
-  const outdir = here(`../node_modules/.cache/realistic${checkout === undefined ? "" : "-other"}`);
-  if (checkout !== undefined) {
-    rmSync(outdir, { recursive: true, force: true });
-    mkdirSync(outdir, { recursive: true });
-    symlinkSync(join(checkout, "node_modules"), join(outdir, "node_modules"));
-  }
-  const entryPoints = [
-    "pipit.ts",
-    "pipit-text.ts",
-    "grpc-js.ts",
-    "first-reply.ts",
-    "gateway/pipit.ts",
-    "gateway/grpc-js.ts",
-    "many/pipit.ts",
-    "many/grpc-js.ts",
-  ].map(here);
-  const output = { format: "esm", splitting: true, outdir, outExtension: { ".js": ".mjs" } } as const;
-  await build({ entryPoints, bundle: true, packages: "external", platform: "node", ...output });
-  return outdir;
 }
 
 /** Returns the paths of a self-signed certificate for 127.0.0.1, and of its key. */
@@ -102,13 +72,17 @@ function buildOnce(
 ): Promise<string> {
   const files = readdirSync(here(name)).sort();
   const hash = hashOf([protoPath, ...generated, ...files.map((file) => here(`${name}/${file}`))]);
-  return installOnce(`bench-${name}-${hash}`, async (cwd) => {
-    console.error(`Building the program in bench/realistic/${name}, which takes some minutes once`);
-    await installDebianPackages(protocPackages);
-    cpSync(here(name), cwd, { recursive: true });
-    for (const path of [protoPath, ...generated]) cpSync(path, join(cwd, basename(path)));
-    let result: RunResult | undefined;
-    for (const [command, ...args] of commands) if (result?.ok !== false) result = await run(command, args, { cwd });
-    return result as RunResult;
-  });
+  const build =
+    builds.get(hash) ??
+    installOnce(`bench-${name}-${hash}`, async (cwd) => {
+      console.error(`Building the program in bench/realistic/${name}, which takes some minutes once`);
+      await installDebianPackages(protocPackages);
+      cpSync(here(name), cwd, { recursive: true });
+      for (const path of [protoPath, ...generated]) cpSync(path, join(cwd, basename(path)));
+      let result: RunResult | undefined;
+      for (const [command, ...args] of commands) if (result?.ok !== false) result = await run(command, args, { cwd });
+      return result as RunResult;
+    });
+  builds.set(hash, build);
+  return build;
 }

@@ -1,7 +1,7 @@
 // Pipit as a server or a client of a service that only echoes a text, over any protocol; see program.ts.
 import * as p from "pipit";
 import { variedText } from "../support/varied-text.ts";
-import { cycle, job, runRounds } from "./program.ts";
+import { cycle, job, runSlices } from "./program.ts";
 
 const Text = p.struct({ text: p.string });
 const Echo = p.service("Echo", { echo: p.unary(Text, Text) });
@@ -41,10 +41,10 @@ function call(target: string): Promise<never> {
   const nextText = cycle(Array.from({ length: 16 }, (_, i) => variedText(i, job.textLength ?? 0)));
   if (job.method === "Watch") {
     const { read } = client.service(Feed);
-    return runRounds(async () => {
+    return runSlices(async () => {
       for await (const _ of read({ text: nextText() }));
     });
   }
   const { echo } = client.service(Echo);
-  return runRounds(() => echo({ text: nextText() }));
+  return runSlices(() => echo({ text: nextText() }));
 }

@@ -1,11 +1,8 @@
-/**
- * What the programs for Node.js share. A program takes a {@link Job} as JSON in its argument. A server prints its port.
- * A client prints a line when it is ready, and then a {@link RoundResult} for each {@link Round} that it reads.
- */
+/** What the programs for Node.js share. Each takes a {@link Job} as JSON in its argument; see also ../support/processes.ts. */
 import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
-import { percentile } from "../support/statistics.ts";
+import type { Slice, SliceResult } from "../support/processes.ts";
 import { withOrigin } from "../support/varied-text.ts";
 import type { DataFiles } from "./data-files.ts";
 import { newToken } from "./tokens.ts";
@@ -37,19 +34,6 @@ export interface ManyFiles {
   readonly exchanges: string;
   /** One of its `orders`, as JSON. */
   readonly order: string;
-}
-
-/** A number of calls to make. Only the client in Go can keep a `rate`, in calls per second. */
-export interface Round {
-  readonly calls: number;
-  readonly rate?: number | undefined;
-}
-
-/** The outcome of a round. */
-export interface RoundResult {
-  /** The last error, or an empty string if all calls succeeded. */
-  readonly failure: string;
-  readonly p99Ms: number;
 }
 
 // A normal exit writes the profile of `--cpu-prof`.
@@ -87,28 +71,21 @@ export function metadataSource(users: number): () => Record<string, string> {
   });
 }
 
-/** Runs the rounds that arrive on standard input, and exits at its end. */
-export async function runRounds(call: (worker: number) => PromiseLike<unknown>): Promise<never> {
+/** Runs the slices that arrive on standard input, and exits at its end. */
+export async function runSlices(call: (worker: number) => PromiseLike<unknown>): Promise<never> {
   console.log("ready");
   for await (const line of createInterface({ input: process.stdin })) {
-    const { calls } = JSON.parse(line) as Round;
-    const durations: number[] = [];
+    const { calls } = JSON.parse(line) as Slice;
     let [started, failure] = [0, ""];
     const work = async (worker: number): Promise<void> => {
-      for (let startMs = performance.now(); started++ < calls; ) {
-        try {
-          await call(worker);
-        } catch (error) {
-          failure = String(error);
-        }
-        const endMs = performance.now();
-        // A sample, because sorting all durations would add to the client's CPU time.
-        if (started % 16 === 0) durations.push(endMs - startMs);
-        startMs = endMs;
+      try {
+        while (started++ < calls) await call(worker);
+      } catch (error) {
+        failure = String(error);
       }
     };
     await Promise.all(Array.from({ length: job.inFlight }, (_, worker) => work(worker)));
-    console.log(JSON.stringify({ failure, p99Ms: percentile(durations, 0.99) } satisfies RoundResult));
+    console.log(JSON.stringify({ failure } satisfies SliceResult));
   }
   process.exit();
 }

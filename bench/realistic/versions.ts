@@ -11,7 +11,7 @@ export function rivalVersions(systems: readonly SystemName[]): string {
     "grpc-js": () => versionsOf("@grpc/grpc-js", "@grpc/proto-loader", "protobufjs"),
   };
   return Object.entries(libraries)
-    .filter(([library]) => systems.some((system) => system.endsWith(library)))
+    .filter(([library]) => systems.some((system) => system === library))
     .map(([, versions]) => versions())
     .join("; ");
 }

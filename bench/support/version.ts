@@ -13,14 +13,21 @@ export function versionsOf(...names: readonly string[]): string {
   return names.map((name) => `${name} ${versionOf(name)}`).join(", ");
 }
 
-/** The version of this checkout: `1.7.0`, or `1.7.0 with unreleased changes (b0fe8183)` if it has changesets or edited packages. */
+/** The release that this checkout is, or that its changesets lead to, and its commit: `1.7.0 (commit b0fe8183)`. */
 export function pipitVersion(): string {
-  const version = versionIn("packages/pipit").replace(/\+.*/, "");
-  const hasChangesets = readdirSync(new URL(".changeset", root)).some((file) => file.endsWith(".md"));
   const isEdited = git("status", "--porcelain", "--", "packages", "libs") !== "";
-  if (!hasChangesets && !isEdited) return version;
-  const commit = git("rev-parse", "--short=8", "HEAD") || "unknown commit";
-  return `${version} with unreleased changes (${commit}${isEdited ? ", edited" : ""})`;
+  const commit = git("rev-parse", "--short=8", "HEAD") || "unknown";
+  return `${release()} (commit ${commit}${isEdited ? ", edited" : ""})`;
+}
+
+function release(): string {
+  const [major = 0, minor = 0, patch = 0] = versionIn("packages/pipit").split(/[.+]/).map(Number);
+  const changesets = readdirSync(new URL(".changeset", root))
+    .filter((file) => file.endsWith(".md"))
+    .map((file) => readFileSync(new URL(`.changeset/${file}`, root), "utf8"));
+  const has = (bump: string): boolean => changesets.some((text) => new RegExp(`^\\S+: ${bump}$`, "m").test(text));
+  if (has("major")) return `${major + 1}.0.0`;
+  return has("minor") ? `${major}.${minor + 1}.0` : `${major}.${minor}.${has("patch") ? patch + 1 : patch}`;
 }
 
 function versionIn(folder: string): string {

@@ -123,7 +123,7 @@ const hono: System = {
   },
 };
 
-/** The rows of the table. The others are compared with the first. */
+/** The servers, by the name that their program takes. */
 export const systems = {
   "trpc-superjson": trpc(true),
   trpc: trpc(false),

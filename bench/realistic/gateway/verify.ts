@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { createClient } from "pipit";
 import { grpc } from "pipit/grpc";
 import { Bench } from "../bench.gen.ts";
-import type { Program } from "../processes.ts";
+import type { Program } from "../../support/processes.ts";
 import { newToken } from "../tokens.ts";
 import type { counters } from "./shared.ts";
 
@@ -12,7 +12,7 @@ import type { counters } from "./shared.ts";
  * The backend checks the client's interceptor, by failing calls without a request id. Deadline propagation is not checked.
  */
 export async function verifyGateway(gateway: Program, calls: number, certificate: string): Promise<void> {
-  const { serverSpans, clientSpans, interceptedCalls } = (await gateway.counters()) as typeof counters;
+  const { serverSpans, clientSpans, interceptedCalls } = (await gateway.ask("counters")) as typeof counters;
   assert.deepEqual(
     { serverSpans, clientSpans, interceptedCalls },
     { serverSpans: calls, clientSpans: calls, interceptedCalls: calls },

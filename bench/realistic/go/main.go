@@ -1,4 +1,4 @@
-// grpc-go as a server or a client. The argument and the lines of input and output are described in ../program.ts.
+// grpc-go as a server or a client. The argument and the lines of input and output are described in ../program.ts and ../../support/processes.ts.
 package main
 
 import (
@@ -20,7 +20,7 @@ func main() {
 	if len(j.Ports) == 0 {
 		serve(j)
 	} else {
-		runRounds(j)
+		runSlices(j)
 	}
 }
 

@@ -1,7 +1,7 @@
 // Pipit as a server or a client of 300 methods; see ../program.ts.
 import { readFileSync } from "node:fs";
 import * as p from "pipit";
-import { cycle, job, type ManyFiles, metadataSource, runRounds } from "../program.ts";
+import { cycle, job, type ManyFiles, metadataSource, runSlices } from "../program.ts";
 import { type Connection, connect, loadContract, transportOf } from "./contract.ts";
 import { byMethod, exchangesOf, methods } from "./methods.ts";
 
@@ -44,7 +44,7 @@ function call(port: number): Promise<never> {
   const nextIndex = cycle(JSON.parse(readFileSync(files.order, "utf8")) as number[]);
   const connections = Array.from({ length: job.connections ?? 1 }, () => connect(contract, transport, port));
   const nextMetadata = metadataSource(job.users ?? 1);
-  return runRounds((worker) => {
+  return runSlices((worker) => {
     const { id, request } = calls[nextIndex()] as (typeof calls)[number];
     const connection = connections[worker % connections.length] as Connection;
     return connection.call(id, request, { timeoutMs: 60_000, metadata: nextMetadata() });

@@ -1,7 +1,7 @@
 /**
  * Reads strings in hot loops. V8 has many kinds of string: literal, concatenated, sliced, with one or two bytes per
  * character. Once an expression has seen five kinds, it looks `text.length` or `text.charCodeAt` up each time, which
- * makes a loop five times as slow. So does any class that extends `String`. `npm run bench -- varied` measures both.
+ * makes a loop five times as slow. So does any class that extends `String`.
  */
 
 /** `text.charCodeAt(index)`, without a lookup on `text`. */

@@ -1,0 +1,15 @@
+import { join } from "node:path";
+import { node, nodePrograms } from "../support/node-programs.ts";
+import { nodeFlags } from "../support/options.ts";
+import { type Program, startProgram } from "../support/processes.ts";
+
+const programsOf = nodePrograms("http", ["server.ts", "rows/server.ts"]);
+
+/** Starts one of the two server programs, with the packages of `checkout` if it is given. */
+export function startServer(
+  program: "server" | "rows/server",
+  args: readonly string[],
+  checkout?: string,
+): Promise<Program> {
+  return startProgram("server", [node, ...nodeFlags, join(programsOf(checkout), `${program}.mjs`), ...args]);
+}
