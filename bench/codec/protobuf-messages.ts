@@ -88,7 +88,7 @@ export const messages: readonly BenchMessage[] = [
     name: "generated",
     type: "bench.Order",
     slice: 8000,
-    title: "that order by a generated contract",
+    title: "an order of 20 fields by a generated contract",
     codec: generatedOrder,
     value: order,
     ours: { ...order, createdAt: BigInt(order.createdAt), updatedAt: BigInt(order.updatedAt) },

@@ -50,7 +50,8 @@ function rowOf(title: string, method: MethodName): Row {
     name,
     (checkout) => start(system, method, checkout),
   ]);
-  return { title, warmUp: 24_000, slice: 384, slices: 8, sides: Object.fromEntries(sides) };
+  // tRPC's time varies by a quarter between runs of 4,000 calls.
+  return { title, warmUp: 24_000, slice: 768, sides: Object.fromEntries(sides) };
 }
 
 async function start(system: SystemName, method: MethodName, checkout: string | undefined): Promise<RunningSide> {

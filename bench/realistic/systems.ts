@@ -51,11 +51,10 @@ export async function start(system: SystemName, job: JobOptions, checkout?: stri
 
 /** Starts `system` on the measured end of a workload, and its partner on the other. */
 export async function startWorkload(workload: Workload, system: SystemName, checkout?: string): Promise<RunningSide> {
-  const isCompiled = system === "tonic" || system === "grpc-go";
   if (workload.side === "client") {
     const server = await start(partner, workload);
     const caller = await start(system, { ...workload, ports: [server.port], decode: true }, checkout);
-    return { ...sideOf(caller, [caller], [server]), isCompiled };
+    return sideOf(caller, [caller], [server]);
   }
   const partnerJob = { ...workload, gateway: false, nodeFlags: [] };
   const others = workload.gateway ? [await start(partner, partnerJob, undefined, "client")] : [];
@@ -65,7 +64,7 @@ export async function startWorkload(workload: Workload, system: SystemName, chec
     workload.gateway
       ? verifyGateway(server, calls, files.certificate)
       : verifyReplies(server.port, workload.tls ? files.certificate : undefined);
-  return { ...sideOf(caller, [server], others), isCompiled, verify };
+  return { ...sideOf(caller, [server], others), verify };
 }
 
 /** Starts Pipit on both ends, and measures both. */

@@ -41,8 +41,8 @@ export interface Workload extends Load, Pace {
 
 const users = 1000;
 const small = { side: "server", method: "EchoLater", users, warmUp: 24_000 } as const;
-const paced = { ...small, connections: 20, inFlight: 20, rate: 2000, warmUp: 16_000, slice: 120 };
-const records = { method: "List", count: 100, users, warmUp: 8000, slice: 100 } as const;
+const paced = { ...small, connections: 20, inFlight: 20, rate: 2000, slice: 120 };
+const records = { method: "List", count: 100, users, warmUp: 8000, slice: 200 } as const;
 const few = { side: "server", connections: 4, inFlight: 4, warmUp: 200 } as const;
 const bulk: Workload = { ...few, title: "1 MiB each way", method: "Bulk", count: 2 ** 20, slice: 16 };
 const stream: Workload = {
@@ -57,9 +57,10 @@ const stream: Workload = {
 /** The rows that measure servers, by name. */
 export const workloads: Readonly<Record<string, Workload>> = {
   "in-flight": { ...small, title: "1,000 calls in flight", connections: 50, inFlight: 1000, slice: 3000, slices: 4 },
-  connections: { ...small, title: "200 busy connections", connections: 200, inFlight: 200, slice: 800, slices: 8 },
-  paced: { ...paced, title: "2,000 calls/s" },
-  tls: { ...paced, title: "2,000 calls/s over TLS", tls: true },
+  // grpc-go's heap is large here, so it grows for longer, and is seldom collected.
+  connections: { ...small, title: "200 busy connections", connections: 200, inFlight: 200, warmUp: 36_000, slice: 800 },
+  paced: { ...paced, title: "2,000 calls/s on a core" },
+  tls: { ...paced, title: "2,000 calls/s on a core, over TLS", tls: true },
   records: { ...records, side: "server", title: "replies of 100 records", connections: 20, inFlight: 20 },
   bulk,
   stream,

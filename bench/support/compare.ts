@@ -19,13 +19,11 @@ export interface RunningSide {
   /** Runs after the last slice, with the number of all calls. Rejects if the side has skipped any work. */
   verify?(calls: number): Promise<void>;
   stop(): void;
-  /** Whether it is compiled ahead of time, and so needs only a tenth of the warm-up. */
-  readonly isCompiled?: boolean;
 }
 
 /** The amount of work in one round. */
 export interface Pace {
-  /** Calls before the measurement. V8 optimizes by calls, so a limit in time would favor the faster side. */
+  /** Calls before the measurement. V8 optimizes by calls, and Go's heap grows by calls, so every side makes the same number. */
   readonly warmUp: number;
   /** Calls in each slice. */
   readonly slice: number;
@@ -121,10 +119,10 @@ async function measureRound(
 }
 
 async function warmUp(lanes: readonly Lane[], pace: Pace): Promise<void> {
-  const callsOf = ({ side }: Lane): number => Math.ceil(pace.warmUp / warmUpSlices / (side.isCompiled ? 10 : 1));
-  for (let i = 0; i < warmUpSlices; i++) await Promise.all(lanes.map((lane) => run(lane, callsOf(lane))));
-  // A slice at the row's own size and rate can reach code that the others have not.
-  await runSlice(lanes, pace, "together");
+  const calls = Math.ceil(pace.warmUp / warmUpSlices);
+  for (let i = 0; i < warmUpSlices; i++) await Promise.all(lanes.map((lane) => run(lane, calls)));
+  // Slices at the row's own size and rate reach further code. At a fixed rate, what ran once for a batch now runs for each call.
+  for (let i = 0; i < (pace.rate === undefined ? 1 : warmUpSlices / 2); i++) await runSlice(lanes, pace, "together");
 }
 
 async function runSlice(lanes: readonly Lane[], { slice, rate }: Pace, mode: Mode): Promise<void> {

@@ -54,11 +54,7 @@ export async function startMany({ system, ...load }: ManyServer, mix: Mix, check
   const server = await start(system, { ...job, many: { ...many, contract: contractOf(checkout) } }, checkout);
   const partner = options.quick || job.protocol === "native" ? "Pipit" : "grpc-go";
   const caller = await start(partner, { ...job, nodeFlags: [], unpinned: false, ports: [server.port] });
-  return {
-    ...sideOf(caller, [server]),
-    isCompiled: system === "grpc-go",
-    verify: () => verifyReplies(job, server.port),
-  };
+  return { ...sideOf(caller, [server]), verify: () => verifyReplies(job, server.port) };
 }
 
 /** Throws unless the server answers every request of every method with its reply. */
