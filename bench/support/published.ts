@@ -171,8 +171,9 @@ function rivalsOf(rows: readonly SavedRow[]): string[] {
   return sidesOf(rows).filter((side) => !isPipit(side));
 }
 
+/** The highest of the rounds. With 300 methods, some processes take twice the memory of others, which a median hides. */
 function peakOf({ peakMiB }: SavedRow, side: string): number {
-  return Math.round(median(peakMiB[side] ?? []));
+  return Math.round(Math.max(...(peakMiB[side] ?? [])));
 }
 
 /** Rows are saved one by one, so a table can have several sources. */
