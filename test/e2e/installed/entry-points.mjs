@@ -44,17 +44,19 @@ for (const [subpath, layers] of Object.entries({
     const files = JSON.parse(execFileSync(process.execPath, ["--print", program], { encoding: "utf8" }));
     // A file is named after its layer, and perhaps a hash.
     const loaded = new Set(files.map((file) => basename(file).split(/[-.]/)[0]));
-    assert.deepEqual(loaded, new Set(layers));
+    assert.deepEqual(loaded, new Set(["runtime", ...layers]));
   });
 }
 
-test("fake timers that are installed after an import of pipit/codec do not stop the clock", () => {
-  const program = `
-    require("pipit/codec");
-    require("node:timers").setTimeout = () => {};
-    require("pipit/core").systemClock.after(1, () => console.log("fired"));`;
-  assert.equal(execFileSync(process.execPath, ["--eval", program], { encoding: "utf8" }), "fired\n");
-});
+for (const subpath of ["codec", "balancer"]) {
+  test(`fake timers that are installed after an import of pipit/${subpath} do not stop the clock`, () => {
+    const program = `
+      require("pipit/${subpath}");
+      require("node:timers").setTimeout = () => {};
+      require("pipit/core").systemClock.after(1, () => console.log("fired"));`;
+    assert.equal(execFileSync(process.execPath, ["--eval", program], { encoding: "utf8" }), "fired\n");
+  });
+}
 
 test("import and require give the same copy of pipit", async () => {
   assert.deepEqual({ ...(await import("pipit")) }, { ...require("pipit") });
