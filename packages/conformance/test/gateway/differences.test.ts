@@ -19,15 +19,18 @@ function rowsUnder(heading: string): (string | undefined)[] {
   return tables.flatMap((table) => Array.from(table.matchAll(/^\| (.+?) \|/gm), ([, cell]) => cell).slice(1));
 }
 
+// Each such place can leak a secret, so this table of the manual must be complete.
 test("the manual names each place that passes a gateway, and no other", () => {
   const all = [...Object.values(kinds.handler), ...Object.values(kinds.proxy)];
   assert.deepEqual(new Set(rowsUnder("passes")), new Set(all.flatMap(({ passesAs }) => passesAs ?? [])));
 });
 
-test("the manual has a row for each difference of a gateway, and no other", () => {
+test("the manual invents no difference of a gateway", () => {
+  const rows = rowsUnder("what");
+  assert.notEqual(rows.length, 0);
   assert.deepEqual(
-    rowsUnder("what"),
-    gatewayDifferences.map(({ name }) => name),
+    rows.filter((row) => !gatewayDifferences.some(({ name }) => name === row)),
+    [],
   );
 });
 

@@ -22,7 +22,10 @@ export function holdsThroughGateway(routes: readonly GatewayRoute[]): void {
         const run = runIn(() => gatewayWorld(route), body);
         if (failing === undefined) return run;
         await run.then(
-          () => assert.fail("This test passes through a gateway. Remove it from differences.ts, and update the manual"),
+          () =>
+            assert.fail(
+              "This test passes through a gateway. Remove it from differences.ts, and from the manual if it is there",
+            ),
           (error: Error) => assert.match(error.message, failing.failsWith),
         );
       });

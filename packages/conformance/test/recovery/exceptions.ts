@@ -4,20 +4,18 @@ import { eventDefaults, type EventKind, families, type Scenario } from "./scenar
 
 export interface Exception {
   readonly rule: string;
-  readonly page: string;
-  /** The words with which that page of the manual admits it. A test looks them up. */
-  readonly sentence: string;
+  /** When the rule is broken, and why that is accepted. */
+  readonly reason: string;
   readonly admits: (failure: Failure, scenario: Scenario) => boolean;
   /** A scenario that needs the exception. */
   readonly example: Scenario;
 }
 
-/** Where the manual admits that a rule of the search is broken. */
+/** The known cases in which a rule of the search is broken. */
 export const exceptions: readonly Exception[] = [
   {
     rule: "a call ignores retryAfterMs",
-    page: "retry-rules.md",
-    sentence: "is sent again every 200 ms while servers reject it as `unavailable`, whatever their `retryAfterMs`",
+    reason: "A call that waits for a server is sent again every 200 ms while servers reject it as unavailable.",
     admits: isWaitingForServer,
     example: {
       seed: 1,
@@ -27,8 +25,7 @@ export const exceptions: readonly Exception[] = [
   },
   {
     rule: "the registry differs from a lease",
-    page: "registries.md",
-    sentence: "The refused value stays in the lease",
+    reason: "A value that the registry has refused stays in the lease, until a later update replaces it.",
     admits: ({ hasRefusedMetadata }) => hasRefusedMetadata === true,
     example: {
       seed: 1,
@@ -41,17 +38,13 @@ export const exceptions: readonly Exception[] = [
   },
   {
     rule: "a handler starts after close()",
-    page: "shutdown-and-health.md",
-    sentence:
-      "one-way calls that were in transit may start for 2 s after `close()` has resolved, or later if the process is frozen meanwhile",
+    reason: "One-way calls that were in transit may start for 2 s after close(), or later if the process is frozen.",
     admits: isOneWayInTransit,
     example: { seed: 1, options: { method: "tell" }, events: [{ kind: "close", variant: 1, callsAfter: 1 }] },
   },
   {
-    // Nothing tells an outbox from an interceptor that has refused the call for good, whose "no" callers rely on.
     rule: 'a call has run despite handled: "no"',
-    page: "status-codes.md",
-    sentence: "does not cover a client interceptor that calls `next` after it has returned or thrown",
+    reason: "Nothing tells an outbox, which calls next later, from an interceptor that has refused the call for good.",
     admits: ({ call }) => call?.isSentFromOutbox === true && call.result?.runCount === 0,
     example: {
       seed: 1,
@@ -65,7 +58,7 @@ export function exceptionFor(failure: Failure, scenario: Scenario): Exception | 
   return exceptions.find(({ rule, admits }) => rule === failure.rule && admits(failure, scenario));
 }
 
-/** The failures of a run that the manual does not admit. */
+/** The failures of a run that no exception admits. */
 export function unexcused({ failures }: History, scenario: Scenario): Failure[] {
   return failures.filter((failure) => exceptionFor(failure, scenario) === undefined);
 }

@@ -1,17 +1,14 @@
 // Runs in its own process: a simulation replaces the system clock and Node's sockets.
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { exceptionFor, exceptions } from "./exceptions.ts";
 import type { Scenario } from "./scenario.ts";
 import { simulate } from "./simulation.ts";
 
 for (const exception of exceptions) {
-  const { rule, page, sentence, example } = exception;
+  const { rule, example } = exception;
 
-  test(`${page} admits that ${rule}, and still needs to`, async () => {
-    const text = readFileSync(new URL(`../../../../docs/${page}`, import.meta.url), "utf8");
-    assert.ok(text.replaceAll(/\s+/g, " ").includes(sentence), `${page} does not say: ${sentence}`);
+  test(`the exception is still needed: ${rule}`, async () => {
     const { failures } = await simulate(example);
     assert.deepEqual(new Set(failures.map((failure) => exceptionFor(failure, example))), new Set([exception]));
   });

@@ -5,7 +5,7 @@ import type { Scenario } from "./scenario.ts";
 import { shrink } from "./shrink.ts";
 import { simulate } from "./simulation.ts";
 
-/** Runs seeds, and keeps count of those that the manual excuses. */
+/** Runs seeds, and keeps count of those that an exception excuses. */
 export class Search {
   readonly excusedSeeds: ReadonlyMap<Exception, Set<number>> = new Map(
     exceptions.map((exception) => [exception, new Set()]),

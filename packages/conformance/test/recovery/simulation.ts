@@ -1,6 +1,6 @@
 // Searches for state that stays wrong because a second event arrived while the first was half handled. A seed draws a
 // scenario (draw.ts), whose events strike a system on a simulated network, in virtual time. Once they have ended, the
-// system must work like a fresh one, and closing it must leave nothing, except as the manual says (exceptions.ts).
+// system must work like a fresh one, and closing it must leave nothing, except as exceptions.ts lists.
 // No handler may run for a call that says `handled: "no"`, whatever its interceptors and fallback do (system/layers.ts).
 import { inspect } from "node:util";
 import { captureWarnings } from "../../../../tooling/warnings.ts";
