@@ -68,7 +68,7 @@ export const questions: readonly Question[] = [
     "unit test mock",
     ["testing#unit-tests-with-jest-and-vitest", "testing#mocking"],
   ],
-  ["How do I send headers with a call?", "send headers", ["call-rules#headers-and-trailers-metadata"]],
+  ["How do I send headers with a call?", "send headers", ["calls#headers-and-trailers-metadata"]],
   [
     "How do I change an API without breaking old clients?",
     "versioning breaking changes",
@@ -135,7 +135,7 @@ export const questions: readonly Question[] = [
   ["How do I trace calls?", "opentelemetry tracing", ["telemetry#distributed-tracing-with-opentelemetry"]],
   ["How do I log requests?", "logging", ["logging#access-log"]],
   ["How do I limit request rates?", "rate limit", ["middleware#rate-limiting"]],
-  ["How do I discover services with Consul?", "consul service discovery", ["consul#service-discovery-with-consul"]],
+  ["How do I discover services with Consul?", "consul service discovery", ["registries#service-discovery-with-consul"]],
   ["How do I choose how calls are balanced?", "load balancing", ["balancing#load-balancing", "balancing#policies"]],
   ["How do I raise the message size limit?", "max message size", ["limits#maximum-message-size"]],
   ["How do I run it behind nginx?", "nginx reverse proxy", ["proxies#nginx", "proxies#http11-load-balancer"]],

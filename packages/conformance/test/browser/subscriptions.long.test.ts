@@ -44,7 +44,7 @@ async function pageScript(client: string): Promise<string> {
     addEventListener("pageshow", ({ persisted }) => (seen.isRestored = persisted));
     const show = (state) => seen.states.at(-1) !== state && seen.states.push(state);
     const render = ({ id }) => seen.ids.push(id);
-    ${codeBlock("docs/subscription-rules.md", 'show("live")')}`;
+    ${codeBlock("docs/subscriptions.md", 'show("live")')}`;
   const { outputFiles } = await build({
     stdin: { contents, loader: "ts", resolveDir: fileURLToPath(new URL(".", import.meta.url)) },
     conditions: ["pipit-source"],

@@ -1,4 +1,4 @@
-// The options for fleets of docs/subscription-rules.md, as printed. Each pair of results has the default options first.
+// The options for fleets of docs/subscriptions.md, as printed. Each pair of results has the default options first.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type ByteTransport, type Clock, createTransport } from "@pipit/protocol";
@@ -126,7 +126,7 @@ async function startFleet(code: string, clientCount: number) {
   };
 }
 
-const printed = codeBlock("docs/subscription-rules.md", "station.commands");
+const printed = codeBlock("docs/subscriptions.md", "station.commands");
 const withDefaults = replaced(replaced(printed, /connectTimeoutMs: \w+/, ""), "waitForReady: false,", "");
 
 /** Takes the servers away from a fleet with the default options, and then from one with the printed options. */

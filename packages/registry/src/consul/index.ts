@@ -26,23 +26,42 @@ const minTtlMs = 1_000;
 export interface ConsulRegistryOptions extends RemoteRegistryOptions {
   /** URL of one Consul agent, usually on this machine; not of a load balancer. Default `http://127.0.0.1:8500`. */
   readonly agent?: string | undefined;
-  /** ACL token: a string, or a function that is polled. Default: the agent's default token. */
+  /**
+   * ACL token: a string, or a function that is polled. Default: the agent's default token.
+   *
+   * @remarks Servers register again with a new token within a few seconds.
+   */
   readonly token?: Renewable<string> | undefined;
   /** TLS settings for an `https:` agent. */
   readonly tls?: RegistryTlsOptions | undefined;
   /** Sends `token` to another machine without TLS. Default false. */
   readonly allowPlaintext?: boolean | undefined;
-  /** The name in Consul of each service, as an object or a function. Default: the service's own name. */
+  /**
+   * The name in Consul of each service, as an object or a function. Default: the service's own name.
+   *
+   * @remarks The command line needs no such setting.
+   */
   readonly names?: ServiceNames | undefined;
   /** Consul tags to register with, in addition to the routing tag. Default: none. */
   readonly tags?: readonly string[] | undefined;
   /** Clients use only instances that have all of these Consul tags. Default: none. */
   readonly requiredTags?: readonly string[] | undefined;
-  /** TTL of the health check: how long a crashed process stays healthy, in ms. At least 1,000. Default 10,000. */
+  /**
+   * TTL of the health check: how long a crashed process stays healthy, in ms. At least 1,000. Default 10,000.
+   *
+   * @remarks The check also fails after this time if a process leaves while the agent is unreachable.
+   */
   readonly ttlMs?: number | undefined;
   /**
    * How many services are watched by blocking queries, which take a connection each. Further services are polled once
    * a second. Default 6; `Infinity` for all.
+   *
+   * @remarks By default, an agent accepts 200 connections from one address, and drops any more. With many processes,
+   * lower this option: at 0, a registry takes four connections. You can also raise the agent's
+   * `limits.http_max_conns_per_client`.
+   *
+   * A shutdown between two polls looks like a crash, so a polled service's only instance stays listed as `stale` after
+   * it has closed.
    */
   readonly maxBlockingQueries?: number | undefined;
 }
@@ -66,6 +85,15 @@ const ownOptionNames: OptionNames<Omit<ConsulRegistryOptions, keyof RemoteRegist
  *
  * While one of an instance's checks warns, a whole-numbered weight becomes 1. If all instances that take calls have a
  * warning, and Pipit registered them, they keep their weights.
+ *
+ * @remarks An instance's metadata is stored as the service's `Meta`, so a key cannot contain a dot, or begin with
+ * `pipit-`. Consul's DNS omits a server that is not serving.
+ *
+ * Maintenance mode of a service lasts until it is disabled or the server restarts, which changes the service's ID. That
+ * of a node lasts until it is disabled. A client that shares its registry object with a server follows that server's
+ * own state, and ignores its maintenance mode and tags. Give the client its own object if that matters.
+ *
+ * New clients work while Consul has no leader, because any Consul server may answer their first read.
  *
  * @example
  * const registry = consulRegistry({ token: () => readFile("consul-token", "utf8") });

@@ -24,6 +24,18 @@ export interface NacosRegistryOptions extends RemoteRegistryOptions, NacosServer
  *
  * During an outage, calls continue with the last known instances. Local instances are re-registered afterwards.
  *
+ * @remarks A server that is not serving has weight 0 in Nacos. A client that shares its registry object with a server
+ * follows that server's own state, and ignores the console.
+ *
+ * A connected client trusts every list that is not empty. So if a Nacos node loses some instances, the others get all
+ * calls until those have registered again. An instance that vanishes while a client is disconnected stays for 15 s
+ * after the reconnection.
+ *
+ * Keep metadata below about 300 characters. Nacos 2.3 and newer allow 1,024, including Pipit's own keys, whose prefix
+ * `pipit-` is reserved. Servers repeat their metadata under a new key, `pipit-rev-…`, so that values which the console
+ * has saved do not hide it; an operator's edits still apply. Each saved copy counts too: with 290 characters, one
+ * restart exceeds the limit. Then set the metadata to `{}` in the console.
+ *
  * @example
  * const registry = nacosRegistry({ servers: ["nacos-1:8848"], namespace: "shop" });
  * @throws TypeError or RangeError that names the invalid option

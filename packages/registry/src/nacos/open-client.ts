@@ -16,7 +16,11 @@ import { NacosNaming } from "./naming.ts";
 
 /** Connection and authentication options for Nacos. */
 export interface NacosServerOptions {
-  /** The cluster's servers with their HTTP ports, such as `nacos-1:8848`. Default `127.0.0.1:8848`. */
+  /**
+   * The cluster's servers with their HTTP ports, such as `nacos-1:8848`. Default `127.0.0.1:8848`.
+   *
+   * @remarks The registry moves to the next server if one fails.
+   */
   readonly servers?: readonly string[] | undefined;
   /** The distance from a server's HTTP port to its gRPC port. Default 1,000. */
   readonly grpcPortOffset?: number | undefined;
