@@ -3,7 +3,12 @@ import { unitAt } from "@pipit/codec/internal";
 /** A metadata value: text or bytes. */
 type Value = string | Uint8Array;
 
-/** Initial entries of {@link Metadata}: other metadata, a plain object, or the `Headers` of the Fetch API. */
+/**
+ * Initial entries of {@link Metadata}: other metadata, a plain object, or the `Headers` of the Fetch API.
+ *
+ * @remarks A `-bin` value in `Headers` is taken as text, not as base64. The fetch client sends the non-ASCII values of
+ * `Headers`, but a Pipit server drops them, except cookies.
+ */
 export type MetadataInit = Metadata | Readonly<Record<string, string | Uint8Array>> | FetchHeaders;
 
 /**
