@@ -1,6 +1,6 @@
-// `npm run fuzz [-- --seconds 60] [-- --seed N] [-- --only NAME]` runs the fuzz targets, `packages/*/fuzz/*.ts`, each for an equal part of
-// the time.
-// |
+// `npm run fuzz [-- --seconds 60] [-- --seed N] [-- --only NAME]` runs the fuzz targets, `packages/*/fuzz/*.ts` and
+// `test/stress/fuzz/*.ts`, each for an equal part of the time.
+//
 // A target exports `round(random)`, which makes a hostile input with the seeded generator and throws if a law is broken. The seed rises by
 // one each round, so the seed printed with a finding repeats it in the first round.
 import { join } from "node:path";
@@ -47,7 +47,9 @@ async function fuzz(path: string, target: FuzzTarget, budgetMs: number): Promise
 }
 
 async function loadTargets(): Promise<[path: string, target: FuzzTarget][]> {
-  const paths = filesUnder("packages").filter((path) => /^packages\/[^/]+\/fuzz\/[^/]+\.ts$/.test(path));
+  const paths = ["packages", "test"]
+    .flatMap(filesUnder)
+    .filter((path) => /^[^/]+\/[^/]+\/fuzz\/[^/.]+\.ts$/.test(path));
   const wanted = paths.filter((path) => values.only === undefined || path.includes(values.only));
   return Promise.all(
     wanted.map(async (path): Promise<[string, FuzzTarget]> => {

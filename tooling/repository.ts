@@ -26,7 +26,16 @@ export function projectsUnder(folder: string): string[] {
 
 /** The folders of all workspaces. */
 export function workspaces(): string[] {
-  return ["packages", "libs", "apps"].flatMap(projectsUnder);
+  return [...["packages", "libs", "apps"].flatMap(projectsUnder), "test"];
+}
+
+/** The folders of the tests that need no third-party program. Not all of them exist. */
+export function testFolders(): string[] {
+  return workspaces().flatMap((workspace) =>
+    (workspace === "test" ? ["integration", "recipes", "repository", "stress"] : ["src", "test"]).map(
+      (folder) => `${workspace}/${folder}`,
+    ),
+  );
 }
 
 /** A package that gets published. */

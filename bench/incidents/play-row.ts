@@ -2,7 +2,7 @@
 // Plays the row that the first argument names, with the seed of the second, and sends its cells to the parent process.
 // All shops share this event loop, so that late timers affect them alike.
 import { monitorEventLoopDelay } from "node:perf_hooks";
-import { play } from "../../packages/conformance/test/incidents/play.ts";
+import { play } from "../../test/stress/incidents/play.ts";
 import { platforms } from "./platforms.ts";
 import { type Row, rows } from "./rows.ts";
 

@@ -1,8 +1,8 @@
 /* oxlint-disable no-restricted-imports -- the benchmark runs the scenarios of the tests */
-import type { Platform } from "../../packages/conformance/test/incidents/platform.ts";
-import type { Report } from "../../packages/conformance/test/incidents/play.ts";
-import type { Scenario } from "../../packages/conformance/test/incidents/scenario.ts";
-import { errors, type ShopIncident, shop, shopIncidents } from "../../packages/conformance/test/incidents/shop.ts";
+import type { Platform } from "../../test/stress/incidents/platform.ts";
+import type { Report } from "../../test/stress/incidents/play.ts";
+import type { Scenario } from "../../test/stress/incidents/scenario.ts";
+import { errors, type ShopIncident, shop, shopIncidents } from "../../test/stress/incidents/shop.ts";
 import { pipitWithTarget, platforms } from "./platforms.ts";
 
 const promptMs = 2_000;

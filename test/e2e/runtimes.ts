@@ -26,6 +26,12 @@ const purePackages = ["packages/codec/", "packages/balancer/", "packages/idl/", 
 /** The tests of the laws of a call, over memory, the simulated network and TCP. */
 const laws = "packages/conformance/test/guarantees/";
 
+/** The call guarantees on random scenes. */
+const wholeStack = "test/stress/fuzz/whole-stack";
+
+/** The tests of the product, without those of the apps and of the repository. */
+const everything = ["packages/", "test/integration/", "test/recipes/", "test/stress/"];
+
 /** What Bun and Deno are tested with: everything without sockets, and the laws. */
 const portable = [
   ...purePackages,
@@ -35,17 +41,19 @@ const portable = [
   "packages/protocol/",
   "packages/registry/src/local/memory",
   laws,
+  wholeStack,
 ];
 
 /** What `--quick` tests on Bun and Deno. */
-const quickPaths = [...purePackages, laws, "packages/registry/test/gossip/trace"];
+const quickPaths = [...purePackages, laws, wholeStack, "packages/registry/test/gossip/trace"];
 
 /** What `--quick` tests on the Node versions between the oldest, which runs all tests, and the newest. */
 const betweenPaths = [
   laws,
+  wholeStack,
   "packages/registry/test/gossip/trace",
-  "packages/conformance/test/calls/outliving-calls",
-  "packages/conformance/test/calls/without-context-frames",
+  "test/integration/client/outliving-calls",
+  "test/integration/client-and-server/without-context-frames",
 ];
 
 /** Long tests that `--quick` keeps, because their results depend on the runtime. */
@@ -53,9 +61,9 @@ const runtimeDependent = /\/guarantees\/\d|\/transport-tcp\//;
 
 /** The longest first, so that the others run beside it. */
 const runtimes: readonly Runtime[] = [
-  { name: "node26", tool: "node", version: "26", paths: ["packages/"], quickPaths: ["packages/"] },
-  { name: "node22", tool: "node", version: "22", paths: ["packages/"], quickPaths: betweenPaths },
-  { name: "node24", tool: "node", version: "24", paths: ["packages/"], quickPaths: betweenPaths },
+  { name: "node26", tool: "node", version: "26", paths: everything, quickPaths: everything },
+  { name: "node22", tool: "node", version: "22", paths: everything, quickPaths: betweenPaths },
+  { name: "node24", tool: "node", version: "24", paths: everything, quickPaths: betweenPaths },
   { name: "bun", tool: "bun", version: "1", paths: portable, quickPaths },
   { name: "deno", tool: "deno", version: "2", paths: portable, quickPaths },
 ];

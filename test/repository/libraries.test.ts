@@ -58,6 +58,6 @@ test("latest releases come from no cache, keep a declared major version, and are
 test("--recipes selects the folders that use the installer, extended or not", () => {
   const folders = peerTests(["--recipes"]);
   assert.ok(folders.has("packages/pipit/peers/extended"));
-  assert.ok(folders.has("packages/conformance/peers/migration"));
+  assert.ok(folders.has("test/peers/migration"));
   assert.ok(!folders.has("packages/thrift/peers"));
 });

@@ -43,9 +43,9 @@ const rules: readonly Rule[] = [
   },
 ];
 
-const folders = workspaces().flatMap((path) =>
-  ["src", "test", "fuzz", "peers", "bench"].map((name) => `${path}/${name}`),
-);
+const folders = workspaces()
+  .filter((path) => path !== "test")
+  .flatMap((path) => ["src", "test", "fuzz", "peers", "bench"].map((name) => `${path}/${name}`));
 const sources = [...folders, "scripts", "test", "tooling", "bench"]
   .flatMap(filesUnder)
   .filter((path) => /\.(?:ts|mjs)$/.test(path) && path !== "test/repository/portability.test.ts")
@@ -55,7 +55,7 @@ for (const { name, pattern, wrong, right, appliesOnLinux = false } of rules) {
   test(name, () => {
     assert.deepEqual([wrong.search(pattern) >= 0, right.search(pattern) >= 0], [true, false]);
     const places = sources
-      .filter(({ path }) => appliesOnLinux || !/\b(?:peers|bench)\//.test(path))
+      .filter(({ path }) => appliesOnLinux || !/\b(?:peers|releases|bench)\//.test(path))
       .flatMap(({ path, text }) =>
         Array.from(text.matchAll(pattern), ({ index }) => `${path}:${text.slice(0, index).split("\n").length}`),
       );

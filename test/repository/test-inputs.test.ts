@@ -39,7 +39,7 @@ function inputsOf(start: Task) {
 
 const tasks = plan
   .filter(({ task }) => testTasks.includes(task))
-  .map((task) => ({ ...task, files: filesOfTask(task.task, [folderOf(task)]) }))
+  .map((task) => ({ ...task, files: filesOfTask(task.task).filter((path) => path.startsWith(folderOf(task))) }))
   .filter(({ files }) => files.length > 0)
   .map((task) => ({ ...task, hashed: inputsOf(task) }));
 const rerunBy = (path: string) => tasks.filter(({ hashed }) => hashed.has(path)).map(({ taskId }) => taskId);

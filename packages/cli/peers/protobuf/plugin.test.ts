@@ -10,7 +10,7 @@ import { type Codec, createClient, createServer, type Interceptor, tcp } from "p
 import { grpc } from "pipit/grpc";
 import { customOptions, packAny, protobuf, unpackAny } from "pipit/protobuf";
 import { root } from "../../../../tooling/repository.ts";
-import { assertPublishable, writeDeclarations } from "../../../conformance/peers/earlier/surface.ts";
+import { assertPublishable, writeDeclarations } from "../../../../test/releases/surface.ts";
 import { importModule } from "../../src/contracts/import-module.ts";
 import { type Generated, pipit } from "../../test/idl/generated.ts";
 import { modulesFolder } from "../modules-folder.ts";

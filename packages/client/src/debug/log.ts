@@ -1,5 +1,5 @@
 // `#debug` outside browsers: the client's lines in the debug log.
-// Tested in packages/conformance/test/calls/debug-log.test.ts.
+// Tested in test/integration/client/debug-log.test.ts.
 import type { PolicyBalancer } from "@pipit/balancer";
 import type { CallFailure, Method, NoRetryReason, RpcError } from "@pipit/core";
 import { debugLog, messageOf } from "@pipit/core/internal";

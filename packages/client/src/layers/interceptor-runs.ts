@@ -1,4 +1,4 @@
-// Tested in packages/conformance/test/calls/handled-in-layers.test.ts.
+// Tested in test/integration/client/handled-in-layers.test.ts.
 import { type Handled, type Interceptor, type InterceptorReply, isRpcError } from "@pipit/core";
 import { isFromCall } from "@pipit/core/internal";
 import { withHandled } from "../call/call-error.ts";

@@ -1,4 +1,4 @@
-// Tested in packages/conformance/test/calls/late-upload.test.ts.
+// Tested in test/integration/client/late-upload.test.ts.
 import { type Items, RpcError } from "@pipit/core";
 import { iterateSource } from "@pipit/core/internal";
 import { isSingleUse } from "../call/passed-input.ts";

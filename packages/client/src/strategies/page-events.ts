@@ -1,4 +1,4 @@
-// Tested in packages/conformance/test/browser/page-events.test.ts.
+// Tested in test/integration/browser/page-events.test.ts.
 
 /**
  * Follows the events of a browser's page for one stream.

@@ -1,7 +1,7 @@
 /*
  * On the wire, the data of a declared error looks like any other error detail. So a Pipit server names that error, and
  * the client notes the name here, even if its own contract lacks it. A gateway then withholds the detail.
- * Tested in packages/conformance/test/calls/forward-unknown-fields.test.ts.
+ * Tested in test/integration/forward/forward-unknown-fields.test.ts.
  */
 import type { ErrorDetail } from "./rpc-error.ts";
 

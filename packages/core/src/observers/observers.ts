@@ -1,4 +1,4 @@
-// Tested in packages/conformance/test/calls/observers.test.ts.
+// Tested in test/integration/client-and-server/observers.test.ts.
 import { isThenable } from "../support/iteration.ts";
 import { emitWarning } from "../errors/user-function.ts";
 import { messageOf } from "../errors/rpc-error.ts";

@@ -1,4 +1,4 @@
-// Tested in packages/conformance/test/calls/call-log.test.ts.
+// Tested in test/integration/client-and-server/call-log.test.ts.
 import type { CallEnd, CallOptions } from "../contract/call-options.ts";
 import { acceptingKeyOffers, acceptsKeyOffers } from "../contract/idempotency-key.ts";
 import { checkOptions, type OptionNames } from "../support/check-options.ts";

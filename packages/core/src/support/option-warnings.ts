@@ -1,5 +1,5 @@
 // Configuration yields values that types forbid, such as "false" and NaN. Running programs may pass them, so they get a
-// warning instead of an error. packages/conformance/test/options tries such values for every option.
+// warning instead of an error. test/stress/options tries such values for every option.
 import { printWarning } from "../runtime/system-runtime.ts";
 
 type TypeName = "boolean" | "string" | "number" | "function" | "object";

@@ -1,4 +1,4 @@
-// Tested in packages/conformance/test/calls/after-call.test.ts.
+// Tested in test/integration/server/after-call.test.ts.
 import type { CallContext, Metadata, Method, Peer } from "@pipit/core";
 import { callRetryBudget } from "@pipit/core/internal";
 import type { ServerCall } from "./server-call.ts";

@@ -1,4 +1,4 @@
-// Tested in packages/conformance/test/calls/forward-java.test.ts.
+// Tested in test/integration/forward/forward-java.test.ts.
 import { isCodecError } from "@pipit/codec";
 import { isRpcError, RpcError } from "@pipit/core";
 

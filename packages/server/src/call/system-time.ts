@@ -1,4 +1,4 @@
-// Tested in packages/conformance/test/calls/subscriptions.test.ts.
+// Tested in test/integration/server/subscriptions.test.ts.
 import type { Clock } from "@pipit/core";
 
 /** How often a wait reads the wall clock, in milliseconds. Timers do not notice a step of NTP or a suspended machine. */

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { setImmediate as turn } from "node:timers/promises";
 import { DrizzleSavepoints } from "./drizzle-savepoints.ts";
 
-/* packages/conformance/peers/extended/orm-transactions.test.ts has the real Drizzle. */
+/* test/peers/extended/orm-transactions.test.ts has the real Drizzle. */
 
 /** Records batches of statements. Those of one batch, separated by `&`, are sent at once. */
 async function isAmbiguous(...batches: string[]): Promise<boolean> {

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { HandlerConnection, isSavepointGone, misuse } from "./handler-connection.ts";
 import type { PostgresConnection } from "./postgres-transaction.ts";
 
-/* The states of the class's table. packages/conformance/peers/postgres shows what their SQL does in PostgreSQL. */
+/* The states of the class's table. test/peers/postgres shows what their SQL does in PostgreSQL. */
 
 const save = "SAVEPOINT pipit_nested";
 const keep = "RELEASE SAVEPOINT pipit_nested";

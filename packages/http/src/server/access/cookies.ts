@@ -1,4 +1,4 @@
-// Tested in packages/conformance/test/browser/mounted.test.ts and packages/conformance/test/browser/upgrade.test.ts.
+// Tested in test/integration/browser/mounted.test.ts and test/integration/browser/upgrade.test.ts.
 import { type IncomingCall, Metadata, type Method } from "@pipit/core";
 import { methodPath, warningPerMethod } from "@pipit/core/internal";
 import { fieldOf } from "@pipit/grpc/internal";

@@ -16,7 +16,7 @@ import type { ReplyStore, StoredReply } from "../reply-store.ts";
 import { databaseReplyStore } from "./database-reply-store.ts";
 import type { ReplyRow } from "./reply-row.ts";
 
-/* packages/conformance/peers/earlier/reply-table.test.ts runs deployments on PostgreSQL. */
+/* test/releases/reply-table.test.ts runs deployments on PostgreSQL. */
 
 const Order = c.struct({ id: c.u32, n: c.u32 });
 const Reordered = c.struct({ n: c.u32, id: c.u32 });

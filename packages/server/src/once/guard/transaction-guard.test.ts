@@ -1,4 +1,4 @@
-// The pool here is that of `pg`, and only its connections are fakes. packages/conformance/peers/orms has real ones.
+// The pool here is that of `pg`, and only its connections are fakes. test/peers/orms has real ones.
 import assert from "node:assert/strict";
 import { EventEmitter } from "node:events";
 import { test } from "node:test";

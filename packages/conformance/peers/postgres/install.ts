@@ -1,1 +1,0 @@
-export { installPostgres as install } from "../../../../tooling/postgres.ts";

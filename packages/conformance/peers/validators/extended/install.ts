@@ -1,9 +1,0 @@
-import { installedTool } from "../../../../../tooling/tools.ts";
-import { largeRequestZods, oldest, runs } from "./versions.ts";
-
-/** `ZOD` is JSON, with the folder of each version. `VALIBOT` is a folder. */
-export async function install(): Promise<Record<string, string>> {
-  const folders: Record<string, string> = {};
-  for (const { zod } of [...runs, ...largeRequestZods]) folders[zod] = await installedTool("zod", zod);
-  return { ZOD: JSON.stringify(folders), VALIBOT: await installedTool("valibot", oldest.valibot) };
-}

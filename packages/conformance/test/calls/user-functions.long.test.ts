@@ -1,5 +1,0 @@
-/* The table of user-functions-basic.long.test.ts with late rejections, broken thenables and unreadable thrown values. */
-import { unusualModes } from "../support/failing-hook.ts";
-import { testUserFunctions } from "../support/user-functions-suite.ts";
-
-testUserFunctions(unusualModes);

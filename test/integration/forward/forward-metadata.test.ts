@@ -1,0 +1,216 @@
+// Which of a backend's reply metadata passes `forward`, and that none fails a call that has run.
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import {
+  type CallEnd,
+  type Context,
+  createClient,
+  createServer,
+  forward,
+  RpcError,
+  type Server,
+  serverStream,
+  service,
+  string,
+  struct,
+  tcp,
+  type Transport,
+  unary,
+} from "pipit";
+import { dubbo } from "pipit/dubbo";
+import { grpc } from "pipit/grpc";
+import { http } from "pipit/http";
+import { parseProto } from "pipit/protobuf";
+import { parseThrift } from "pipit/thrift";
+import { thriftHttp } from "pipit/thrift/http";
+import { captureWarnings, warningsOf } from "../../../tooling/warnings.ts";
+import { collect, failure } from "../../../packages/conformance/test/support/outcome.ts";
+
+const roomy = { limits: { maxMetadataBytes: 64 * 1024 } };
+
+async function connect(t: TestContext, server: Pick<Server, "listen" | "close">, transport: Transport, options = {}) {
+  const target = `127.0.0.1:${(await server.listen({ transport })).port}`;
+  const client = createClient({ target, transport, retry: { sharedReplyStore: true }, ...options });
+  t.after(() => Promise.all([client.close({ graceMs: 0 }), server.close({ graceMs: 0 })]));
+  return client;
+}
+
+const Text = struct({ text: string });
+const Shop = service("test.Shop", { buy: unary(Text, Text) });
+const proto = parseProto(`syntax = "proto3"; package test;
+  service Shop { rpc Buy(Text) returns (Text); } message Text { string text = 1; }`);
+const idl = parseThrift("namespace * test struct Text { 1: string text } service Shop { Text buy(1: Text text) }");
+
+function setMetadata({ replyMetadata, trailers }: Context): void {
+  for (const metadata of [replyMetadata, trailers]) {
+    metadata.set("city", "Tromsø").set("digest", Uint8Array.of(1)).set("connection", "close").set("path", "/");
+    metadata.set("large", "x".repeat(20_000)).set("access-control-allow-origin", "*").set("db", "10.0.0.7");
+  }
+  replyMetadata.set("etag", "1");
+  trailers.set("cost", "3");
+}
+
+function shop(t: TestContext) {
+  const backend = createServer(roomy).handle(Shop, {
+    buy(request, context) {
+      setMetadata(context);
+      if (request.text === "") throw new RpcError("not_found", "Nothing");
+      return request;
+    },
+  });
+  return connect(t, backend, tcp(), roomy);
+}
+
+const namesOf = ({ metadata, trailers, error }: Partial<CallEnd>) =>
+  new Set([metadata, trailers, error?.metadata].flatMap((each) => each?.toJSON().names ?? []));
+
+for (const [name, transport] of Object.entries({
+  native: tcp(),
+  HTTP: http(),
+  gRPC: grpc({ proto }),
+  Triple: dubbo(),
+  Dubbo: dubbo({ protocol: "dubbo" }),
+  "Thrift over HTTP": thriftHttp({ idl }),
+})) {
+  test(`a backend's reply metadata does not fail the call, and the usable part arrives [${name}]`, async (t) => {
+    await using _ = await captureWarnings(/was dropped/);
+    const gateway = createServer().handle(Shop, forward(await shop(t), Shop));
+    const { buy } = (await connect(t, gateway, transport)).service(Shop);
+    let names = new Set<string>();
+    assert.deepEqual(await buy({ text: "tea" }, { onEnd: (end) => (names = namesOf(end)) }), { text: "tea" });
+    const arrived = ["etag", "cost", "large"].filter((each) => names.has(each));
+    assert.deepEqual(arrived, ["etag", "cost"]);
+    assert.equal((await failure(buy({ text: "" }))).serverMessage, "Nothing");
+  });
+}
+
+test("only the listed reply metadata passes, with a reply, an error and a stream", async (t) => {
+  const options = { replyMetadata: ["ETag", "cost"] };
+  const Feed = service("test.Feed", { watch: serverStream(Text, Text) });
+  const feed = createServer(roomy).handle(Feed, { watch: (request, context) => (setMetadata(context), [request]) });
+  const gateway = createServer()
+    .handle(Shop, forward(await shop(t), Shop, options))
+    .handle(Feed, forward(await connect(t, feed, tcp(), roomy), Feed, options));
+  const client = await connect(t, gateway, tcp());
+  const seen: string[] = [];
+  const onEnd = (end: CallEnd) => seen.push([...namesOf(end)].join());
+  await client.service(Shop).buy({ text: "tea" }, { onEnd });
+  await failure(client.service(Shop).buy({ text: "" }, { onEnd }));
+  await collect(client.service(Feed).watch({ text: "tea" }, { onEnd }));
+  assert.deepEqual(seen, ["etag,cost", "etag,cost", "etag,cost"]);
+});
+
+test("a name that could never pass is refused at the start", async (t) => {
+  const backend = await shop(t);
+  for (const replyMetadata of ["etag", ["x-*"], [undefined]])
+    assert.throws(() => forward(backend, Shop, { replyMetadata } as never), /Option replyMetadata: expected/);
+});
+
+test("a failure of the option metadata is not a once call's reply", async (t) => {
+  const Orders = service("test.Orders", { place: unary(string, string, { idempotency: "once" }) });
+  const backend = await connect(t, createServer().handle(Orders, { place: () => "placed" }), tcp());
+  let outages = 1;
+  function metadata() {
+    if (outages-- > 0) throw new RpcError("aborted", "No token yet");
+    return {};
+  }
+  const gateway = createServer({ identify: () => "ada" }).handle(Orders, forward(backend, Orders, { metadata }));
+  const { place } = (await connect(t, gateway, tcp())).service(Orders);
+  await assert.rejects(place("tea", { idempotencyKey: "first" }), { code: "aborted" });
+  assert.equal(await place("tea", { idempotencyKey: "first" }), "placed");
+});
+
+test("dropped reply metadata warns once per method, but not if it is unlisted or the call fails", async (t) => {
+  const Own = service(Shop.name, { buy: unary(Text, Text) });
+  const backend = await shop(t);
+  async function count(text: string, replyMetadata?: string[]) {
+    const gateway = createServer().handle(Own, forward(backend, Own, { replyMetadata }));
+    const { buy } = (await connect(t, gateway, http())).service(Own);
+    return (await warningsOf(() => Promise.allSettled([buy({ text }), buy({ text })]))).length;
+  }
+  assert.deepEqual([await count("tea", ["etag"]), await count(""), await count("tea")], [0, 0, 1]);
+});
+
+test("the gateway's own code can convert reply metadata that the caller's protocol would refuse", async (t) => {
+  const forwarded = forward(await shop(t), Shop, { replyMetadata: ["city"] });
+  const gateway = createServer().handle(Shop, {
+    async buy(request, context) {
+      const reply = await forwarded.buy(request, context);
+      context.replyMetadata.set("city", encodeURIComponent(context.replyMetadata.text("city") ?? ""));
+      context.trailers.delete("city");
+      return reply;
+    },
+  });
+  const { buy } = (await connect(t, gateway, http())).service(Shop);
+  let city: string | undefined;
+  await buy({ text: "tea" }, { onEnd: ({ metadata }) => (city = metadata?.text("city")) });
+  assert.equal(city, "Troms%C3%B8");
+});
+
+test("the gateway's own unsendable header still fails the call", async (t) => {
+  const forwarded = forward(await shop(t), Shop, { replyMetadata: ["etag"] });
+  const gateway = createServer({ onError() {} }).handle(Shop, {
+    buy(request, context) {
+      context.replyMetadata.set("city", "Tromsø");
+      return forwarded.buy(request, context);
+    },
+  });
+  await assert.rejects((await connect(t, gateway, http())).service(Shop).buy({ text: "tea" }), { code: "internal" });
+});
+
+test("a backend's large cookie does not displace the gateway's own", async (t) => {
+  await using _ = await captureWarnings(/was dropped/);
+  const backend = createServer().handle(Shop, {
+    buy: (request, { replyMetadata }) => (replyMetadata.set("set-cookie", "cart=".padEnd(5000, "x")), request),
+  });
+  const forwarded = forward(await connect(t, backend, tcp()), Shop);
+  const session = "session=".padEnd(4000, "x");
+  const gateway = createServer({ limits: { maxMetadataBytes: 8192 } }).handle(Shop, {
+    buy: (request, context) =>
+      forwarded.buy(request, context).finally(() => context.replyMetadata.append("set-cookie", session)),
+  });
+  const { buy } = (await connect(t, gateway, http())).service(Shop);
+  let cookies: unknown;
+  await buy({ text: "tea" }, { onEnd: ({ metadata }) => (cookies = metadata?.getAll("set-cookie")) });
+  assert.deepEqual(cookies, [session]);
+});
+
+test("with an error, a backend's unsendable header does not displace the gateway's own", async (t) => {
+  const forwarded = forward(await shop(t), Shop);
+  const gateway = createServer().handle(Shop, {
+    buy: (request, context) =>
+      forwarded.buy(request, context).finally(() => context.replyMetadata.append("set-cookie", "session=")),
+  });
+  const { buy } = (await connect(t, gateway, http())).service(Shop);
+  let cookies: unknown;
+  const onEnd = ({ metadata, error }: CallEnd) => (cookies = (metadata ?? error?.metadata)?.getAll("set-cookie"));
+  await assert.rejects(buy({ text: "" }, { onEnd }), { code: "not_found" });
+  assert.deepEqual(cookies, ["session="]);
+});
+
+test("a backend's Retry-After reaches the page once", async (t) => {
+  const backend = createServer().handle(Shop, {
+    buy() {
+      throw new RpcError("resource_exhausted", "Busy", { retryAfterMs: 9000 });
+    },
+  });
+  const gateway = createServer().handle(Shop, forward(await connect(t, backend, http(), { retries: false }), Shop));
+  const { port } = await gateway.listen({ transport: http() });
+  t.after(() => gateway.close({ graceMs: 0 }));
+  const init = { method: "POST", headers: { "content-type": "application/json" }, body: '{"text":"a"}' };
+  const { headers } = await fetch(`http://127.0.0.1:${port}/test.Shop/buy`, init);
+  assert.equal(headers.get("retry-after"), "9");
+});
+
+test("the gateway's CORS header replaces the backend's, which passes if the gateway sends none", async (t) => {
+  const replyMetadata = ["access-control-allow-origin"];
+  const gateway = createServer().handle(Shop, forward(await shop(t), Shop, { replyMetadata }));
+  const origin = "https://app.example";
+  const { port } = await gateway.listen({ transport: http({ origins: [origin] }) });
+  t.after(() => gateway.close({ graceMs: 0 }));
+  async function allowed(headers: object) {
+    const init = { method: "POST", headers: { "content-type": "application/json", ...headers }, body: '{"text":"a"}' };
+    return (await fetch(`http://127.0.0.1:${port}/test.Shop/buy`, init)).headers.get("access-control-allow-origin");
+  }
+  assert.deepEqual([await allowed({ origin }), await allowed({})], [origin, "*"]);
+});

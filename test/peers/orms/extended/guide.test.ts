@@ -1,0 +1,71 @@
+// The server and the client of docs/exactly-once.md, as printed, with the manual's store for Prisma on PostgreSQL.
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { type AddressInfo, connect, createServer } from "node:net";
+import { pipeline } from "node:stream";
+import { test, type TestContext } from "node:test";
+import { fileURLToPath } from "node:url";
+import { Client } from "pg";
+import { codeBlock, replaced } from "../../../../tooling/manual.ts";
+import { Shell } from "../../../../tooling/shell.ts";
+import { openDatabase } from "../databases.ts";
+import { eventually } from "../deployment.ts";
+import { prismaOnPostgres } from "../libraries.ts";
+import { Project } from "../project.ts";
+
+const block = (name: string): string => codeBlock("docs/exactly-once.md", `// ${name}`);
+
+test("the guide's client gets one order although its server is killed during the call", async (t) => {
+  const shell = new Shell(t);
+  const project = await Project.create(prismaOnPostgres);
+  t.after(() => project.remove());
+  const database = await openDatabase("PostgreSQL");
+  const lock = new Client({ connectionString: database.url });
+  t.after(() => lock.end().then(() => database.stop()));
+  await lock.connect();
+
+  const zod = JSON.stringify(fileURLToPath(import.meta.resolve("zod")));
+  project.write("contract.ts", replaced(block("contract.ts"), '"zod"', zod));
+  project.write("prisma-store.ts", prismaOnPostgres.store);
+  const server = await project.build(
+    replaced(
+      block("server.ts"),
+      "await server.listen({ port: 50051 })",
+      'console.log("port", (await server.listen()).port)',
+    ),
+  );
+  const start = (program: string) =>
+    shell.start(`DATABASE_URL="${database.url}" "${process.execPath}" "${program}"`, project.folder);
+  async function startServer() {
+    const running = start(server);
+    const listening = /port (\d+)\n/;
+    await running.prints(listening);
+    return { port: Number(listening.exec(running.output())?.[1]), kill: () => running.kill() };
+  }
+  const [doomed, survivor] = await Promise.all([startServer(), startServer()]);
+
+  let current = doomed;
+  const address = await startProxy(t, () => current.port);
+  // On a slow machine, the call needs more than the default timeout.
+  const options = `"${address}", defaults: { timeoutMs: 60_000 }`;
+  const client = await project.build(replaced(block("client.ts"), '"127.0.0.1:50051"', options));
+
+  await lock.query("BEGIN; LOCK TABLE orders");
+  const buying = start(client);
+  await eventually(async () => (await database.query("SELECT 1 FROM pg_locks WHERE NOT granted")).length > 0);
+  current = survivor;
+  await doomed.kill();
+  await lock.query("COMMIT");
+
+  assert.equal(await buying.ended(), 0, buying.output());
+  const id = Number(/\{ id: (\d+) \}/.exec(buying.output())?.[1]);
+  assert.deepEqual(await database.query("SELECT id, item FROM orders"), [{ id, item: "tea" }]);
+});
+
+/** Gives the servers one address, as a load balancer does. Each new connection goes to `port()`. */
+async function startProxy(t: TestContext, port: () => number): Promise<string> {
+  const proxy = createServer((socket) => pipeline(socket, connect(port(), "127.0.0.1"), socket, () => {}));
+  t.after(() => proxy.close());
+  await once(proxy.listen(0, "127.0.0.1"), "listening");
+  return `127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+}

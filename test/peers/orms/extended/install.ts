@@ -1,0 +1,36 @@
+import { join } from "node:path";
+import { installLibraries } from "../../../../tooling/libraries.ts";
+import { installMariaDb } from "../../../../tooling/mariadb.ts";
+import { installedTool } from "../../../../tooling/tools.ts";
+import { drizzleCandidate, installManualOf14, installPostgresAndRelease, installPrisma7 } from "../installers.ts";
+
+const pg = ["pg@8.23.1", "@types/pg@8.23.1"];
+const others = ["drizzle-orm@0.45.4", "typeorm@1.1.4", "kysely@0.28.21", "mysql2@3.27.0", ...pg];
+
+/**
+ * `ORMS`, `PRISMA_8`, `DRIZZLE_1`, `PG_CURSOR` and `NODE_24_TYPES` are folders whose `node_modules` have the libraries.
+ * `NODE_24` is a Node that has `node:sqlite`.
+ */
+export async function install(): Promise<Readonly<Record<string, string>>> {
+  const [ORMS, PRISMA_8, DRIZZLE_1, PG_CURSOR] = await Promise.all([
+    installPrisma7("reply-store-orms", ["@prisma/adapter-pg", "@prisma/adapter-libsql"], others),
+    installLibraries("prisma-8", ["@prisma/orm-postgres@8.0.1", ...pg]),
+    installLibraries("drizzle-1", [`drizzle-orm@${drizzleCandidate}`, ...pg], {
+      latest: { "drizzle-orm": drizzleCandidate },
+    }),
+    installLibraries("pg-cursor", ["pg-cursor@2.22.1", ...pg]),
+  ]);
+  return {
+    ORMS,
+    PRISMA_8,
+    DRIZZLE_1,
+    PG_CURSOR,
+    NODE_24_TYPES: await installLibraries("node-24-types", ["@types/node@24.19.3"], {
+      latest: { "@types/node": "24" },
+    }),
+    NODE_24: join(await installedTool("node", "24"), "bin/node"),
+    ...(await installPostgresAndRelease()),
+    ...(await installManualOf14()),
+    ...(await installMariaDb()),
+  };
+}

@@ -1,0 +1,168 @@
+import { codeBlock, replaced } from "../../../tooling/manual.ts";
+import type { DatabaseName } from "./databases.ts";
+
+/** A library on a database, as the manual sets it up. */
+export interface Library {
+  readonly database: DatabaseName;
+  /** The manual's module, which exports `db` and `store`. */
+  readonly store: string;
+  /** Whether the store uses `transactionGuard`. */
+  readonly isGuarded: boolean;
+  /** Whether `prune` deletes all expired replies at once, as in earlier manuals. Default false. */
+  readonly prunesAll?: boolean;
+  /** Whether the store shares its pool with `db`, as in earlier manuals. Default false. */
+  readonly hasOnePool?: boolean;
+  /** The variable of `install.ts` that names the library's folder. Default `ORMS`. */
+  readonly installedIn?: "PRISMA_8" | "DRIZZLE_1";
+  /** The variable of `install.ts` that names the Node binary for the servers. Default: the test's own Node. */
+  readonly runsOn?: "NODE_24";
+  /** A statement that the manual says to run once on the database. */
+  readonly setUp?: string;
+  /** For Prisma 7. */
+  readonly prismaSchema?: string;
+  /** For Prisma 8. */
+  readonly prismaContract?: string;
+  /** The source of what `programs/orm-shop.ts` needs beside the store. It can use `db`, and the types `Tx` and `ReplyRow`. */
+  readonly queries: string;
+}
+
+const prismaStore = codeBlock("docs/reply-stores.md", "// prisma-store.ts");
+const prismaSchema = `${codeBlock("docs/reply-stores.md", "// schema.prisma")}
+model Order {
+  id   Int    @id @default(autoincrement())
+  item String
+  @@map("orders")
+}
+`;
+
+export const prismaOnPostgres: Library = {
+  database: "PostgreSQL",
+  isGuarded: true,
+  store: prismaStore,
+  prismaSchema,
+  queries: `
+    export const outside = db;
+    export const execute = (tx: Tx, sql: string) => tx.$executeRawUnsafe(sql);
+    export const unguarded = (run: (tx: Tx) => Promise<void>) => db.$transaction(run, { timeout: 60_000 });
+    export const addOrder = (tx: Tx, item: string) => tx.order.create({ data: { item } });
+    export const upsert = (tx: Tx, row: ReplyRow) => tx.reply.upsert({ where: { id: row.id }, create: row, update: row });`,
+};
+
+const withSqlitePrune = replaced(
+  prismaStore,
+  /prune: [^]*`,/,
+  codeBlock("docs/reply-stores.md", "// The prune for SQLite"),
+);
+
+export const prismaOnSqlite: Library = {
+  database: "SQLite",
+  isGuarded: false,
+  store: replaced(
+    replaced(
+      replaced(withSqlitePrune, /^import \{ (PrismaPg|Pool|transactionGuard) .*\n/gm, ""),
+      /forStore\.guard\(\(\) =>\s+forStore\.(.*),\s+\),/,
+      "$1,",
+    ),
+    /^function connect[^]*?^export const \{ db \} = .*\n/m,
+    codeBlock("docs/reply-stores.md", "// The adapter for SQLite"),
+  ),
+  setUp: codeBlock("docs/reply-stores.md", "-- Write-ahead logging"),
+  prismaSchema: replaced(replaced(prismaSchema, '"postgresql"', '"sqlite"'), "@db.Timestamptz", ""),
+  queries: prismaOnPostgres.queries,
+};
+
+export const prisma8OnPostgres: Library = {
+  database: "PostgreSQL",
+  isGuarded: true,
+  installedIn: "PRISMA_8",
+  store: codeBlock("docs/reply-stores.md", "// prisma8-store.ts"),
+  prismaContract: codeBlock("docs/reply-stores.md", "// contract.ts"),
+  queries: `
+    // Only Prisma's command signs a database, and the suite creates its tables with SQL.
+    const warn = console.warn;
+    console.warn = (...args) => args[0]?.code === "CONTRACT.SIGNATURE_MISSING" || warn(...args);
+    export const outside = db;
+    export const execute = (tx: Tx, sql: string) =>
+      tx.execute(db.raw.sql(Object.assign([sql], { raw: [sql] })).affectedCount().build());
+    export const unguarded = (run: (tx: Tx) => Promise<void>) => db.transaction(run);
+    export const upsert = (tx: Tx, row: ReplyRow) => tx.orm.public.Reply.upsert({ create: row, update: row });`,
+};
+
+export const drizzleOnPostgres: Library = {
+  database: "PostgreSQL",
+  isGuarded: true,
+  store: codeBlock("docs/reply-stores.md", "// drizzle-store.ts"),
+  queries: `
+    import { sql } from "drizzle-orm";
+    import { replies } from "./store.ts";
+    export const outside = db;
+    export const execute = (tx: Tx, text: string) => tx.execute(sql.raw(text));
+    export const unguarded = (run: (tx: Tx) => Promise<void>) => db.transaction(run);
+    export const upsert = (tx: Tx, row: ReplyRow) => tx.insert(replies).values(row).onConflictDoNothing();`,
+};
+
+export const drizzle1OnPostgres: Library = { ...drizzleOnPostgres, installedIn: "DRIZZLE_1" };
+
+export const typeOrmOnPostgres: Library = {
+  database: "PostgreSQL",
+  isGuarded: true,
+  store: codeBlock("docs/reply-stores.md", "// typeorm-store.ts"),
+  queries: `
+    import { forStore } from "./store.ts";
+    export const outside = db.manager;
+    export const execute = (tx: Tx, sql: string) => tx.query(sql);
+    export const unguarded = (run: (tx: Tx) => Promise<void>) => db.transaction(run);
+    export const onCommit = (hook: (tx: Tx) => Promise<void>) =>
+      forStore.db.subscribers.push({ afterTransactionCommit: ({ manager }) => hook(manager) });
+    export const upsert = (tx: Tx, row: ReplyRow) => tx.save("pipit_reply", row);`,
+};
+
+export const kyselyOnMariaDb: Library = {
+  database: "MariaDB",
+  isGuarded: false,
+  store: codeBlock("docs/reply-stores.md", "// kysely-store.ts"),
+  queries: `
+    import { sql } from "kysely";
+    export const outside = db;
+    export const execute = (tx: Tx, text: string) => sql.raw(text).execute(tx);
+    export const unguarded = (run: (tx: Tx) => Promise<void>) => db.transaction().execute(run);
+    export const upsert = (tx: Tx, row: ReplyRow) => tx.replaceInto("pipit_reply").values(row).execute();`,
+};
+
+/** The changes that the manual lists for Kysely on PostgreSQL, with the pool of its store for Prisma. */
+const kyselyChanges: readonly (readonly [string | RegExp, string])[] = [
+  [/MysqlDialect/g, "PostgresDialect"],
+  [/^import .* "mysql2";/m, 'import { Pool } from "pg";\nimport { transactionGuard } from "pipit/server/postgres";'],
+  [/createPool\([^;]*;/, /new Pool\([^;]*;/.exec(prismaStore)?.[0] as string],
+  [/return (new Kysely[^;]*);/, "return { db: $1, guard: transactionGuard(pool) };"],
+  ["const db = connect()", "const { db } = connect()"],
+  ["forStore.transaction().execute(run)", "forStore.guard(() => forStore.db.transaction().execute(run))"],
+  [/prune: [^]*\.execute\(\),/, `prune: (tx, now) => sql${/`\s*DELETE[^`]*`/.exec(prismaStore)?.[0]}.execute(tx),`],
+];
+
+export const kyselyOnPostgres: Library = {
+  database: "PostgreSQL",
+  isGuarded: true,
+  store: kyselyChanges.reduce((store, [from, to]) => replaced(store, from, to), kyselyOnMariaDb.store),
+  queries: replaced(
+    kyselyOnMariaDb.queries,
+    'replaceInto("pipit_reply").values(row)',
+    'insertInto("pipit_reply").values(row).onConflict((conflict) => conflict.doNothing())',
+  ),
+};
+
+export const nodeSqlite: Library = {
+  database: "SQLite",
+  isGuarded: false,
+  runsOn: "NODE_24",
+  store: codeBlock("docs/reply-stores.md", "// sqlite-store.ts"),
+  queries: `
+    import { DatabaseSync } from "node:sqlite";
+    import { transaction } from "./store.ts";
+    // The manual's \`db\` refuses writes, so it cannot make the mistake of writing outside the transaction.
+    export const outside = new DatabaseSync(process.env.DATABASE_URL!, { timeout: 60_000 });
+    export const execute = async (tx: Tx, sql: string) => tx.exec(sql);
+    export const unguarded = transaction;
+    export const upsert = async (tx: Tx, { id, call, digest, expires, error, body }: ReplyRow) =>
+      tx.prepare("REPLACE INTO pipit_reply VALUES (?, ?, ?, ?, ?, ?)").run(id, call, digest, expires.toISOString(), error, body);`,
+};

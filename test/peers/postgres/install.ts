@@ -1,0 +1,1 @@
+export { installPostgres as install } from "../../../tooling/postgres.ts";

@@ -1,0 +1,57 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { array, checked, createClient, createServer, date, service, string, struct, unary } from "pipit";
+import { failure } from "../../../packages/conformance/test/support/outcome.ts";
+import { load, type Untyped } from "./libraries.ts";
+
+const secret = "hunter2";
+const explode = (): never => {
+  throw new Error(secret);
+};
+
+const [effect3, effect4, { type }] = await Promise.all([load("effect3"), load("effect"), load("arktype")]);
+const [S3, S4] = [effect3.Schema, effect4.Schema];
+const later = ({ Effect }: Untyped): unknown => Effect.promise(() => nextTurn().then(explode));
+const effects: Readonly<Record<string, readonly Untyped[]>> = {
+  "Effect 3": [
+    S3.Number,
+    S3.String.pipe(S3.filter(explode)),
+    S3.String.pipe(S3.filterEffect(() => later(effect3))),
+  ].map((schema) => S3.standardSchemaV1(schema)),
+  "Effect 4": [
+    S4.Number,
+    S4.String.check(S4.makeFilter(explode)),
+    S4.String.pipe(S4.middlewareDecoding(() => later(effect4))),
+  ].map((schema) => S4.toStandardSchemaV1(schema)),
+};
+
+for (const [version, [invalid, throws, rejects]] of Object.entries(effects)) {
+  test(`${version}: an issue reaches the caller, and a defect only the server's log`, async (t) => {
+    const methods = { invalid: unary(invalid, string), throws: unary(throws, string), rejects: unary(rejects, string) };
+    const Codes = service("values.Codes", methods);
+    const log: unknown[] = [];
+    const server = createServer({ onError: (error) => log.push(error) });
+    server.handle(Codes, { invalid: explode, throws: explode, rejects: explode });
+    const client = createClient({ target: `127.0.0.1:${(await server.listen({ host: "127.0.0.1" })).port}` });
+    t.after(() => client.close().then(() => server.close()));
+    const codes: Untyped = client.service(Codes);
+    assert.match((await failure(codes.invalid("a"))).message, /Request \$: Expected number/);
+    for (const name of ["throws", "rejects"]) {
+      const { code, message } = await failure(codes[name]("a"));
+      assert.deepEqual([code, message.includes(secret), String(log.pop()).includes(secret)], ["internal", false, true]);
+    }
+  });
+}
+
+test("checked() names the fields of an ArkType schema that the codec lacks", async (t) => {
+  const warn = t.mock.method(process, "emitWarning", () => {});
+  const Order = type({
+    at: "Date",
+    lines: type({ sku: "string", "note?": "string" }).array(),
+    isPublic: "boolean = true",
+  });
+  checked(struct({ at: date, lines: array(struct({ sku: string })) }), Order);
+  await nextTurn();
+  assert.match(String(warn.mock.calls[0]?.arguments[0]), /lacks \$\.isPublic, \$\.lines\[\]\.note,/);
+});
