@@ -6,7 +6,7 @@ import { Probe } from "../../../packages/conformance/test/support/contracts.ts";
 import { failure } from "../../../packages/conformance/test/support/outcome.ts";
 import { protocols } from "../../../packages/conformance/test/support/protocols.ts";
 
-// A native client dials once for each call instead; see docs/failover.md.
+// A native client dials once for each call instead; see the comment of `connection.backoff`.
 for (const [name, { transport }] of Object.entries(protocols).filter(([name]) => name !== "native")) {
   test(`a peer that closes each connection is dialed ten times a second, and used once it serves [${name}]`, async () => {
     const clock = virtualClock();

@@ -14,6 +14,9 @@ export interface BoundedLoadOptions<E extends Endpoint = Endpoint> extends RingH
   /**
    * Limit on an endpoint's calls in flight, as a multiple of the mean, rounded up. Default 1.25, above 1. A lower value
    * spreads load more evenly, but sends more calls away from the endpoint that owns their key.
+   *
+   * @remarks It sets no minimum: eight open calls with one key fill three of four endpoints, whatever the factor. To
+   * keep all workers busy, use `leastRequest`.
    */
   readonly factor?: number | undefined;
 }
@@ -22,9 +25,10 @@ export interface BoundedLoadOptions<E extends Endpoint = Endpoint> extends RingH
  * Consistent hashing with bounded loads (V. Mirrokni, M. Thorup, M. Zadimoghaddam 2016), for hot keys: a call goes to
  * its key's endpoint, or to the next on the ring if that is at capacity. Counts only this client's calls in flight.
  *
- * Without `ejection`, an endpoint that fails quickly keeps its keys, and attracts other calls, since it looks idle. By
- * default, `ejection` removes only one endpoint, or a tenth of them, even if a whole zone fails. With `zone`, keys stay
- * in a zone whose endpoints all fail, even with `ejection`.
+ * @remarks An endpoint that fails quickly looks idle, and attracts calls until it is ejected.
+ *
+ * Unreachable endpoints count as capacity. If they are over a fifth of the fleet, a busy client's picks examine every
+ * endpoint. The ring is that of `ringHash`, and is rescaled in the same cases.
  */
 export function boundedLoad<E extends Endpoint = Endpoint>(options: BoundedLoadOptions<E> = {}): PolicyBalancer<E> {
   const { factor = defaultFactor } = options;

@@ -7,9 +7,11 @@ import { TwoChoicesSelector } from "./two-choices.ts";
  * Least request: samples two random endpoints and picks the endpoint with fewer calls in flight per unit of weight.
  * Counts only this client's calls, so prefer `peakEwma` if many clients share the servers.
  *
- * Without `ejection`, calls stay in a failing zone, and an endpoint that fails quickly attracts calls, since it looks
- * idle. By default, `ejection` removes only one endpoint, or a tenth of them, even if a whole zone fails. Endpoints
- * that hang get the calls for which both samples hang, which may be too few for `ejection` to judge.
+ * @remarks An endpoint that fails quickly looks idle, and attracts calls until it is ejected. Endpoints that hang get
+ * the calls for which both samples hang, which may be too few for `ejection` to judge.
+ *
+ * Among up to eight endpoints of a service, zone or subset, an unusable endpoint's turn can go to the next one in the
+ * list, which then gets extra calls.
  */
 export function leastRequest<E extends Endpoint = Endpoint>(options?: BalancerOptions<E>): PolicyBalancer<E> {
   return createBalancer({ createSelector: () => new TwoChoicesSelector<E>(isBetter) }, options);

@@ -16,9 +16,6 @@ const emptyEntry = 0xffff_ffff;
  * Maglev consistent hashing (D. E. Eisenbud et al., 2016): calls with the same key go to the same endpoint, through a
  * weighted table of 65,537 entries, which is also the limit on endpoints. The most even and fastest hashing policy, but
  * adding or removing an endpoint also remaps up to 1 % of the other endpoints' keys.
- *
- * Without `ejection`, a failing endpoint keeps its keys. By default, `ejection` removes only one endpoint, or a tenth
- * of them, even if a whole zone fails. With `zone`, keys stay in a zone whose endpoints all fail, even with `ejection`.
  */
 export function maglev<E extends Endpoint = Endpoint>(options?: BalancerOptions<E>): PolicyBalancer<E> {
   return createBalancer({ isSticky: true, createSelector: () => new MaglevSelector<E>() }, options);

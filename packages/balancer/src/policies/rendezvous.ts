@@ -9,9 +9,6 @@ import { type Backend, sortedByKey } from "../pool/backend.ts";
  * Rendezvous hashing (D. G. Thaler and C. V. Ravishankar 1996): a call goes to the endpoint with the highest score for
  * its key. Adding or removing an endpoint remaps only that endpoint's keys, the spread is as even as a random one, and
  * no table is needed. A pick is O(n), so use it for up to about 100 endpoints.
- *
- * Without `ejection`, a failing endpoint keeps its keys. By default, `ejection` removes only one endpoint, or a tenth
- * of them, even if a whole zone fails. With `zone`, keys stay in a zone whose endpoints all fail, even with `ejection`.
  */
 export function rendezvous<E extends Endpoint = Endpoint>(options?: BalancerOptions<E>): PolicyBalancer<E> {
   return createBalancer({ isSticky: true, createSelector: () => new RendezvousSelector<E>() }, options);

@@ -13,11 +13,13 @@ export interface RingHashOptions<E extends Endpoint = Endpoint> extends Balancer
 
 /**
  * Consistent hashing on a ring: calls with the same key go to the same endpoint. Adding, removing or reweighting an
- * endpoint remaps only keys from or to that endpoint. A few other keys also move if the mean weight is below 1/4 or
- * above 4, or if there are more than about 400 endpoints.
+ * endpoint remaps only keys from or to that endpoint.
  *
- * Without `ejection`, a failing endpoint keeps its keys. By default, `ejection` removes only one endpoint, or a tenth
- * of them, even if a whole zone fails. With `zone`, keys stay in a zone whose endpoints all fail, even with `ejection`.
+ * @remarks The ring is rescaled if the mean weight is below 1/4 or above 4, or if the weights add up to more than 400.
+ * A change of the list can then move a few other keys too.
+ *
+ * The busiest of 100 endpoints gets about 1.2 times the mean, and the busiest of 2,000 about 1.9 times. Use `maglev`
+ * for such a fleet.
  */
 export function ringHash<E extends Endpoint = Endpoint>(options: RingHashOptions<E> = {}): PolicyBalancer<E> {
   const pointsPerWeight = pointsPerWeightOf(options.pointsPerWeight);
