@@ -10,6 +10,10 @@ export interface DatabaseReplyStoreOptions<Transaction> {
    *
    * Never reuse a connection whose rollback has failed, because the next call would commit the failed call's writes.
    *
+   * @remarks The store refuses a library's own retry of a transaction whose handler has run, and leaves the retry to
+   * the client. MongoDB's driver resolves write conflicts that way, so concurrent calls on one document often fail.
+   * After a server crashes, MongoDB blocks the keys of its running calls for about 75 seconds.
+   *
    * @param timeoutMs how long the transaction may need, for a library that would end it earlier, as Prisma does
    */
   transaction(
@@ -30,6 +34,12 @@ export interface DatabaseReplyStoreOptions<Transaction> {
    * to about 10,000 rows, so that a backlog does not block calls.
    *
    * Also compare `expires` with the database's clock, or a server whose clock is ahead deletes replies early.
+   *
+   * @remarks It does not start while its previous run is still going on. Without a limit, a backlog blocks calls on
+   * SQLite and MariaDB, and can exceed `statement_timeout` on PostgreSQL every time. Keep the limit above 1,000 plus
+   * the number of concurrent calls, or the table can keep growing.
+   *
+   * If the table's schema is not in PostgreSQL's `search_path`, name it in your SQL.
    */
   prune(transaction: Transaction, now: Date): Awaitable<unknown>;
   /**

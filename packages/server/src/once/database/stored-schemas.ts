@@ -7,7 +7,7 @@ import type { StoredReply } from "../reply-store.ts";
 import { calledMethod, type ConvertibleReply, type MethodClaimRequest } from "../store-extensions.ts";
 import { deflateJson, inflateJson } from "./deflated-json.ts";
 
-/** The schemas that wrote a row's result (docs/exactly-once-rules.md, "Row format"). A codec's bytes have no field names. */
+/** The schemas that wrote a row's result (docs/spec/reply-row.md). A codec's bytes have no field names. */
 export interface StoredSchemas extends Schemas {
   /** Further {@link Schemas}, which are too large as plain text. Releases up to 1.9 ignore them. */
   readonly deflated?: string | undefined;
