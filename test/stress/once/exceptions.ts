@@ -34,7 +34,7 @@ export const exceptions: readonly Exception[] = [
   },
   {
     name: "without an own key, a mutation's changed request takes a new key",
-    page: "exactly-once-rules.md",
+    page: "react-query.md",
     admits: (repetition) =>
       hasNewAutomaticKey(repetition) && repetition.first.call.quantity !== repetition.second.call.quantity,
   },
@@ -51,7 +51,7 @@ export const exceptions: readonly Exception[] = [
   },
   {
     name: "without an own key, a mutation's retry after a server's error takes a new key",
-    page: "exactly-once-rules.md",
+    page: "react-query.md",
     admits: (repetition) =>
       hasNewAutomaticKey(repetition) &&
       repetition.first.call.order.caller === "mutation" &&
