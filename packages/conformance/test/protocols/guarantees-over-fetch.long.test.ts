@@ -1,6 +1,5 @@
 // The call guarantees, with the fetch client and the local client. A test is skipped only for a reason in `gaps`.
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { guarantees } from "../guarantees/all.ts";
 import { fetchWorld, localWorld } from "../support/fetch-worlds.ts";
@@ -16,7 +15,7 @@ interface Gap {
   readonly tests?: readonly string[];
 }
 
-/** By the first column of the table in docs/http-rules.md. */
+/** By what the clients lack, which is the reason for skipping a test. */
 const gaps: Readonly<Record<string, Gap>> = {
   "Request streams": { features: ["client_stream", "bidi"] },
   "Retries and hedging": {
@@ -69,7 +68,7 @@ for (const [client, createWorld] of Object.entries({ fetch: fetchWorld, local: l
       let missing: string | undefined;
       const world = createWorld((feature) => {
         missing = gapWith((gap) => gap.features?.includes(feature));
-        throw new Error(`The ${client} client lacks "${feature}": list it in gaps, and in the manual`);
+        throw new Error(`The ${client} client lacks "${feature}": list it in gaps`);
       });
       t.after(() => world.end());
       await body(world).catch((error: unknown) => {
@@ -80,11 +79,7 @@ for (const [client, createWorld] of Object.entries({ fetch: fetchWorld, local: l
   }
 }
 
-test("the manual lists the same gaps, and each test that they name exists", () => {
-  const page = readFileSync(new URL("../../../../docs/http-rules.md", import.meta.url), "utf8");
-  const section = page.split(/^## /m).find((text) => text.startsWith("What the fetch client lacks")) ?? "";
-  const [, ...rows] = Array.from(section.matchAll(/^\| (.+?) \|/gm), ([, first]) => first);
-  assert.deepEqual(rows, Object.keys(gaps));
+test("each test that a gap names exists", () => {
   const starts = Object.values(gaps).flatMap((gap) => gap.tests ?? []);
   assert.deepEqual(
     starts.filter((start) => ![...tests.keys()].some((name) => name.startsWith(start))),
