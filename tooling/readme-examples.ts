@@ -21,6 +21,9 @@ export interface Example {
 /** Left out here, because their files and commands belong together: `test/e2e/support/follow-*.ts` run them. */
 const tutorials = new Set(["docs/tutorial.md", "docs/web-tutorial.md"]);
 
+/** Matches the number in `listen({ port: 8080`. */
+const listensOn8080 = /(?<=\.listen\(\{\s+port: )8080\b/;
+
 /** The documents whose examples are run. */
 export function documentsWithExamples(): string[] {
   const folders = ["", ...workspaces()];
@@ -64,11 +67,14 @@ export function examplesOf(document: string, text: string): Example[] {
   return examples;
 }
 
-/** Writes an example's files into a folder of its own below `folder`; returns the path of the file to run. */
+/**
+ * Writes an example's files into a folder of its own below `folder`; returns the path of the file to run. A server that
+ * listens on port 8080, which is often in use, gets a free port instead.
+ */
 export function writeExample(folder: string, example: Example): string {
   const own = join(folder, example.title.replaceAll(/[^\w.]+/g, "-"));
   mkdirSync(own, { recursive: true });
-  for (const [name, code] of example.files) writeFileSync(join(own, name), code);
+  for (const [name, code] of example.files) writeFileSync(join(own, name), code.replace(listensOn8080, "0"));
   return join(own, example.entry);
 }
 

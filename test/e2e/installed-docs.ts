@@ -6,6 +6,7 @@ import { availableParallelism } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { describe, test } from "node:test";
 import { freePort } from "../../tooling/free-port.ts";
+import { codeBlock, replaced } from "../../tooling/manual.ts";
 import { Shell } from "../../tooling/shell.ts";
 import { followDeploying } from "./support/follow-deploying.ts";
 import { followTutorial } from "./support/follow-tutorial.ts";
@@ -107,6 +108,15 @@ describe("the installed documentation", { concurrency: availableParallelism() },
     await shell.run(setupBlock("TLS and mTLS", "sh", "docs/tls.md"), own);
     writeFileSync(join(own, "tls.mts"), setupBlock("TLS and mTLS", "ts", "docs/tls.md"));
     assert.match(await shell.run("node --import tsx tls.mts", own), /You are checkout/);
+  });
+
+  test("docs/http.md: curl gets the printed reply", async (t) => {
+    const [shell, own, port] = [new Shell(t), join(project, "http"), String(await freePort())];
+    mkdirSync(own);
+    writeFileSync(join(own, "server.ts"), replaced(codeBlock("docs/http.md", "// server.ts"), "8080", port));
+    await shell.start("npx tsx server.ts", own).prints(`Listening on port ${port}`);
+    const [curl = "", reply] = replaced(codeBlock("docs/http.md", "curl"), "8080", port).trim().split("\n# ");
+    assert.equal(await shell.run(`${curl} --silent`, own), reply);
   });
 
   test("docs/deploying.md: a running call survives Ctrl-C, and then the server exits", (t) =>
