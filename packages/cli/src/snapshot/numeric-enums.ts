@@ -23,7 +23,12 @@ export function numericEnumsOf(part: ValidatorSchema): NumericEnum[] {
   return members === undefined || part.$ref !== undefined ? [] : [members];
 }
 
-/** Warns of each member that has different numbers in two versions of a message. */
+/**
+ * Warns of each member that has different numbers in two versions of a message.
+ *
+ * It may miss an enum after `.pipe()`, in a map or set, or in a schema that a message uses twice and that is recursive
+ * or has an `id`.
+ */
 export function compareNumericEnums(written: MessageSnapshot, read: MessageSnapshot, root: string): Finding[] {
   return Object.entries(written.numericEnums ?? {}).flatMap(([path, writtenEnums]) => {
     const readEnums = read.numericEnums?.[path] ?? [];

@@ -1,4 +1,4 @@
-/* Pipit's extension of Connect's server streams: docs/json.md, "Heartbeats". */
+/* Pipit's extension of Connect's server streams: docs/spec/http-extensions.md, "Heartbeats". */
 
 /** The time between heartbeats, in milliseconds. `Bun.serve` closes a connection after about 10 s of silence. */
 export const heartbeatIntervalMs = 5000;

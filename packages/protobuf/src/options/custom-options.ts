@@ -17,6 +17,10 @@ interface GeneratedMethod {
  * Returns the custom options of a generated service or method, in their ProtoJSON form, by the full name of their
  * extension. A contract that was not generated from a `.proto` has none.
  *
+ * @remarks
+ * The generated module's `idl.options` also has the options of files and enums. A hand-written contract has options
+ * only if it has the service's name and its module's `idl`.
+ *
  * @example
  * const role = customOptions(request.method)["acme.role"];
  * @throws TypeError for a contract of `loadProto`, or of a module that was generated without options

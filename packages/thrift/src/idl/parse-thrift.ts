@@ -25,6 +25,9 @@ export type FindInclude = (path: string, importer: string) => FileText | undefin
  * A missing include is an error only if one of its names is used. A process warning names each type or service that
  * Thrift's compiler resolves differently: one that two includes of the same name declare, or a type named `uuid`.
  *
+ * @remarks
+ * Like Thrift's compiler, it accepts legacy keywords such as `slist` and `senum`.
+ *
  * @param text the text of the file, with or without a byte order mark
  * @param includes the texts of the included files, keyed by include path
  * @throws SyntaxError with line and column: `line 3, column 5: expected a type, got "}"`
