@@ -33,8 +33,7 @@ export class Search {
   describeExcused(): string[] {
     return Array.from(
       this.excusedSeeds,
-      ([{ rule, page }, seeds]) =>
-        `${page} excuses ${seeds.size} seeds (${[...seeds].slice(0, 5).join(", ")}): ${rule}`,
+      ([{ rule }, seeds]) => `An exception excuses ${seeds.size} seeds (${[...seeds].slice(0, 5).join(", ")}): ${rule}`,
     );
   }
 }
