@@ -15,8 +15,8 @@ export interface RingHashOptions<E extends Endpoint = Endpoint> extends Balancer
  * Consistent hashing on a ring: calls with the same key go to the same endpoint. Adding, removing or reweighting an
  * endpoint remaps only keys from or to that endpoint.
  *
- * @remarks The ring is rescaled if the mean weight is below 1/4 or above 4, or if the weights add up to more than 400.
- * A change of the list can then move a few other keys too.
+ * @remarks The ring is rescaled if the mean weight is below 1/4 or above 4, or if the weights add up to more than 409
+ * (65,536 ÷ `pointsPerWeight`). A change of the list can then move a few other keys too.
  *
  * The busiest of 100 endpoints gets about 1.2 times the mean, and the busiest of 2,000 about 1.9 times. Use `maglev`
  * for such a fleet.

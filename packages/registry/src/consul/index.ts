@@ -89,11 +89,14 @@ const ownOptionNames: OptionNames<Omit<ConsulRegistryOptions, keyof RemoteRegist
  * @remarks An instance's metadata is stored as the service's `Meta`, so a key cannot contain a dot, or begin with
  * `pipit-`. Consul's DNS omits a server that is not serving.
  *
- * Maintenance mode of a service lasts until it is disabled or the server restarts, which changes the service's ID. That
- * of a node lasts until it is disabled. A client that shares its registry object with a server follows that server's
- * own state, and ignores its maintenance mode and tags. Give the client its own object if that matters.
+ * Maintenance mode of a service lasts until it is disabled or the server restarts, which changes the service's ID. A
+ * whole node, after `consul maint -enable`, gets no calls until `consul maint -disable`.
  *
- * New clients work while Consul has no leader, because any Consul server may answer their first read.
+ * A client that shares its registry object with a server follows that server's own state, and ignores its maintenance
+ * mode and tags. Give the client its own object if that matters.
+ *
+ * New clients and the command line work while Consul has no leader, because any Consul server may answer their first
+ * read.
  *
  * @example
  * const registry = consulRegistry({ token: () => readFile("consul-token", "utf8") });
