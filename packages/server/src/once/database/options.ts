@@ -35,7 +35,7 @@ export interface DatabaseReplyStoreOptions<Transaction> {
    *
    * Also compare `expires` with the database's clock, or a server whose clock is ahead deletes replies early.
    *
-   * @remarks It does not start while its previous run is still going on. Without a limit, a backlog blocks calls on
+   * @remarks It is skipped while its previous run is going on, for up to ten minutes. Without a limit, a backlog blocks calls on
    * SQLite and MariaDB, and can exceed `statement_timeout` on PostgreSQL every time. Keep the limit above 1,000 plus
    * the number of concurrent calls, or the table can keep growing.
    *
