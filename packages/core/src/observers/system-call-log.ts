@@ -25,6 +25,9 @@ const optionNames: OptionNames<CallLogOptions> = { errorText: "boolean" };
  * Requests, replies and metadata are not printed, except the keys that lead to an invalid value, and the name of an
  * unknown method. The format of the lines may change, so do not parse them.
  *
+ * @remarks An open subscription has no line yet. A server prints a line for each attempt. A client prints one line for
+ * the whole call, with a note such as `attempt 3` after retries. Line breaks and control characters are escaped.
+ *
  * @example
  * ```ts
  * observeProcess(callLog());
