@@ -16,13 +16,7 @@ const standardInput = "-";
 /** Converts the JSON text of a message to a request, or to a promise of it. */
 type Parser = (text: string) => unknown;
 
-/**
- * Calls a method of any kind, and prints each response message as it arrives.
- *
- * If a service's short name matches several services of a server, the call goes to the first that has the method. Over
- * gRPC, Thrift and Dubbo, the IDL decides what is sent. For a validator, a misspelt key in a oneof's `value` is dropped
- * without a warning.
- */
+/** Calls a method of any kind, and prints each response message as it arrives. */
 export async function makeCall(
   client: PipitClient,
   api: Api,

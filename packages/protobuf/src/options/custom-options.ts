@@ -15,11 +15,12 @@ interface GeneratedMethod {
 
 /**
  * Returns the custom options of a generated service or method, in their ProtoJSON form, by the full name of their
- * extension. A contract that was not generated from a `.proto` has none.
+ * extension. A contract without an embedded `.proto` has none, so if you authorize by an option, refuse a method that
+ * lacks it.
  *
  * @remarks
- * The generated module's `idl.options` also has the options of files and enums. A hand-written contract has options
- * only if it has the service's name and its module's `idl`.
+ * The generated module's `idl.options` also has the options of files and enums. A hand-written contract gets a
+ * service's options if it has that service's name and that module's `idl`.
  *
  * @example
  * const role = customOptions(request.method)["acme.role"];

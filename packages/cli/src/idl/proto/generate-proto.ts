@@ -12,12 +12,7 @@ import { descriptorDecoder, protoOfDescriptors } from "./descriptors.ts";
 import { embeddedImports, embeddedOptions, embeddedText } from "./embedding.ts";
 import { importProto } from "./import-proto.ts";
 
-/**
- * Returns the source of the module that `pipit generate` writes for `.proto` files, or for descriptor sets.
- *
- * The module has the services and types of the inputs and their `import public` files, and the types that those use.
- * The built-in files of `google/protobuf` and `google/rpc` can be inputs too.
- */
+/** Returns the source of the module that `pipit generate` writes for `.proto` files, or for descriptor sets. */
 export function generateProto(paths: readonly string[], read: ReadFile, options: ImportOptions): string {
   const isSource = paths.every((path) => /\.proto$/i.test(path));
   // With absolute paths, the search for imports does not depend on the working directory.
