@@ -6,7 +6,9 @@ import { type Section, referencePage, sidebar } from "./sidebar.ts";
 
 const introduction = [
   "Each link leads to a Markdown page, and is followed by the page's headings.",
-  "Import from `pipit` and its subpaths, such as `pipit/grpc`. The type declarations have doc comments.",
+  "Import from `pipit` and its subpaths, such as `pipit/grpc`.",
+  "The limits and rules of a single function or option are in its doc comment. Search the `.d.ts` files below",
+  "`node_modules/pipit`, including its own `node_modules`. On the site, read `reference-details.md`.",
 ].join("\n");
 
 /** The index of the package. Its links are relative to the package's root. Only the site has the API reference. */

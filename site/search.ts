@@ -19,9 +19,10 @@ export const miniSearch = {
     fuzzy: (term: string): number | false => (term.length > 6 ? 0.2 : false),
     boost: { title: 4, text: 1, titles: 1 },
     // Guides rank above examples and reference pages, and a guide's introduction ranks above its other sections.
+    // The doc comments of `reference-details` rank with the guides, because no other page has their facts.
     boostDocument: (id: string, _term: string, section?: { titles?: readonly string[] }): number => {
       const reference =
-        /^\/(?:reference|apps|examples|libs|packages|CONTRIBUTING|docs\/(?:options|decisions|glossary|upgrade-notes|benchmarks|maintaining|spec|#))/;
+        /^\/(?:reference\.html|apps|examples|libs|packages|CONTRIBUTING|docs\/(?:options|decisions|glossary|upgrade-notes|benchmarks|maintaining|spec|#))/;
       if (reference.test(id)) return 0.3;
       return section?.titles?.length === 0 ? 1.3 : 1;
     },

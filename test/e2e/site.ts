@@ -71,6 +71,7 @@ for (const [scheme, width] of [
     ["home", "/", /Pipit/],
     ["guide", "/docs/authentication.html", /Authentication/],
     ["reference", "/reference.html", /API reference/],
+    ["details", "/reference-details.html", /Details of functions/],
     ["api", "/api/functions/pipit.createServer.html", /createServer/],
   ] as const) {
     test(`the ${name} page opens in a ${scheme} window of ${width} pixels`, (t) =>
@@ -105,6 +106,19 @@ test("a search finds the guide first, and an exported name in the API reference"
     ] as const) {
       await page.locator("#localsearch-input").fill(query);
       await page.locator(result).first().waitFor();
+    }
+  }));
+
+test("a search finds a fact that only the remarks of a doc comment state", (t) =>
+  visit(t, "/", { name: "search-remarks", scheme: "light", width: 1400 }, async (page) => {
+    await page.getByRole("button", { name: "Search" }).click();
+    for (const [query, anchor] of [
+      ["otel.metric.overflow", "calldurations"],
+      ["credentials cache token", "credentialsmetadata"],
+      ["Guava views", "hessiancodecdecode"],
+    ] as const) {
+      const found = await firstResults(page, query);
+      assert.ok(found.includes(`/reference-details.html#${anchor}`), `"${query}" finds ${found.join(", ")}`);
     }
   }));
 
