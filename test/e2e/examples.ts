@@ -1,6 +1,6 @@
-// `npm run test:examples -- [NAME…] [--tarball FILE] [--screenshots FOLDER]` copies each project of examples/ to an
-// empty folder, installs the packed tarball there, and runs the commands of the project's README. The name
-// `web-tutorial` follows docs/web-tutorial.md.
+// `npm run test:examples -- [NAME…] [--tarball FILE] [--screenshots FOLDER]` runs the commands of the README of each
+// project in examples/, which copy it and install the packed tarball. The name `web-tutorial` follows
+// docs/web-tutorial.md.
 import assert from "node:assert/strict";
 import { cpSync, readFileSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
@@ -8,9 +8,10 @@ import { test, type TestContext } from "node:test";
 import { parseArgs } from "node:util";
 import { noBrowser, openPage, type Page } from "nodes/browser";
 import { freePort } from "../../tooling/free-port.ts";
+import { codeBlock } from "../../tooling/manual.ts";
 import { Shell } from "../../tooling/shell.ts";
 import { chargedCents } from "./support/checkout-example.ts";
-import { temporaryFolder, writeFiles } from "./support/consumer.ts";
+import { folderWithShop, scriptOf, temporaryFolder, writeFiles } from "./support/consumer.ts";
 import { followWebTutorial } from "./support/follow-web-tutorial.ts";
 import { addCookieRoutes, checkApp, checkCookieRoutes } from "./support/nextjs-example.ts";
 import { packPipit } from "../../scripts/support/packing.ts";
@@ -176,8 +177,9 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: { tarball: { type: "string" }, screenshots: { type: "string" } },
 });
-const folder = temporaryFolder();
-const tarball = resolve(values.tarball ?? (await packPipit(folder)));
+const tarball = resolve(values.tarball ?? (await packPipit(temporaryFolder())));
+const folder = folderWithShop(tarball);
+const clone = join(folder, "pipit");
 
 const names = [...projectsUnder("examples").map((path) => basename(path)), "web-tutorial"];
 
@@ -192,8 +194,9 @@ for (const name of positionals.length > 0 ? positionals : names) {
     const [shell, project] = [new Shell(t), join(folder, name)];
     const filter = (path: string): boolean =>
       !/^(node_modules|dist|generated|\.venv|\.next|.*\.db)$/.test(basename(path));
-    cpSync(join(root, "examples", name), project, { recursive: true, filter });
-    await shell.run(`npm install --prefer-offline --no-audit --no-fund "${tarball}"`, project);
+    cpSync(join(root, "examples", name), join(clone, "examples", name), { recursive: true, filter });
+    const [copy, install] = codeBlock(`examples/${name}/README.md`, "cp -r examples/").split("\n");
+    await shell.run(scriptOf(`${copy}\n${install}`), clone);
     await check(shell, project, t);
   });
 }

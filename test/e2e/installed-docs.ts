@@ -30,7 +30,8 @@ const folder = temporaryFolder();
 const project = join(folder, "project");
 const modules = join(project, "node_modules");
 const installed = join(modules, "pipit");
-await install(resolve(process.argv[2] ?? (await packPipit(folder))));
+const tarball = resolve(process.argv[2] ?? (await packPipit(folder)));
+await install();
 
 const documents = readdirSync(installed, { recursive: true, encoding: "utf8" }).filter((path) => path.endsWith(".md"));
 const examples = documentsWithExamples().flatMap((path) => examplesOf(path, textIn(root, path)));
@@ -59,6 +60,11 @@ describe("the installed documentation", { concurrency: availableParallelism() },
     assert.deepEqual(unlisted, []);
   });
 
+  test("is searched by the command of docs/setup.md, with the remarks of doc comments", async (t) => {
+    const found = await new Shell(t).run(codeBlock("docs/setup.md", "grep -ri"), project);
+    assert.match(found, /call-durations\.d\.ts:.*otel\.metric\.overflow/);
+  });
+
   test("imports only modules that resolve, in any code block", async (t) => {
     const specifiers = new Set(imports.map(({ from }) => from));
     assert.ok(specifiers.has("pipit/dubbo/zookeeper"));
@@ -80,7 +86,7 @@ describe("the installed documentation", { concurrency: availableParallelism() },
     };
     writeFileSync(
       join(project, "tsconfig.json"),
-      JSON.stringify({ compilerOptions, exclude: ["node_modules", "tls", "deploying"] }),
+      JSON.stringify({ compilerOptions, exclude: ["node_modules", "tls"] }),
     );
     for (const compiler of [
       join(root, "node_modules/typescript"),
@@ -120,7 +126,7 @@ describe("the installed documentation", { concurrency: availableParallelism() },
   });
 
   test("docs/deploying.md: a running call survives Ctrl-C, and then the server exits", (t) =>
-    followDeploying(new Shell(t), join(project, "deploying")));
+    followDeploying(new Shell(t), tarball));
 
   test("a gossip member sees another process join, drain and leave", async (t) => {
     const port = await freePort();
@@ -152,9 +158,9 @@ describe("the installed documentation", { concurrency: availableParallelism() },
 });
 
 // Runs alone, because it counts the calls that fail.
-test("docs/tutorial.md: no call fails when a server is killed", (t) => followTutorial(new Shell(t), folder, modules));
+test("docs/tutorial.md: no call fails when a server is killed", (t) => followTutorial(new Shell(t), tarball));
 
-async function install(tarball: string): Promise<void> {
+async function install(): Promise<void> {
   mkdirSync(project);
   writeFileSync(join(project, "package.json"), '{ "type": "module" }');
   const { ok, output } = await run("npm", ["install", "--offline", "--no-audit", tarball], { cwd: project });

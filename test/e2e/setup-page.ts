@@ -1,14 +1,14 @@
 // `.ci/run setup-page [-- TARBALL]` follows docs/setup.md with the packed tarball, on the oldest Node that
 // builds Pipit, and on the recommended one.
 import assert from "node:assert/strict";
-import { readFileSync, renameSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { describe, test, type TestContext } from "node:test";
 import { freePort } from "../../tooling/free-port.ts";
 import { codeBlock, replaced } from "../../tooling/manual.ts";
 import { type Running, Shell } from "../../tooling/shell.ts";
 import { installedTool } from "../../tooling/tools.ts";
-import { temporaryFolder, writeFiles } from "./support/consumer.ts";
+import { folderWithShop, scriptOf, temporaryFolder, writeFiles } from "./support/consumer.ts";
 import { packPipit } from "../../scripts/support/packing.ts";
 import { setupBlock } from "./support/setup-page.ts";
 
@@ -54,7 +54,8 @@ describe(page, { concurrency: true }, () => {
 });
 
 async function follow(t: TestContext, version: string): Promise<void> {
-  const [shell, folder] = [new Shell(t), temporaryFolder()];
+  const [shell, folder] = [new Shell(t), join(folderWithShop(tarball), "project")];
+  mkdirSync(folder);
   const prelude = `set -e; PATH="${await installedTool("node", version)}/bin:$PATH"; unset HOST PORT LOG_CALLS NODE_TEST_CONTEXT`;
   const start = (line: string): Running => shell.start(`${prelude}\n${line}`, folder);
   const run = (line: string): Promise<string> => shell.run(`${prelude}\n${line}`, folder);
@@ -70,9 +71,7 @@ async function follow(t: TestContext, version: string): Promise<void> {
     "app.ts": app,
     "subscriber.mjs": subscriber,
   });
-  // The tarball replaces the slow installation from git, which `test/e2e/toolchains.ts` tests.
-  const install = replaced(codeBlock(page, "git+URL#REF"), "git+URL#REF", `"${tarball}"`);
-  await run(replaced(install, /npm install/g, "$& --prefer-offline --no-audit"));
+  await run(scriptOf(codeBlock(page, "cp ../shop/")));
   assert.ok((await run("npm exec --call 'node --version'")).includes(`v${version}`));
 
   await t.test("each save restarts the server, without waiting for an open stream", async () => {

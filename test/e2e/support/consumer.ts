@@ -1,7 +1,7 @@
 // Helpers for checks that install Pipit in an empty project, as its users do.
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { publicPackages, root } from "../../../tooling/repository.ts";
 import type { RunResult } from "../../../tooling/run.ts";
 
@@ -23,6 +23,18 @@ export function temporaryFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), "pipit-packed-"));
   process.on("exit", () => rmSync(folder, { recursive: true, force: true }));
   return folder;
+}
+
+/** Creates a temporary folder that has the tarball in `shop`, as after the README's installation. */
+export function folderWithShop(tarball: string): string {
+  const folder = temporaryFolder();
+  cpSync(tarball, join(folder, "shop", basename(tarball)));
+  return folder;
+}
+
+/** Makes a script of printed commands, which stops at the first that fails. npm prefers its cache, and audits nothing. */
+export function scriptOf(commands: string): string {
+  return `set -e; export npm_config_prefer_offline=true npm_config_audit=false npm_config_fund=false\n${commands}`;
 }
 
 /** Creates an empty project, which is CommonJS as after `npm init`. Returns its folder. */

@@ -1,20 +1,19 @@
 import assert from "node:assert/strict";
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePort } from "../../../tooling/free-port.ts";
 import { codeBlock, replaced } from "../../../tooling/manual.ts";
 import type { Shell } from "../../../tooling/shell.ts";
+import { folderWithShop, scriptOf } from "./consumer.ts";
 
 const page = "docs/deploying.md";
 
-/**
- * Runs the server and the client of docs/deploying.md as printed, on a free port, and interrupts the server during the call.
- *
- * @param folder is created; Pipit, Zod and tsx must be installed in a parent folder
- */
-export async function followDeploying(shell: Shell, folder: string): Promise<void> {
+/** Follows docs/deploying.md with a tarball of Pipit, on a free port, and interrupts the server during the call. */
+export async function followDeploying(shell: Shell, tarball: string): Promise<void> {
   const port = String(await freePort());
-  mkdirSync(folder);
+  const parent = folderWithShop(tarball);
+  await shell.run(scriptOf(codeBlock(page, "mkdir reports")), parent);
+  const folder = join(parent, "reports");
   writeFileSync(join(folder, "contract.ts"), codeBlock(page, "// contract.ts"));
   for (const name of ["server.ts", "client.ts"]) {
     writeFileSync(join(folder, name), replaced(codeBlock(page, `// ${name}`), "50051", port));

@@ -1,17 +1,20 @@
 import assert from "node:assert/strict";
-import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePort } from "../../../tooling/free-port.ts";
 import { outputsOf, stepsOf, withoutVariableParts } from "../../../tooling/tutorial.ts";
+import { root } from "../../../tooling/repository.ts";
 import type { Shell } from "../../../tooling/shell.ts";
+import { folderWithShop, scriptOf } from "./consumer.ts";
 
 /** The gossip port in the docs. Tests use a free port, because this one may be in use. */
 const writtenPort = "7946";
 
-/** Follows the tutorial in the folder `parent`, with the packages in the `node_modules` folder `modules`. */
-export async function followTutorial(shell: Shell, parent: string, modules: string): Promise<void> {
+/** Follows the tutorial with a tarball of Pipit. */
+export async function followTutorial(shell: Shell, tarball: string): Promise<void> {
+  const parent = folderWithShop(tarball);
   const port = String(await freePort());
-  const text = readFileSync(join(modules, "pipit/docs/tutorial.md"), "utf8");
+  const text = readFileSync(join(root, "docs/tutorial.md"), "utf8");
   const steps = stepsOf(text);
   const commands = steps.flatMap((step) => (step.kind === "command" ? [step.line.replaceAll(writtenPort, port)] : []));
   const [makeFolder = "", ...rest] = commands;
@@ -22,11 +25,7 @@ export async function followTutorial(shell: Shell, parent: string, modules: stri
 
   const [init = "", setType = "", install = "", first = "", short = "", second = "", long = "", kill = ""] = rest;
   assert.equal(rest.length, 8);
-  await shell.run(init, folder);
-  await shell.run(setType, folder);
-  // A link to the installed tarball replaces the slow installation from git, which `test/e2e/toolchains.ts` tests.
-  assert.equal(install, "npm install git+URL tsx");
-  symlinkSync(modules, join(folder, "node_modules"), "junction");
+  await shell.run(scriptOf([init, setType, install].join("\n")), folder);
 
   const one = shell.start(first, folder);
   await one.prints("one serves on port");

@@ -7,24 +7,21 @@ import { freePort } from "../../../tooling/free-port.ts";
 import { root } from "../../../tooling/repository.ts";
 import { Shell } from "../../../tooling/shell.ts";
 import { namedFilesOf, outputsOf, stepsOf, withoutVariableParts } from "../../../tooling/tutorial.ts";
-import { temporaryFolder } from "./consumer.ts";
+import { folderWithShop, scriptOf } from "./consumer.ts";
 
 /** Follows docs/web-tutorial.md with a tarball of Pipit: saves its files, runs its commands, and uses its page. */
 export async function followWebTutorial(t: TestContext, tarball: string, screenshots?: string): Promise<void> {
   const port = String(await freePort());
-  const text = readFileSync(join(root, "docs/web-tutorial.md"), "utf8")
-    .replaceAll("3000", port)
-    .replaceAll("npm install", "npm install --prefer-offline --no-audit")
-    .replace("git+URL", `"${tarball}"`);
+  const text = readFileSync(join(root, "docs/web-tutorial.md"), "utf8").replaceAll("3000", port);
   const [makeFolder = "", ...commands] = stepsOf(text).flatMap((step) => (step.kind === "command" ? [step.line] : []));
-  const [shell, parent] = [new Shell(t), temporaryFolder()];
+  const [shell, parent] = [new Shell(t), folderWithShop(tarball)];
   await shell.run(makeFolder, parent);
   const folder = join(parent, "guestbook");
   for (const [name, code] of namedFilesOf(text)) writeFileSync(join(folder, name), code);
 
   const startServer = "npx tsx server.ts";
   const at = commands.indexOf(startServer);
-  await shell.run(commands.slice(0, at).join(" && "), folder);
+  await shell.run(scriptOf(commands.slice(0, at).join("\n")), folder);
   const server = shell.start(startServer, folder);
   await server.prints("Listening");
   const [template = "", call = "", curl = "", ...build] = commands.slice(at + 1);

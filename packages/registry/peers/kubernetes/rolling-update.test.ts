@@ -20,12 +20,13 @@ let cluster: Cluster;
 let kubelet: { stop(): void };
 
 before(async () => {
-  await program.bundle("server.js", "image.mjs");
+  await program.bundle("server.ts", "image.mjs");
   cluster = await startCluster();
   const command = [process.execPath, "image.mjs"];
   kubelet = await startKubelet({ api: cluster.api, command, cwd: folder });
   // On a busy machine, the first pod comes this late.
   await sleep(4_000);
+  await cluster.kubectl("create", "secret", "generic", "quotes", "--from-literal=TOKEN=s3cret");
   await cluster.kubectl("apply", "-f", join(folder, "quotes.yaml"), "-f", join(folder, "clients.yaml"));
   await cluster.kubectl("rollout", "status", "deployment/quotes");
 });
@@ -37,7 +38,7 @@ after(async () => {
 });
 
 test("the documented client calls all ready pods, and no others", { timeout }, async () => {
-  const { client, quotes } = (await import(pathToFileURL(join(folder, "client.js")).href)) as {
+  const { client, quotes } = (await import(pathToFileURL(join(folder, "client.ts")).href)) as {
     client: { close(): Promise<void> };
     quotes: { price(symbol: string): Promise<string> };
   };
@@ -86,7 +87,7 @@ test("by gossip, pods are found through the second Service", { timeout }, async 
   const key = randomBytes(32);
   await cluster.kubectl("create", "secret", "generic", "gossip", `--from-literal=key=${key.toString("base64")}`);
   await cluster.kubectl("apply", "-f", join(folder, "gossip.yaml"));
-  await program.bundle("gossip-server.js", "image.mjs");
+  await program.bundle("gossip-server.ts", "image.mjs");
   await cluster.kubectl("patch", "deployment", "quotes", "--patch-file", join(folder, "variables.yaml"));
   await cluster.kubectl("rollout", "status", "deployment/quotes");
   const registry = gossipRegistry({ member: false, seeds: ["quotes-gossip:7946"], host: ownAddress, keys: [key] });

@@ -5,7 +5,7 @@ import { service, string, unary } from "pipit";
 import { root } from "../../../../tooling/repository.ts";
 import { run } from "../../../../tooling/run.ts";
 
-/** The contract that the manual leaves to the reader. Its method may not run twice, so that no retry hides a lost call. */
+/** The contract of the manual's deployments, here open to every caller. Its method may not run twice, so that no retry hides a lost call. */
 export const Quotes = service("example.Quotes", { price: unary(string, string) });
 
 const contractFile = `
@@ -23,7 +23,7 @@ export class DocumentedProgram {
 
   constructor(page: string, section?: string) {
     this.files = filesOf(page, section);
-    const others = { "quotes.js": contractFile, "package.json": '{ "type": "module" }' };
+    const others = { "quotes.js": contractFile, "quotes.ts": contractFile, "package.json": '{ "type": "module" }' };
     for (const [name, text] of [...this.files, ...Object.entries(others)]) writeFileSync(join(this.folder, name), text);
     mkdirSync(join(this.folder, "node_modules"));
     for (const name of ["pipit", "@pipit"]) {
