@@ -4,12 +4,12 @@ import * as fc from "fast-check";
 import { any, string, struct } from "../src/index.ts";
 import { isoText } from "../src/json/iso-text.ts";
 import { plainText, withFastStringify } from "../src/json/plain-text.ts";
-import { containsAny, jsonVariants, keepUndefined } from "../src/json/typed-json.ts";
+import { containsAny, jsonVariants, keepUndefined, typedMark } from "../src/json/typed-json.ts";
 
 /** The text of a value, or the message of the error. */
-function outcome(stringify: (value: unknown) => string, value: unknown): string {
+function outcome(stringify: (value: unknown) => string | string[], value: unknown): string {
   try {
-    return stringify(value);
+    return [stringify(value)].flat().join("");
   } catch (error) {
     return `throws ${String(error)}`;
   }
@@ -60,6 +60,42 @@ test("the fast stringify obeys toJSON, and reports the same errors as the codec"
   ];
   for (const row of rows) assertSameText({ row });
   assertSameText(keepUndefined({ at, note: undefined }));
+});
+
+/** Rows whose text has about 100,000 characters. */
+const longList = (more: object = {}): object[] =>
+  Array.from({ length: 1000 }, (_, id) => ({ id, name: "é字😀\ud83d".repeat(15), ...more }));
+
+test("a long list is written in short parts, at any depth of objects", () => {
+  for (const rows of [longList(), longList({ at: new Date(5) })]) {
+    const messages = [
+      rows,
+      { items: rows, next: null },
+      { absent: undefined, 'a"b': { first: rows, empty: {}, gone: undefined, second: rows }, 7: [1] },
+      { ["__proto__"]: rows },
+    ];
+    for (const message of messages) {
+      assertSameText(message);
+      const parts = plainText(message, true);
+      assert.ok(Array.isArray(parts));
+      assert.ok(parts.every((part) => part.length < 16_384 && Buffer.from(part).toString() === part));
+      assert.equal(parts[0] === typedMark, "at" in (rows[0] as object));
+    }
+  }
+});
+
+test("long lists in lists and in wide records, and lists of long items, keep their text", () => {
+  const rows = longList();
+  const record = Object.fromEntries(rows.map((row, id) => [`id${id}`, row]));
+  for (const message of [[rows, rows], [{ rows }, 1], { ...record, rows }, ["x".repeat(70_000)], [...rows, 1n]])
+    assertSameText(message);
+});
+
+test("a text of up to 65,536 characters is one string", () => {
+  for (const item of [1, "", "text", null, [], {}, { a: 1, b: undefined }, new Date(5)]) {
+    const count = Math.floor((65_536 - 1) / (JSON.stringify(item).length + 1));
+    assert.equal(typeof plainText(Array(count).fill(item), false), "string");
+  }
 });
 
 test("the fast stringify does not change its argument", () => {
