@@ -2,19 +2,16 @@
 // Lets each function that a user gives to a client, a server or a call use Pipit again, while Pipit is running it.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { isRpcError, memoryRegistry } from "pipit";
+import { isRpcError } from "pipit";
 import { createTransport } from "@pipit/protocol";
 import { sampleOf } from "../../../tooling/sample.ts";
 import { captureWarnings } from "../../../tooling/warnings.ts";
-import { functions, place, Seen } from "../../../packages/conformance/test/support/async-context.ts";
+import { place } from "../../../packages/conformance/test/support/async-context.ts";
 import { Probe } from "../../../packages/conformance/test/support/contracts.ts";
-import {
-  callAll,
-  clientOf,
-  serverOf,
-  watchChannels,
-} from "../../../packages/conformance/test/support/every-function.ts";
+import { workingHook } from "../../../packages/conformance/test/support/failing-hook.ts";
 import { runIn } from "../../../packages/conformance/test/support/suite.ts";
+import { type CallRow, callRows, message } from "../../../packages/conformance/test/support/user-functions-in-calls.ts";
+import { allowing, Scene } from "../../../packages/conformance/test/support/user-functions-scene.ts";
 import { type MakeWorld, type World, worldsOf } from "../../../packages/conformance/test/support/world.ts";
 import { StackMonitor } from "./stack-monitor.ts";
 
@@ -27,7 +24,7 @@ const maxNewCalls = 8;
 const maxStackDepth = 130;
 
 interface Cell {
-  readonly name: string;
+  readonly row: CallRow;
   readonly side: "client" | "server";
   readonly action: (typeof actions)[number];
   readonly condition: (typeof conditions)[number];
@@ -41,14 +38,14 @@ const sides: Readonly<Record<string, Cell["side"]>> = {
 };
 
 let turn = 0;
-for (const [name, whose] of Object.entries(functions)) {
-  const side = sides[whose];
+for (const row of callRows) {
+  const side = sides[row.context];
   if (side === undefined) continue;
   // No call reaches the functions of a server whose connections are refused.
   const reached = conditions.filter((condition) => side === "client" || condition !== "refusing");
-  const cells = actions.flatMap((action) => reached.map((condition) => ({ name, side, action, condition })));
+  const cells = actions.flatMap((action) => reached.map((condition) => ({ row, side, action, condition })));
   for (const cell of sampleOf(cells, turn++)) {
-    test(`${name} may ${cell.action}, with a ${cell.condition} server`, () => {
+    test(`${row.name} may ${cell.action}, with a ${cell.condition} server`, () => {
       const dialTimes: number[] = [];
       return runIn(recordingDials(dialTimes), (world) => reenter(world, cell, dialTimes));
     });
@@ -60,20 +57,30 @@ function recordingDials(times: number[]): MakeWorld {
     createTransport({
       name: streams.name,
       listen: (...given) => streams.listen(...given),
-      connect: (address, options) => (times.push(options.clock.now()), streams.connect(address, options)),
+      connect(address, options) {
+        // A gateway's row has a second client, which stays open.
+        if (place.getStore() !== "setup") times.push(options.clock.now());
+        return streams.connect(address, options);
+      },
     }),
   )["memory"] as MakeWorld;
 }
 
-async function reenter(world: World, { name, side, action, condition }: Cell, dialTimes: readonly number[]) {
+async function reenter(world: World, { row, side, action, condition }: Cell, dialTimes: readonly number[]) {
   await using warnings = await captureWarnings();
   using stack = new StackMonitor();
-  const seen = new Seen();
-  using _ = { [Symbol.dispose]: watchChannels(seen) };
-  const registry = memoryRegistry();
-  const server = serverOf(world, registry, seen);
-  const transport = seen.noting("ServerListenOptions.transport", world.transports.server);
-  const client = clientOf(world, registry, seen);
+  let runs = 0;
+  const hook = workingHook(() => {
+    runs++;
+    stack.record();
+    act();
+  });
+  const onIdentify = (): void => {
+    if (condition === "closing") void server.close({ graceMs: 10 });
+  };
+  using scene = new Scene(world, row, hook, { onIdentify });
+  const { client } = scene;
+  const server = scene.server();
 
   const controller = new AbortController();
   const options = { signal: controller.signal, timeoutMs: 300 };
@@ -85,35 +92,26 @@ async function reenter(world: World, { name, side, action, condition }: Cell, di
       // A function that calls from within its own call would recurse by the user's fault.
       if (isCalling || newCalls.length >= maxNewCalls) return;
       isCalling = true;
-      newCalls.push(client.call(Probe.methods.plain, { text: "opens a connection" }, options).catch((error) => error));
+      newCalls.push(allowing(row.next, client.call(Probe.methods.plain, message, options)).catch((error) => error));
       isCalling = false;
     },
     "cancel the calls": () => controller.abort(),
     "call close()": () => closings.add((side === "client" ? client : server).close({ graceMs: 0 })),
   }[action];
-  let runs = 0;
-  seen.note = (noted) => {
-    if (condition === "closing" && noted === "ServerOptions.identify") void server.close({ graceMs: 10 });
-    if (noted !== name) return;
-    runs++;
-    stack.record();
-    act();
-  };
 
   // `listen` rejects if one of its functions closes the server.
-  const address = await world
-    .run(server.listen({ transport }))
-    .catch((error) => assert.match(error.message, /Cannot listen/));
+  const address = await world.run(scene.listen(server)).catch((error) => assert.match(error.message, /Cannot listen/));
   if (condition === "refusing") world.faults.refuse(`${address?.host}:${address?.port}`);
-  const calls = place.run("bob", () => callAll(world, client, "bob", seen, options));
+  const calls = scene.call("bob", options);
   const ends = await world.run(Promise.all(calls.map((call) => call.catch((error) => error))));
+  // Some functions run after their call has ended.
+  if (condition === "healthy") await world.until(() => runs > 0);
   await world.run(client.close());
   const dialCount = dialTimes.length;
   await world.run(server.close());
   ends.push(...(await world.run(Promise.all([...newCalls, ...closings]))));
   await world.pass(2000);
 
-  if (condition === "healthy") assert.ok(runs > 0, "the function never ran");
   stack.assertAtMost(maxStackDepth);
   const bugs = ends.filter((end) => end instanceof Error && (!isRpcError(end) || end.code === "internal"));
   assert.deepEqual([...bugs.map(String), ...(await warnings.messages())], []);

@@ -31,8 +31,10 @@ function revokedProxy(): object {
 /** The message of the errors that hooks fail with. It must not reach a remote caller. */
 export const secret = "secret of a failing hook";
 
+export const throwing: FailureMode = { name: "throws", kind: "throws", fail: () => raise(new Error(secret)) };
+
 export const basicModes: readonly FailureMode[] = [
-  { name: "throws", kind: "throws", fail: () => raise(new Error(secret)) },
+  throwing,
   { name: "rejects", kind: "rejects", fail: () => Promise.reject(new Error(secret)) },
   { name: "never settles", kind: "hangs", fail: () => new Promise(() => undefined) },
 ];
@@ -62,14 +64,18 @@ export class FailingHook {
   isFailing = true;
   readonly #recovery = deferred();
   readonly recovered: Promise<void> = this.#recovery.promise;
+  readonly #onRun: () => void;
 
-  constructor(mode: FailureMode) {
+  /** @param onRun called first by each function, whether it then fails or works */
+  constructor(mode: FailureMode, onRun: () => void = () => undefined) {
     this.mode = mode;
+    this.#onRun = onRun;
   }
 
   /** Returns a function that fails, and later behaves as `working`. Its type fits any option. */
   fn(working: (...args: never[]) => unknown = () => undefined): (...args: unknown[]) => never {
     return (...args) => {
+      this.#onRun();
       if (!this.isFailing) return working(...(args as never[])) as never;
       this.failures++;
       return this.mode.fail(() => this.recovered.then(() => raise(new Error(secret)))) as never;
@@ -80,6 +86,13 @@ export class FailingHook {
     this.isFailing = false;
     this.#recovery.resolve();
   }
+}
+
+/** Returns a hook whose functions call `onRun`, and never fail. */
+export function workingHook(onRun: () => void): FailingHook {
+  const hook = new FailingHook(throwing, onRun);
+  hook.recover();
+  return hook;
 }
 
 /** A result that is the same in all failure modes, or one for each kind. */

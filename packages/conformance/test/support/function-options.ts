@@ -1,7 +1,8 @@
 import { readdirSync, readFileSync } from "node:fs";
 
-/** Packages whose options users give to clients, servers, calls, registries and transports. */
-const callPackages = ["balancer", "client", "core", "protocol", "registry", "server", "transport-tcp"];
+const packagesFolder = new URL("../../../", import.meta.url);
+/** The other packages serve only tests. */
+const packages = readdirSync(packagesFolder).filter((name) => !["conformance", "simulation"].includes(name));
 
 /** Types of options that hold no function. */
 const data = `string number boolean undefined null unknown true false readonly in N Name Readonly Record Partial Uint8Array
@@ -22,10 +23,10 @@ const plain = new Set(`${data} ${tools} ${ours}`.split(/\s+/));
  * The options that are functions or hold some, such as `CallOptions.onEnd`: of every interface `…Options` that a package exports. Expects the layout
  * of our formatter.
  */
-export function functionOptions(packages: readonly string[] = callPackages): string[] {
+export function functionOptions(): string[] {
   const found: string[] = [];
   for (const name of packages) {
-    const source = new URL(`../../../${name}/src/`, import.meta.url);
+    const source = new URL(`${name}/src/`, packagesFolder);
     const files = (readdirSync(source, { recursive: true }) as string[]).filter((file) =>
       /(?<!\.test)\.ts$/.test(file),
     );

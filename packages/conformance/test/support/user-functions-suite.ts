@@ -8,6 +8,7 @@ import type { ProtocolUnderTest } from "./suite.ts";
 import { protocols } from "./protocols.ts";
 import { type CallRow, callRows, message } from "./user-functions-in-calls.ts";
 import { otherRows } from "./user-functions-outside-calls.ts";
+import { callOf, serverOf } from "./user-functions-scene.ts";
 import { type MakeWorld, type World, worldsOf } from "./world.ts";
 
 const timeoutMs = 1000;
@@ -16,7 +17,7 @@ const timeoutMs = 1000;
 export function testUserFunctions(modes: readonly FailureMode[]): void {
   for (const [name, protocol] of Object.entries(protocols)) {
     for (const row of callRows) {
-      if (row.needs?.some((need) => protocol.cannot.includes(need)) === true) continue;
+      if (row.result === undefined || row.needs?.some((need) => protocol.cannot.includes(need)) === true) continue;
       test(`${row.name} [${name}]`, (t) => inEachMode(t, modes, (hook) => checkCall(row, hook, protocol)));
     }
   }
@@ -70,27 +71,18 @@ async function checkCall(row: CallRow, hook: FailingHook, { transport, cannot }:
   const { registry, filter } = setup;
   // With one slot, a leaked slot fails the next call. Without deadlines, the server cannot know that a call has ended.
   const mayKeepSlot = kind === "hangs" && (row.keepsSlot === true || cannot.includes("deadlines"));
-  const server = world.server({ maxConcurrentCalls: mayKeepSlot ? 100 : 1, registry, ...setup.server });
   let handled = 0;
-  const reply = (): unknown => (handled++, message);
-  const sum = async (requests: AsyncIterable<unknown>): Promise<unknown> => {
-    for await (const _ of requests);
-    return reply();
-  };
-  const handlers = { plain: reply, safe: reply, once: reply, items: () => [reply()], sum, ...setup.handlers };
-  if (setup.contract === undefined) server.handle(Probe, handlers as never);
-  else server.handle(setup.contract, { plain: reply } as never);
-  if (setup.serverInterceptor !== undefined) server.use(setup.serverInterceptor);
+  const serverOptions = { maxConcurrentCalls: mayKeepSlot ? 100 : 1, registry, ...setup.server };
+  const server = serverOf(world, setup, serverOptions, () => (handled++, message));
   const address = await world.listen(server);
   const client = world.client(registry === undefined ? address : { registry, filter }, setup.client);
   if (setup.clientInterceptor !== undefined) client.use(setup.clientInterceptor);
   const ends: CallEnd[] = [];
   const options = { timeoutMs, onEnd: (end: CallEnd) => void ends.push(end), ...setup.options };
-  const call = async (): Promise<unknown> =>
-    setup.call?.(client, options) ?? client.call(Probe.methods.plain, message, options);
+  const call = (): Promise<unknown> => callOf(setup, client, options);
 
   const result = await resultOf(world, call());
-  assert.equal(result, typeof row.result === "string" ? row.result : row.result[kind]);
+  assert.equal(result, typeof row.result === "string" ? row.result : row.result?.[kind]);
   if (result === "rethrown") assert.ok(!ends.some(({ error }) => error === undefined), "onEnd reported a success");
   await world.pass(timeoutMs);
   if (row.isGuard === true) assert.equal(handled, 0, "The handler ran although its guard failed");
