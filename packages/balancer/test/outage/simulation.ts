@@ -1,6 +1,7 @@
 // A program that uses a balancer as the README does, in simulated time, while some of its hosts are broken.
-import type { BalancerOptions, Endpoint, Pick, PolicyBalancer } from "@pipit/balancer";
+import type { BalancerOptions, Endpoint, Pick } from "@pipit/balancer";
 import { seeded } from "../support/fixtures.ts";
+import type { Policy } from "../support/policies.ts";
 
 /** The time between two calls. Each host gets the 50 calls in 10 s that outlier detection needs by default. */
 const gapMs = 30;
@@ -17,8 +18,6 @@ const endMs = recoversAtMs + 6 * minuteMs;
 const returnedShare = 0.8;
 
 const hosts: readonly Endpoint[] = ["a1", "a2", "b1", "b2"].map((id) => ({ id, address: id, zone: id[0] }));
-
-export type Policy = (options: BalancerOptions) => PolicyBalancer;
 
 export interface Scenario {
   /** The first host of the list, or its whole zone, which is the local one. */

@@ -1,10 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import * as exported from "@pipit/balancer";
-import { type Policy, type Report, type Scenario, simulate } from "./simulation.ts";
-
-/** Every other export is a policy, so a new one is tested without being listed. */
-const { createPool: _createPool, hash64: _hash64, ...policies } = exported;
+import { policies } from "../support/policies.ts";
+import { type Report, type Scenario, simulate } from "./simulation.ts";
 
 const goals = {
   "calls leave": ({ before, during }) => during <= before / 5,
@@ -16,22 +13,22 @@ const goals = {
 /** A goal that some policies miss. The doc comment of each of them must say so. */
 interface Limit {
   readonly goal: keyof typeof goals;
-  readonly policies: readonly string[];
+  /** Without this list, every policy has the limit, except those in `avoidsFailures`. */
+  readonly policies?: readonly string[];
   readonly applies: (scenario: Scenario) => boolean;
 }
 
 const hashing = ["boundedLoad", "maglev", "rendezvous", "ringHash"];
-const spreading = ["leastRequest", "random", "roundRobin", "weightedRandom", "weightedRoundRobin"];
+/** These policies promise to leave a failing host without ejection. */
+const avoidsFailures = ["peakEwma", "pickFirst"];
 
 const limits: Record<string, Limit> = {
   "ignores failures without ejection": {
     goal: "calls leave",
-    policies: [...hashing, ...spreading],
     applies: ({ ejection }) => ejection === undefined,
   },
   "ejects only one of a few hosts by default": {
     goal: "calls leave",
-    policies: [...hashing, ...spreading],
     applies: ejectsTooFew,
   },
   "stays in a failing local zone": {
@@ -63,9 +60,11 @@ function ejectsTooFew({ broken, hasZone, ejection }: Scenario): boolean {
 /** Tests every policy, with and without `zone` and `ejection`, for each given kind of failure and of caller. */
 export function testOutages(seed: number, variants: readonly Pick<Scenario, "failure" | "hasRetries">[]): void {
   const scenarios = variants.flatMap((variant) => setups().map((setup) => ({ ...setup, ...variant })));
-  for (const [name, policy] of Object.entries<Policy>(policies)) {
+  for (const [name, policy] of Object.entries(policies)) {
     test(`${name} gets through an outage of ten minutes, but for its documented limits (seed ${seed})`, () => {
-      const own = Object.entries(limits).filter(([, limit]) => limit.policies.includes(name));
+      const own = Object.entries(limits).filter(
+        ([, limit]) => limit.policies?.includes(name) ?? !avoidsFailures.includes(name),
+      );
       const unseen = new Set(own.map(([title]) => title));
       const missed: string[] = [];
       for (const scenario of scenarios) {
@@ -78,8 +77,13 @@ export function testOutages(seed: number, variants: readonly Pick<Scenario, "fai
           if (excuses.length === 0) missed.push(`${goal}: ${JSON.stringify(scenario)} gave ${JSON.stringify(report)}`);
         }
       }
-      assert.deepEqual(missed, []);
-      assert.deepEqual([...unseen], [], "The policy no longer has these limits");
+      const advice = "If that is by design, say so in its doc comment, and in `limits` of test/outage/suite.ts";
+      assert.ok(missed.length === 0, `${name} missed these goals. ${advice}:\n${missed.join("\n")}`);
+      assert.deepEqual(
+        [...unseen],
+        [],
+        `${name} does not have [${[...unseen].join(", ")}]: correct test/outage/suite.ts`,
+      );
     });
   }
 }

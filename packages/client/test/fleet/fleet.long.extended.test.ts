@@ -1,19 +1,6 @@
-import * as b from "@pipit/balancer";
+import { policies } from "../../../balancer/test/support/policies.ts";
 import { testFleet } from "./suite.ts";
 
-const policies = [
-  b.peakEwma,
-  b.leastRequest,
-  b.roundRobin,
-  b.weightedRoundRobin,
-  b.random,
-  b.weightedRandom,
-  b.pickFirst,
-  b.maglev,
-  b.ringHash,
-  b.boundedLoad,
-  b.rendezvous,
-];
-for (const policy of policies) {
+for (const policy of Object.values(policies)) {
   for (const hasSubset of [false, true]) for (const hasZone of [false, true]) testFleet({ policy, hasSubset, hasZone });
 }
