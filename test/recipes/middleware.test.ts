@@ -4,8 +4,9 @@ import { test, type TestContext } from "node:test";
 import { createServer, detached, Health, RpcError, serverStream, service, string, unary } from "pipit";
 import { importCode } from "../../tooling/import-code.ts";
 import { codeBlock, replaced } from "../../tooling/manual.ts";
+import { until } from "../../tooling/until.ts";
 import { collect, deferred, outcome } from "../../packages/conformance/test/support/outcome.ts";
-import { bearer, connect, listen, type Untyped, until } from "./support.ts";
+import { bearer, connect, listen, type Untyped } from "./support.ts";
 
 const Echo = service("test.Echo", { echo: unary(string, string) });
 

@@ -7,8 +7,9 @@ import { createServer, RpcError, service, string, unary } from "pipit";
 import { freePort } from "../../tooling/free-port.ts";
 import { importCode } from "../../tooling/import-code.ts";
 import { codeBlock, replaced } from "../../tooling/manual.ts";
+import { until } from "../../tooling/until.ts";
 import { failure } from "../../packages/conformance/test/support/outcome.ts";
-import { bearer, listen, type Untyped, until } from "./support.ts";
+import { bearer, listen, type Untyped } from "./support.ts";
 
 const Inventory = service("example.Inventory", {
   find: unary(string, string, { idempotency: "safe", timeoutMs: 60_000 }),

@@ -9,8 +9,8 @@ import { httpHandler } from "pipit/http";
 import { createFetchClient } from "pipit/http/client";
 import { importCode } from "../../tooling/import-code.ts";
 import { codeBlock } from "../../tooling/manual.ts";
+import { until } from "../../tooling/until.ts";
 import { deferred } from "../../packages/conformance/test/support/outcome.ts";
-import { until } from "./support.ts";
 
 test("on SIGTERM, a mounted server stops listening, answers two running calls, and closes its port", async () => {
   const Echo = service("test.Echo", { say: unary(string, string) });

@@ -1,6 +1,4 @@
-import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
-import { setTimeout as sleep } from "node:timers/promises";
 import { tcpStreams } from "@pipit/transport-tcp";
 import { type ClientOptions, createClient, type Server } from "pipit";
 import { http } from "pipit/http";
@@ -38,10 +36,4 @@ export function connectWebSocket(t: TestContext, origin: string, headers: Record
 /** The options of a call with a bearer token. */
 export function bearer(token: string): { metadata: { authorization: string } } {
   return { metadata: { authorization: `Bearer ${token}` } };
-}
-
-/** Waits for something that the server does after its caller has left. */
-export async function until(condition: () => boolean): Promise<void> {
-  for (let attempt = 0; attempt < 6000 && !condition(); attempt++) await sleep(5);
-  assert.ok(condition(), `Still false: ${String(condition)}`);
 }

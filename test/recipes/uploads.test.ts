@@ -12,8 +12,9 @@ import { createFetchClient } from "pipit/http/client";
 import { parseProto } from "pipit/protobuf";
 import { importCode } from "../../tooling/import-code.ts";
 import { codeBlock, replaced } from "../../tooling/manual.ts";
+import { until } from "../../tooling/until.ts";
 import { collect } from "../../packages/conformance/test/support/outcome.ts";
-import { connect, connectWebSocket, listenForPages, type Untyped, until } from "./support.ts";
+import { connect, connectWebSocket, listenForPages, type Untyped } from "./support.ts";
 
 async function startAlbum(t: TestContext) {
   const code = replaced(codeBlock("docs/uploads.md", "const Album"), /^const \{ port \}[^]*/m, "");

@@ -12,8 +12,9 @@ import { freePort } from "../../tooling/free-port.ts";
 import { importCode } from "../../tooling/import-code.ts";
 import { codeBlock, replaced } from "../../tooling/manual.ts";
 import { noSignals } from "../../tooling/platform.ts";
+import { until } from "../../tooling/until.ts";
 import { failure } from "../../packages/conformance/test/support/outcome.ts";
-import { type Untyped, until } from "./support.ts";
+import type { Untyped } from "./support.ts";
 
 const contract = `import { service, string, unary } from "pipit";
 const Jobs = service("example.Jobs", { run: unary(string, string, { idempotency: "safe" }) });`;

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { service, struct, unary } from "pipit";
 import { seededRandom } from "pipit/testing";
+import { until } from "../../../tooling/until.ts";
 import { Alarm, NonConformance, Process, Stations, Ticket } from "../src/contracts/index.ts";
 import { audit } from "../src/headless/audit.ts";
 import { chartsOf } from "../src/processes/connect.ts";
@@ -11,16 +12,11 @@ import { startSystem, type System } from "../src/supervisor/start-system.ts";
 
 /* Real processes, killed at moments that nobody chose. What is counted at the end is what the databases hold. */
 
+const polling = { timeoutMs: 60_000, intervalMs: 50 };
+
 const planPath = fileURLToPath(new URL("../data/line.json", import.meta.url));
 const none = { stations: 0, inspection: 0, charts: 0, "non-conformance": 0, operators: 0 };
 const patient = { waitForReady: true, timeoutMs: 60_000 };
-
-async function until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
-  for (let tries = 0; !(await holds()); tries++) {
-    assert.ok(tries < 1200, `Gave up waiting until ${what}`);
-    await sleep(50);
-  }
-}
 
 /** Waits until gossip tells this process of a generation of `id` later than `previous`, and returns it. */
 async function untilSeen({ registry }: System, id: string, previous = -1): Promise<number> {
@@ -78,7 +74,7 @@ test("while instances are killed, each alarm gets one ticket and no call fails; 
     const random = seededRandom(1);
     for (const id of [...ids, ...ids]) {
       const goal = numbers.size + 30 + (random.u32() % 100);
-      await Promise.race([opening, until("more tickets are open", () => numbers.size >= goal)]);
+      await Promise.race([opening, until(() => numbers.size >= goal, { ...polling, what: "more tickets are open" })]);
       await killAndRevive(system, id);
     }
     enough.abort();
@@ -104,15 +100,21 @@ test("while stations, inspections and charts are killed, every measurement is re
       const before = await recorded();
       await killAndRevive(system, id);
       // It goes on before the next is killed.
-      await until("more measurements are recorded", async () => (await recorded()) > before + 20);
+      await until(async () => (await recorded()) > before + 20, { ...polling, what: "more measurements are recorded" });
     }
     const stations = (await client.service(Stations).progress({}, patient)).stations;
     supervisor.drain("stations-1");
-    await until("the station has stopped", () => supervisor.get("stations-1")?.state === "stopped");
-    await until("there are as many tickets as alarms", async () => {
-      const alarms = (await charts.list({}, patient)).charts.reduce((sum, { alarmCount }) => sum + alarmCount, 0);
-      return (await client.service(NonConformance).list({}, patient)).counts.open === alarms;
+    await until(() => supervisor.get("stations-1")?.state === "stopped", {
+      ...polling,
+      what: "the station has stopped",
     });
+    await until(
+      async () => {
+        const alarms = (await charts.list({}, patient)).charts.reduce((sum, { alarmCount }) => sum + alarmCount, 0);
+        return (await client.service(NonConformance).list({}, patient)).counts.open === alarms;
+      },
+      { ...polling, what: "there are as many tickets as alarms" },
+    );
     const { sources } = await charts.sources({}, patient);
     const result = audit(sources);
     assert.deepEqual([result.lost, result.doubled], [0, 0]);

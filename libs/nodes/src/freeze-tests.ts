@@ -1,14 +1,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { setTimeout as realSleep } from "node:timers/promises";
 import { type CallOptions, createClient, createServer, type PipitClient, type Server } from "pipit";
 import { ringHash } from "pipit/balancer";
 import { createTransport, type SimulatedHost, type SimulatedNetwork, type VirtualClock } from "pipit/testing";
+import { until } from "../../../tooling/until.ts";
 import { sleep } from "./input-barrier.ts";
 import { Wire } from "./run-node.ts";
 import type { RunningNode, RunningNodes } from "./start-nodes.ts";
 
 /* Tests that the cache and the store share: a write that a frozen node received never undoes a later one. */
+
+const polling = { timeoutMs: 30_000, intervalMs: 30 };
 
 /** How the tests call an app. */
 export interface KeyValueApi {
@@ -134,24 +136,30 @@ export function testRealFreezes(api: KeyValueApi, start: () => Promise<RunningNo
       const keys = Array.from({ length: count }, (_, i) => `${frozen.id} ${i}`);
       frozen.process.freeze();
       // The process stops itself on a message, so it may still answer for a moment.
-      await until(() =>
-        api.get(frozen.client, "", { timeoutMs: 50 }).then(
-          () => false,
-          () => true,
-        ),
+      await until(
+        () =>
+          api.get(frozen.client, "", { timeoutMs: 50 }).then(
+            () => false,
+            () => true,
+          ),
+        polling,
       );
       await Promise.allSettled(keys.map((key) => write(user, key, value, { hashKey, timeoutMs })));
       await Promise.all(keys.map((key) => api.put(other.client, key, "last", { timeoutMs: 60_000 })));
-      if (untilDead) await until(async () => (await found(other)) < 3);
+      if (untilDead) await until(async () => (await found(other)) < 3, polling);
       await frozen.recover();
 
       // Once this write has reached all nodes, so have the delayed ones that the thawed node committed before it.
-      await until(async () => (await endpointOf(api, user, hashKey)) === target[index]);
+      await until(async () => (await endpointOf(api, user, hashKey)) === target[index], polling);
       await api.put(user, "marker", frozen.id, { hashKey, timeoutMs: 60_000 });
       for (const { client } of app.nodes) {
-        await until(async () => (await api.get(client, "marker")) === frozen.id);
+        await until(async () => (await api.get(client, "marker")) === frozen.id, polling);
         // A replica may still be catching up. An undone write stays undone.
-        for (const key of keys) await until(async () => (await api.get(client, key)) === "last", `${key} is undone`);
+        for (const key of keys)
+          await until(async () => (await api.get(client, key)) === "last", {
+            ...polling,
+            what: `${key} has its last value`,
+          });
       }
     }
   });
@@ -167,11 +175,4 @@ async function endpointOf(api: KeyValueApi, client: PipitClient, hashKey: string
   let endpoint = "";
   await api.get(client, "", { hashKey, onEnd: ({ record }) => void (endpoint = record.attempts[0]?.endpoint ?? "") });
   return endpoint;
-}
-
-async function until(condition: () => Promise<boolean>, message = "Timed out"): Promise<void> {
-  for (let attempt = 0; !(await condition()); attempt++) {
-    assert.ok(attempt < 1000, message);
-    await realSleep(30);
-  }
 }

@@ -19,9 +19,12 @@ import {
   struct,
   unary,
 } from "pipit";
+import { until } from "../../../tooling/until.ts";
 import { JavaPeer } from "./java-peer.ts";
 import { host } from "./own-network.ts";
 import { handlers, overloads, user, Users } from "./user-service.ts";
+
+const polling = { timeoutMs: 60_000, intervalMs: 100 };
 
 const timeout = 300_000;
 const defaults = { timeoutMs: 30_000 };
@@ -55,13 +58,6 @@ function connect(protocol: Protocol, types?: Record<string, string[]>): ReturnTy
   return closeLater(createClient({ target, transport: dubbo({ protocol, overloads: types }), defaults }));
 }
 
-async function until(isDone: () => boolean | Promise<boolean>): Promise<void> {
-  for (let tries = 0; !(await isDone()); tries++) {
-    assert.ok(tries < 600, `Timed out waiting for ${String(isDone)}`);
-    await sleep(100);
-  }
-}
-
 describe("Dubbo 3.2", { timeout }, () => {
   after(async () => {
     java.stop();
@@ -80,7 +76,7 @@ describe("Dubbo 3.2", { timeout }, () => {
     const urls = await admin.children(`/dubbo/${Probe.name}/providers`).finally(() => admin.close());
     assert.match(urls.join(), /prefer.serialization%3Dfastjson2/, "the default of Dubbo 3.2");
     const registry = zooKeeper.open({ version: "1.0.0" });
-    await until(async () => (await registry.list(Probe.name)).instances.length === 2);
+    await until(async () => (await registry.list(Probe.name)).instances.length === 2, polling);
     const { instances } = await registry.list(Probe.name);
     assert.deepEqual(
       instances.map(({ tag }) => tag),
@@ -210,11 +206,11 @@ describe("Dubbo 3.2", { timeout }, () => {
     });
     const watch = registry.watch(Probe.name)[Symbol.asyncIterator]();
     await watch.next();
-    await until(() => reported.length >= early.length);
+    await until(() => reported.length >= early.length, polling);
     for (const path of late) await write(path);
-    await until(() => reported.length >= early.length + late.length);
+    await until(() => reported.length >= early.length + late.length, polling);
     await admin.write(`${center}/shop.configurators`, yaml);
-    await until(() => reported.includes(`${center}/shop.configurators`));
+    await until(() => reported.includes(`${center}/shop.configurators`), polling);
     assert.deepEqual(reported.sort(), [...early, ...late, `${center}/shop.configurators`].sort());
     await watch.return?.();
     for (const path of [...early, ...late]) await admin.remove(path);
@@ -253,13 +249,13 @@ describe("Dubbo 3.2", { timeout }, () => {
       }
     });
     try {
-      await until(() => reachedJava.size === calls.length);
+      await until(() => reachedJava.size === calls.length, polling);
       await java.terminate();
       reachedJava.clear();
       pauseMs = 100; // leaves the processor to the starting JVM
       java = new JavaPeer({ version: "3.2" });
       await java.ask(`provide-canary ${zooKeeper.url}`);
-      await until(() => reachedJava.size === calls.length);
+      await until(() => reachedJava.size === calls.length, polling);
     } finally {
       end.abort();
       await Promise.all(loops);

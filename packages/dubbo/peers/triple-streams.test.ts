@@ -17,10 +17,12 @@ import {
   struct,
   unary,
 } from "pipit";
+import { eventually } from "../../../tooling/until.ts";
 import { JavaPeer } from "./java-peer.ts";
 import { User, user } from "./user-service.ts";
 
 const timeout = 120_000;
+const polling = { timeoutMs: timeout, intervalMs: 20 };
 const java = new JavaPeer({ program: "triple.TriplePeer" });
 after(() => java.stop());
 
@@ -104,15 +106,12 @@ test("a Pipit client calls streams of a provider in Java", { timeout }, async ()
   assert.deepEqual(numbers, [0, 1, 2]);
   assert.match(String(error?.message), /No number 3/);
 
-  const until = async (end: string): Promise<void> => {
-    while ((await streams.ended({})) !== end) await sleep(20);
-  };
   let texts = 0;
   for await (const text of streams.watch({})) {
     assert.equal(text, `${texts} ${"long text ".repeat(100)}`);
     if (++texts === 500) break;
   }
-  await until("watch was cancelled");
+  await eventually(async () => assert.equal(await streams.ended({}), "watch was cancelled"), polling);
 
   assert.equal(await streams.enroll([user(1, "Ann"), user(2, "Bo"), user(3, "Cy")]), "Ann, Bo, Cy");
   assert.deepEqual(await read(streams.chat(["one", "two"])), [["You said one", "You said two"], undefined]);
@@ -129,6 +128,6 @@ test("a Pipit client calls streams of a provider in Java", { timeout }, async ()
     assert.equal(answer, "You said more");
     break;
   }
-  await until("chat was cancelled");
+  await eventually(async () => assert.equal(await streams.ended({}), "chat was cancelled"), polling);
   await client.close();
 });

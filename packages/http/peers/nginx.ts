@@ -6,7 +6,8 @@ import { string, struct, u32 } from "@pipit/codec";
 import { channel, clientStream, serverStream, service, unary } from "@pipit/core";
 import { http } from "@pipit/http";
 import { createServer } from "@pipit/server";
-import { until } from "../../grpc/peers/proxies/load.ts";
+import { until } from "../../../tooling/until.ts";
+import { polling } from "../../grpc/peers/proxies/load.ts";
 import { ReverseProxy } from "../../grpc/peers/proxies/proxies.ts";
 
 const Text = struct({ text: string });
@@ -82,7 +83,7 @@ test("nginx with gzip passes on each item of a stream before the next exists, an
     assert.deepEqual(value, { text });
   }
   await items.return?.();
-  await until(() => signals[0]?.aborted === true);
+  await until(() => signals[0]?.aborted === true, polling);
 });
 
 test("nginx's error page is unavailable, and a stream that loses its server fails", async () => {

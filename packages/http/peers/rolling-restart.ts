@@ -11,7 +11,8 @@ import { channel, serverStream, service, unary } from "@pipit/core";
 import { http, httpHandler } from "@pipit/http";
 import { createFetchClient } from "@pipit/http/client";
 import { createServer, type Server } from "@pipit/server";
-import { until } from "../../grpc/peers/proxies/load.ts";
+import { until } from "../../../tooling/until.ts";
+import { polling } from "../../grpc/peers/proxies/load.ts";
 import { type ProxyName, ReverseProxy } from "../../grpc/peers/proxies/proxies.ts";
 
 const Nothing = struct({});
@@ -110,7 +111,7 @@ async function restart(
   };
   const [full, small] = [client.service(Shop), createFetchClient(Shop, { url, timeoutMs })];
   const callers = [full.order, small.order, ...(hasThirdParty ? [thirdParty] : [])];
-  await until(async () => (await thirdParty({ call: 0 })) >= 0);
+  await until(async () => (await thirdParty({ call: 0 })) >= 0, polling);
 
   let calls = 0;
   const errors = new Map<number, Error>();
@@ -126,13 +127,13 @@ async function restart(
     }
   };
   const replaceAll = async (): Promise<void> => {
-    await until(() => seen.size === 2 && calls > 200);
+    await until(() => seen.size === 2 && calls > 200, polling);
     for (const [i, backend] of backends.entries()) {
       // The server stops while it has a call to lose.
       await once(arrivals, String(i), { signal: AbortSignal.timeout(timeoutMs) });
       await backend.stop();
       backends[i] = await start(shop(10 + i), backend.port);
-      await until(() => seen.has(10 + i));
+      await until(() => seen.has(10 + i), polling);
     }
   };
   const workers = callers.flatMap((order) => Array.from({ length: workersPerClient }, () => load(order)));

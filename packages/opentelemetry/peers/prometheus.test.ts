@@ -25,12 +25,15 @@ import {
   unary,
 } from "pipit";
 import { freePort } from "../../../tooling/free-port.ts";
+import { until } from "../../../tooling/until.ts";
 
 /*
  * Everything that the alerts are about happens to one process at once, with the real SDK. Two pages of its metrics are recorded, and
  * a real Prometheus reads them in turn. Then each query of the dashboard has data, and each alert would begin:
  * with the names that the process gives, and with those that metrics have which come by OTLP.
  */
+
+const polling = { timeoutMs: 120_000, intervalMs: 100 };
 
 /** Two jobs that read the same page, and how the second one renames metrics: with their units, and without `_total`, which a collector may leave out. */
 const jobs = {
@@ -116,18 +119,14 @@ async function replay(pages: readonly string[]): Promise<void> {
   prometheus = await startPrometheus((server.address() as AddressInfo).port);
   for (const page of pages.keys()) {
     current = page;
-    await until(`every job has read page ${page}`, async () => {
-      const samples = await evaluate(`timestamp(recorded_page) and recorded_page == ${page}`);
-      for (const { metric, value } of samples) readAt.set(metric.job, value[1]);
-      return samples.length === Object.keys(jobs).length;
-    });
-  }
-}
-
-async function until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
-  for (let tries = 0; !(await holds()); tries++) {
-    assert.ok(tries < 1200, `Gave up waiting until ${what}`);
-    await pause(100);
+    await until(
+      async () => {
+        const samples = await evaluate(`timestamp(recorded_page) and recorded_page == ${page}`);
+        for (const { metric, value } of samples) readAt.set(metric.job, value[1]);
+        return samples.length === Object.keys(jobs).length;
+      },
+      { ...polling, what: `every job has read page ${page}` },
+    );
   }
 }
 
@@ -185,11 +184,13 @@ async function startPrometheus(target: number): Promise<string> {
     server.kill();
     await ended;
   });
-  await until("Prometheus is ready", () =>
-    fetch(`http://${address}/-/ready`).then(
-      ({ ok }) => ok,
-      () => false,
-    ),
+  await until(
+    () =>
+      fetch(`http://${address}/-/ready`).then(
+        ({ ok }) => ok,
+        () => false,
+      ),
+    { ...polling, what: "Prometheus is ready" },
   );
   return `http://${address}`;
 }
@@ -236,11 +237,12 @@ async function trouble(): Promise<() => Promise<void>> {
     await assert.rejects(failing.call(Shop.methods.price, "", long), { code: "internal" });
     await retrying.call(Shop.methods.price, "", long);
     await assert.rejects(away.call(Shop.methods.price, "", long), { code: "unavailable" });
-    await until("calls are queued", () => full.stats().queued > 0);
+    await until(() => full.stats().queued > 0, { ...polling, what: "calls are queued" });
     await blockEventLoop();
-    await until("the absent server is avoided", () =>
-      away.stats().endpoints.some(({ state }) => state === "transient_failure"),
-    );
+    await until(() => away.stats().endpoints.some(({ state }) => state === "transient_failure"), {
+      ...polling,
+      what: "the absent server is avoided",
+    });
   };
 }
 

@@ -6,13 +6,15 @@ import { type AddressInfo, connect, createServer as createTcpServer, type Socket
 import { describe, test, type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { isDeepStrictEqual } from "node:util";
 import { build } from "esbuild";
 import { noBrowser } from "nodes/browser";
 import { createServer, serverStream, service, struct, u32 } from "pipit";
 import { httpHandler } from "pipit/http";
 import { codeBlock } from "../../../tooling/manual.ts";
+import { eventually } from "../../../tooling/until.ts";
 import { openTab, type Tab } from "./tab.ts";
+
+const polling = { timeoutMs: 45_000, intervalMs: 100 };
 
 const Shop = service("test.Shop", {
   watch: serverStream(struct({ after: u32 }), struct({ id: u32 }), { subscription: true }),
@@ -146,13 +148,6 @@ async function startNetwork(t: TestContext, port: number) {
   };
 }
 
-/** Waits for a value. The limit is below the minute after which Chromium itself closes the streams of a left page. */
-async function eventually(read: () => unknown, expected: unknown): Promise<void> {
-  const endMs = performance.now() + 45_000;
-  while (performance.now() < endMs && !isDeepStrictEqual(await read(), expected)) await sleep(100);
-  assert.deepEqual(await read(), expected);
-}
-
 /** Resolves with `undefined` during a navigation. */
 function seenIn(tab: Tab): Promise<Seen | undefined> {
   return tab.evaluate("seen").catch(() => undefined) as Promise<Seen | undefined>;
@@ -174,9 +169,9 @@ describe("a page's subscription", { concurrency: true, skip: noBrowser }, () => 
           const seen = await seenIn(tab);
           return [seen?.path, seen?.states.at(-1), seen?.ids, site.openStreams()];
         }
-        await eventually(read, [path, "live", orders.ids, 1]);
+        await eventually(async () => assert.deepEqual(await read(), [path, "live", orders.ids, 1]), polling);
         orders.add();
-        await eventually(read, [path, "live", orders.ids, 1]);
+        await eventually(async () => assert.deepEqual(await read(), [path, "live", orders.ids, 1]), polling);
       }
 
       await t.test("before the first item", () => assertLive("/0"));
@@ -211,10 +206,16 @@ describe("a page's subscription", { concurrency: true, skip: noBrowser }, () => 
         await begin();
         orders.add();
         await sleep(durationMs);
-        await eventually(() => seenIn(tab), { ...before, states: [...before.states, "reconnecting"] });
+        await eventually(
+          async () => assert.deepEqual(await seenIn(tab), { ...before, states: [...before.states, "reconnecting"] }),
+          polling,
+        );
         await end();
         const endedAtMs = performance.now();
-        await eventually(states, [...before.states, "reconnecting", "live"]);
+        await eventually(
+          async () => assert.deepEqual(await states(), [...before.states, "reconnecting", "live"]),
+          polling,
+        );
         t.diagnostic(
           `${name}: live ${Math.round(performance.now() - endedAtMs)} ms after an outage of ${durationMs} ms`,
         );

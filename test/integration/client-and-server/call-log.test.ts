@@ -21,7 +21,8 @@ import {
 import { createFetchClient } from "pipit/http/client";
 import * as z from "zod";
 import { freePort } from "../../../tooling/free-port.ts";
-import { connect, listenForPages, until } from "../../recipes/support.ts";
+import { until } from "../../../tooling/until.ts";
+import { connect, listenForPages } from "../../recipes/support.ts";
 import { Probe } from "../../../packages/conformance/test/support/contracts.ts";
 import { overEveryTransport } from "../../../packages/conformance/test/support/every-transport.ts";
 import { collect, deferred, failure } from "../../../packages/conformance/test/support/outcome.ts";

@@ -14,7 +14,8 @@ import { http } from "pipit/http";
 import { createFetchClient } from "pipit/http/client";
 import { startEnvoy } from "../../../tooling/envoy.ts";
 import { freePort } from "../../../tooling/free-port.ts";
-import { until } from "../../../packages/grpc/peers/proxies/load.ts";
+import { until } from "../../../tooling/until.ts";
+import { polling } from "../../../packages/grpc/peers/proxies/load.ts";
 import { inboundConfig, manualConfig, outboundConfig } from "./configurations.ts";
 import { type Action, maxConcurrentCalls, proto, Shop } from "./shop.ts";
 
@@ -117,7 +118,7 @@ export async function deploy(t: TestContext, istioPolicy?: string) {
     await until(async () => {
       seen.add((await call("gRPC", "safe", "reply").result).server);
       return pids().every((pid) => seen.has(pid));
-    });
+    }, polling);
   }
 
   /** Ends a server, and waits until Envoy uses its successor. */
@@ -141,7 +142,7 @@ export async function deploy(t: TestContext, istioPolicy?: string) {
         const free = maxConcurrentCalls - (runs().get(id)?.length ?? 0);
         for (let i = 0; i < free; i++) shop.none({ id, action: "hang" }, { signal: controller.signal }).catch(() => {});
         return free === 0;
-      });
+      }, polling);
     }
     await use().finally(() => controller.abort());
     await untilAllServe();

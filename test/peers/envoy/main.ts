@@ -3,7 +3,8 @@ import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { resumeStream } from "pipit";
-import { until } from "../../../packages/grpc/peers/proxies/load.ts";
+import { until } from "../../../tooling/until.ts";
+import { polling } from "../../../packages/grpc/peers/proxies/load.ts";
 import { istioPolicies } from "./configurations.ts";
 import { type Call, deploy, type Deployment, protocols } from "./deployment.ts";
 import type { Action } from "./shop.ts";
@@ -38,7 +39,7 @@ async function violations(t: TestContext, deployment: Deployment, calls: readonl
 async function restartAll(deployment: Deployment, signal: "SIGTERM" | "SIGKILL"): Promise<Call[]> {
   const controller = new AbortController();
   const calls = callAll(deployment, "hang", controller.signal);
-  await until(() => calls.every(({ id }) => deployment.runs().has(id)));
+  await until(() => calls.every(({ id }) => deployment.runs().has(id)), polling);
   const load = calls.map(async ({ protocol, method }) => {
     for (let i = 1; !controller.signal.aborted; i++) {
       const call = deployment.call(protocol, method, i % 5 === 0 ? "fail" : "reply");
@@ -58,7 +59,7 @@ async function restartAll(deployment: Deployment, signal: "SIGTERM" | "SIGKILL")
 
 async function assertRecovered({ call }: Deployment): Promise<void> {
   for (const protocol of protocols) {
-    await until(async () => (await call(protocol, "once", "reply").result).error === undefined);
+    await until(async () => (await call(protocol, "once", "reply").result).error === undefined, polling);
   }
 }
 

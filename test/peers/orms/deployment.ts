@@ -1,7 +1,7 @@
 import { fork } from "node:child_process";
 import { once } from "node:events";
-import { setTimeout as sleep } from "node:timers/promises";
 import { type Awaitable, createClient, createServer, detached, isRpcError, type PipitClient } from "pipit";
+import { type Polling, until } from "../../../tooling/until.ts";
 import { Director, type Ending, Shop } from "./contract.ts";
 import type { Database } from "./databases.ts";
 
@@ -122,7 +122,7 @@ export class Deployment {
       buy,
       async insist(item, click) {
         let result = "";
-        await eventually(async () => (result = await buy(item, click)) !== "unavailable");
+        await until(async () => (result = await buy(item, click)) !== "unavailable", polling);
         return result;
       },
       reserve: (item) => shop.reserve(item, { idempotencyKey: item }),
@@ -139,13 +139,7 @@ function describeError(error: unknown): string {
   return error.code === "not_found" ? `not_found ${error.serverMessage ?? error.message}` : error.code;
 }
 
-/** Waits until a condition holds. @throws Error if it still does not after 300 tries */
-export async function eventually(condition: () => Awaitable<boolean>): Promise<void> {
-  for (let tries = 1; !(await condition()); tries++) {
-    if (tries === 300) throw new Error(`Still not true: ${condition.toString()}`);
-    await sleep(20 + Math.min(tries * 5, 100));
-  }
-}
+export const polling: Polling = { timeoutMs: 35_000, intervalMs: 50 };
 
 /** A promise that the test resolves. */
 export function gate(): { readonly opened: Promise<void>; readonly open: () => void } {

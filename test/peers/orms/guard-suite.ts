@@ -2,9 +2,10 @@ import assert from "node:assert/strict";
 import { before, describe, type TestContext, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { replaced } from "../../../tooling/manual.ts";
+import { until } from "../../../tooling/until.ts";
 import { afterCommit, beforeCommit, ignoringErrors, reply } from "./contract.ts";
 import type { Database } from "./databases.ts";
-import { type Deployment, eventually, gate, type Server } from "./deployment.ts";
+import { type Deployment, gate, polling, type Server } from "./deployment.ts";
 import { type Project, withPoolsOfTwo } from "./project.ts";
 import { Relay } from "./relay.ts";
 
@@ -79,7 +80,7 @@ export function testGuard({ database, shops, first }: Setting): void {
     const aborted = "SELECT pg_terminate_backend(pid, 30000) FROM pg_stat_activity WHERE state LIKE '%(aborted)'";
     const steps = ["SAVEPOINT attempt", ignoringErrors + duplicateKey, "ROLLBACK TO attempt"];
     shops.script("dates", async ({ run, step }) => {
-      if (run === 1 && step === 2) await eventually(async () => (await database.query(aborted)).length > 0);
+      if (run === 1 && step === 2) await until(async () => (await database.query(aborted)).length > 0, polling);
       return steps[step] ?? "reply";
     });
     assert.match(await shops.buyWithRetries([first], "dates"), reply);
@@ -152,10 +153,10 @@ export function testNetworkFaults({ project, database, shops, first }: Setting, 
       shops.script("blocked", ({ step }) => (step === 0 ? lock : "reply"));
       const holder = first.insist("lock");
       await locked.opened;
-      await eventually(async () => {
+      await until(async () => {
         assert.equal(await shop.buy("blocked"), "unavailable");
         return shops.runsOf("blocked") > 0;
-      }).finally(failed.open);
+      }, polling).finally(failed.open);
       await holder;
       await assertBuys(shop, "the next call");
       assert.equal(await shops.ordersOf("blocked"), 0);
@@ -167,13 +168,13 @@ export function testNetworkFaults({ project, database, shops, first }: Setting, 
     test("after an unguarded transaction's ROLLBACK has timed out, a plain write commits, and only that", async (t) => {
       const { relay, shop } = await startBehindRelay(t);
       relay.stallAt(/pg_backend_pid/);
-      await eventually(async () => {
+      await until(async () => {
         const statements = [addOrder("abandoned"), "DO $$ BEGIN PERFORM pg_backend_pid(); END $$"];
         assert.equal(await shop.execute("an unguarded transaction", ...statements), "failed");
         return relay.hasStalled;
-      });
+      }, polling);
       relay.resume();
-      await eventually(async () => (await shop.execute("the pool", addOrder("plain write"))) === "done");
+      await until(async () => (await shop.execute("the pool", addOrder("plain write"))) === "done", polling);
       assert.equal(await shops.ordersOf("plain write"), 1);
       await assertBuys(shop, "the call after a plain write");
       assert.equal(await shops.ordersOf("abandoned"), 0);
@@ -214,10 +215,10 @@ export function testNetworkFaults({ project, database, shops, first }: Setting, 
 
       await t.test("gets back a connection whose BEGIN has timed out", async () => {
         relay.stallAt(/BEGIN|START TRANSACTION/i);
-        await eventually(async () => {
+        await until(async () => {
           assert.equal(await shop.buy("stalled"), "unavailable");
           return relay.hasStalled;
-        });
+        }, polling);
         relay.resume();
         // This handler ends only if a second call gets the other connection.
         let inner = "";

@@ -3,9 +3,10 @@ import { after, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { RpcError } from "pipit";
 import { root } from "../../../tooling/repository.ts";
+import { until } from "../../../tooling/until.ts";
 import { largeReply, reply, throughDb } from "./contract.ts";
 import { openDatabase } from "./databases.ts";
-import { Deployment, eventually, gate, type Server } from "./deployment.ts";
+import { Deployment, gate, polling, type Server } from "./deployment.ts";
 import { testGuard, testNetworkFaults, testWithoutGuard } from "./guard-suite.ts";
 import type { Library } from "./libraries.ts";
 import { poolSizeOf, Project, withPoolsOfTwo } from "./project.ts";
@@ -141,10 +142,10 @@ export async function testLibrary(library: Library): Promise<void> {
     const retried = gate();
     shops.script("rice", () => retried.opened.then(() => "reply"));
     // On a slow machine, the deadline may pass before the handler starts.
-    await eventually(async () => {
+    await until(async () => {
       assert.match(await first.buy("rice", { timeoutMs: 500 }), /^(deadline_exceeded|unavailable)$/);
       return shops.runsOf("rice") > 0;
-    });
+    }, polling);
     shops.script("rice", () => "reply");
     assert.match(await first.insist("rice"), reply);
     retried.open();
@@ -180,10 +181,10 @@ export async function testLibrary(library: Library): Promise<void> {
       needsServer,
       async () => {
         shops.script(item, ({ run, step }) => (run + step > 1 ? "reply" : database.cutConnections().then(() => next)));
-        await eventually(async () => {
+        await until(async () => {
           assert.equal(await first.buy(item), "unavailable");
           return shops.runsOf(item) > 0;
-        });
+        }, polling);
         assert.equal(await shops.ordersOf(item), 0);
         assert.match(await first.insist(item), reply);
         assert.deepEqual(await countsOf(item), { runs: 2, orders: 1 });
@@ -242,7 +243,7 @@ export async function testLibrary(library: Library): Promise<void> {
     const other = gate();
     shops.script("slow", () => other.opened.then(() => "reply"));
     const clicks = Promise.all(Array.from({ length: 10 }, () => poolOfTwo.buy("slow")));
-    await eventually(() => shops.runsOf("slow") === 1);
+    await until(() => shops.runsOf("slow") === 1, polling);
     assert.match(await poolOfTwo.buy("quick").finally(other.open), reply);
     assert.equal(new Set(await clicks).size, 1);
     assert.deepEqual(await countsOf("slow"), { runs: 1, orders: 1 });
@@ -269,7 +270,7 @@ export async function testLibrary(library: Library): Promise<void> {
     const isOld = "pipit_reply.call LIKE '%old bread%'";
     await database.query(`UPDATE pipit_reply SET expires = '2001-01-01 00:00:00' WHERE ${isOld}`);
     await (await first.open("correct")).insist("the first call of a store");
-    await eventually(async () => (await database.query(`SELECT id FROM pipit_reply WHERE ${isOld}`)).length === 0);
+    await until(async () => (await database.query(`SELECT id FROM pipit_reply WHERE ${isOld}`)).length === 0, polling);
     assert.equal(await first.insist("fresh bread"), fresh);
     assert.notEqual(await first.insist("old bread"), old);
   });
@@ -291,7 +292,10 @@ export async function testLibrary(library: Library): Promise<void> {
       const old = `'old ${direction}'`;
       await database.query(`INSERT INTO pipit_reply VALUES (${old}, '', '', '2001-01-01 00:00:00', NULL, NULL)`);
       assert.match(await (await skewed.open("correct")).insist(`the first call ${direction}`), reply);
-      await eventually(async () => (await database.query(`SELECT id FROM pipit_reply WHERE id = ${old}`)).length === 0);
+      await until(
+        async () => (await database.query(`SELECT id FROM pipit_reply WHERE id = ${old}`)).length === 0,
+        polling,
+      );
       assert.equal(await writer.insist(`cheese ${direction}`), stored);
     });
   }
@@ -306,7 +310,7 @@ export async function testLibrary(library: Library): Promise<void> {
     for (const left of [7, 0]) {
       const before = await countStale();
       await (await first.open("correct")).insist(`the call that leaves ${left}`);
-      await eventually(async () => (await countStale()) < before);
+      await until(async () => (await countStale()) < before, polling);
       assert.equal(await countStale(), left);
     }
   });

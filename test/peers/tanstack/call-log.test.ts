@@ -7,7 +7,8 @@ import { stripVTControlCharacters } from "node:util";
 import { callLog, createServer, service, string, unary } from "pipit";
 import { createQueries } from "pipit/client/query";
 import { createFetchClient } from "pipit/http/client";
-import { listenForPages, until } from "../../recipes/support.ts";
+import { until } from "../../../tooling/until.ts";
+import { listenForPages } from "../../recipes/support.ts";
 import { deferred } from "../../../packages/conformance/test/support/outcome.ts";
 
 const require = createRequire(join(process.env["TANSTACK"] as string, "package.json"));

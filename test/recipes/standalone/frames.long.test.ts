@@ -10,7 +10,7 @@ import { decodeFrames, encodeFrame, f64, struct, u32, versioned } from "@pipit/c
 import { noBrowser, openPage } from "nodes/browser";
 import { codeBlock } from "../../../tooling/manual.ts";
 import { run } from "../../../tooling/run.ts";
-import { until } from "../support.ts";
+import { until } from "../../../tooling/until.ts";
 import { exchange, startFramedServer } from "./framed-server.ts";
 import { bundleProgram } from "./readme-program.ts";
 

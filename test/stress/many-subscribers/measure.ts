@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { isRpcError } from "pipit";
+import { eventually } from "../../../tooling/until.ts";
 import { Feed, patienceMs } from "./contract.ts";
 import { startServer } from "./server-process.ts";
 import { connect, Subscriber } from "./subscriber.ts";
@@ -77,12 +78,8 @@ async function subscribe(topic: keyof typeof lastIds, total: number): Promise<Su
 }
 
 async function untilAll(group: readonly Subscriber[], isDone: (subscriber: Subscriber) => boolean): Promise<void> {
-  const deadlineMs = performance.now() + patienceMs;
-  while (!group.every(isDone)) {
-    if (performance.now() > deadlineMs)
-      assert.fail(`Only ${group.filter(isDone).length} of ${group.length} subscribers are done`);
-    await sleep(100);
-  }
+  const check = (): void => assert.equal(group.filter(isDone).length, group.length);
+  await eventually(check, { timeoutMs: patienceMs, intervalMs: 100, what: "all subscribers are done" });
 }
 
 /** Repeats a call that the server sheds, as it may while the whole crowd calls. */

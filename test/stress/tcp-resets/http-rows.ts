@@ -1,11 +1,12 @@
 // A row sends one kind of request to one mount. The server and the client meet the same reset.
 import assert from "node:assert/strict";
 import { isRpcError } from "pipit";
+import { eventually } from "../../../tooling/until.ts";
 import { Clients } from "./http-clients.ts";
 import { applications, type Mount, nodeServers, ports } from "./http-mounts.ts";
 import { ConnectionLost, type RequestKind, requestKinds } from "./http-requests.ts";
 import { NotesServer } from "./http-server.ts";
-import { eventually, type ResetRow } from "./reset-table.ts";
+import { polling, type ResetRow } from "./reset-table.ts";
 import type { ResettingRelay } from "./resetting-relay.ts";
 
 /** The rows of `npm test`: one for each adapter, for each client, and for each state of an upgraded socket. */
@@ -56,12 +57,14 @@ async function life(mount: Mount, kind: RequestKind, relay: ResettingRelay): Pro
 
 /** Repeats a request only while the relay's failure explains its error. Any other result must be the right one. */
 async function assertWorks(kind: RequestKind, clients: Clients, relay: ResettingRelay): Promise<void> {
-  const result = await eventually(() =>
-    kind.send(clients).catch((error: unknown) => {
-      const isLost = error instanceof ConnectionLost || (isRpcError(error) && error.code === "unavailable");
-      if (isLost && relay.hasReset) throw error;
-      return error;
-    }),
+  const result = await eventually(
+    () =>
+      kind.send(clients).catch((error: unknown) => {
+        const isLost = error instanceof ConnectionLost || (isRpcError(error) && error.code === "unavailable");
+        if (isLost && relay.hasReset) throw error;
+        return error;
+      }),
+    polling,
   );
   assert.deepEqual(result, kind.expected);
 }

@@ -17,7 +17,8 @@ import {
 import type { HttpHandlerOptions } from "pipit/http";
 import { parseThrift } from "pipit/thrift";
 import { thriftHttp } from "pipit/thrift/http";
-import { eventually } from "./reset-table.ts";
+import { eventually } from "../../../tooling/until.ts";
+import { polling } from "./reset-table.ts";
 
 const Text = struct({ text: string });
 
@@ -91,7 +92,7 @@ export class NotesServer implements AsyncDisposable {
     await eventually(() => {
       assert.equal(this.#endless.filter(({ aborted }) => !aborted).length, 0, "A handler was not cancelled");
       assert.equal(this.server.stats().inFlight, 0, "A call is still running");
-    });
+    }, polling);
     const truncated = this.#uploads.filter((count) => count !== uploadedItems);
     assert.deepEqual(truncated, [], "A truncated upload has ended without an error");
   }
@@ -99,7 +100,7 @@ export class NotesServer implements AsyncDisposable {
   /** A graceful shutdown waits for every request and connection that the server still counts. */
   async assertClosesGracefully(): Promise<void> {
     void this.server.close({ graceMs: 600_000 });
-    await eventually(() => assert.equal(this.server.stats().state, "closed"));
+    await eventually(() => assert.equal(this.server.stats().state, "closed"), polling);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -1,5 +1,6 @@
 import type { InstanceView, Registration, Registry } from "@pipit/registry";
-import { eventually } from "./reset-table.ts";
+import { eventually, until } from "../../../tooling/until.ts";
+import { polling } from "./reset-table.ts";
 import type { ResettingRelay } from "./resetting-relay.ts";
 import { SkippingClock } from "./skipping-clock.ts";
 
@@ -27,7 +28,7 @@ export async function writerLife(relay: ResettingRelay, openRelayed: Open, openD
   await using direct = new ObservedRegistry(openDirect);
   const other = await direct.registry.register(instance("other", 1));
   const own = await relayed.registry.register(instance("own", 2));
-  await eventually(() => relayed.registry.list(service));
+  await eventually(() => relayed.registry.list(service), polling);
   await relayed.sees("other 1", "own 1");
   await direct.sees("other 1", "own 1");
 
@@ -54,7 +55,7 @@ export async function writerLife(relay: ResettingRelay, openRelayed: Open, openD
 export async function readerLife(relay: ResettingRelay, open: Open, add: () => string): Promise<void> {
   await using relayed = new ObservedRegistry(open);
   const expected = [`${add()} 1`];
-  await eventually(() => relayed.registry.list(service));
+  await eventually(() => relayed.registry.list(service), polling);
   for (let changes = 0; changes < 2; changes++) {
     await relayed.sees(...expected);
     expected.push(`${add()} 1`);
@@ -92,13 +93,6 @@ function instance(id: string, port: number): Registration {
   return { id, service, host: "127.0.0.1", port, protocols: ["dubbo"] };
 }
 
-/** Creates no `AssertionError` for each attempt, which would take most of the table's time. */
-function until(condition: () => boolean, describeFailure: () => string): Promise<void> {
-  return eventually(() => {
-    if (!condition()) throw new Error(describeFailure());
-  });
-}
-
 class ObservedRegistry implements AsyncDisposable {
   readonly registry: Registry;
   readonly clock = new SkippingClock();
@@ -118,29 +112,23 @@ class ObservedRegistry implements AsyncDisposable {
         .map(({ id, weight, state }) => `${id} ${state === "up" ? weight : state}`)
         .sort()
         .join();
-    await until(
-      () => seen() === expected.join(),
-      () => `Expected ${expected.join()}, got ${seen()}`,
-    );
+    // An `AssertionError` for each attempt would take most of the table's time.
+    await eventually(() => {
+      if (seen() !== expected.join()) throw new Error(`Expected ${expected.join()}, got ${seen()}`);
+    }, polling);
   }
 
   async runPeriodicRequests(relay: ResettingRelay): Promise<void> {
     const before = relay.responses;
     this.clock.skip(periodMs);
-    await until(
-      () => relay.responses > before,
-      () => "Nothing was renewed or checked",
-    );
+    await until(() => relay.responses > before, { ...polling, what: "the registry renews or checks something" });
   }
 
   /** The server is still running here, so a connection that the registry leaves open stays open. */
   async closeAndLeaveNothing(relay: ResettingRelay): Promise<void> {
     await this.registry.close();
     await this.#watching;
-    await until(
-      () => relay.isIdle,
-      () => "A connection is open after close",
-    );
+    await until(() => relay.isIdle, { ...polling, what: "the closed registry has no connection" });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -15,6 +15,7 @@ import { nacosRegistry, type NacosRegistryOptions } from "@pipit/registry/nacos"
 import { zookeeperRegistry, type ZookeeperRegistryOptions } from "@pipit/registry/zookeeper";
 import { any, createServer as createPipitServer, service as defineService, string, unary } from "pipit";
 import { freePort } from "../../../tooling/free-port.ts";
+import { eventually } from "../../../tooling/until.ts";
 import { clientTls } from "../../../packages/registry/peers/servers/certificates.ts";
 import { answerQuery } from "../../../packages/registry/test/dns-server.ts";
 import { quickTiming } from "../../../packages/registry/test/gossip-nodes.ts";
@@ -30,7 +31,7 @@ import {
 } from "../../../packages/registry/test/remote/loopback-server.ts";
 import { untilListed } from "../../../packages/registry/test/remote/reader-suite.ts";
 import { gossipLife, type LifeOptions, type Open, readerLife, service, writerLife } from "./registry-lives.ts";
-import { eventually, type ResetRow } from "./reset-table.ts";
+import { polling, type ResetRow } from "./reset-table.ts";
 
 const tls = { ca: clientTls.ca, serverName: "localhost" };
 const login = { user: "ada", password: "secret" };
@@ -257,7 +258,7 @@ function metadataServiceRow(scheme: "dubbo" | "tri"): ResetRow {
         await provider.register({ id: "provider", service: "shop", host: "127.0.0.1", port, metadata });
         nacos.write("mapping", service, "shop");
         await untilListed(consumer, `${port}`, (instance) => `${instance.port}`, service);
-        await eventually(() => assert.ok(relay.isIdle, "The connection for the metadata is still open"));
+        await eventually(() => assert.ok(relay.isIdle, "The connection for the metadata is still open"), polling);
       } finally {
         await Promise.all([provider.close(), consumer.close(), server.close({ graceMs: 0 })]);
         nacos.close();

@@ -13,15 +13,15 @@
 //       await using server = await startServer();
 //       await using client = createClient(await relay.to(server.port));
 //       // Any step may meet the reset or the refusal, and must work again afterwards.
-//       await eventually(async () => assert.equal(await client.echo("a"), "a"));
+//       await eventually(async () => assert.equal(await client.echo("a"), "a"), polling);
 //     },
 //   }
 //
 // Lives run concurrently, so each starts its own server. After `await relay.heal()`, a step must work at once.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { setTimeout as sleep } from "node:timers/promises";
 import { sampleOf } from "../../../tooling/sample.ts";
+import { eventually, type Polling } from "../../../tooling/until.ts";
 import { type ResetPoint, ResettingRelay } from "./resetting-relay.ts";
 
 /** A row of the table. */
@@ -44,17 +44,7 @@ export function testResets(rows: readonly ResetRow[]): void {
   }
 }
 
-/** Repeats `step` until it does not throw, and returns its result. Throws its last error after 1,500 attempts. */
-export async function eventually<T>(step: () => T | Promise<T>): Promise<T> {
-  for (let attempt = 1; ; attempt++) {
-    try {
-      return await step();
-    } catch (error) {
-      if (attempt === 1_500) throw error;
-      await sleep(20);
-    }
-  }
-}
+export const polling: Polling = { timeoutMs: 30_000, intervalMs: 20 };
 
 async function resetEachResponse(row: ResetRow): Promise<void> {
   const { responses } = await live(row);
@@ -82,7 +72,7 @@ async function live(row: ResetRow, point?: ResetPoint): Promise<ResettingRelay> 
   await using relay = new ResettingRelay(point);
   await row.life(relay);
   await relay.heal();
-  await eventually(() => assert.ok(relay.isIdle, "A connection is still open"));
+  await eventually(() => assert.ok(relay.isIdle, "A connection is still open"), polling);
   return relay;
 }
 

@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { test } from "node:test";
-import { eventually } from "./reset-table.ts";
+import { eventually } from "../../../tooling/until.ts";
+import { polling } from "./reset-table.ts";
 import { ResettingRelay } from "./resetting-relay.ts";
 
 /** Sends "ping", and returns what arrives until the connection closes, followed by the code of its error. */
@@ -36,7 +37,7 @@ for (const [moment, received] of [
 
     assert.equal(await ping(port), `${received} ECONNRESET`);
     assert.match(await ping(port), /^ E[A-Z]+$/);
-    await eventually(async () => assert.equal(await ping(port), "pong"));
+    await eventually(async () => assert.equal(await ping(port), "pong"), polling);
     assert.deepEqual([connections, errors], [2, ["ECONNRESET"]]);
   });
 }

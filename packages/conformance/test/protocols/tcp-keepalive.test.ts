@@ -9,7 +9,7 @@ import { dubbo } from "pipit/dubbo";
 import { grpc } from "pipit/grpc";
 import { http } from "pipit/http";
 import { thrift } from "pipit/thrift";
-import { until } from "../../../../test/recipes/support.ts";
+import { until } from "../../../../tooling/until.ts";
 
 const skip = process.platform !== "linux" && "Only Linux lists its sockets' timers in /proc/net/tcp";
 const host = "127.0.0.1";

@@ -5,10 +5,10 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, type TestContext, test } from "node:test";
-import { setTimeout as sleep } from "node:timers/promises";
 import { dubbo } from "@pipit/dubbo";
 import { type DubboNacosRegistryOptions, dubboNacosRegistry } from "@pipit/dubbo/nacos";
 import { createClient, createServer, type Registry, type Server, service, string, struct, unary } from "pipit";
+import { eventually } from "../../../../tooling/until.ts";
 import {
   type NacosServer,
   nacosUser,
@@ -18,6 +18,8 @@ import {
 import { JavaPeer } from "../java-peer.ts";
 import { servedBy } from "../test-registry.ts";
 import { handlers, overloads, Users } from "../user-service.ts";
+
+const polling = { timeoutMs: 60_000, intervalMs: 500 };
 
 const timeout = 600_000;
 const protocols = [
@@ -69,18 +71,6 @@ function namespaceOf(t: TestContext, namespace?: string, secured?: NacosServer) 
   };
 }
 
-/** Retries until `attempt` returns `expected`. */
-async function until<T>(attempt: () => Promise<T>, expected: T): Promise<void> {
-  for (let tries = 0; ; tries++) {
-    try {
-      return assert.deepEqual(await attempt(), expected);
-    } catch (error) {
-      if (tries === 120) throw error;
-      await sleep(500);
-    }
-  }
-}
-
 for (const { protocol, scheme } of protocols) {
   test(`Java finds a Pipit server over ${protocol}, also after Nacos has lost its data`, { timeout }, async (t) => {
     const space = namespaceOf(t, protocol === "dubbo" ? undefined : "shop");
@@ -97,7 +87,7 @@ for (const { protocol, scheme } of protocols) {
     await nacos.process.start();
     const second = await serve("second");
     await first.close();
-    await until(() => consumer.ask(`find ${space.url}`), ["second"]);
+    await eventually(async () => assert.deepEqual(await consumer.ask(`find ${space.url}`), ["second"]), polling);
     consumer.stop();
     await nacos.process.stop();
     nacos.process.wipe();
@@ -161,10 +151,16 @@ test("tags route in both directions, over both protocols on one port, and rules 
   const [provider, consumer] = [space.java(), space.java()];
   await provider.ask(`provide-canary ${space.url}`);
   for (const { protocol, scheme } of protocols) {
-    await until(() => consumer.ask(`trace ${space.url} ${scheme}`), ["pipit(undefined)"]);
-    await until(() => consumer.ask(`trace ${space.url} ${scheme} gray`), ["pipit(gray)"]);
+    await eventually(
+      async () => assert.deepEqual(await consumer.ask(`trace ${space.url} ${scheme}`), ["pipit(undefined)"]),
+      polling,
+    );
+    await eventually(
+      async () => assert.deepEqual(await consumer.ask(`trace ${space.url} ${scheme} gray`), ["pipit(gray)"]),
+      polling,
+    );
     const probe = space.client(protocol, { version: protocol === "dubbo" ? "1.0.0" : "*" }).service(Probe);
-    await until(() => probe.trace({}, { tag: "gray" }), "java(gray)");
+    await eventually(async () => assert.deepEqual(await probe.trace({}, { tag: "gray" }), "java(gray)"), polling);
     await assert.rejects(probe.trace({}, { timeoutMs: 1_000 }), { code: "unavailable" });
   }
   const ignored: string[] = [];
@@ -175,5 +171,5 @@ test("tags route in both directions, over both protocols on one port, and rules 
   await registry.watch(Probe.name)[Symbol.asyncIterator]().next();
   const rule = { tenant: "tags", group: "dubbo", dataId: "java-peer.tag-router", content: "enabled: true" };
   await nacos.call("POST", "/cs/configs", rule);
-  await until(async () => ignored, ["java-peer.tag-router"]);
+  await eventually(() => assert.deepEqual(ignored, ["java-peer.tag-router"]), polling);
 });

@@ -1,6 +1,7 @@
 // Calls that check their own results, and a steady load of them.
 import assert from "node:assert/strict";
 import { setTimeout } from "node:timers/promises";
+import { type Polling, until } from "../../../../tooling/until.ts";
 import type { Client, Handler } from "../differential/implementations.ts";
 import { type Kind, kinds, type Message, streamsReplies, streamsRequests } from "../differential/workload.ts";
 
@@ -35,18 +36,13 @@ export async function checkedCall(client: Client, kind: Kind, bytes = 100, callI
   return replies[0]?.id as number;
 }
 
-/** Repeats `check` until it returns true without throwing. */
-export async function until(check: () => boolean | Promise<boolean>): Promise<void> {
-  let failure: unknown;
-  for (const end = Date.now() + 90_000; Date.now() < end; await setTimeout(20)) {
-    try {
-      if (await check()) return;
-    } catch (error) {
-      failure = error;
-    }
-  }
-  throw new Error("The condition never held", { cause: failure });
-}
+/** How tests wait for a proxy. Calls fail or time out while it starts. */
+export const polling: Polling = {
+  timeoutMs: 90_000,
+  intervalMs: 20,
+  now: () => performance.now(),
+  retriesErrors: true,
+};
 
 /** Keeps two calls of each kind open on every client. */
 export class Load {
@@ -73,7 +69,7 @@ export class Load {
   /** Waits until this many further calls have succeeded. */
   async pass(calls: number): Promise<void> {
     const goal = this.calls + calls;
-    await until(() => this.calls >= goal);
+    await until(() => this.calls >= goal, polling);
   }
 
   async stop(): Promise<void> {

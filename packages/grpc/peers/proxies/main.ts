@@ -1,12 +1,13 @@
 // `npm run test:proxies`: Pipit and grpc-js behind nginx, HAProxy and Traefik, and Pipit against Go's net/http server.
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { until } from "../../../../tooling/until.ts";
 import type { Implementation, Routing, Server } from "../differential/implementations.ts";
 import { kinds } from "../differential/workload.ts";
 import { goProgram, installedGrpcJs } from "../install.ts";
 import { startPeer } from "../peer-process.ts";
 import { startWindowRelay } from "../window-relay.ts";
-import { backend, checkedCall, Load, until } from "./load.ts";
+import { backend, checkedCall, Load, polling } from "./load.ts";
 import { type ProxyName, proxyNames, ReverseProxy } from "./proxies.ts";
 
 process.env["GRPC_JS"] = await installedGrpcJs();
@@ -42,7 +43,7 @@ async function deploy(name: ProxyName, clientSide: Implementation, serverSide: I
     await proxy[Symbol.asyncDispose]();
   };
   try {
-    for (const client of connect(byPath)) await until(async () => (await checkedCall(client, "unary")) === 2);
+    for (const client of connect(byPath)) await until(async () => (await checkedCall(client, "unary")) === 2, polling);
   } catch (cause) {
     await dispose();
     throw new Error(`${name} did not start: ${proxy.log}`, { cause });
@@ -57,7 +58,7 @@ const disruptions: Readonly<Record<string, (deployment: Deployment, load: Load) 
     for (const first of [3, 0, 3]) {
       load.backends.delete(first);
       proxy.reload(ports.with(0, ports[first] as number));
-      await until(() => load.backends.has(first));
+      await until(() => load.backends.has(first), polling);
       await load.pass(200);
     }
   },
@@ -69,11 +70,11 @@ const disruptions: Readonly<Record<string, (deployment: Deployment, load: Load) 
         drained = (servers[i] as Server).drain();
         return load.pass(50);
       });
-      await until(() => drained !== undefined);
+      await until(() => drained !== undefined, polling);
       await drained;
       await load.pass(50);
       servers[i] = await serverSide.serve(backend(10 + i), ports[i]);
-      await until(() => load.backends.has(10 + i));
+      await until(() => load.backends.has(10 + i), polling);
     }
   },
 };
@@ -115,7 +116,7 @@ for (const name of proxyNames) {
       await using proxy = await ReverseProxy.start(name, [port, port, port]);
       const client = pipit.connect(await reach(proxy.ports.plain, side === "client"), byPath);
       t.after(() => client.close());
-      await until(async () => (await checkedCall(client, "unary")) === 0);
+      await until(async () => (await checkedCall(client, "unary")) === 0, polling);
 
       const kind = side === "client" ? "serverStream" : "clientStream";
       for (let calls = 0; calls < 20 && windows.length === 0; calls++) await checkedCall(client, kind, 1_000_000);

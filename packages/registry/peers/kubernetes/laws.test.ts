@@ -9,6 +9,7 @@ import { after, before, type TestContext, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Registry } from "@pipit/core";
 import { freePort } from "../../../../tooling/free-port.ts";
+import { eventually } from "../../../../tooling/until.ts";
 import { type KubernetesRegistryOptions, kubernetesRegistry } from "../../src/kubernetes/index.ts";
 import { fakeClock } from "../../test/fake-clock.ts";
 import { firstOf, registrySuite, suiteService } from "../../test/registry-suite.ts";
@@ -19,6 +20,7 @@ import type { ServerProcess } from "../servers/server-process.ts";
 import { adminToken, authorityOf, createApiServer, KubernetesApi } from "./api-server.ts";
 
 const timeout = 120_000;
+const polling = { timeoutMs: timeout, intervalMs: 50 };
 const slices = "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices";
 const folder = mkdtempSync(join(tmpdir(), "pipit-kubernetes-"));
 
@@ -167,27 +169,24 @@ test("readers keep the last known pods while the API server is away, cut off or 
   const watching = (async () => {
     for await (const { instances } of registry.watch(suiteService)) seen.push(instances.map(({ id }) => id).join());
   })();
-  const until = async (expected: string): Promise<void> => {
-    while (seen.at(-1) !== expected) await sleep(50);
-  };
-  await until("a,b");
+  await eventually(() => assert.equal(seen.at(-1), "a,b"), polling);
 
   await server.stop();
   await sleep(1_000);
   await server.start();
   await service.serve(["a", "b", "c"]);
-  await until("a,b,c");
+  await eventually(() => assert.equal(seen.at(-1), "a,b,c"), polling);
 
   proxy.setCut(true);
   await service.serve(["a", "b", "c", "d"]);
   await sleep(1_000);
   proxy.setCut(false);
-  await until("a,b,c,d");
+  await eventually(() => assert.equal(seen.at(-1), "a,b,c,d"), polling);
 
   await service.write([]); // for a moment, as while controllers restart
   await sleep(500);
   await service.write(["a", "b", "c", "d", "e"].map(ready));
-  await until("a,b,c,d,e");
+  await eventually(() => assert.equal(seen.at(-1), "a,b,c,d,e"), polling);
   assert.deepEqual(seen, ["a,b", "a,b,c", "a,b,c,d", "a,b,c,d,e"]);
 
   await registry.close();

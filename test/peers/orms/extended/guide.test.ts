@@ -8,8 +8,9 @@ import { fileURLToPath } from "node:url";
 import { Client } from "pg";
 import { codeBlock, replaced } from "../../../../tooling/manual.ts";
 import { Shell } from "../../../../tooling/shell.ts";
+import { until } from "../../../../tooling/until.ts";
 import { openDatabase } from "../databases.ts";
-import { eventually } from "../deployment.ts";
+import { polling } from "../deployment.ts";
 import { prismaOnPostgres } from "../libraries.ts";
 import { Project } from "../project.ts";
 
@@ -52,7 +53,7 @@ test("the guide's client gets one order although its server is killed during the
 
   await lock.query("BEGIN; LOCK TABLE orders");
   const buying = start(client);
-  await eventually(async () => (await database.query("SELECT 1 FROM pg_locks WHERE NOT granted")).length > 0);
+  await until(async () => (await database.query("SELECT 1 FROM pg_locks WHERE NOT granted")).length > 0, polling);
   current = survivor;
   await doomed.kill();
   await lock.query("COMMIT");

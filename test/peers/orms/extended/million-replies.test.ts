@@ -5,9 +5,10 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { replaced } from "../../../../tooling/manual.ts";
 import { root } from "../../../../tooling/repository.ts";
+import { until } from "../../../../tooling/until.ts";
 import { reply } from "../contract.ts";
 import { type Database, openDatabase } from "../databases.ts";
-import { Deployment, eventually, type Server } from "../deployment.ts";
+import { Deployment, polling, type Server } from "../deployment.ts";
 import { failOver } from "../guard-suite.ts";
 import * as libraries from "../libraries.ts";
 import { Project } from "../project.ts";
@@ -100,7 +101,7 @@ test("a million replies in SQLite", async (t) => {
 async function assertOneExpiry(database: Database, call: () => Promise<unknown>): Promise<void> {
   const before = await countExpired(database);
   await call();
-  await eventually(async () => (await countExpired(database)) < before);
+  await until(async () => (await countExpired(database)) < before, polling);
   assert.equal(before - (await countExpired(database)), limit);
 }
 

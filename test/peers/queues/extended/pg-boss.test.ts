@@ -6,9 +6,9 @@ import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test, type TestContext } from "node:test";
-import { setTimeout as sleep } from "node:timers/promises";
 import { Client } from "pg";
 import { createClient, createServer, RpcError } from "pipit";
+import { until } from "../../../../tooling/until.ts";
 import { Orders, Payments } from "../../../../examples/checkout/contract.ts";
 import { Shell } from "../../../../tooling/shell.ts";
 import { deferred } from "../../../../packages/conformance/test/support/outcome.ts";
@@ -17,7 +17,7 @@ import { buildOrderService, prices, tables, teaInStock } from "./order-service.t
 
 /** Longer than a killed worker's job waits with the manual's settings, and shorter than with pg-boss's defaults. */
 const patienceMs = 480_000;
-const pollMs = 200;
+const polling = { timeoutMs: patienceMs, intervalMs: 200 };
 const cardLimitCents = 100_000;
 const endOf: Record<string, string> = { tea: "paid", cake: "refunded", yacht: "declined" };
 
@@ -83,7 +83,7 @@ test("an order ends although its caller has cancelled before the commit", async 
   await database.query('BEGIN; LOCK TABLE "Order"');
   const caller = new AbortController();
   const cancelled = assert.rejects(place("ada", "tea", caller.signal), { code: "cancelled" });
-  await until(async () => (await rowsOf("SELECT 1 FROM pg_locks WHERE NOT granted")).length > 0);
+  await until(async () => (await rowsOf("SELECT 1 FROM pg_locks WHERE NOT granted")).length > 0, polling);
   caller.abort();
   await cancelled;
   await database.query("COMMIT");
@@ -111,7 +111,7 @@ test("orders end if the worker is killed before a charge, after a charge and aft
     if (step.startsWith("before")) throw new RpcError("unavailable", "The request was lost");
   };
   await Promise.all([place("ada", "tea"), place("bob", "tea"), place("cy", "cake")]);
-  await until(() => awaited.size === 0);
+  await until(() => awaited.size === 0, polling);
   await kill();
   killed.resolve();
   const states = await rowsOf('SELECT state FROM "Order" ORDER BY "user"');
@@ -132,7 +132,7 @@ test("on SIGTERM, a running job is finished, and the process exits", async (t) =
   await place("ada", "tea");
   await charging.promise;
   process.kill(Number(/Process (\d+)\n/.exec(running.output())?.[1]), "SIGTERM");
-  await until(() => isRefused(Number(port)));
+  await until(() => isRefused(Number(port)), polling);
   closed.resolve();
   assert.equal(await running.ended(), 0, running.output());
   await assertEnded(1);
@@ -180,7 +180,7 @@ async function startProcess(t: TestContext) {
 /** Waits for `count` completed jobs. Asserts that there are their orders, payments, refunds and items, and no others. */
 async function assertEnded(count: number): Promise<void> {
   const jobs = () => rowsOf<{ state: string }>("SELECT state FROM pgboss.job WHERE name = 'finish'");
-  await until(async () => (await jobs()).filter(({ state }) => state === "completed").length >= count);
+  await until(async () => (await jobs()).filter(({ state }) => state === "completed").length >= count, polling);
   const orders = await rowsOf<{ user: string; item: string; state: string; paymentId: number }>(
     'SELECT * FROM "Order" ORDER BY "paymentId"',
   );
@@ -201,11 +201,4 @@ async function assertEnded(count: number): Promise<void> {
 
 async function rowsOf<Row extends object>(sql: string): Promise<Row[]> {
   return (await database.query<Row>(sql)).rows;
-}
-
-async function until(condition: () => boolean | Promise<boolean>): Promise<void> {
-  for (let waitedMs = 0; !(await condition()); waitedMs += pollMs) {
-    assert.ok(waitedMs < patienceMs, `Still false: ${String(condition)}`);
-    await sleep(pollMs);
-  }
 }

@@ -5,7 +5,8 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { observeProcess, serverStream, service, string, unary } from "pipit";
 import { importCode } from "../../../../tooling/import-code.ts";
 import { codeBlock, replaced } from "../../../../tooling/manual.ts";
-import { connect, listen, type Untyped, until } from "../../../recipes/support.ts";
+import { until } from "../../../../tooling/until.ts";
+import { connect, listen, type Untyped } from "../../../recipes/support.ts";
 import { failure } from "../../../../packages/conformance/test/support/outcome.ts";
 
 const Shop = service("test.Shop", {

@@ -1,12 +1,13 @@
 // The manual's subscription in real Chromium, with two users. It waits for the printed expiry of one minute.
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { isDeepStrictEqual } from "node:util";
 import { build } from "esbuild";
+import { eventually } from "../../../../tooling/until.ts";
 import { openTab, type Tab } from "../../../integration/browser/tab.ts";
 import { startSite, withJwt, withSessions } from "./sites.ts";
+
+const polling = { timeoutMs: 150_000, intervalMs: 250 };
 
 /** The page keeps its last token after a logout, so only the server can end the subscription. */
 const bearerHeaders = `async () => {
@@ -52,17 +53,10 @@ async function pageScript(headers: string): Promise<string> {
   return outputFiles[0]?.text ?? "";
 }
 
-async function eventually(read: () => unknown, expected: unknown): Promise<void> {
-  let actual: unknown;
-  for (let attempt = 0; attempt < 600 && !isDeepStrictEqual((actual = await read()), expected); attempt++)
-    await sleep(250);
-  assert.deepEqual(actual, expected);
-}
-
 /** Waits until an expression of a record's fields has the value, for both subscriptions of a page. */
 function sees(tab: Tab, expression: string, value: unknown): Promise<void> {
   const read = () => tab.evaluate(`seen.map(({ price, restarts, end }) => ${expression})`).catch(() => undefined);
-  return eventually(read, [value, value]);
+  return eventually(async () => assert.deepEqual(await read(), [value, value]), polling);
 }
 
 describe("a page's subscription", { concurrency: true }, () => {
@@ -90,7 +84,7 @@ describe("a page's subscription", { concurrency: true }, () => {
       price = 3;
       await sees(bob, "price", 3);
       await sees(ada, "price", 2);
-      await eventually(() => site.listeners(), 2);
+      await eventually(() => assert.equal(site.listeners(), 2), polling);
     });
   }
 });

@@ -2,9 +2,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { noSocketFiles } from "../../../../tooling/platform.ts";
+import { eventually } from "../../../../tooling/until.ts";
 import { contractsOf } from "./contract.ts";
 import { measureMemory } from "./meter.ts";
-import { ask, eventually, openScene, startMeter } from "./scene.ts";
+import { ask, openScene, polling, startMeter } from "./scene.ts";
 import { assertAtMost, bounds } from "./table.ts";
 
 const { Files } = contractsOf(false);
@@ -64,6 +65,6 @@ export function testCancelledRequests(protocol: string): void {
     await eventually(async () => {
       const heldBytes = (await measureMemory()).bufferBytes - before.bufferBytes;
       assertAtMost(heldBytes, request.text.length * bounds.messageFactor, "bytes in buffers");
-    });
+    }, polling);
   });
 }

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { fork } from "node:child_process";
 import { once } from "node:events";
 import { after, type TestContext } from "node:test";
-import { setTimeout as sleep } from "node:timers/promises";
 import { createClient, type PipitClient } from "pipit";
 import { socketPath } from "../../../../tooling/platform.ts";
+import { eventually, type Polling } from "../../../../tooling/until.ts";
 import { bundled } from "../../../../packages/conformance/test/support/bundle.ts";
 import { type Protocol, protocols } from "./contract.ts";
 import { Link } from "./link.ts";
@@ -29,21 +29,11 @@ export async function ask<K extends keyof Commands>(
   return result;
 }
 
-/** Repeats `check` until it no longer throws, for at least 10 s. */
-export async function eventually(check: () => Promise<unknown>): Promise<unknown> {
-  for (let delayMs = 2; delayMs < 10_000; delayMs *= 2) {
-    try {
-      return await check();
-    } catch {
-      await sleep(delayMs);
-    }
-  }
-  return check();
-}
+export const polling: Polling = { timeoutMs: 16_000, intervalMs: 100 };
 
 /** Waits until `count` handlers wait for the command `release`. */
 export function untilStarted(count: number): Promise<unknown> {
-  return eventually(async () => assert.equal((await ask("counts")).started, count));
+  return eventually(async () => assert.equal((await ask("counts")).started, count), polling);
 }
 
 /** Returns a function that measures how much the server's memory has grown since now. */

@@ -4,8 +4,9 @@ import { setMaxListeners } from "node:events";
 import { test } from "node:test";
 import type { CallOptions, PipitClient } from "pipit";
 import { noSocketFiles } from "../../../../tooling/platform.ts";
+import { eventually } from "../../../../tooling/until.ts";
 import { contractsOf, type Protocol, protocols } from "./contract.ts";
-import { ask, eventually, openScene, startMeter, untilStarted } from "./scene.ts";
+import { ask, openScene, polling, startMeter, untilStarted } from "./scene.ts";
 
 const kib = 1024;
 
@@ -104,7 +105,7 @@ export function testCell(cell: Cell): void {
     if (reader === "slow") {
       for (let step = 0; step < 2; step++) {
         link.allow(lacks.includes("multiplexing") ? 1 : 128 * kib);
-        await eventually(async () => assert.ok(link.isPaused));
+        await eventually(async () => assert.ok(link.isPaused), polling);
         await ask("release", eventCount);
         await assertHoldsAtMost(boundOf(callCount));
       }
@@ -114,12 +115,12 @@ export function testCell(cell: Cell): void {
     } else if (reader === "cancelling") {
       caller.abort();
       // The socket keeps what it was given. Without flow control, that is every reply.
-      if (!lacks.includes("flow control")) await eventually(() => assertHoldsAtMost(boundOf(1)));
+      if (!lacks.includes("flow control")) await eventually(() => assertHoldsAtMost(boundOf(1)), polling);
       link.allow(Infinity);
     } else link.close();
 
     await ended;
-    await eventually(() => assertHoldsAtMost(0));
+    await eventually(() => assertHoldsAtMost(0), polling);
     const { mostCompressions } = await ask("counts");
     assert.equal(mostCompressions > 0, compress);
     assertAtMost(mostCompressions, bounds.compressions(messageBytes), "simultaneous compressions");

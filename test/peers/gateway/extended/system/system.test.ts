@@ -8,12 +8,13 @@ import { test, type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { NodeProcess } from "nodes";
 import { killBrowser } from "nodes/browser";
+import { until } from "../../../../../tooling/until.ts";
 import { type CommitHold, OrdersTable } from "./orders-table.ts";
 import { startProcesses } from "./processes.ts";
 import { User } from "./user.ts";
 
 /** Vite's proxy does not pass on that a gateway was killed, so a feed waits 45 s for its heartbeat. */
-const patienceMs = 180_000;
+const polling = { timeoutMs: 180_000, intervalMs: 200 };
 const maxHolds = 100;
 
 const users = [new User("ada"), new User("bob")];
@@ -91,7 +92,7 @@ async function replace(table: OrdersTable, node: NodeProcess, end: () => void): 
   const hold = await holdOrders(table, node.id);
   end();
   await hold.release();
-  await until(`${node.id} has ended`, () => node.pid === 0);
+  await until(() => node.pid === 0, { ...polling, what: `${node.id} has ended` });
   await assertProgress(table);
   await node.revive();
   // An order through the new process shows that it is back in use, before the next process ends.
@@ -102,7 +103,7 @@ async function replace(table: OrdersTable, node: NodeProcess, end: () => void): 
 async function holdOrders(table: OrdersTable, name?: string): Promise<CommitHold> {
   for (let attempt = 0; attempt < maxHolds; attempt++) {
     const hold = await table.holdCommits();
-    await until("two orders wait", async () => (await hold.route()) !== undefined);
+    await until(async () => (await hold.route()) !== undefined, { ...polling, what: "two orders wait" });
     if (name === undefined || (await hold.route())?.includes(name)) return hold;
     await hold.release();
     await sleep(200);
@@ -132,16 +133,20 @@ async function assertConsistent(table: OrdersTable): Promise<void> {
 }
 
 function untilSeen(user: User, count: number): Promise<void> {
-  return until(`${user.name} has ${count} replies, and as many items in the feed`, async () => {
-    const { replies, feed } = await user.seen();
-    return replies.length >= count && feed.length >= count;
-  });
+  return until(
+    async () => {
+      const { replies, feed } = await user.seen();
+      return replies.length >= count && feed.length >= count;
+    },
+    { ...polling, what: `${user.name} has ${count} replies, and as many items in the feed` },
+  );
 }
 
 function untilFeedsRestart(before: readonly number[]): Promise<void> {
-  return until("each feed has restarted", async () =>
-    (await feedRestarts()).every((count, i) => count > (before[i] as number)),
-  );
+  return until(async () => (await feedRestarts()).every((count, i) => count > (before[i] as number)), {
+    ...polling,
+    what: "each feed has restarted",
+  });
 }
 
 function orderCounts(): Promise<number[]> {
@@ -150,12 +155,4 @@ function orderCounts(): Promise<number[]> {
 
 function feedRestarts(): Promise<number[]> {
   return Promise.all(users.map(async (user) => (await user.seen()).feedRestarts));
-}
-
-async function until(what: string, condition: () => boolean | Promise<boolean>): Promise<void> {
-  const deadline = performance.now() + patienceMs;
-  while (!(await condition())) {
-    assert.ok(performance.now() < deadline, `Timed out waiting until ${what}`);
-    await sleep(200);
-  }
 }
