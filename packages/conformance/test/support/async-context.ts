@@ -7,7 +7,7 @@ import { AsyncLocalStorage } from "node:async_hooks";
  * - `handler`: that of the call's handler, inside the server's interceptors
  * - `client`, `server`, `registry`, `transport`: the context in which that object was created
  * - `process`: the context in which `shutdownOnSignals` was called
- * - `unchecked`: Pipit promises none, or the row only varies the failure of another row's function
+ * - `unchecked`: Pipit promises none, or the row needs a failure to trigger its function
  */
 export type AsyncContext =
   | "call"
