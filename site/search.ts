@@ -1,6 +1,6 @@
 // VitePress sends these functions to the browser as text, so they use no outer name.
 
-/** How MiniSearch indexes and ranks the sections of the site. `.ci/run docs` scores it on everyday questions. */
+/** How MiniSearch indexes and ranks the sections of the site. `test/e2e/install/site.test.ts` scores it. */
 export const miniSearch = {
   options: {
     // "Next.js" is also indexed as "nextjs".

@@ -40,7 +40,8 @@ export function run(command: string, args: readonly string[], options: RunOption
     const child = spawn(shell ? [program, ...args].map(quoteForCmd).join(" ") : program, shell ? [] : args, {
       shell,
       cwd: resolvePath(root, cwd),
-      env: { ...process.env, TURBO_TELEMETRY_DISABLED: "1", PATH: path, ...env },
+      // With NODE_TEST_CONTEXT, a child that uses node:test would report in the binary format of this test's runner.
+      env: { ...process.env, NODE_TEST_CONTEXT: undefined, TURBO_TELEMETRY_DISABLED: "1", PATH: path, ...env },
       stdio: ["ignore", "pipe", "pipe"],
       timeout: timeoutMs,
     });

@@ -36,7 +36,7 @@ export class Shell {
       detached: true,
       stdio: ["ignore", "pipe", "pipe"],
       // Without NODE_OPTIONS, no export condition can lead to the workspace's sources.
-      env: { ...process.env, NODE_OPTIONS: "", NO_COLOR: "1" },
+      env: { ...process.env, NODE_OPTIONS: "", NODE_TEST_CONTEXT: undefined, NO_COLOR: "1" },
     });
     this.#children.add(child);
     let isClosed = false;

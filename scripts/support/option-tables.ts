@@ -38,7 +38,7 @@ const describedElsewhere = new Set([
 
 const introduction = `# Options
 
-\`npm run options\` generates this page from the doc comments. Names that end in \`Ms\` are milliseconds, and in \`Bytes\` bytes.
+\`npm run format\` generates this page from the doc comments. Names that end in \`Ms\` are milliseconds, and in \`Bytes\` bytes.
 For [tests](testing.md), clients, servers, \`tcp\` and network registries also take a \`clock\`, and most a \`random\` number generator. With gossip
 \`keys\`, that generator must be cryptographically secure.
 

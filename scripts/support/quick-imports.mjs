@@ -1,6 +1,6 @@
 // Module hooks that spare a test process over a third of its loading time on Node 20. There, tsx searches the file system
 // for every import statement, and reads each file in four asynchronous steps. tsx still compiles every file.
-// They assume that no workspace has a symbolic link or a `package.json` in `src` or `test`, or its own copy of a Pipit package.
+// They assume that no workspace has a symbolic link or a `package.json` among its sources and tests, or its own copy of a Pipit package.
 // This file is JavaScript, because the worker threads of a test load it too, and have no tsx.
 import { existsSync, readFileSync } from "node:fs";
 import { register } from "node:module";
@@ -10,7 +10,7 @@ import { isMainThread } from "node:worker_threads";
 if (isMainThread) register(import.meta.url);
 
 const rootUrl = new URL("../../", import.meta.url).href;
-const workspaceFile = /^(packages|libs|apps)\/[^/]+\/(src|test)\/[^?#]+\.ts$/;
+const workspaceFile = /^((packages|libs|apps)\/[^/]+\/(src|test)|test\/(integration|recipes|stress))\/[^?#]+\.ts$/;
 
 /** Specifiers that mean the same module in every workspace. */
 const sharedSpecifier = /^(node:|@pipit\/|pipit(\/|$))/;

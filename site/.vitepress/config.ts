@@ -20,7 +20,7 @@ export default defineConfig({
   srcDir: "content",
   srcExclude: ["public/**"],
   outDir: "dist",
-  // VitePress does not know TypeDoc's pages. `.ci/run docs` checks all links, with their anchors.
+  // VitePress does not know TypeDoc's pages. test/e2e/install/site.test.ts checks all links, with their anchors.
   ignoreDeadLinks: true,
   head: [
     ["link", { rel: "icon", href: "data:," }],

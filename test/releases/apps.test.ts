@@ -30,8 +30,7 @@ for (const release of releasesSince("0.2")) {
     );
     writeFileSync(join(folder, "all.mjs"), files.map((path) => `import "./apps/${path}";\n`).join(""));
     const args = ["--conditions=pipit-source", "--import", "tsx", "--test-reporter=tap", "all.mjs"];
-    // With an inherited NODE_TEST_CONTEXT, the process would report in the runner's binary format.
-    const { ok, output } = await run("node", args, { cwd: folder, env: { NODE_TEST_CONTEXT: "" }, timeoutMs: 900_000 });
+    const { ok, output } = await run("node", args, { cwd: folder, timeoutMs: 900_000 });
     assert.ok(ok, output);
     assert.match(output, /^# pass \d{3}/mu);
   });

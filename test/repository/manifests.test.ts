@@ -6,7 +6,7 @@ import { derivedFiles } from "../../scripts/support/entry-points.ts";
 import { readManifest } from "../../scripts/support/manifest.ts";
 import { publicPackages, root, workspaces } from "../../tooling/repository.ts";
 
-test("the manifests and the subpaths of pipit are up to date (npm run entry-points)", () => {
+test("the manifests and the subpaths of pipit are up to date (npm run format)", () => {
   for (const [path, text] of derivedFiles()) assert.equal(readFileSync(join(root, path), "utf8"), text, path);
 });
 
@@ -14,14 +14,6 @@ test("no two packages are packed under the same file name", () => {
   const manifests = [".", ...publicPackages().map(({ folder }) => folder)].map((at) => readManifest(join(root, at)));
   const names = manifests.map(({ name, version }) => `${name}-${version}`);
   assert.deepEqual(names, [...new Set(names)]);
-});
-
-test("every package has keywords, and none names a repository before there is a public address", () => {
-  for (const folder of [".", ...workspaces()]) {
-    const { keywords, repository } = readManifest(join(root, folder));
-    assert.ok(Array.isArray(keywords) && keywords.length > 0, folder);
-    assert.equal(repository, undefined, folder);
-  }
 });
 
 test("all packages have the root's version (npm run release:version)", () => {

@@ -7,7 +7,7 @@ import { optionsPage, readOptions } from "../../scripts/support/option-tables.ts
 import { publicPackages, root } from "../../tooling/repository.ts";
 
 test("docs/options.md agrees with the sources", () => {
-  assert.equal(readFileSync(join(root, "docs/options.md"), "utf8"), optionsPage(), "Run: npm run options");
+  assert.equal(readFileSync(join(root, "docs/options.md"), "utf8"), optionsPage(), "Run: npm run format");
 });
 
 /** The types that public entry points export, and whose names say that they hold options. */

@@ -1,5 +1,5 @@
 // Runs in its own process: it replaces the global `Blob`.
-// `.ci/run mobile` tests uploads with React Native's own classes.
+// test/e2e/platforms/react-native.test.ts tests uploads with React Native's own classes.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { any } from "@pipit/codec";

@@ -4,6 +4,7 @@ import { execFile } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, symlinkSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
+import { build } from "esbuild";
 import { inParallel } from "../../../scripts/support/in-parallel.ts";
 import { root } from "../../../tooling/repository.ts";
 import { run } from "../../../tooling/run.ts";
@@ -159,7 +160,10 @@ async function checkCommands(setup: Setup, type: PackageType): Promise<void> {
 
   const at = "2024-01-02T03:04:05.000Z";
   const request = JSON.stringify({ text: "a", since: at, sort: "up" });
-  const { server } = (await import(pathToFileURL(join(plain.cwd, "server.mjs")).href)) as { server: Server };
+  // Bundled, because this process resolves `pipit` to its sources, which the tarball lacks.
+  const outfile = join(plain.cwd, "bundle.mjs");
+  await build({ entryPoints: [join(plain.cwd, "server.mjs")], outfile, bundle: true, platform: "node", format: "esm" });
+  const { server } = (await import(pathToFileURL(outfile).href)) as { server: Server };
   const { port } = await server.listen({ host: "127.0.0.1", port: 0 });
   try {
     const reply = await succeeds(project, "call", `127.0.0.1:${port}`, "Shop/find", request, "--contract", "api.ts");

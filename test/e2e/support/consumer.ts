@@ -1,7 +1,10 @@
 // Helpers for checks that install Pipit in an empty project, as its users do.
+import assert from "node:assert/strict";
 import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { basename, dirname, join } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
+import { test } from "node:test";
+import { packPipit } from "../../../scripts/support/packing.ts";
 import { publicPackages, root } from "../../../tooling/repository.ts";
 import type { RunResult } from "../../../tooling/run.ts";
 
@@ -66,13 +69,17 @@ export function importsOf(entries: readonly string[]): string {
     .join("");
 }
 
-/** Prints the result of a step. A failure sets the exit code, and prints the output. */
+/** The package `pipit` as a tarball: the file that `PIPIT_TARBALL` names, or else a new build. */
+export async function packedTarball(): Promise<string> {
+  return resolve(process.env["PIPIT_TARBALL"] ?? (await packPipit(temporaryFolder())));
+}
+
+/** Reports a step as a test, which fails with the step's output. Returns whether the step has succeeded. */
 export async function report(name: string, step: Promise<RunResult> | RunResult): Promise<boolean> {
-  const { ok, output, durationMs } = await step;
-  console.log(`${ok ? "ok    " : "not ok"} ${name}, ${Math.round(durationMs)} ms`);
-  if (!ok) {
-    process.exitCode = 1;
-    console.log(`\n${output.trimEnd().replaceAll(/^/gm, "    ")}\n`);
-  }
-  return ok;
+  await test(name, async () => {
+    const { ok, output } = await step;
+    assert.ok(ok, output);
+  });
+  // Later steps build on this one, even if a name pattern has excluded its test.
+  return (await step).ok;
 }

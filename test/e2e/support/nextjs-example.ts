@@ -1,4 +1,4 @@
-// The checks of examples/nextjs, which test/e2e/examples.ts runs against its production build.
+// The checks of examples/nextjs, which test/e2e/install/examples.test.ts runs against its production build.
 import assert from "node:assert/strict";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,5 +1,5 @@
-// `npm run recovery -- [--seed 1] [--count 300]` runs the search of simulation.ts, and prints every seed that fails.
-// `npm run recovery -- --replay SCENARIO` prints the history of a seed, or of the JSON that a failure has shrunk to.
+// `npm run recovery -w test -- [--seed 1] [--count 300]` runs the search of simulation.ts, and prints every seed that fails.
+// `npm run recovery -w test -- --replay SCENARIO` prints the history of a seed, or of the JSON that a failure has shrunk to.
 import { parseArgs } from "node:util";
 import { scenarioOf } from "./draw.ts";
 import { unexcused } from "./exceptions.ts";

@@ -19,12 +19,12 @@ test("a registry that keeps crashed servers is found, and shrinks to one event t
   const search = new Search();
   let report: string | undefined;
   for (let seed = 1; seed <= 200 && report === undefined; seed++) report = await search.run(seed);
-  const json = /^npm run recovery -- --replay '(.+)'$/m.exec(report ?? "")?.[1] ?? assert.fail("No seed fails");
+  const json = /^npm run recovery -w test -- --replay '(.+)'$/m.exec(report ?? "")?.[1] ?? assert.fail("No seed fails");
   const scenario = JSON.parse(json) as Scenario;
   assert.equal(scenario.events.length, 1);
   assert.notDeepEqual((await simulate(scenario)).failures, []);
 
   planted.mock.restore();
-  const { output } = await run("npm", ["run", "recovery", "--", "--replay", json]);
+  const { output } = await run("npm", ["run", "recovery", "-w", "test", "--", "--replay", json]);
   assert.ok(output.includes((await simulate(scenario)).lines.join("\n")), output);
 });

@@ -27,7 +27,7 @@ export class Search {
     if (this.#shrunkRules.has(first.rule)) return report;
     this.#shrunkRules.add(first.rule);
     const smallest = await shrink(scenario, (candidate) => breaks(candidate, first.rule));
-    return `${report}\nnpm run recovery -- --replay '${JSON.stringify(smallest)}'`;
+    return `${report}\nnpm run recovery -w test -- --replay '${JSON.stringify(smallest)}'`;
   }
 
   describeExcused(): string[] {

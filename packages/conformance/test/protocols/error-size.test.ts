@@ -1,4 +1,4 @@
-// `peers/nginx/errors.ts` runs `testLargeErrors` with nginx itself.
+// test/peers/proxies/extended/nginx-errors.test.ts runs `testLargeErrors` with nginx itself.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type AddressInfo, createConnection, createServer } from "node:net";

@@ -1,4 +1,5 @@
-// The graceful shutdown of a mounted handler, in virtual time. peers/rolling-restart.ts tries it behind real proxies.
+// The graceful shutdown of a mounted handler, in virtual time.
+// test/peers/proxies/extended/rolling-restart.test.ts tries it behind real proxies.
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { channel, type Listener } from "@pipit/core";

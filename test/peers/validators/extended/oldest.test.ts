@@ -31,8 +31,7 @@ describe(`with Valibot ${oldest.valibot}`, { concurrency: true }, () => {
       };
       const selected = files.filter((path) => (only?.test(textOf(path)) ?? true) && !except?.test(textOf(path)));
       const args = ["--conditions=pipit-source", "--import", "tsx", "--test-reporter=tap", program, ...selected];
-      // With an inherited NODE_TEST_CONTEXT, the process would report in the runner's binary format.
-      const env = { NODE_TEST_CONTEXT: "", VALIDATORS: JSON.stringify(validators) };
+      const env = { VALIDATORS: JSON.stringify(validators) };
       const { output } = await run("node", args, { env, timeoutMs: 800_000 });
       assert.match(output.slice(-2000), /^# pass \d{2}/mu);
 
