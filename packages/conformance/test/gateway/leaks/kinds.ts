@@ -6,7 +6,10 @@ import { allowsTwoContracts } from "./contracts.ts";
 
 /** One place for a secret. */
 export interface Kind {
-  /** The first cell of the manual's row which says that it passes. Default: it never passes. */
+  /**
+   * Set if the place passes a gateway. That can leak a secret, so warn of it in docs/gateway-differences.md, in a row
+   * that begins with this text. Default: it never passes.
+   */
   readonly passesAs?: string;
   /** Whether a route's protocol is sure to carry it. A leak counts on every route. Default: true. */
   readonly isCarriedBy?: (route: Route) => boolean;
