@@ -1,7 +1,7 @@
 // Tested in test/integration/client/late-upload.test.ts.
 import { type Items, RpcError } from "@pipit/core";
 import { iterateSource } from "@pipit/core/internal";
-import { isSingleUse } from "../call/passed-input.ts";
+import { isGenerator } from "../call/passed-input.ts";
 import type { Send } from "./lost-key.ts";
 
 /**
@@ -11,14 +11,14 @@ import type { Send } from "./lost-key.ts";
 export function guardingRepeatedUpload(send: Send): Send {
   const sent = new Set<unknown>();
   return (source, options) => {
-    if (!isSingleUse(source)) return send(source, options);
+    if (!isGenerator(source)) return send(source, options);
     if (sent.has(source)) return send({ [Symbol.asyncIterator]: () => iterateRest(source) }, options);
     sent.add(source);
     return send(source, options);
   };
 }
 
-/** Throws if no message is left. Only a read can tell, since a queue may outlast its `return()`. */
+/** Throws if no message is left. It waits for a read, so that a call that is refused again keeps its own error. */
 function iterateRest(source: Items<unknown>): AsyncIterator<unknown> {
   const messages = iterateSource(source);
   let hasMessage = false;
