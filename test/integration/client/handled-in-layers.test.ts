@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { setImmediate } from "node:timers/promises";
 import {
   type CallOptions,
   type ClientOptions,
   createClient,
   createServer,
+  Metadata,
   RpcError,
   serverStream,
   service,
@@ -192,4 +194,22 @@ test("a late next warns once, and only if its call was reported as unhandled", a
   await sendLate();
   await sendLate();
   assert.match((await warnings.messages()).join("\n"), /^An interceptor called next\(\) after .*charge.* twice$/);
+});
+
+test("a failure that an interceptor has handled is no unhandled rejection of an earlier one", async () => {
+  await using bank = await openBank();
+  const logged = deferred<unknown>();
+  bank.client.use(async (request, next) => {
+    void next(request);
+    return { streaming: false, message: 7, metadata: new Metadata(), trailers: new Metadata() };
+  });
+  bank.client.use((request, next) => {
+    const reply = (async () => await next(request))();
+    reply.catch(logged.resolve);
+    return reply;
+  });
+  assert.equal(await bank.charge("fail"), 7);
+  await logged.promise;
+  // The test runner fails a test during which a rejection is unhandled.
+  await setImmediate();
 });

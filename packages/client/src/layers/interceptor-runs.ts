@@ -1,6 +1,6 @@
 // Tested in test/integration/client/handled-in-layers.test.ts.
 import { type Handled, type Interceptor, type InterceptorReply, isRpcError } from "@pipit/core";
-import { isFromCall } from "@pipit/core/internal";
+import { ignoreRejection, isFromCall } from "@pipit/core/internal";
 import { withHandled } from "../call/call-error.ts";
 import type { ClientCall } from "../call/client-call.ts";
 
@@ -46,13 +46,16 @@ export class InterceptorRuns {
       // Tracking costs a promise, and is needless if the interceptor only returns the result of `next()`.
       if (result === passedOn) return result;
       this.#count(index, 1);
-      return Promise.resolve(result).then(
+      const tracked: Promise<InterceptorReply> = Promise.resolve(result).then(
         (reply) => (this.#count(index, -1), reply),
         (thrown: unknown) => {
           this.#count(index, -1);
+          // The interceptor may have handled its own rejection, so that an earlier one need not await `next()`.
+          ignoreRejection(tracked);
           throw this.#corrected(thrown, index);
         },
       );
+      return tracked;
     };
   }
 
