@@ -113,6 +113,7 @@ export class LatencyEstimator {
   /** Records a failed attempt by raising the backend's latency penalty, so that the backend gets fewer calls. */
   recordFailure<E extends Endpoint>(backend: Backend<E>, elapsedMs: number, nowMs: number): void {
     const streak = backend.failureStreak + 1;
+    if (streak === 1) backend.failingSinceMs = nowMs;
     backend.penaltyAtMs = nowMs;
     if (this.penaltyMs === 0) {
       this.recordResponse(backend, elapsedMs, nowMs);
