@@ -91,6 +91,14 @@ test("long lists in lists and in wide records, and lists of long items, keep the
     assertSameText(message);
 });
 
+test("a long list is read by index, as JSON.stringify reads it", () => {
+  const rows = longList();
+  const virtual = new Proxy([], { get: (_, key): unknown => Reflect.get(rows, key) });
+  const withOwnSlice = Object.defineProperty(longList(), "slice", { value: () => [] });
+  for (const list of [virtual, withOwnSlice])
+    assert.ok([plainText(list, false)].flat().join("") === JSON.stringify(rows));
+});
+
 test("a text of up to 65,536 characters is one string", () => {
   for (const item of [1, "", "text", null, [], {}, { a: 1, b: undefined }, new Date(5)]) {
     const count = Math.floor((65_536 - 1) / (JSON.stringify(item).length + 1));

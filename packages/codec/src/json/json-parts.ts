@@ -32,7 +32,10 @@ function listParts(items: readonly unknown[], length: number): string[] {
   const parts = ["["];
   for (let i = 0; i < items.length; i += itemsPerPart) {
     if (i > 0) parts.push(",");
-    parts.push(JSON.stringify(items.slice(i, i + itemsPerPart)).slice(1, -1));
+    // `items.slice` may be overridden, and skips the items of a Proxy that has no `has` trap.
+    const part: unknown[] = [];
+    for (let k = i; k < i + itemsPerPart && k < items.length; k++) part.push(items[k]);
+    parts.push(JSON.stringify(part).slice(1, -1));
   }
   parts.push("]");
   return parts;
