@@ -30,7 +30,7 @@ export class HangMonitor implements Disposable {
   readonly #warn: (description: string) => void;
   readonly #processes: ChildProcess[] = [];
   readonly #running: TestEntry[] = [];
-  #timers: NodeJS.Timeout[] = [];
+  #timer: NodeJS.Timeout | undefined;
   #hasRunTests = false;
   /** Why the monitor has killed the process, if it has. */
   failure: string | undefined;
@@ -42,33 +42,34 @@ export class HangMonitor implements Disposable {
 
   /** Calls `run`, which starts the process. */
   start<T>(run: () => T): T {
-    this.#restartTimers();
+    this.#restartTimer();
     return startedProcesses.run(this.#processes, run);
   }
 
   onTestStart(test: TestEntry): void {
     this.#running.push(test);
     this.#hasRunTests = true;
-    this.#restartTimers();
+    this.#restartTimer();
   }
 
   onTestEnd({ name, nesting }: TestEntry): void {
     const index = this.#running.findIndex((test) => test.name === name && test.nesting === nesting);
     if (index >= 0) this.#running.splice(index, 1);
-    this.#restartTimers();
+    this.#restartTimer();
   }
 
   [Symbol.dispose](): void {
-    for (const timer of this.#timers) clearTimeout(timer);
+    clearTimeout(this.#timer);
   }
 
-  #restartTimers(): void {
+  #restartTimer(): void {
     this[Symbol.dispose]();
     const { warnAfterMs, killAfterMs } = this.#limits;
-    this.#timers = [
-      setTimeout(() => this.#warn(this.#describe(warnAfterMs)), warnAfterMs),
-      setTimeout(() => this.#kill(), killAfterMs),
-    ];
+    this.#timer = setTimeout(() => {
+      this.#warn(this.#describe(warnAfterMs));
+      // Started only now: after Ctrl+Z or a laptop's sleep, two timers would both expire before the process can continue.
+      this.#timer = setTimeout(() => this.#kill(), killAfterMs - warnAfterMs);
+    }, warnAfterMs);
   }
 
   #describe(silenceMs: number): string {

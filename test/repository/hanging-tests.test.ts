@@ -4,8 +4,9 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, test, type TestContext } from "node:test";
-import type { SilenceLimits } from "../../scripts/support/hang-monitor.ts";
+import { HangMonitor, type SilenceLimits } from "../../scripts/support/hang-monitor.ts";
 import { run, type RunResult } from "../../tooling/run.ts";
+import { captureWarnings } from "../../tooling/warnings.ts";
 
 const prelude = `
   import { existsSync } from "node:fs";
@@ -94,4 +95,15 @@ test("a slow test is named, and still passes", async (t) => {
     if (line.startsWith('No progress for 0.05 s in "slow" ')) writeFileSync(join(folder, "named"), "");
   });
   assert.ok(ok, output);
+});
+
+test("a run that was suspended for longer than the limit gets time to continue", async (t) => {
+  await using _warnings = await captureWarnings(/MockTimers/);
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  using monitor = new HangMonitor({ warnAfterMs: 1000, killAfterMs: 3000 }, () => undefined);
+  monitor.onTestStart({ name: "healthy", nesting: 0 });
+  t.mock.timers.tick(60_000);
+  assert.equal(monitor.failure, undefined);
+  t.mock.timers.tick(2000);
+  assert.equal(monitor.failure, 'No progress for 3 s in "healthy"');
 });
