@@ -1,6 +1,6 @@
 // The manifests say which packages may import which. Tests are free to import others.
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { withDependencies } from "../../scripts/support/packing.ts";
@@ -53,12 +53,16 @@ test("the client and the server install no registry and no protocol but the nati
   ]);
 });
 
-test("packages, apps and tooling import nothing from scripts or the root's tests, and tooling imports no package", () => {
+test("scripts, test/e2e and test/repository are imported only by each other, and tooling imports no package", () => {
   const importing = (folders: readonly string[], specifier: RegExp): string[] =>
     folders
       .flatMap(filesUnder)
       .filter((path) => path.endsWith(".ts") && specifier.test(readFileSync(join(root, path), "utf8")));
   const own = workspaces().flatMap((folder) => ["src", "test", "peers", "bench"].map((part) => `${folder}/${part}`));
-  assert.deepEqual(importing([...own, "tooling"], /from "(\.\.\/)+(scripts|test\/(e2e|repository))\//), []);
+  const spanning = readdirSync(join(root, "test"), { withFileTypes: true })
+    .filter((entry) => entry.isDirectory() && !["e2e", "repository"].includes(entry.name))
+    .map(({ name }) => `test/${name}`);
+  const restricted = /from "(\.\.\/)+(scripts|(test\/)?(e2e|repository))\//;
+  assert.deepEqual(importing([...own, ...spanning, "tooling"], restricted), []);
   assert.deepEqual(importing(["tooling"], /from "(@pipit\/|pipit\b|\.\.\/)/), []);
 });
