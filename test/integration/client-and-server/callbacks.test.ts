@@ -103,6 +103,8 @@ async function reenter(world: World, { row, side, action, condition }: Cell, dia
   const address = await world.run(scene.listen(server)).catch((error) => assert.match(error.message, /Cannot listen/));
   if (condition === "refusing") world.faults.refuse(`${address?.host}:${address?.port}`);
   const calls = scene.call("bob", options);
+  // The function must also act while other calls are in flight.
+  if (calls.length === 1) calls.push(...scene.call("carol", options), ...scene.call("dave", options));
   const ends = await world.run(Promise.all(calls.map((call) => call.catch((error) => error))));
   // Some functions run after their call has ended.
   if (condition === "healthy") await world.until(() => runs > 0);
