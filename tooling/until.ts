@@ -45,7 +45,10 @@ export async function until(condition: () => boolean | PromiseLike<boolean>, pol
   }
 }
 
-/** Repeats `step` until it does not throw, and returns its result. Fails as {@link until} does, with the last error. */
+/**
+ * Repeats `step` until it does not throw, and returns its result. Fails as {@link until} does, with the last error.
+ * It repeats after any error, so use `until` for a check that makes a call which must not fail.
+ */
 export async function eventually<T>(step: () => T | PromiseLike<T>, polling?: Polling): Promise<T> {
   let result: T | undefined;
   const succeeds = async (): Promise<boolean> => {

@@ -17,7 +17,7 @@ import {
   struct,
   unary,
 } from "pipit";
-import { eventually } from "../../../tooling/until.ts";
+import { until } from "../../../tooling/until.ts";
 import { JavaPeer } from "./java-peer.ts";
 import { User, user } from "./user-service.ts";
 
@@ -111,7 +111,7 @@ test("a Pipit client calls streams of a provider in Java", { timeout }, async ()
     assert.equal(text, `${texts} ${"long text ".repeat(100)}`);
     if (++texts === 500) break;
   }
-  await eventually(async () => assert.equal(await streams.ended({}), "watch was cancelled"), polling);
+  await until(async () => (await streams.ended({})) === "watch was cancelled", polling);
 
   assert.equal(await streams.enroll([user(1, "Ann"), user(2, "Bo"), user(3, "Cy")]), "Ann, Bo, Cy");
   assert.deepEqual(await read(streams.chat(["one", "two"])), [["You said one", "You said two"], undefined]);
@@ -128,6 +128,6 @@ test("a Pipit client calls streams of a provider in Java", { timeout }, async ()
     assert.equal(answer, "You said more");
     break;
   }
-  await eventually(async () => assert.equal(await streams.ended({}), "chat was cancelled"), polling);
+  await until(async () => (await streams.ended({})) === "chat was cancelled", polling);
   await client.close();
 });

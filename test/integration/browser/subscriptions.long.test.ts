@@ -14,7 +14,8 @@ import { codeBlock } from "../../../tooling/manual.ts";
 import { eventually } from "../../../tooling/until.ts";
 import { openTab, type Tab } from "./tab.ts";
 
-const polling = { timeoutMs: 45_000, intervalMs: 100 };
+/** The limit is below the minute after which Chromium itself closes the streams of a left page. */
+const polling = { timeoutMs: 45_000, intervalMs: 100, now: () => performance.now() };
 
 const Shop = service("test.Shop", {
   watch: serverStream(struct({ after: u32 }), struct({ id: u32 }), { subscription: true }),
