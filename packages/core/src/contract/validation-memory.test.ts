@@ -1,15 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { oldGenerationBytes } from "../runtime/system-runtime.ts";
 import { ValidationMemory } from "./validation-memory.ts";
 
 /** Validates many values at each usage, which is a percentage of the heap's limit. Returns whether it was stopped. */
-function isStopped(usages: readonly number[], isAsync = false, oldBytes = 60): boolean {
+function isStopped(usages: readonly number[], isAsync = false): boolean {
   let usedBytes = 0;
-  const memory = new ValidationMemory(
-    () => ({ usedBytes, limitBytes: 100 }),
-    () => oldBytes,
-  );
+  const memory = new ValidationMemory(() => ({ usedBytes, limitBytes: 100 }));
   memory.isAsync = isAsync;
   let hasRoom = true;
   for (usedBytes of usages) for (let i = 0; i < 1000; i++) hasRoom = memory.hasRoom();
@@ -20,16 +16,7 @@ function isStopped(usages: readonly number[], isAsync = false, oldBytes = 60): b
 
 test("a validation stops once it has filled the heap, and an asynchronous one earlier", () => {
   assert.deepEqual([isStopped([5, 59]), isStopped([5, 61])], [false, true]);
-  assert.deepEqual([isStopped([5, 41], true), isStopped([5, 43], true)], [false, true]);
-});
-
-test("a validation may fill most of the old generation", () => {
-  assert.deepEqual([isStopped([5, 81], false, 90), isStopped([5, 82], false, 90)], [false, true]);
-  assert.deepEqual([isStopped([5, 55], true, 90), isStopped([5, 57], true, 90)], [false, true]);
-});
-
-test("an asynchronous validation needs no reserve for a cache", () => {
-  assert.ok(!isStopped([40, 65], true, 90));
+  assert.deepEqual([isStopped([5, 39], true), isStopped([5, 41], true)], [false, true]);
 });
 
 test("a cache that fills the heap does not stop a validation that needs little", () => {
@@ -55,20 +42,10 @@ test("what other code allocates while a validation waits does not stop it", asyn
 
 test("a validation that fills the heap in small steps between its waits is stopped", async () => {
   let usedBytes = 5;
-  const memory = new ValidationMemory(
-    () => ({ usedBytes, limitBytes: 100 }),
-    () => 60,
-  );
+  const memory = new ValidationMemory(() => ({ usedBytes, limitBytes: 100 }));
   while (usedBytes < 100 && memory.hasRoom()) {
     usedBytes++;
     await Promise.resolve();
   }
   assert.equal(usedBytes, 61);
-});
-
-test("the old generation has the size of the last flag", (t) => {
-  const { execArgv } = process;
-  t.after(() => Object.assign(process, { execArgv }));
-  process.execArgv = ["--max-old-space-size=100", "--max_old_space_size=300", "--max-semi-space-size=1"];
-  assert.equal(oldGenerationBytes(303 * 2 ** 20), 300 * 2 ** 20);
 });

@@ -4,36 +4,24 @@
  * stops only if the heap is getting full and has grown much during it. A cache that filled the heap earlier stops none.
  */
 import { RpcError } from "../errors/rpc-error.ts";
-import { heapStatistics, oldGenerationBytes } from "../runtime/system-runtime.ts";
+import { heapStatistics } from "../runtime/system-runtime.ts";
 
 /** The share of the heap limit by which the heap may always grow during a validation, as while a message is decoded. */
 const allowedGrowth = 1 / 5;
 
-/** Up to this share of its limit, the heap never counts as full, since much of a small heap can be young garbage. */
-const neverFullShare = 3 / 5;
+/** Above this share of its limit, the heap counts as full. The limit includes up to 192 MiB for the young generation. */
+const fullShare = 3 / 5;
 
-/** Above this share of the old generation's limit, the heap counts as full. V8 may end a process from 80 % on. */
-const fullShare = 0.9;
+/** The same share for a validation that is asynchronous. Its started refinements take half as much again to finish. */
+const asyncFullShare = 2 / 5;
 
 const valuesPerMeasurement = 128;
-
-/** Whether the heap is full at this usage. */
-function isFull(usedBytes: number, limitBytes: number, oldBytesOf: typeof oldGenerationBytes): boolean {
-  return usedBytes > neverFullShare * limitBytes && usedBytes > fullShare * oldBytesOf(limitBytes);
-}
-
-/** Whether the heap still has the room that a validation may take without being stopped. */
-export function hasRoomForValidation(): boolean {
-  const { usedBytes, limitBytes } = heapStatistics();
-  return !isFull(usedBytes + allowedGrowth * limitBytes, limitBytes, oldGenerationBytes);
-}
 
 /** Watches the heap during one validation. */
 export class ValidationMemory {
   /** Whether a refinement or transform has returned a promise. */
   isAsync = false;
   readonly #measure: typeof heapStatistics;
-  readonly #oldBytesOf: typeof oldGenerationBytes;
   #values = 0;
   /** The lowest usage counts as the start, since the first measurement may include garbage. */
   #lowestBytes = Number.POSITIVE_INFINITY;
@@ -43,12 +31,8 @@ export class ValidationMemory {
   #lastBytes: number | undefined;
   #isExhausted = false;
 
-  constructor(
-    measure: typeof heapStatistics = heapStatistics,
-    oldBytesOf: typeof oldGenerationBytes = oldGenerationBytes,
-  ) {
+  constructor(measure: typeof heapStatistics = heapStatistics) {
     this.#measure = measure;
-    this.#oldBytesOf = oldBytesOf;
   }
 
   /** Call this before each of many values. Once it has returned false, the validation must skip all further ones. */
@@ -57,10 +41,8 @@ export class ValidationMemory {
     if (this.#lastBytes === undefined) void Promise.resolve().then(() => this.#pause());
     else if (++this.#values % valuesPerMeasurement !== 0) return true;
     const { usedBytes, limitBytes } = this.#sample();
-    const grownBytes = Math.min(this.#allocatedBytes, usedBytes - this.#lowestBytes);
-    // Asynchronous refinements that have started take half as much again to finish, if they all fail.
-    const neededBytes = usedBytes + (this.isAsync ? grownBytes / 2 : 0);
-    this.#isExhausted = grownBytes > allowedGrowth * limitBytes && isFull(neededBytes, limitBytes, this.#oldBytesOf);
+    const hasGrown = Math.min(this.#allocatedBytes, usedBytes - this.#lowestBytes) > allowedGrowth * limitBytes;
+    this.#isExhausted = hasGrown && usedBytes > (this.isAsync ? asyncFullShare : fullShare) * limitBytes;
     return !this.#isExhausted;
   }
 
