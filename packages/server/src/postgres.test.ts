@@ -69,3 +69,21 @@ test("a reply is stored on a compatible database that has no transaction ids", a
   await claim.commit({ type: "reply", bytes: Uint8Array.of(1) });
   assert.equal(sent.at(-1), "COMMIT");
 });
+
+test("a handler's stray ROLLBACK while its reply is being stored prevents the commit", async () => {
+  const base = connectionTo("no query", []);
+  const sent: string[] = [];
+  const connection: PostgresConnection = {
+    ...base,
+    async query(text) {
+      sent.push(text);
+      if (text.startsWith("UPDATE")) await assert.rejects(async () => connection.query("ROLLBACK"));
+      return base.query(text);
+    },
+  };
+  const claim = await postgresReplyStore({ connect: async () => connection, on() {} }).claim(request);
+  assert.ok(claim.type === "claimed");
+  await assert.rejects(async () => claim.commit({ type: "reply", bytes: Uint8Array.of(1) }));
+  assert.ok(sent.some((text) => text.startsWith("UPDATE")));
+  assert.ok(!sent.includes("COMMIT"));
+});

@@ -35,6 +35,18 @@ test("while a backlog drains, more critical calls may queue longer, but none unt
   assert.ok(sheddable < usual && usual < critical && critical < timeoutMs, `${sheddable}, ${usual}, ${critical} ms`);
 });
 
+test("calls with much more time are shed only if the limit is reached again after the backlog has drained", () => {
+  const { limiter, nowMs } = overload();
+  const admits = (running: number, timeLeftMs: number): boolean => {
+    limiter.running = running;
+    return limiter.pushbackMs(nowMs, nowMs + timeLeftMs, 1) === undefined;
+  };
+  const duringOverload = () => [admits(10_000, timeoutMs), admits(10_000, 3 * timeoutMs)];
+  assert.deepEqual(duringOverload(), [false, true]);
+  assert.equal(admits(0, timeoutMs), true);
+  assert.deepEqual(duringOverload(), [false, false]);
+});
+
 const Work = service("limiter.Work", { run: unary<number, void>() });
 
 /** Starts a server whose requests say how long they take. With `isSerial`, its handlers run one at a time. */

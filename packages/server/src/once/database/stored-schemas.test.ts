@@ -247,8 +247,9 @@ test("the data of an error with hundreds of fields is read by name, beside such 
 
 test("a schema that is too large even when deflated is not stored, with a warning", async () => {
   const names = Array.from({ length: 600 }, (_, i) => `f${createHash("sha256").update(`${i}`).digest("hex")}`);
-  const incompressible = c.message({ id: c.u32, ...Object.fromEntries(names.map((n) => [n, c.optional(c.u32)])) });
-  for (const Reply of [incompressible, large(2000)]) {
+  const incompressible = (count: number): c.AnyCodec =>
+    c.message({ id: c.u32, ...Object.fromEntries(names.slice(0, count).map((n) => [n, c.optional(c.u32)])) });
+  for (const Reply of [incompressible(220), incompressible(600), large(2000)]) {
     const database = new ModelDatabase();
     const warnings = await warningsOf(() => buy(openStore(database), Reply, { id: 7 }));
     assert.match(warnings.join(), /^test.Shop\/buy: the reply store cannot keep the schema of the reply,/);

@@ -1,0 +1,33 @@
+// packages/http has the tests of the option `flushHeaders`, with real responses.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { type Context, serverStream, service } from "@pipit/core";
+import { virtualClock } from "@pipit/simulation";
+import { ListeningTransport } from "../../test/support/listening-transport.ts";
+import { createServer } from "../create-server.ts";
+
+const Feed = service("server.Feed", { watch: serverStream<string, string>() });
+
+for (const kind of ["a generator", "an async function that returns a generator"] as const) {
+  test(`the headers of ${kind} are sent when it first waits, and its items follow`, async () => {
+    const clock = virtualClock();
+    async function* items(_request: string, { replyMetadata }: Context): AsyncGenerator<string> {
+      replyMetadata.set("early", "1");
+      await new Promise<void>((resolve) => clock.after(100, resolve));
+      yield* ["first", "second"];
+    }
+    const watch: typeof items =
+      kind === "a generator" ? items : ((async (...args: Parameters<typeof items>) => items(...args)) as never);
+    const server = createServer({ clock }).handle(Feed, { watch });
+    const transport = new ListeningTransport();
+    await server.listen({ transport });
+    let flushCount = 0;
+    const flushing = { flushesHeaders: true, sendMetadata: (): void => void flushCount++ };
+    const call = transport.call(Feed.methods.watch, "", flushing);
+    await clock.advance(99);
+    assert.deepEqual([flushCount, call.sent], [1, []]);
+    await clock.advance(2);
+    assert.deepEqual([flushCount, call.sent, call.ended], [1, ["first", "second"], "end"]);
+    await clock.runUntil(server.close());
+  });
+}
