@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { clientStream, type Interceptor, service } from "@pipit/core";
+import { clientStream, type Interceptor, Metadata, service } from "@pipit/core";
 import { virtualClock } from "@pipit/simulation";
 import * as z from "zod";
 import { createServer } from "../src/index.ts";
@@ -64,7 +64,8 @@ test("a handler that still reads gets an error if an interceptor ends the call",
   await using call = await runningCall(Plain, (request, next) => {
     void next(request);
     return new Promise((resolve) => {
-      answer = () => resolve({ streaming: false, message: "early", metadata: {}, trailers: {} });
+      answer = () =>
+        resolve({ streaming: false, message: "early", metadata: new Metadata(), trailers: new Metadata() });
     });
   });
   const rejected = assert.rejects(call.requests.next(), { code: "cancelled", message: /before the last request/ });
