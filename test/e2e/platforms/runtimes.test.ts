@@ -111,7 +111,8 @@ function testsOn(tool: Runtime["tool"], binary: string, files: readonly string[]
     case "node":
       return run(binary, [condition, "--import", "tsx", "scripts/test.ts", ...files], options);
     case "bun":
-      return run(binary, ["test", "--timeout", String(testTimeoutMs), ...flags, ...paths], options);
+      // Without --isolate, all files share their modules, and one that disables code generation does so for the rest.
+      return run(binary, ["test", "--isolate", "--timeout", String(testTimeoutMs), ...flags, ...paths], options);
     case "deno":
       return run(binary, ["test", "--allow-all", "--no-check", "--no-lock", ...flags, ...paths], options);
   }
