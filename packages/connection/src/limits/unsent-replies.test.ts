@@ -6,11 +6,15 @@ import { UnsentReplies } from "./unsent-replies.ts";
 const kib = 1024;
 const mib = 1024 * kib;
 
-/** A process in a container of 512 MiB, which holds `ownBytes` and the replies that its connections have kept. */
-function container(t: TestContext, ownBytes: number): { connect(): UnsentReplies; usedBytes(): number } {
+/** A process in a container, which holds `ownBytes` and the replies that its connections have kept. */
+function container(
+  t: TestContext,
+  ownBytes: number,
+  limitBytes = 512 * mib,
+): { connect(): UnsentReplies; usedBytes(): number } {
   const connections: UnsentReplies[] = [];
   const usedBytes = (): number => connections.reduce((sum, { bytes }) => sum + bytes, ownBytes);
-  t.mock.method(process, "constrainedMemory", () => 512 * mib);
+  t.mock.method(process, "constrainedMemory", () => limitBytes);
   t.mock.method(process.memoryUsage, "rss", usedBytes);
   t.after(() => connections.forEach((connection) => connection.close()));
   return { usedBytes, connect: () => connections[connections.push(new UnsentReplies(() => 0)) - 1] as UnsentReplies };
@@ -48,6 +52,14 @@ test("a process whose cache fills its memory sends a burst, and a single reply o
   const { connect } = container(t, 400 * mib);
   assert.ok(connect().hasRoom(100 * mib));
   assert.equal(fill(connect(), mib, 25), 25);
+});
+
+test("a container of 256 MiB sends a burst that leaves a quarter of it free, and refuses a larger one", (t) => {
+  const { connect, usedBytes } = container(t, 80 * mib, 256 * mib);
+  const replies = connect();
+  assert.equal(fill(replies, mib, 110), 110);
+  fill(replies, mib);
+  assert.ok(usedBytes() < 200 * mib, `${usedBytes() / mib} MiB`);
 });
 
 test("the first reply after a frozen client has left, or has read its replies, is kept", (t) => {
