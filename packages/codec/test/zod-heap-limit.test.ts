@@ -27,11 +27,13 @@ for (const isAsync of [false, true]) {
     test(`${name} with ${isAsync ? "an asynchronous" : "a"} transform stops when the heap has no room`, async () => {
       calls = 0;
       const refined = schema.refine(() => assert.fail("A refinement got unvalidated members"));
-      const memory = { hasRoom: () => calls < 100, isAsync: false };
+      const steps: number[] = [];
+      const memory = { hasRoom: (stepsSoFar: number) => (steps.push(stepsSoFar), calls < 100) };
       const options = { abortEarly: true, copyZod: boundedCopy, canWait: true, memory };
       const { issues } = await runSchema(refined, value, options);
       assert.deepEqual([calls, issues !== undefined], [100, true]);
-      assert.equal(memory.isAsync, isAsync, "Only promises need a reserve in the heap");
+      const counted = Math.max(...steps) - Math.min(...steps);
+      assert.equal(counted, isAsync ? 100 : 0, "Each promise needs a reserve in the heap, but not one for each level");
     });
   }
 }

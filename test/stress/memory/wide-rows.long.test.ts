@@ -16,11 +16,11 @@ import {
   struct,
 } from "@pipit/codec";
 import { decodedSize, enableRowCheck, jsonVariants } from "@pipit/codec/internal";
-import { beginDecoding, endDecoding } from "@pipit/core/internal";
+import { beginDecoding, countDecodedWords, decodedBytesSoFar, endDecoding } from "@pipit/core/internal";
 import { seededRandom } from "@pipit/simulation";
 import { binaryDecoders, type Decoder, plainDecoders } from "./decoders.ts";
 
-enableRowCheck();
+enableRowCheck({ count: countDecodedWords, hasRoom: () => true });
 setFlagsFromString("--expose-gc");
 const collectGarbage = runInNewContext("gc") as () => void;
 
@@ -34,8 +34,9 @@ function measure(decoder: Decoder, bytes: Uint8Array, isRequest: boolean) {
   const before = usedBytes();
   const outer = beginDecoding(isRequest);
   const start = (decodedSize.wordsLeft = Math.floor(0.9 * decodedSize.wordsLeft));
+  const counted = decodedBytesSoFar();
   const value = decoder.decode(bytes);
-  const charged = 8 * (start - decodedSize.wordsLeft);
+  const charged = 8 * (start - decodedSize.wordsLeft) + decodedBytesSoFar() - counted;
   endDecoding(outer);
   return { value, charged, used: usedBytes() - before };
 }

@@ -1,27 +1,41 @@
 /*
  * Stops the validation of a request before it exhausts the heap. What a schema allocates cannot be estimated: it fills in
  * defaults, calls transforms, and starts all asynchronous refinements at once. So the heap is measured, and a validation
- * stops only if the heap is getting full and has grown much during it. A cache that filled the heap earlier stops none.
+ * stops only if the heap is almost full and has grown much during it. A cache that filled the heap earlier stops none.
  */
 import { RpcError } from "../errors/rpc-error.ts";
+import { oldGenerationBytes } from "../runtime/system-heap.ts";
 import { heapStatistics } from "../runtime/system-runtime.ts";
 
 /** The share of the heap limit by which the heap may always grow during a validation, as while a message is decoded. */
 const allowedGrowth = 1 / 5;
 
-/** Above this share of its limit, the heap counts as full. The limit includes up to 192 MiB for the young generation. */
-const fullShare = 3 / 5;
+/** The heap is full above this share of the old generation's limit. From 80 % on, V8 may end the process. */
+const fullShare = 0.9;
 
-/** The same share for a validation that is asynchronous. Its started refinements take half as much again to finish. */
-const asyncFullShare = 2 / 5;
+/** A validation goes on below this share of the whole heap limit, since much of a small heap can be young garbage. */
+const harmlessShare = 3 / 5;
+
+/** The same share for a validation that is asynchronous, whose started refinements have yet to finish. */
+const harmlessAsyncShare = 2 / 5;
+
+/** What a started refinement takes to finish, if it fails. One that passes takes 200 bytes. */
+const bytesPerAsyncStep = 500;
 
 const valuesPerMeasurement = 128;
 
+/** Whether the heap still has the room that a validation may take without being stopped. */
+export function hasRoomForValidation(): boolean {
+  const { usedBytes, limitBytes } = heapStatistics();
+  const fullBytes = fullShare * oldGenerationBytes(limitBytes);
+  const neededBytes = usedBytes + allowedGrowth * limitBytes;
+  return usedBytes <= fullBytes && neededBytes <= Math.max(fullBytes, harmlessShare * limitBytes);
+}
+
 /** Watches the heap during one validation. */
 export class ValidationMemory {
-  /** Whether a refinement or transform has returned a promise. */
-  isAsync = false;
   readonly #measure: typeof heapStatistics;
+  readonly #oldBytesOf: typeof oldGenerationBytes;
   #values = 0;
   /** The lowest usage counts as the start, since the first measurement may include garbage. */
   #lowestBytes = Number.POSITIVE_INFINITY;
@@ -29,20 +43,32 @@ export class ValidationMemory {
   #allocatedBytes = 0;
   /** The last measured usage. Undefined while the validation waits. */
   #lastBytes: number | undefined;
+  /** The refinements and transforms of this validation that have returned a promise. */
+  #asyncSteps = 0;
+  /** The last argument of {@link hasRoom}. */
+  #lastStepsSoFar = 0;
   #isExhausted = false;
 
-  constructor(measure: typeof heapStatistics = heapStatistics) {
+  constructor(
+    measure: typeof heapStatistics = heapStatistics,
+    oldBytesOf: typeof oldGenerationBytes = oldGenerationBytes,
+  ) {
     this.#measure = measure;
+    this.#oldBytesOf = oldBytesOf;
   }
 
-  /** Call this before each of many values. Once it has returned false, the validation must skip all further ones. */
-  hasRoom(): boolean {
+  /**
+   * Call this before each of many values. Once it has returned false, the validation must skip all further ones.
+   *
+   * @param stepsSoFar how many refinements and transforms have returned a promise so far, in all validations
+   */
+  hasRoom(stepsSoFar: number): boolean {
     if (this.#isExhausted) return false;
-    if (this.#lastBytes === undefined) void Promise.resolve().then(() => this.#pause());
-    else if (++this.#values % valuesPerMeasurement !== 0) return true;
-    const { usedBytes, limitBytes } = this.#sample();
-    const hasGrown = Math.min(this.#allocatedBytes, usedBytes - this.#lowestBytes) > allowedGrowth * limitBytes;
-    this.#isExhausted = hasGrown && usedBytes > (this.isAsync ? asyncFullShare : fullShare) * limitBytes;
+    const hasWaited = this.#lastBytes === undefined;
+    if (hasWaited) void Promise.resolve().then(() => this.#pause());
+    else this.#asyncSteps += stepsSoFar - this.#lastStepsSoFar;
+    this.#lastStepsSoFar = stepsSoFar;
+    if (hasWaited || ++this.#values % valuesPerMeasurement === 0) this.#isExhausted = this.#isHeapFull();
     return !this.#isExhausted;
   }
 
@@ -59,6 +85,16 @@ export class ValidationMemory {
         "Send fewer values per message, or raise the receiver's --max-old-space-size",
     );
   };
+
+  #isHeapFull(): boolean {
+    const { usedBytes, limitBytes } = this.#sample();
+    const grownBytes = Math.min(this.#allocatedBytes, usedBytes - this.#lowestBytes);
+    if (grownBytes <= allowedGrowth * limitBytes) return false;
+    if (usedBytes <= (this.#asyncSteps > 0 ? harmlessAsyncShare : harmlessShare) * limitBytes) return false;
+    // The count includes steps that have finished, whose memory is free again.
+    const reserveBytes = Math.min(this.#asyncSteps * bytesPerAsyncStep, grownBytes / 2);
+    return usedBytes + reserveBytes > fullShare * this.#oldBytesOf(limitBytes);
+  }
 
   #sample(): ReturnType<typeof heapStatistics> {
     const heap = this.#measure();

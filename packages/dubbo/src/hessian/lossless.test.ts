@@ -121,7 +121,7 @@ test("a wide message with an unknown field keeps a whole double in a large reque
   const older = hessian(message({ ...fields, price: any }, { name: "a.Wide" }));
   const bytes = newer.encode({ ...row, price: 5, added: 1 });
   const whenSmall = older.encode(older.decode(bytes));
-  enableRowCheck();
+  enableRowCheck({ count: () => undefined, hasRoom: () => true });
   const outer = beginDecoding(true);
   try {
     decodedSize.largeBelow = Number.POSITIVE_INFINITY;
