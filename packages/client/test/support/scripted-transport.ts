@@ -13,6 +13,8 @@ export class ScriptedConnection implements ClientConnection {
   readonly address: string;
   readonly options: ConnectOptions;
   readonly calls: OutgoingCall[] = [];
+  /** The request messages of all streams, with `"end"` for the end of each. */
+  readonly uploaded: unknown[] = [];
   server: ClientConnection["server"] = undefined;
   state: ClientConnection["state"] = "connecting";
   available = true;
@@ -21,8 +23,8 @@ export class ScriptedConnection implements ClientConnection {
   closedBy: "close" | "destroy" | undefined;
   readonly #stream: OutgoingStream = {
     writable: true,
-    send: () => undefined,
-    endInput: () => undefined,
+    send: (item) => void this.uploaded.push(item),
+    endInput: () => void this.uploaded.push("end"),
     release: () => undefined,
     cancel: () => void this.cancelledCalls++,
     takeRequestBytes: () => undefined,
