@@ -5,7 +5,8 @@ import { runInContext } from "@pipit/core/internal";
 import { type CallContext, currentContext, isRpcError, service, unary } from "@pipit/protocol";
 import { type Registry, staticRegistry } from "@pipit/registry";
 import { seededRandom, type VirtualClock, virtualClock } from "@pipit/simulation";
-import { type ClientOptions, type ConnectEvent, createClient, type PipitClient } from "../src/index.ts";
+import { broadcast, type ClientOptions, type ConnectEvent, createClient, type PipitClient } from "../src/index.ts";
+import { scriptedRegistry } from "./support/scripted-registry.ts";
 import { type ScriptedConnection, ScriptedTransport } from "./support/scripted-transport.ts";
 
 const Echo = service("client.Echo", {
@@ -473,4 +474,26 @@ test("a client that is closed from a registry's report does not reconnect", asyn
   first.fail();
   await clock.advance(1000);
   assert.ok(transport.last === first);
+});
+
+test("a connection is replaced if its calls time out in silence for longer than keepalive allows", async () => {
+  for (const isAnswering of [false, true]) {
+    const { clock, transport, client } = rig({ limits: { keepaliveMs: 100, keepaliveTimeoutMs: 50 }, breaker: false });
+    transport.onConnect = (connection) => clock.turn(() => connection.ready());
+    for (let count = 0; count < 4; count++) {
+      await clock.runUntil(end(client.call(Echo.methods.plain, "a", { timeoutMs: 50 })));
+      if (!isAnswering) continue;
+      void client.call(Echo.methods.plain, "answered");
+      transport.last.calls.pop()?.onReply("b", undefined, 0);
+    }
+    await clock.advance(1);
+    assert.equal(transport.last.closedBy, isAnswering ? undefined : "close");
+  }
+});
+
+test("a call beyond maxWaitingCalls is rejected as unsent", async () => {
+  const { clock, client } = rig({ target: scriptedRegistry(), connection: { maxWaitingCalls: 1 } });
+  void client.call(Echo.methods.plain, "waiting");
+  for (const call of [() => client.call(Echo.methods.plain, "a"), () => broadcast(client, Echo.methods.plain, "a")])
+    await clock.runUntil(assert.rejects(call, { code: "resource_exhausted", handled: "no" }));
 });

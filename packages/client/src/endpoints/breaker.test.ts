@@ -116,3 +116,45 @@ test("two of three endpoints that fail at once are ejected, even if the third is
   }
   assert.equal(ejected.length, 2);
 });
+
+test("however common failures are, fifty in a row open the breaker", () => {
+  const breaker = new Breaker();
+  breaker.update(1000, new Set());
+  for (let id = 0; id < 400; id++) breaker.record(attempt(`other${id}`, "failed"), { eject: () => true });
+  const opens = Array.from({ length: 50 }, () => breaker.record(attempt("a", "failed"), { eject: () => true }));
+  assert.equal(opens.indexOf(true), 49);
+});
+
+test("the streak that opens the breaker grows with the recent failure rate, and shrinks again", () => {
+  const streakAfter = (history: string): number => (openings(history + "A".repeat(50))[0] ?? 0) - history.length;
+  const flaky = "Bb".repeat(300);
+  // Half of all attempts fail, and 0.5 ** 17 is the first power below one in 100,000.
+  assert.deepEqual([streakAfter(flaky), streakAfter(flaky + "b".repeat(200))], [17, 5]);
+});
+
+test("unreachable endpoints do not count when the breaker asks whether most endpoints share a failure", () => {
+  const opens = (unreachableCount: number): boolean => {
+    const breaker = new Breaker();
+    breaker.update(4, new Set());
+    const ids = "ab".repeat(5).split("");
+    return ids.some((id) => breaker.record(attempt(id, "failed"), { eject: () => true }, unreachableCount));
+  };
+  assert.deepEqual([opens(0), opens(1)], [true, false]);
+});
+
+test("starting over forgets streaks and earlier attempts, but an open breaker stays half-open", () => {
+  const { breaker, pool } = rig(2);
+  const fails = (id: string, sentAtMs: number) => breaker.record(attempt(id, "failed", { sentAtMs }), pool);
+  for (const id of ["open", "open", "closed"]) fails(id, 0);
+  breaker.startOver(100);
+  assert.deepEqual([fails("open", 99), fails("open", 100), fails("closed", 100)], [false, true, false]);
+});
+
+test("the failures of an endpoint that has left or was excused no longer look shared", () => {
+  for (const forget of [(breaker: Breaker) => breaker.forget("b"), (breaker: Breaker) => breaker.startOver(0)]) {
+    const breaker = new Breaker();
+    openings("B", {}, breaker);
+    forget(breaker);
+    assert.deepEqual(openings("AAAAA", {}, breaker), [5]);
+  }
+});

@@ -93,3 +93,20 @@ test("rare failures never add up to a trial, but frequent ones do", () => {
   };
   assert.deepEqual([earnsTrial(20), earnsTrial(15)], [false, true]);
 });
+
+test("a trial does not restore an endpoint that the application has ejected meanwhile, and counts only once", () => {
+  const { ejected, record, failUntilTrial } = setUp();
+  failUntilTrial(0);
+  ejected.set("down", "manual");
+  assert.equal(record("down", success), false);
+  ejected.set("down", "success_rate");
+  assert.equal(record("down", success), false);
+});
+
+test("neither successes nor failures without an ejection delay a later trial", () => {
+  const { ejected, record, failUntilTrial } = setUp({});
+  for (let count = 0; count < 5; count++) record("up", failure);
+  for (let count = 0; count < 100; count++) record("up", success);
+  ejected.set("down", "success_rate");
+  assert.deepEqual(failUntilTrial(500), { count: 5, id: "down" });
+});

@@ -13,9 +13,13 @@ test("each method keeps its function until an endpoint recovers, or a missing me
   const first = exclusions.unusable(rent, [old]);
   assert.deepEqual([first(old), exclusions.unusable(buy, [old])(old)], [true, false]);
   assert.equal(exclusions.unusable(rent, [old]), first);
-  nowMs += 1_000;
+  nowMs += 999;
+  assert.equal(exclusions.unusable(rent, [old]), first);
+  nowMs += 1;
   const second = exclusions.unusable(rent, [old]);
   assert.notEqual(second, first);
+  const { unreachable } = exclusions;
   exclusions.renew();
+  assert.notEqual(exclusions.unreachable, unreachable);
   assert.notEqual(exclusions.unusable(rent, [old]), second);
 });

@@ -21,3 +21,25 @@ test("a channel closes when its last route has left, and is destroyed with the c
   channels.destroy(new RpcError("cancelled", "The client was closed"));
   assert.deepEqual(events, ["close", "destroy"]);
 });
+
+test("endpoints share a channel only with the same address, server name and URL, until it is closed", () => {
+  const destroyed: unknown[] = [];
+  const channels = new SharedChannels((endpoint) => {
+    const channel = { ...endpoint, lingers: endpoint.url === undefined, close() {} };
+    return { ...channel, destroy: () => destroyed.push(endpoint.id) } as unknown as EndpointChannel;
+  });
+  const endpoints = [{}, { serverName: "n" }, { url: "u" }].map((rest, id) => ({
+    id: `${id}`,
+    address: "a:1",
+    ...rest,
+  }));
+  const taken = endpoints.map((endpoint) => channels.take(endpoint));
+  assert.equal(new Set(taken).size, 3);
+  for (const channel of taken) channels.giveBack(channel);
+  const [gone] = taken as [EndpointChannel];
+  channels.onGone(gone);
+  channels.take({ id: "successor", address: "a:1" });
+  channels.giveBack(gone);
+  channels.destroy(new RpcError("cancelled", "The client was closed"));
+  assert.deepEqual(destroyed, ["successor", "1"]);
+});

@@ -33,7 +33,7 @@ test("gRPC names and URLs are addresses, with default ports", () => {
 });
 
 test("the error for an invalid target shows it without a password, and what was expected", () => {
-  for (const target of ["", "host", ":1", "host:", "host:70000", "http://host:1", "a b:1", "dns://ns/a:1", "dns:///"]) {
+  for (const target of ["", "host", ":1", "host:", "host:65536", "http://host:1", "a b:1", "dns://ns/a:1", "dns:///"]) {
     assert.throws(() => endpointsOf({ target }, false), { name: "TypeError", message: /expected "host:port"/ });
   }
   for (const target of ["https://", "https://a?b", "https://a:70000", "https://ann:secret@a"]) {
@@ -65,4 +65,22 @@ test("a URL for a transport that does not run on HTTP is rejected with both reme
     name: "TypeError",
     message: /"host:port", not a URL, .* not run on HTTP\. Remove the scheme .* transport: http\(\) from pipit\/http/,
   });
+});
+
+test("a WebSocket's URL keeps the slash after its path", () => {
+  const target = parseTarget({ target: ["ws://a/rpc/", "ws://a/rpc", "ws://a/"] }, false, (url) =>
+    url.replace("ws", "http"),
+  );
+  assert.deepEqual(target.type === "addresses" && target.endpoints.map(({ url }) => url), [
+    "http://a/rpc/",
+    "http://a/rpc",
+    "http://a",
+  ]);
+});
+
+test("serverName sees an address as an instance with default values", () => {
+  const seen: unknown[] = [];
+  endpointsOf({ target: "a:1", authority: "a:2", serverName: (instance) => void seen.push(instance) });
+  const defaults = { generation: 0, service: "", weight: 1, zone: "", version: "", metadata: {}, state: "up" };
+  assert.deepEqual(seen, [{ ...defaults, id: "a:1", host: "a", port: 1 }]);
 });

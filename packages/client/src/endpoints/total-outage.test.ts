@@ -56,7 +56,8 @@ test("a total outage excuses only slow attempts that were sent before a server r
     return outage.excuses({ id: "a", result: "failed", isFault: true, ...times });
   };
   assert.equal(excuses(5000, 900), true);
-  assert.equal(excuses(5000, 10), false, "a prompt failure is the server's own");
+  assert.equal(excuses(5000, 501), true);
+  assert.equal(excuses(5000, 500), false, "a prompt failure is the server's own");
   assert.equal(excuses(5001, 900), false, "a later attempt did not wait for the outage to end");
 });
 
@@ -84,4 +85,14 @@ test("a key whose only shard is down is no total outage, so dead shards keep the
   assert.equal(route.pickFirst("a", service("test.Shards", { get: unary() }).methods.get)?.endpoint.id, "a");
   route.record({ id: "b", result: "ok", isFault: false, sentAtMs: 0, nowMs: 0, deadlineMs: 1000 });
   assert.equal(resets, 0);
+});
+
+test("a server returns from an outage once, within 20 s of the first answer, and only if it has stayed listed", () => {
+  const [early, late, removed] = [{}, {}, {}] as [EndpointChannel, EndpointChannel, EndpointChannel];
+  const outage = new TotalOutage();
+  outage.begin(new Set([early, late, removed]));
+  outage.retain(new Set([early, late]));
+  for (const nowMs of [1000, 5000]) outage.noteAnswer(new Set(), nowMs);
+  const returns = [removed, early, early].map((channel) => outage.noteReachable(channel, 21_000));
+  assert.deepEqual([...returns, outage.noteReachable(late, 21_001)], [false, true, false, false]);
 });

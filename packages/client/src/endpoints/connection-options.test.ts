@@ -1,0 +1,33 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { warningsOf } from "../../../../tooling/warnings.ts";
+import { resolveConnectionOptions } from "./connection-options.ts";
+
+test("connection options have their documented defaults", () => {
+  for (const options of [undefined, { connect: undefined, backoff: { baseMs: undefined } }]) {
+    assert.deepEqual(resolveConnectionOptions(options), {
+      connect: "lazy",
+      connectTimeoutMs: 3000,
+      connectionsPerEndpoint: 1,
+      idleTimeoutMs: 180_000,
+      maxAgeMs: Infinity,
+      backoff: { baseMs: 1000, factor: 1.6, jitter: 0.2, maxMs: 120_000 },
+      maxWaitingCalls: 10_000,
+    });
+  }
+});
+
+test("a connection option out of range is rejected by name", () => {
+  for (const name of Object.keys(resolveConnectionOptions(undefined)))
+    assert.throws(() => resolveConnectionOptions({ [name]: 0 }), new RegExp(name));
+  assert.equal(resolveConnectionOptions({ connectionsPerEndpoint: 64 }).connectionsPerEndpoint, 64);
+  assert.throws(() => resolveConnectionOptions({ connectionsPerEndpoint: 65 }), RangeError);
+});
+
+test("a backoff may be given as text, as from the environment, and one of 0 is a warning", async () => {
+  const warnings = await warningsOf(() => {
+    const { backoff } = resolveConnectionOptions({ backoff: { baseMs: "50" as never, factor: 0, maxMs: 1 } });
+    assert.deepEqual([backoff.baseMs, backoff.factor, backoff.maxMs], [50, 0, 1]);
+  });
+  assert.deepEqual(warnings, ["Option backoff.factor: expected more than 0, got 0"]);
+});
