@@ -3,6 +3,8 @@ import { test } from "node:test";
 import { RpcError, service, unary } from "@pipit/protocol";
 import { seededRandom, virtualClock } from "@pipit/simulation";
 import { createClient } from "../src/index.ts";
+import { errorOf } from "./support/error-of.ts";
+import { orderedBalancer } from "./support/ordered-balancer.ts";
 import { scriptedClient } from "./support/scripted-client.ts";
 import { ScriptedTransport } from "./support/scripted-transport.ts";
 
@@ -103,4 +105,43 @@ test("maxBusyServers must be a positive integer", () => {
   for (const maxBusyServers of [0, 1.5, Number.NaN]) {
     assert.throws(() => scriptedClient({ retry: { maxBusyServers } }), /retry\.maxBusyServers/);
   }
+});
+
+test("a server's delay grows by at most a fifth, and one of eleven days means no retry", async () => {
+  for (const [retryAfterMs, u32, expected] of [
+    [1000, 0xffff_ffff, 1200],
+    [999_999_998, 0, 999_999_998],
+    [999_999_999, 0, "no retry"],
+  ] as const) {
+    const { client, failAttempts } = scriptedClient({ random: { ...seededRandom(1), u32: () => u32 } });
+    const failed = errorOf(client.call(get, "a", { timeoutMs: Infinity }));
+    failAttempts({ error: new RpcError("unavailable", "Later", { retryAfterMs }) });
+    await client.close();
+    const [decision] = (await failed).record?.decisions ?? [];
+    assert.equal(decision?.type === "backoff" ? Math.round(decision.delayMs) : decision?.type, expected);
+  }
+});
+
+test("a server that lacks a method gets no further calls of it, while another has it", async () => {
+  const { clock, transport, client } = scriptedClient({
+    target: ["old:1", "new:1"],
+    balancer: () => orderedBalancer(),
+  });
+  void client.call(get, "a");
+  await clock.advance(1);
+  transport.last.refuse(new RpcError("unimplemented", "No such method"));
+  void client.call(get, "b");
+  assert.deepEqual(
+    transport.connections.map(({ calls }) => calls.length),
+    [0, 2],
+  );
+});
+
+test("a call that waited for a server in vain fails with the reason why none was ready", async () => {
+  const { clock, transport, client } = scriptedClient();
+  transport.onConnect = (connection) => clock.turn(() => connection.fail());
+  const { code, message } = await clock.runUntil(errorOf(client.call(get, "a", { waitForReady: true, timeoutMs: 50 })));
+  assert.deepEqual([code, clock.now()], ["unavailable", 50]);
+  assert.match(message, /^No server was ready in time: host:1 is gone/);
+  assert.doesNotMatch(message, /waitForReady/);
 });

@@ -1,6 +1,8 @@
 // Calls a failing and a healthy server, with a secret in the request, the metadata and the error.
 import { createClient, createServer, memoryRegistry, RpcError, service, string, unary } from "pipit";
 import { roundRobin } from "pipit/balancer";
+import { scriptedClient } from "../../../packages/client/test/support/scripted-client.ts";
+import { scriptedRegistry } from "../../../packages/client/test/support/scripted-registry.ts";
 
 const Echo = service("example.Echo", {
   safe: unary(string, string, { idempotency: "safe" }),
@@ -37,4 +39,24 @@ const hostile = createClient({
 });
 await hostile.call(Echo.methods.plain, "", { waitForReady: false }).catch(() => undefined);
 await Promise.all([hostile.close(), failing.close(), healthy.close(), registry.close()]);
+await simulateEvents();
 console.log(JSON.stringify({ port, ejections }));
+
+/** Causes the events that are hard to time with real servers. */
+async function simulateEvents(): Promise<void> {
+  const listed = scriptedRegistry({ id: "a" }, { id: "b", state: "suspect", weight: 2 }, { id: "c", tag: "blue" });
+  const { clock, transport, client, failAttempts } = scriptedClient({ target: listed, hedge: { initialDelayMs: 10 } });
+  clock.at(5, () => transport.last.refuse(new RpcError("unavailable", "Draining")));
+  clock.at(15, () => listed.list());
+  await clock.runUntil(client.call(Echo.methods.safe, "").catch(() => undefined));
+  listed.list({ id: "d" });
+  await clock.advance(1);
+  for (const code of ["resource_exhausted", "not_found"] as const) {
+    clock.after(1, () => failAttempts({ error: new RpcError(code, "No"), handled: "yes" }));
+    await clock.runUntil(client.call(Echo.methods.plain, "").catch(() => undefined));
+  }
+  const watch = (): never => {
+    throw new Error("Offline");
+  };
+  scriptedClient({ target: { registry: { ...listed.registry, watch } } }).client.service(Echo);
+}

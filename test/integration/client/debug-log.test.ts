@@ -24,10 +24,17 @@ test("NODE_DEBUG=pipit logs connections, discovery, retries and ejections, witho
     "retry example.Echo/plain: unavailable at .*, not retried \\(handled: \\w+, idempotency: none\\)",
     "retry example.Echo/safe: unavailable at .*, not retried .*retry.maxAttempts",
     `ejection example.Echo: 127.0.0.1:${port} ejected for 600000 ms \\(consecutive_failures\\)`,
+    "discovery example.Echo: a:1, b:1 \\(suspect, weight 2\\), c:1 \\(tag blue\\)\n",
+    "discovery example.Echo: no endpoints\n",
+    "discovery example.Echo: the watch failed: Offline",
+    "connection to a:1: connecting\n",
+    "retry example.Echo/safe: unavailable at a:1, retrying without backoff",
+    "retry example.Echo/safe: no response after 10 ms, hedging",
+    "retry example.Echo/plain: resource_exhausted at d:1, not retried",
   ]) {
     assert.match(stderr, new RegExp(expected));
   }
-  assert.doesNotMatch(stderr, /secret/);
+  assert.doesNotMatch(stderr, /secret|not_found at/);
   assert.ok(stderr.includes("failed: \\u001b[2J\\u000aPIPIT forged\\u202exxx"));
   for (const line of stderr.trimEnd().split("\n")) assert.match(line, /^PIPIT \d+: [\dTZ:.-]{24} [ -~]{1,1100}$/);
 });

@@ -208,7 +208,9 @@ test("throw() ends a quiet stream, as Readable.from needs when its pipeline fail
 test("an invalid backoff is rejected at once", () => {
   const watch = async function* (): AsyncGenerator<number> {};
   assert.throws(() => resumeStream(watch, after, { backoff: { baseMs: 0 } }), /backoff\.baseMs/);
-  assert.throws(() => resumeStream(watch, after, { backoff: { jitter: 20 } }), /backoff\.jitter/);
+  resumeStream(watch, after, { backoff: { jitter: 1 } });
+  for (const jitter of [-0.1, 1.1])
+    assert.throws(() => resumeStream(watch, after, { backoff: { jitter } }), /backoff\.jitter/);
   assert.throws(() => resumeStream(watch, after, { backoff: { base: 1 } as never }), /no option "base"/);
 });
 
@@ -277,4 +279,28 @@ test("a polyfilled signal, whose listeners must be functions, cancels the stream
   await clock.runUntil(read);
   assert.equal(events.listenerCount("abort"), 0);
   await clock.runUntil(client.close());
+});
+
+test("a timeout and a failing proxy restart the stream, and so does any error that shouldRestart accepts", async () => {
+  const errors = [
+    new RpcError("deadline_exceeded", "Slow"),
+    new RpcError("internal", "Bad gateway", { raisedBy: "failing proxy" }),
+    new RpcError("unavailable", "Much later", { retryAfterMs: 1 }),
+  ];
+  assert.deepEqual(await scripted([...errors, 1]), { outcome: [1], delaysMs: [1000, 4000, 16_001] });
+  const never = new RpcError("unavailable", "Never again", { retryAfterMs: 2 ** 31 });
+  assert.deepEqual(await scripted([never, 1]), { outcome: never, delaysMs: [] });
+  assert.deepEqual(await scripted([never, 1], { shouldRestart: () => true }), { outcome: [1], delaysMs: [1000] });
+});
+
+test("an item or another kind of error starts the count of failed credentials over", async () => {
+  const five = Array.from({ length: 5 }, () => new RpcError("unauthenticated", "Offline", { raisedBy: "credentials" }));
+  const { outcome } = await scripted([...five, 1, ...five, new RpcError("unavailable", "Lost"), ...five, 2]);
+  assert.deepEqual(outcome, [1, 2]);
+});
+
+test("a stream whose signal has already fired fails without a restart", async () => {
+  const { clock, feed } = await simulated();
+  const items = resumeStream(feed.watch, after, { clock, signal: AbortSignal.abort("bye") });
+  await assert.rejects(clock.runUntil(all(items)), { code: "cancelled", cause: "bye" });
 });

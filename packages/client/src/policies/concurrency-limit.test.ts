@@ -40,3 +40,27 @@ test("handovers do not search the queue from its start, and keep its order while
   assert.equal(order, "abcefg");
   assert.ok(limit.tryEnter());
 });
+
+test("by default as many calls wait as run, each for a second, and then leave the queue", async () => {
+  const clock = virtualClock();
+  const limit = new ConcurrencyLimit(clock, { max: 2 });
+  const events: string[] = [];
+  assert.deepEqual([limit.tryEnter(), limit.tryEnter(), limit.tryEnter()], [true, true, false]);
+  for (let count = 0; count < 3; count++)
+    limit.wait({
+      resume: () => assert.fail("Resumed"),
+      giveUp: ({ code }) => void events.push(`${code} at ${clock.now()}`),
+    });
+  await clock.run();
+  assert.deepEqual(
+    events,
+    [0, 1000, 1000].map((atMs) => `resource_exhausted at ${atMs}`),
+  );
+  assert.equal(limit.full, false);
+});
+
+test("a limit may have no queue, but no negative one, and no wait of zero", () => {
+  assert.equal(new ConcurrencyLimit(virtualClock(), { max: 1, maxQueued: 0 }).full, true);
+  assert.throws(() => new ConcurrencyLimit(virtualClock(), { max: 1, maxQueued: -1 }), /maxQueued/);
+  assert.throws(() => new ConcurrencyLimit(virtualClock(), { max: 1, maxWaitMs: 0 }), /maxWaitMs/);
+});

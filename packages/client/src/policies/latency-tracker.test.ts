@@ -15,3 +15,11 @@ test("the percentile is that of the latest 256 latencies, and undefined before t
 test("a percentile out of range is refused", () => {
   for (const percentile of [0, 1, Number.NaN]) assert.throws(() => new LatencyTracker(percentile), RangeError);
 });
+
+test("the oldest of 256 latencies still counts, in whatever order they came", () => {
+  const tracker = new LatencyTracker(0.999);
+  for (let ms = 256; ms > 0; ms--) tracker.record(ms);
+  assert.equal(tracker.valueMs, 256);
+  for (let count = 0; count < 32; count++) tracker.record(1);
+  assert.equal(tracker.valueMs, 224);
+});

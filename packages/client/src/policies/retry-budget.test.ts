@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { virtualClock } from "@pipit/simulation";
+import { warningsOf } from "../../../../tooling/warnings.ts";
 import { RetryBudget } from "./retry-budget.ts";
 
 function spend(budget: RetryBudget): number {
@@ -57,5 +58,36 @@ test("if all calls fail, retries add at most 20 % and 10 per second to the load"
 
 test("invalid options of a budget are refused", () => {
   assert.throws(() => new RetryBudget(virtualClock(), { ratio: -1 }), RangeError);
-  assert.throws(() => new RetryBudget(virtualClock(), { windowMs: 1 }), RangeError);
+  assert.throws(() => new RetryBudget(virtualClock(), { perSecond: -1 }), RangeError);
+  assert.throws(() => new RetryBudget(virtualClock(), { windowMs: 9 }), RangeError);
+});
+
+test("the smallest budget is valid, and one given as text works with a warning", async () => {
+  assert.equal(spend(new RetryBudget(virtualClock(), { ratio: 0, perSecond: 100, windowMs: 10 })), 1);
+  const warnings = await warningsOf(() => {
+    assert.equal(spend(new RetryBudget(virtualClock(), { ratio: "0.5", perSecond: "1" } as never)), 10);
+  });
+  assert.match(warnings.join(), /^Option ratio: .*,Option perSecond: /);
+});
+
+test("a window that begins late on the clock moves like any other, also after a long pause", async () => {
+  const clock = virtualClock(1_000_000);
+  const budget = new RetryBudget(clock);
+  for (const [pauseMs, count] of [
+    [0, 100],
+    [9999, 0],
+    [1, 100],
+    [25_000, 100],
+  ] as const) {
+    await clock.advance(pauseMs);
+    assert.equal(spend(budget), count);
+  }
+});
+
+test("a call without retries of its own takes none from the budget", () => {
+  const budget = new RetryBudget(virtualClock(), { perSecond: 0.1 });
+  assert.deepEqual(
+    [0, 1, 1].map((left) => budget.withdrawFor(left)),
+    ["tree spent", undefined, "budget spent"],
+  );
 });

@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Code, type Handled, type Idempotency, RpcError } from "@pipit/core";
+import { subscriptionExpired } from "@pipit/core/internal";
 import { budgetForNestedCall, budgetForServer } from "./call-retries.ts";
-import { judgeRetry, type RetrySituation } from "./retry-policy.ts";
+import { errorKindOf, isExpiry, judgeRetry, resultOf, type RetrySituation } from "./retry-policy.ts";
 
 interface Case {
   readonly code: Code;
@@ -117,4 +118,47 @@ test("no retry is lost or doubled when a call tree shares its retries", () => {
 
 test("a nested call takes at most 255 retries from a parent with unlimited ones, the most that a request can contain", () => {
   assert.equal(budgetForNestedCall(Number.POSITIVE_INFINITY), 255);
+});
+
+test("retry.codes replaces the default codes of a call that may have run", () => {
+  const again = (code: Code) => judge({ code, handled: "yes" }, "safe", { codes: ["aborted"] });
+  assert.deepEqual([again("aborted"), again("unavailable")], ["again", "no"]);
+});
+
+test("the balancer counts only a server's own faults against it", () => {
+  const table: [Case, string, string?][] = [
+    [{ code: "internal", handled: "yes", declared: true }, "ok", "application"],
+    [{ code: "internal", handled: "yes" }, "failed"],
+    [{ code: "deadline_exceeded", handled: "yes" }, "failed"],
+    [{ code: "resource_exhausted", handled: "no", refused: true }, "failed"],
+    [{ code: "unavailable", handled: "no" }, "failed"],
+    [{ code: "unavailable", handled: "no", refused: true }, "refused"],
+    [{ code: "cancelled", handled: "yes" }, "cancelled"],
+    [{ code: "unimplemented", handled: "maybe" }, "refused"],
+    [{ code: "unimplemented", handled: "yes" }, "ok"],
+    [{ code: "unauthenticated", handled: "no" }, "refused", "denied"],
+    [{ code: "permission_denied", handled: "yes" }, "ok", "denied"],
+    [{ code: "unknown", handled: "maybe" }, "ok", "fault"],
+    [{ code: "data_loss", handled: "yes" }, "ok", "fault"],
+    [{ code: "not_found", handled: "yes" }, "ok", "application"],
+  ];
+  for (const [{ code, handled, refused = false, declared }, result, kind] of table) {
+    const error = new RpcError(code, "x", declared ? { error: "closed" } : {});
+    assert.equal(resultOf({ error, handled, refused, retriesReturned: 0 }), result, code);
+    if (result !== "failed") assert.equal(errorKindOf(error), kind, code);
+  }
+  assert.equal(errorKindOf(new RpcError("unknown", "x", { raisedBy: "business exception" })), "application");
+});
+
+test("only the server's own notice counts as the expiry of a subscription", () => {
+  const expires = (code: Code, handled: Handled, rest: object = {}): boolean => {
+    const error = new RpcError(code, "x", { retryAfterMs: 0, serverMessage: subscriptionExpired, ...rest });
+    return isExpiry({ error, handled, refused: false, retriesReturned: 0 });
+  };
+  assert.deepEqual(
+    [expires("unavailable", "yes"), expires("internal", "yes"), expires("unavailable", "no")],
+    [true, false, false],
+  );
+  for (const rest of [{ error: "closed" }, { retryAfterMs: 1 }, { serverMessage: "Down" }])
+    assert.equal(expires("unavailable", "yes", rest), false);
 });

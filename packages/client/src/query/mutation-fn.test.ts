@@ -20,6 +20,7 @@ async function keysAfter(...errors: Error[]): Promise<number[]> {
     const { mutationFn } = createQueries(Shop, { buy }).buy.mutationOptions();
     await assert.rejects(Reflect.apply(mutationFn, undefined, ["tea", context]) as Promise<string>);
   }
+  for (const key of keys) assert.match(String(key), /^[0-9a-f]{32}$/);
   return keys.map((key) => keys.indexOf(key));
 }
 

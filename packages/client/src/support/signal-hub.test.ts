@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { getEventListeners } from "node:events";
 import { test } from "node:test";
-import { SignalHub } from "./signal-hub.ts";
+import { SignalHub, type SignalListener } from "./signal-hub.ts";
 
 function setUp() {
   const heard: string[] = [];
@@ -33,4 +33,19 @@ test("the listener is removed with the last call, and added again for the next",
   hub.add(signal, b);
   controller.abort("stop");
   assert.deepEqual(heard, ["b stop"]);
+});
+
+test("the listener stays until the last of several calls has left, in any order", () => {
+  for (const order of [
+    [0, 1],
+    [1, 0],
+  ]) {
+    const { hub, signal, listener, count } = setUp();
+    const calls = [listener("a"), listener("b")];
+    for (const call of calls) hub.add(signal, call);
+    assert.deepEqual(
+      order.map((index) => (hub.remove(signal, calls[index] as SignalListener), count())),
+      [1, 0],
+    );
+  }
 });

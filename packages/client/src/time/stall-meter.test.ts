@@ -63,3 +63,8 @@ test("the meter sets no timer while nothing is measured, and counts no stall the
   fireAt(60_010);
   assert.equal(meter.end(60_010), 0);
 });
+
+test("a timer that is 5 ms late is no stall, and one that is later counts in whole milliseconds", () => {
+  const { meter } = rig();
+  assert.deepEqual([meter.begin(0), meter.begin(15), meter.begin(15.5)], [0, 0, 5]);
+});

@@ -39,7 +39,11 @@ test("after a long turn has ended, it says how long it took", () => {
   endTurn();
   assert.deepEqual([long.nowMs, long.lateMs], [0, 100]);
   const short = turn.current();
-  set(105);
+  set(119);
   endTurn();
   assert.deepEqual([short.nowMs, short.lateMs, long.lateMs], [100, 0, 100]);
+  const justLong = turn.current();
+  set(139);
+  endTurn();
+  assert.equal(justLong.lateMs, 20);
 });
