@@ -1,3 +1,4 @@
+// Tested in packages/conformance/test/protocols/tcp-keepalive.test.ts.
 import type { ByteTransport, Transport } from "@pipit/core";
 import { createServerTransport } from "@pipit/protocol/internal";
 import { systemCompression } from "@pipit/protocol";

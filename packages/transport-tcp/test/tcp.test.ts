@@ -1,13 +1,16 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
+import dns from "node:dns";
+import { getEventListeners, once } from "node:events";
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { Socket } from "node:net";
+import net, { Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, test } from "node:test";
-import { tcpStreams } from "@pipit/transport-tcp";
-import { TcpStream } from "@pipit/transport-tcp/internal";
-import { noSocketFiles } from "../../../tooling/platform.ts";
+import { tcp, tcpStreams } from "@pipit/transport-tcp";
+import { peerOfSocket, tcpClient, tcpServer, TcpStream } from "@pipit/transport-tcp/internal";
+import { noSocketFiles, socketPath } from "../../../tooling/platform.ts";
+import { until } from "../../../tooling/until.ts";
 import { patient, Station } from "./fixtures.ts";
 import { captureWarnings } from "../../../tooling/warnings.ts";
 
@@ -82,11 +85,120 @@ describe("TCP", () => {
     station.probe(stream);
   });
 
-  test("a name that does not exist is unavailable and says so", async () => {
-    await assert.rejects(transport.connect("no-such-host.invalid:1", patient()), (error: Error) => {
-      assert.match(error.message, /^Cannot connect to no-such-host\.invalid:1: (no such host name|the name server)/u);
-      return true;
+  test("a name that does not exist is unavailable and says so", async (t) => {
+    t.mock.method(dns.promises, "lookup", () => Promise.reject(Object.assign(new Error(), { code: "ENOTFOUND" })));
+    await assert.rejects(transport.connect("no-such-host.invalid:1", patient()), {
+      code: "unavailable",
+      message: "Cannot connect to no-such-host.invalid:1: no such host name (ENOTFOUND)",
     });
+  });
+
+  test("only a name is looked up, and a connection leaves no listener on its signal", async (t) => {
+    await using station = await Station.open(transport);
+    t.mock.method(dns.promises, "lookup", async () => [{ address: "127.0.0.1", family: 4 }]);
+    const events: string[] = [];
+    const onLookup = (host: string) => (events.push(`asked ${host}`), () => void events.push("found"));
+    const options = { ...patient(), onLookup };
+    for (const host of ["127.0.0.1", "orders.invalid"])
+      station.probe(await transport.connect(`${host}:${station.listener.port}`, options));
+    assert.deepEqual([events, getEventListeners(options.signal, "abort")], [["asked orders.invalid", "found"], []]);
+  });
+
+  test("both ends disable Nagle's algorithm unless noDelay is false, and only a server probes by default", async (t) => {
+    const spies = [t.mock.method(net, "connect"), t.mock.method(net, "createServer")];
+    for (const [options, client, server] of [
+      [{}, [true, 0], [true, 600_000]],
+      [{ noDelay: false, keepAliveMs: 5000 }, [false, 5000], [false, 5000]],
+    ] as const) {
+      await using station = await Station.open(tcpStreams(options));
+      await station.pair(tcpStreams(options));
+      const used = spies.map(({ mock }) => mock.calls.at(-1)?.arguments[0] as net.ServerOpts);
+      assert.deepEqual(
+        used.map((each) => [each.noDelay, each.keepAliveInitialDelay]),
+        [client, server],
+      );
+    }
+  });
+
+  test("a closed stream no longer counts towards maxStreams, and a failed accept does not end the listener", async (t) => {
+    const createServer = t.mock.method(net, "createServer");
+    await using station = await Station.open({
+      ...transport,
+      listen: (where, accept) => transport.listen(where, accept, { maxStreams: 1 }),
+    });
+    const server = createServer.mock.calls[0]?.result as net.Server;
+    const { far } = await station.pair(transport);
+    await Promise.all([
+      once(server, "drop"),
+      transport.connect(station.address, patient()).then((stream) => stream.destroy(), ignore),
+    ]);
+    for (const _ of [1, 2]) server.emit("error", new Error("accept EMFILE"));
+    far.destroy();
+    await until(() => new Promise((resolve) => server.getConnections((_, count) => resolve(count === 0))));
+    await station.pair(transport);
+  });
+
+  test("a detached socket delivers the bytes that follow, and its stream reports nothing more", async () => {
+    await using station = await Station.open(transport);
+    const { near, far } = await station.pair(transport);
+    const socket = far.stream.detach?.() as Socket;
+    near.write(Uint8Array.of(1, 2));
+    near.end();
+    const chunks: Buffer[] = [];
+    await once(
+      socket.on("data", (chunk: Buffer) => chunks.push(chunk)),
+      "end",
+    );
+    await once(socket.destroy(), "close");
+    assert.deepEqual(
+      [Buffer.concat(chunks), far.receivedBytes, far.isEnded, far.closeCount],
+      [Buffer.of(1, 2), 0, false, 0],
+    );
+  });
+
+  test("the peer of another server's socket is its address, or that server's Unix socket", async () => {
+    const path = socketPath();
+    for (const where of [{ host: "127.0.0.1", port: 0 }, { path }]) {
+      const server = net.createServer().listen(where);
+      await once(server, "listening");
+      const client = net.connect(
+        "path" in where ? where : { ...where, port: (server.address() as net.AddressInfo).port },
+      );
+      const [[socket]] = await Promise.all([once(server, "connection"), once(client, "connect")]);
+      const { address, secure, local } = peerOfSocket(socket as Socket) ?? {};
+      const expected = "path" in where ? [`unix:${path}`, true] : [`127.0.0.1:${client.localPort}`, false];
+      client.destroy();
+      server.close();
+      assert.deepEqual([address, secure, local], [...expected, true]);
+    }
+    assert.equal(peerOfSocket(new Socket()), undefined);
+    const remote = { remoteAddress: "::ffff:10.0.0.7", remotePort: 9 } as Socket;
+    assert.deepEqual([peerOfSocket(remote)?.address, peerOfSocket(remote)?.local], ["10.0.0.7:9", false]);
+  });
+
+  test("a transport says whether it is encrypted, and rejects an unknown option", () => {
+    const transports = [transport, tcpStreams({ tls: { serverName: "orders" } }), transport.withTls?.(["h2"])];
+    assert.deepEqual(
+      transports.map((each) => [each?.name, each?.isSecured, each?.serverName]),
+      [
+        ["tcp", false, undefined],
+        ["tls", true, "orders"],
+        ["tls", true, undefined],
+      ],
+    );
+    assert.throws(() => tcp({ nodelay: true } as never), /tcp has no option "nodelay"/u);
+  });
+
+  test("each half of tcp() rejects the work of the other half", async () => {
+    await assert.rejects(tcpClient().listen({}, {} as never), /^TypeError: This transport is for clients/u);
+    assert.throws(() => tcpServer().connect("", {} as never), /^TypeError: This transport is for servers/u);
+  });
+
+  test("a port is an integer from 0 to 65535", async () => {
+    // The empty host keeps a valid port from being bound.
+    for (const port of [-1, 1.5, 65_536])
+      await assert.rejects(transport.listen({ port, host: "" }, ignore), /Option port/u);
+    for (const port of [0, 65_535]) await assert.rejects(transport.listen({ port, host: "" }, ignore), /option host/u);
   });
 
   test("a malformed address is invalid_argument", async () => {
@@ -183,6 +295,14 @@ describe("a Unix socket", { skip: noSocketFiles }, () => {
       const message = `Cannot listen on unix:${path}: ${why}`;
       await assert.rejects(transport.listen({ path }, ignore), { code: "invalid_argument", message });
     }
+  });
+
+  test("on Windows, a path that cannot be bound is explained unless it names a pipe", async (t) => {
+    await using directory = new Directory();
+    const { platform } = process;
+    Object.defineProperty(process, "platform", { value: "win32" });
+    t.after(() => Object.defineProperty(process, "platform", { value: platform }));
+    await assert.rejects(transport.listen({ path: directory.path("gone/a.sock") }, ignore), /that of a named pipe/u);
   });
 
   test("connecting to no file says so", async () => {

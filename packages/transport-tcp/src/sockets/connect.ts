@@ -1,3 +1,6 @@
+// Tested in:
+// - packages/conformance/test/protocols/http-proxy.test.ts
+// - packages/conformance/test/protocols/verify-server.test.ts
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import type { ByteConnectOptions, ByteStream, PeerCertificate } from "@pipit/core";

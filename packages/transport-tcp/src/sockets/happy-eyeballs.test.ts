@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { getEventListeners } from "node:events";
 import { test } from "node:test";
 import type { Clock } from "@pipit/core";
 import { type Attempt, attemptDelayMs, happyEyeballs, interleaved } from "./happy-eyeballs.ts";
@@ -6,13 +7,14 @@ import { type Attempt, attemptDelayMs, happyEyeballs, interleaved } from "./happ
 test("address families alternate, beginning with the family of the first address", () => {
   assert.deepEqual(interleaved(["::1", "::2", "::3", "10.0.0.1"]), ["::1", "10.0.0.1", "::2", "::3"]);
   assert.deepEqual(interleaved(["10.0.0.1", "10.0.0.2", "::1"]), ["10.0.0.1", "::1", "10.0.0.2"]);
+  assert.deepEqual(interleaved(["::1", "10.0.0.1", "10.0.0.2"]), ["::1", "10.0.0.1", "10.0.0.2"]);
   assert.deepEqual(interleaved([]), []);
 });
 
-test("the next address is tried after the attempt delay, and the earlier attempt goes on", async () => {
+test("the next address is tried after the 250 ms of RFC 8305, and the earlier attempt goes on", async () => {
   const race = new Race(["::1", "10.0.0.1"]);
   assert.deepEqual(race.started, ["::1"]);
-  race.advance(attemptDelayMs - 1);
+  race.advance(249);
   assert.deepEqual(race.started, ["::1"]);
   race.advance(1);
   assert.deepEqual(race.started, ["::1", "10.0.0.1"]);
@@ -27,7 +29,28 @@ test("the next address is tried at once when one fails", async () => {
   assert.deepEqual(race.started, ["::1", "10.0.0.1"]);
   race.succeed("10.0.0.1");
   assert.equal(await race.result, "10.0.0.1");
+  assert.deepEqual([race.timers.size, race.cancelled, getEventListeners(race.controller.signal, "abort")], [0, [], []]);
+});
+
+test("a failure starts the delay anew, and the last address to fail does not end earlier attempts", async () => {
+  const race = new Race(["10.0.0.1", "10.0.0.2", "10.0.0.3"]);
+  race.advance(100);
+  await race.fail("10.0.0.1", new Error("refused"));
+  race.advance(attemptDelayMs - 1);
+  assert.equal(race.started.length, 2);
+  race.advance(1);
   assert.equal(race.timers.size, 0);
+  await race.fail("10.0.0.3", new Error("refused"));
+  race.succeed("10.0.0.2");
+  assert.deepEqual([await race.result, race.cancelled], ["10.0.0.2", []]);
+});
+
+test("a signal that has already aborted starts no attempt", async () => {
+  const options = { clock: new Race([]), signal: AbortSignal.abort(new Error("Enough")) };
+  await assert.rejects(
+    happyEyeballs(["::1"], () => assert.fail("Started"), options),
+    /Enough/u,
+  );
 });
 
 test("when all fail, a single error is passed on unchanged, several as an AggregateError", async () => {
@@ -48,7 +71,8 @@ test("an abort cancels every attempt and rejects with the signal's reason", asyn
   race.controller.abort(reason);
   await assert.rejects(race.result, reason);
   assert.deepEqual(race.cancelled, ["::1", "10.0.0.1"]);
-  assert.equal(race.timers.size, 0);
+  await race.fail("::1", new Error("cancelled"));
+  assert.deepEqual([race.timers.size, race.started.length], [0, 2]);
 });
 
 test("two that succeed in one turn: one wins, the other is cancelled", async () => {

@@ -27,14 +27,41 @@ test("no_proxy matches domains, ports, addresses and CIDR ranges", () => {
     ["bücher.example", ["xn--bcher-kva.example", "bücher.example"], ["bucher.example"]],
     [
       "10.1.2.3",
-      ["*", "10.1.2.3", "10.1.2.3:443", "10.0.0.0/8"],
-      ["2.3", "10.1.2.30", "10.0.0.0/16", "10.0.0.0/33", "::/0"],
+      ["*", "10.1.2.3", "10.1.2.3:443", "10.0.0.0/8", "10.1.2.3/32"],
+      ["2.3", "10.1.2.2", "10.1.2.30", "10.0.0.0/16", "10.0.0.0/33", "10.0.0.0/x", "::/0"],
     ],
-    ["fd00::443", ["fd00::443", "[fd00:0::443]:443", "fd00::/8"], ["fd00::", "0.0.0.0/0"]],
+    ["fd00::443", ["fd00::443", "[fd00:0::443]:443", "fd00::/8"], ["fd00::", "fd00::442", "fd00::/129", "0.0.0.0/0"]],
   ] as const) {
     for (const list of matching) assert.ok(isDirect(host, list), `${host} in ${list}`);
     for (const list of others) assert.ok(!isDirect(host, list), `${host} not in ${list}`);
   }
+});
+
+test("proxy: true reads the environment of the process", (t) => {
+  const { env } = process;
+  t.after(() => (process.env = env));
+  process.env = { https_proxy: "a" };
+  assert.equal(proxyFor(true, "shop", 1)?.host, "a");
+});
+
+test("no_grpc_proxy comes before no_proxy and NO_PROXY", () => {
+  const isDirect = (env: Record<string, string>): boolean =>
+    proxyFor({ http_proxy: "a", ...env }, "shop", 1) === undefined;
+  const envs = [
+    { no_grpc_proxy: "shop" },
+    { NO_PROXY: "shop" },
+    { no_grpc_proxy: "x", no_proxy: "shop" },
+    { no_proxy: "x", NO_PROXY: "shop" },
+  ];
+  assert.deepEqual(
+    envs.map((env) => isDirect(env as never)),
+    [true, true, false, false],
+  );
+});
+
+test("the credentials of a proxy URL are unescaped, and sent as basic authentication", () => {
+  const authorization = `Proxy-Authorization: Basic ${btoa("ann:p@ss")}\r\n`;
+  assert.deepEqual(proxyFor("ann:p%40ss@proxy:3128", "shop", 1), { host: "proxy", port: 3128, authorization });
 });
 
 test("a malformed proxy URL is an error that does not show it", () => {
@@ -64,5 +91,23 @@ test("a proxy's response may follow 1xx responses and arrive in parts; the serve
   const parts = ["HTTP/1.1 100 Continue\r\n", "\r\nHTTP/1.1 103\nA: b\n\nHTTP/1.0 200 OK\r", "\n\r", "\n\xff\x00"];
   for (const part of parts) socket.push(Buffer.from(part, "latin1"));
   await tunnel;
+  const listeners = ["data", "end", "error"].map((event) => socket.listenerCount(event));
+  assert.deepEqual([socket.isPaused(), listeners], [true, [0, 0, 0]]);
   assert.deepEqual(await once(socket.resume(), "data"), [Buffer.of(255, 0)]);
+});
+
+test("a tunnel fails unless the proxy answers 2xx, with headers that end within 16 KiB", async () => {
+  const unfinished = (bytes: number): string => "HTTP/1.1 200 OK\r\nA: ".padEnd(bytes, "a");
+  for (const [response, message] of [
+    ["HTTP/1.1 407 Who?\r\n\r\n", /HTTP status 407$/u],
+    ["SSH-2.0\r\n\r\n", /malformed/u],
+    [unfinished(16_385), /malformed/u],
+    [unfinished(16_384), /closed the connection/u],
+  ] as const) {
+    const socket = new Duplex({ read() {}, write: (_chunk, _encoding, done) => done() });
+    const tunnel = openTunnel(socket as Socket, { host: "proxy", port: 1, authorization: "" }, "shop", 1);
+    socket.push(response);
+    socket.push(null);
+    await assert.rejects(tunnel, message);
+  }
 });

@@ -1,3 +1,4 @@
+// Tested in packages/conformance/test/protocols/read-buffers.test.ts.
 import type { OnReadOpts, Socket } from "node:net";
 import { builtin, isNode } from "../support/builtin.ts";
 

@@ -6,6 +6,7 @@ import { parseAddress } from "./address.ts";
 test("host:port, [v6]:port and unix:/path are read", () => {
   for (const [address, parsed] of [
     ["127.0.0.1:50051", { type: "tcp", host: "127.0.0.1", port: 50_051 }],
+    ["a:1", { type: "tcp", host: "a", port: 1 }],
     ["orders.internal:1", { type: "tcp", host: "orders.internal", port: 1 }],
     ["[::1]:65535", { type: "tcp", host: "::1", port: 65_535 }],
     ["[fe80::1%eth0]:80", { type: "tcp", host: "fe80::1%eth0", port: 80 }],
@@ -29,6 +30,7 @@ test("anything else is invalid_argument, shown with what was wanted", () => {
     ["localhost:1e3", "a port between 1 and 65535 after the last colon"],
     ["localhost: 80", "a port between 1 and 65535 after the last colon"],
     ["::1:50051", "brackets around an IPv6 address, as in [::1]:50051"],
+    ["[::1:50051", "brackets around an IPv6 address, as in [::1]:50051"],
     ["[localhost]:50051", "an IPv6 address between the brackets"],
     ["http://localhost:50051", "a host name or IP address, without a scheme, user or path"],
     ["user@localhost:50051", "a host name or IP address, without a scheme, user or path"],
@@ -36,6 +38,7 @@ test("anything else is invalid_argument, shown with what was wanted", () => {
   ] as const) {
     assert.throws(() => parseAddress(address), {
       code: "invalid_argument",
+      handled: "no",
       message: `Address ${JSON.stringify(address)}: expected ${wanted}`,
     });
   }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { runInNewContext } from "node:vm";
 import { RpcError } from "@pipit/core";
-import { connectError, listenError, streamError } from "./node-error.ts";
+import { connectError, ignoredCertificateError, listenError, platformCode, streamError } from "./node-error.ts";
 
 const refused = withCode("connect ECONNREFUSED 127.0.0.1:1", "ECONNREFUSED");
 
@@ -54,6 +54,26 @@ test("an RpcError passes as it is", () => {
   const own = new RpcError("invalid_argument", "Address");
   assert.equal(connectError("db:1", own), own);
   assert.equal(streamError("db:1", own), own);
+  assert.equal(listenError({ address: "db:1", host: "db", port: 1, path: undefined }, own), own);
+});
+
+test("only a string counts as the code of an error", () => {
+  const codes = [refused, { code: 7 }, {}, null, "EPIPE"].map(platformCode);
+  assert.deepEqual(codes, ["ECONNREFUSED", undefined, undefined, undefined, undefined]);
+});
+
+test("the original error is the cause of each translated error", () => {
+  const bindAddress = { address: "db:1", host: "db", port: 1, path: undefined };
+  const errors = [
+    streamError("db:1", refused),
+    listenError(bindAddress, refused),
+    ignoredCertificateError("db:1", refused),
+  ];
+  assert.deepEqual(
+    errors.map(({ code }) => code),
+    ["unavailable", "unavailable", "unauthenticated"],
+  );
+  for (const { cause } of errors) assert.equal(cause, refused);
 });
 
 test("a broken stream is unavailable, and whether it was handled stays open", () => {
@@ -74,6 +94,10 @@ test("a failed listen names the address and what to do about it", () => {
     [path, "EACCES", "permission_denied", "no permission to create a socket at that path"],
     [port, "EADDRNOTAVAIL", "invalid_argument", "this machine has no address 10.0.0.1"],
     [port, "ENOTFOUND", "invalid_argument", "cannot resolve host 10.0.0.1"],
+    [port, "EPERM", "permission_denied", "permission denied"],
+    [port, "EAI_AGAIN", "unavailable", "the name server did not respond"],
+    [port, "EAFNOSUPPORT", "invalid_argument", "the address family of 10.0.0.1 is not supported"],
+    [port, "EMFILE", "resource_exhausted", "this process has too many files open"],
     [path, "ENOENT", "invalid_argument", "the directory does not exist"],
     [port, "ETIMEDOUT", "unavailable", "the connection timed out (ETIMEDOUT)"],
   ] as const) {

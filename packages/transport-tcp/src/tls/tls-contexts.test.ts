@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { AsyncLocalStorage } from "node:async_hooks";
+import { createPrivateKey } from "node:crypto";
 import { test } from "node:test";
 import { virtualClock } from "@pipit/simulation";
 import { identity } from "../../test/fixtures.ts";
@@ -77,4 +79,51 @@ test("a server that requests client certificates trusts no authority that its fu
   await clock.advance(1_000);
   assert.equal(await cache.get(), earlier);
   assert.equal(errors.length, 1);
+});
+
+test("certificates are reloaded once a second if any of them comes from a function", async () => {
+  for (const [options, isReloaded] of [
+    [{ cert: first, key, ca: first, names: { a: renewed } }, false],
+    [{ cert: first, key: () => key }, true],
+    [{ ca: () => first }, true],
+    [{ names: { a: { cert: () => first, key } } }, true],
+  ] as const) {
+    const clock = virtualClock(5000);
+    const cache = new TlsContextCache(options, clock, assert.ifError);
+    const [earlier, concurrent] = await Promise.all([cache.get(), cache.get()]);
+    await clock.advance(999);
+    assert.deepEqual([concurrent === earlier, (await cache.get()) === earlier], [true, true]);
+    await clock.advance(1);
+    const later = await cache.get();
+    // A new context would end the resumption of sessions.
+    assert.deepEqual([later !== earlier, later.main === earlier.main], [isReloaded, true]);
+    await clock.advance(0);
+    assert.equal(clock.waitingCount, 0);
+  }
+});
+
+test("PEM may be bytes or a list of parts, and a key may be encrypted", async () => {
+  const passphrase = "secret";
+  const encrypted = createPrivateKey(key).export({ type: "pkcs8", format: "pem", cipher: "aes-128-cbc", passphrase });
+  const options = {
+    cert: new TextEncoder().encode(first),
+    key: encrypted,
+    passphrase,
+    ca: [first, Buffer.from(renewed.cert)],
+  };
+  const { main } = await new TlsContextCache(options, virtualClock(), assert.ifError).get();
+  assert.deepEqual([main.options.cert, main.options.ca], [first, `${first}\n${renewed.cert}`]);
+});
+
+test("a function runs in the async context of its transport, and any value that it throws is reported", async () => {
+  const owner = new AsyncLocalStorage<string>();
+  const { cache, clock, errors } = owner.run("transport", () =>
+    // oxlint-disable-next-line typescript/prefer-promise-reject-errors -- a user's function may do so
+    caching((question) => (question === 1 ? first : Promise.reject(owner.getStore()))),
+  );
+  await cache.get();
+  await clock.advance(1_000);
+  await owner.run("call", () => cache.get());
+  owner.disable();
+  assert.deepEqual(errors, ["transport"]);
 });

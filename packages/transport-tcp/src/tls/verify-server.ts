@@ -1,3 +1,4 @@
+// Tested in packages/conformance/test/protocols/verify-server.test.ts.
 import type { PeerCertificate } from "@pipit/core";
 import { describeValue, keepScope } from "@pipit/core/internal";
 import type { TlsOptions } from "./tls-options.ts";
