@@ -92,3 +92,93 @@ test("targetLatencyMs must be positive", () => {
     assert.throws(handle, /Option targetLatencyMs: expected more than 0/);
   }
 });
+
+/** Runs `count` calls that end at `nowMs`. The first `slow` of them take `slowMs`, and the others `otherMs`. */
+function endCalls(
+  limiter: LatencyLimiter,
+  nowMs: number,
+  { count = 8, slow = 8, slowMs = 101, otherMs = 100 } = {},
+): void {
+  for (let index = 0; index < count; index++) {
+    limiter.started();
+    limiter.ended(nowMs, nowMs - (index < slow ? slowMs : otherMs));
+  }
+}
+
+/** A limiter whose first window began at 1,000 ms, and lasted for `windowMs`. */
+function afterWindow(windowMs = 50, calls: Parameters<typeof endCalls>[2] = {}): LatencyLimiter {
+  const limiter = new LatencyLimiter(targetLatencyMs);
+  limiter.admits(1000, 1);
+  endCalls(limiter, 1000 + windowMs, calls);
+  return limiter;
+}
+
+/** Starts calls until one is rejected, and returns their number. 99 stands for no limit. */
+function fill(limiter: LatencyLimiter, nowMs: number, criticality: 0 | 1 | 2 = 1): number {
+  let count = 0;
+  for (; count < 99 && limiter.admits(nowMs, criticality); count++) limiter.started();
+  return count;
+}
+
+test("as many calls may run as complete within the target, but at least three, and more if they are critical", () => {
+  assert.deepEqual(
+    ([0, 1, 2] as const).map((criticality) => fill(afterWindow(), 1050, criticality)),
+    [12, 16, 20],
+  );
+  assert.deepEqual(
+    [100, 1000].map((windowMs) => fill(afterWindow(windowMs), 1000 + windowMs)),
+    [8, 3],
+  );
+});
+
+test("a limit needs half a target and eight calls, which take longer than the target", () => {
+  const limiters = [afterWindow(49), afterWindow(50, { count: 7 }), afterWindow(50, { slowMs: 100 })];
+  assert.deepEqual(
+    limiters.map((limiter) => fill(limiter, 1050)),
+    [99, 99, 99],
+  );
+});
+
+test("each window moves the limit halfway to its throughput, unless most calls take less than half the target", () => {
+  const limits = [{}, { slow: 0, otherMs: 50 }, { slow: 2, otherMs: 49 }, { slow: 1, otherMs: 49 }].map((calls) => {
+    const limiter = afterWindow();
+    endCalls(limiter, 1150, calls);
+    return fill(limiter, 1150);
+  });
+  assert.deepEqual(limits, [12, 12, 12, 99]);
+});
+
+test("after a rejection, calls of that criticality are rejected until a third of the limit is free", () => {
+  const limiter = afterWindow();
+  fill(limiter, 1050);
+  for (let count = 0; count < 5; count++) limiter.ended(1050, 0);
+  assert.deepEqual([limiter.admits(1050, 0), limiter.admits(1050, 1)], [true, false]);
+  limiter.ended(1050, 0);
+  assert.equal(fill(limiter, 1050), 6);
+});
+
+test("a limit lasts for five targets after a rejection, and for fifteen while no window ends", () => {
+  assert.deepEqual(
+    [1550, 1551].map((nowMs) => fill(afterWindow(), nowMs)),
+    [16, 99],
+  );
+  const limiter = afterWindow();
+  fill(limiter, 1050);
+  assert.deepEqual(
+    [1550, 2050, 2550, 2551].map((nowMs) => limiter.admits(nowMs, 1)),
+    [false, false, false, true],
+  );
+});
+
+test("a call may wait one target for the event loop, but only a quarter for one target after a call waited too long", () => {
+  const limiter = new LatencyLimiter(targetLatencyMs);
+  const waitsAt = (nowMs: number) => ([0, 1, 2] as const).map((criticality) => limiter.maxWaitMs(nowMs, criticality));
+  limiter.waitedTooLong(1000, 1);
+  assert.deepEqual(
+    [waitsAt(1099), waitsAt(1100)],
+    [
+      [75, 25, 125],
+      [75, 100, 125],
+    ],
+  );
+});

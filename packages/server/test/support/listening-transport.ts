@@ -9,14 +9,19 @@ import type {
   Metadata,
   Method,
   RpcError,
+  ServerIdentity,
   StreamPeer,
   Transport,
 } from "@pipit/protocol";
+
+/** The members in which a call differs from the default {@link ScriptedCall}. */
+export type CallScript = Partial<ScriptedCall & IncomingCall>;
 
 /** A transport without bytes, in which the test makes the calls. */
 export class ListeningTransport implements Transport {
   readonly name = "scripted";
   acceptor: CallAcceptor | undefined;
+  identity: ServerIdentity | undefined;
 
   connect(): ClientConnection {
     throw new Error("This transport only listens");
@@ -24,6 +29,7 @@ export class ListeningTransport implements Transport {
 
   listen(_where: unknown, options: ListenOptions): Promise<Listener> {
     this.acceptor = options.acceptor;
+    this.identity = options.identity;
     const nothing = (): void => undefined;
     const listener = {
       address: "host:1",
@@ -37,7 +43,7 @@ export class ListeningTransport implements Transport {
   }
 
   /** Lets a call arrive at the server. */
-  call(method: Method, request: unknown, more: Partial<ScriptedCall> = {}): ScriptedCall {
+  call(method: Method, request: unknown, more: CallScript = {}): ScriptedCall {
     const call = Object.assign(new ScriptedCall(method, request), more);
     if (this.acceptor === undefined) throw new Error("Nobody listens");
     this.acceptor.onCall(call);
@@ -68,6 +74,10 @@ export class ScriptedCall implements IncomingCall {
   replied: unknown = undefined;
   error: RpcError | undefined = undefined;
   sent: unknown[] = [];
+  /** The response headers, once for each time that they were sent. */
+  readonly headers: Metadata[] = [];
+  trailers: Metadata | undefined = undefined;
+  retriesLeft: number | undefined = undefined;
 
   constructor(method: Method, request: unknown) {
     this.method = method;
@@ -80,26 +90,28 @@ export class ScriptedCall implements IncomingCall {
 
   accept(): void {}
 
-  sendMetadata(): void {}
+  sendMetadata(metadata: Metadata): void {
+    this.headers.push(metadata);
+  }
 
   send(item: unknown): void {
     this.sent.push(item);
   }
 
-  release(): void {}
+  release(_bytes: number): void {}
 
-  reply(message: unknown): void {
+  reply(message: unknown, trailers?: Metadata, retriesLeft?: number): void {
     this.replied = message;
-    this.#end("reply");
+    this.#end("reply", trailers, retriesLeft);
   }
 
-  end(): void {
-    this.#end("end");
+  end(trailers?: Metadata, retriesLeft?: number): void {
+    this.#end("end", trailers, retriesLeft);
   }
 
-  fail(error: RpcError): void {
+  fail(error: RpcError, trailers?: Metadata, retriesLeft?: number): void {
     this.error = error;
-    this.#end("fail");
+    this.#end("fail", trailers, retriesLeft);
   }
 
   refuse(error: RpcError): void {
@@ -107,9 +119,11 @@ export class ScriptedCall implements IncomingCall {
     this.#end("refuse");
   }
 
-  #end(how: string): void {
+  #end(how: string, trailers?: Metadata, retriesLeft?: number): void {
     if (this.ended !== undefined) throw new Error(`Ended by ${how} after ${this.ended}`);
     this.ended = how;
     this.open = false;
+    this.trailers = trailers;
+    this.retriesLeft = retriesLeft;
   }
 }
