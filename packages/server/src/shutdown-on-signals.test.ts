@@ -74,3 +74,67 @@ test("onClosed may return any value, while the type ShutdownOptions keeps its na
   const result: void | Promise<void> = options.onClosed?.();
   assert.equal(await result, undefined);
 });
+
+test("a server that cannot close sets the exit code, after the default grace period of 10 s", async (t) => {
+  const clock = virtualClock();
+  const write = t.mock.method(process.stderr, "write", () => true);
+  const closed: (CloseOptions | undefined)[] = [];
+  const { exitCode } = process;
+  t.after(() => (process.exitCode = exitCode));
+  shutdownOnSignals(fakeServer(closed, true), { clock, onClosed: () => assert.fail("Not closed") });
+  process.emit("SIGTERM");
+  await clock.advance(5000);
+  const written = write.mock.calls.map(({ arguments: [text] }) => text);
+  assert.deepEqual(
+    [closed, process.exitCode, written],
+    [[{ graceMs: 10_000 }], 1, ["The server could not close: Error: stuck\n"]],
+  );
+});
+
+test("the timers of a shutdown do not keep the process alive, and a server without calls says nothing", async (t) => {
+  const write = t.mock.method(process.stderr, "write", () => true);
+  const idle = { close: () => new Promise<void>(() => undefined), stats: () => ({ inFlight: 0 }) } as Server;
+  const [closedClock, idleClock] = [virtualClock(), virtualClock()];
+  for (const [server, clock] of [
+    [fakeServer([]), closedClock],
+    [idle, idleClock],
+  ] as const) {
+    shutdownOnSignals(server, { clock });
+    process.emit("SIGTERM");
+    await clock.run();
+    assert.equal(clock.now(), 0);
+  }
+  await idleClock.advance(5000);
+  assert.equal(write.mock.callCount(), 0);
+});
+
+test("a second signal exits with the shell's code, if another listener has replaced the default", (t) => {
+  const exit = t.mock.method(process, "exit", () => undefined as never);
+  const other = (): void => undefined;
+  for (const signal of ["SIGTERM", "SIGINT"] as const) {
+    process.on(signal, other);
+    shutdownOnSignals(fakeServer([]), { signals: [signal], clock: virtualClock() });
+    process.emit(signal);
+    process.emit(signal);
+    process.off(signal, other);
+  }
+  assert.deepEqual(
+    exit.mock.calls.map(({ arguments: [code] }) => code),
+    [143, 130],
+  );
+});
+
+test("the channel to a parent process no longer keeps a closed server's process alive", async (t) => {
+  const unref = t.mock.fn();
+  Object.assign(process, { channel: { unref } });
+  t.after(() => Reflect.deleteProperty(process, "channel"));
+  const clock = virtualClock();
+  shutdownOnSignals(fakeServer([]), { clock });
+  process.emit("SIGTERM");
+  await clock.advance(0);
+  assert.equal(unref.mock.callCount(), 1);
+});
+
+test("an unknown option is rejected", () => {
+  assert.throws(() => shutdownOnSignals(fakeServer([]), { grace: 1 } as never), /no option "grace"/);
+});

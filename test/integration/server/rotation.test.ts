@@ -252,6 +252,15 @@ for (const [kind, hasSetServing] of [
   });
 }
 
+test("a server without a weight that has never been ready returns with weight 1", async (t) => {
+  const { registry, share } = capturing(false);
+  const server = named(t, "a", { registry });
+  await server.setServing(false);
+  await server.listen();
+  await server.setServing(true);
+  assert.equal(await share(), 1);
+});
+
 test("a weight of 0 stays, although it was set on a server that had never been ready", async (t) => {
   const { registry, leases, share } = capturing(true);
   const server = named(t, "a", { registry, weight: 2 });

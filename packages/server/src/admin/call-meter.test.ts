@@ -37,3 +37,43 @@ test("latencies outside the histogram count in its first and last bucket", () =>
   const { p50Ms, p99Ms = 0 } = meter.rates();
   assert.deepEqual([p50Ms, p99Ms > 3_600_000], [0.001, true]);
 });
+
+test("a rate spans at least one second, and a call counts until the end of the next period of 10 s", () => {
+  const { time, meter } = meterAt(0);
+  meter.record(true, -8);
+  const rates = [0, 2000, 19_999, 20_000].map((nowMs) => {
+    time.nowMs = nowMs;
+    const { callsPerSecond, errorsPerSecond, p50Ms = 0 } = meter.rates();
+    return [callsPerSecond, errorsPerSecond, Math.round(p50Ms)];
+  });
+  assert.deepEqual(rates, [
+    [1, 1, 8],
+    [0.5, 0.5, 8],
+    [1 / 19.999, 1 / 19.999, 8],
+    [0, 0, 0],
+  ]);
+});
+
+test("the 99th percentile ignores one slow call in a hundred, but not two", () => {
+  const p99s = [1, 2].map((slowCount) => {
+    const { meter } = meterAt(0);
+    for (let call = 0; call < 100; call++) meter.record(false, call < slowCount ? -8 : -1);
+    return Math.round(meter.rates().p99Ms ?? 0);
+  });
+  assert.deepEqual(p99s, [1, 8]);
+});
+
+test("rates are right again after a long silence", () => {
+  const { time, meter } = meterAt(0);
+  time.nowMs = 95_000;
+  for (let call = 0; call < 30; call++) meter.record(false, undefined);
+  assert.equal(meter.rates().callsPerSecond, 2);
+});
+
+test("percentiles cover the calls of the previous period and of the current one", () => {
+  const { time, meter } = meterAt(0);
+  for (const latencyMs of [8, 8]) meter.record(false, -latencyMs);
+  time.nowMs = 10_000;
+  for (const latencyMs of [1, 1, 1, 8, 8]) meter.record(false, time.nowMs - latencyMs);
+  assert.equal(Math.round(meter.rates().p50Ms ?? 0), 8);
+});

@@ -42,3 +42,14 @@ test("an estimate runs no trap of a Proxy, and no iterator of a subclass", (t) =
   for (const collection of collections) estimateSize(collection);
   assert.equal(run.mock.callCount(), 0);
 });
+
+test("the first 8 elements stand for a collection, and 128 objects for a value", () => {
+  const texts = (long: number) => Array.from({ length: 16 }, (_, index) => (index === long ? "x".repeat(100) : ""));
+  assert.deepEqual([texts(7), texts(8), new Set(["ab", null]), new ArrayBuffer(9)].map(estimateSize), [200, 0, 10, 9]);
+  const nested = (depth: number): unknown => (depth === 0 ? new Uint8Array(100) : { inner: nested(depth - 1) });
+  assert.deepEqual([nested(128), nested(129)].map(estimateSize), [100, 8]);
+});
+
+test("a value that cannot be measured counts as nothing", () => {
+  assert.equal(estimateSize(Object.create(Map.prototype)), 0);
+});

@@ -4,6 +4,7 @@ import { test } from "node:test";
 import { type Context, serverStream, service } from "@pipit/core";
 import { virtualClock } from "@pipit/simulation";
 import { ListeningTransport } from "../../test/support/listening-transport.ts";
+import { never, scriptedServer } from "../../test/support/scripted-server.ts";
 import { createServer } from "../create-server.ts";
 
 const Feed = service("server.Feed", { watch: serverStream<string, string>() });
@@ -31,3 +32,25 @@ for (const kind of ["a generator", "an async function that returns a generator"]
     await clock.runUntil(server.close());
   });
 }
+
+test("headers are flushed while an async handler waits, but not if it fails at once or returns an array", async (t) => {
+  const { clock, call } = await scriptedServer(t);
+  const scripts = [never, async () => assert.fail("A bug"), () => []];
+  const calls = scripts.map((script) => call("stream", script, { flushesHeaders: true }));
+  await clock.advance(1);
+  assert.deepEqual(
+    calls.map(({ headers }) => headers.length),
+    [1, 0, 0],
+  );
+});
+
+test("headers that cannot be flushed fail the call, and close the handler's iterator", async (t) => {
+  const { clock, call, reported } = await scriptedServer(t);
+  const iterator = { next: never, return: t.mock.fn(async () => ({ done: true })) };
+  const script = ({ replyMetadata }: Context) => (
+    replyMetadata.set("a", "1"), { [Symbol.asyncIterator]: () => iterator }
+  );
+  const stream = call("stream", script, { flushesHeaders: true, maxMetadataBytes: 1 });
+  await clock.advance(1);
+  assert.deepEqual([stream.error?.code, reported.length, iterator.return.mock.callCount()], ["internal", 1, 1]);
+});

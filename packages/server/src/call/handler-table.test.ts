@@ -52,3 +52,24 @@ test("names from Object.prototype do not count as methods", () => {
   table.add(Echo, { say: () => "" });
   for (const name of ["toString", "constructor", "__proto__"]) assert.equal(table.lookup("test.Echo", name), undefined);
 });
+
+test("a method's compress overrides that of its service, and unknown options are rejected", () => {
+  const table = new HandlerTable();
+  table.add(
+    Echo,
+    { say: () => "", ask: () => "" },
+    { compress: true, methods: { say: undefined, ask: { compress: false } } },
+  );
+  assert.deepEqual(
+    ["say", "ask"].map((name) => table.lookup(Echo.name, name)?.compress),
+    [true, false],
+  );
+  for (const [options, message] of [
+    [{ compres: true }, /no option "compres"/],
+    [{ methods: { sya: {} } }, /sya/],
+    [{ methods: { say: { timeoutMs: 1 } } }, /no option "timeoutMs"/],
+  ] as const) {
+    assert.throws(() => new HandlerTable().add(Echo, {}, options as never), message);
+  }
+  assert.throws(() => new HandlerTable().add(Echo, null as never), /expected an object or a class instance, got null/);
+});

@@ -1,3 +1,4 @@
+// Tested in test/stress/memory/ended-calls.test.ts.
 import type { Method, RpcError } from "@pipit/core";
 
 /** What {@link OutlivedCalls} needs of a call. */
