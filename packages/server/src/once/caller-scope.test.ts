@@ -19,6 +19,12 @@ const cases: readonly (readonly [address: string, host: string])[] = [
   ["[::ffff:c000:207]:5000", "192.0.2.7"],
   ["[::ffff:192.168.100.200]:5000", "192.168.100.200"],
   ["[::ffff:192.0.2.7%eth0]:5000", "192.0.2.7"],
+  ["[::ffff:255.255.255.255]:5000", "255.255.255.255"],
+  ["[1::ffff:c000:207]:5000", "1:0:0:0::/64"],
+  ["[::1:ffff:c000:207]:5000", "0:0:0:0::/64"],
+  ["[::fffe:c000:207]:5000", "0:0:0:0::/64"],
+  ["[1:2:3:4::5:6:7:8]:1", "1:2:3:4::/64"],
+  ["[1:2:3:4::5:6:7:8:9]:1", "[1:2:3:4::5:6:7:8:9]"],
   ["[2001:db8::ffff:c000:207]:5000", "2001:db8:0:0::/64"],
   ["[64:ff9b::192.0.2.7]:5000", "64:ff9b:0:0::/64"],
   ["unix:/run/x.sock", "unix"],
@@ -62,6 +68,7 @@ test("an anonymous caller's key, if it sends one, needs 20 characters", () => {
   for (const idempotencyKey of [undefined, "k".repeat(20)]) {
     assert.equal(scope(callWith({ idempotencyKey, identity: "gateway" })), '{"anonymous":"gateway"}');
   }
+  assert.equal(callerScope(() => "tenant", true)(callWith({ identity: "gateway" })), '{"anonymous":"tenant"}');
   const refusal = { code: "invalid_argument", handled: "no", message: /at least 20 characters/ };
   assert.throws(() => scope(callWith({ idempotencyKey: "k".repeat(19) })), refusal);
 });
@@ -72,4 +79,22 @@ test("a server without identify warns if a once call has locals, which may hold 
   const [text, type] = warn.mock.calls[0]?.arguments ?? [];
   assert.match(String(text), /scope\.Orders\/place has locals, .* Set the identify option/);
   assert.equal(type, "PipitWarning");
+});
+
+test("a callerKey that rejects or returns an empty list names no caller", async () => {
+  for (const callerKey of [() => Promise.reject(new Error("No tenant")), () => []])
+    assert.throws(() => callerScope(callerKey as never, false)(callWith({})), /^TypeError: Option callerKey/);
+  // The test runner fails a test during which a rejection is unhandled.
+  await new Promise(setImmediate);
+});
+
+test("a server without identify warns of the usual names of credentials", (t) => {
+  const warn = t.mock.method(process, "emitWarning", () => {});
+  const credentials = "auth x-key proxy-authorization cookie x-session-id jwt access_token".split(" ");
+  for (const name of [...credentials, "author", "sort-key"])
+    callerScope(undefined, false)(callWith({ hasMetadata: true, metadata: [[name, ""]] }));
+  assert.deepEqual(
+    warn.mock.calls.map(({ arguments: [text] }) => /has (\S+) metadata/.exec(String(text))?.[1]),
+    credentials,
+  );
 });

@@ -8,10 +8,10 @@ import { calledMethod, convertBytes, type ConvertibleReply } from "./store-exten
 test("a memory store that outlives a reload of the contract matches fields by name", async () => {
   const [Before, After] = [struct({ id: u32, count: u32 }), struct({ count: u32, id: u32 })];
   const store = memoryReplyStore();
-  function claim(reply: typeof Before) {
+  const plain = { caller: "", owner: "", method: "Shop/buy", key: "k", requestDigest: "", remainingMs: 1000 };
+  function claim(reply: typeof Before, key = "k") {
     const method: Method = service("Shop", { buy: unary(u32, reply, { idempotency: "once" }) }).methods.buy;
-    const name = { caller: "", owner: "", method: "Shop/buy", key: "k" };
-    const request = { ...name, requestDigest: "", remainingMs: 1000, [calledMethod]: () => method };
+    const request = { ...plain, key, [calledMethod]: () => method };
     return store.claim(request);
   }
   const [first, waiting] = [await claim(Before), await claim(After)];
@@ -24,4 +24,10 @@ test("a memory store that outlives a reload of the contract matches fields by na
   for (const reply of [await waiting.reply, later.reply] as ConvertibleReply[])
     assert.deepEqual(After.decode(reply[convertBytes]?.(bytes) ?? bytes), { id: 7, count: 1 });
   assert.deepEqual(unchanged.reply, { type: "reply", bytes });
+  // A wrapper of the store may copy only the members that it knows.
+  assert.deepEqual(await store.claim(plain), unchanged);
+  const other = await store.claim({ ...plain, key: "other" });
+  assert.ok(other.type === "claimed");
+  await other.commit({ type: "reply", bytes });
+  assert.deepEqual(await claim(After, "other"), unchanged);
 });

@@ -241,6 +241,15 @@ test("only the store releases the connection, whose next user is not intercepted
   }
 });
 
+test("the store's COMMIT is not replaced although the handler has wrapped query", async () => {
+  const { connection, lent, sent } = lend();
+  const query = connection.query.bind(connection);
+  connection.query = (...args) => query(...args);
+  lent.end(true);
+  await lent.query("COMMIT");
+  assert.deepEqual(sent, ["COMMIT"]);
+});
+
 test("a savepoint is gone if there is no transaction, or another one", () => {
   const errors = [sqlError("25P01"), sqlError("3B001"), sqlError("25P02"), undefined];
   assert.deepEqual(errors.map(isSavepointGone), [true, true, false, false]);

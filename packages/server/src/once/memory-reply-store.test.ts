@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
 import type { RpcError } from "@pipit/core";
 import { virtualClock } from "@pipit/simulation";
 import { memoryReplyStore } from "./memory-reply-store.ts";
@@ -93,7 +95,9 @@ test("an entry expires after ttlMs, but not earlier than a minute after the dead
   await claimed(store.claim(request)).commit(reply);
   await clock.advance(60_999);
   assert.equal((store.claim(request) as ReplyClaim).type, "replied");
-  await clock.advance(2);
+  await clock.advance(1);
+  await claimed(store.claim({ ...request, remainingMs: Infinity })).commit(reply);
+  await clock.advance(100);
   claimed(store.claim(request));
 });
 
@@ -200,9 +204,11 @@ test("a full store asks for a retry when its first entry expires, or after ttlMs
   const first = claimed(store.claim(request));
   assert.deepEqual(other(), { type: "full", retryAfterMs: 100_000 });
   await first.commit(reply);
-  await clock.advance(40_000);
+  await clock.advance(40_000.5);
   assert.deepEqual(other(), { type: "full", retryAfterMs: 60_000 });
-  await clock.advance(60_000);
+  await clock.advance(59_999);
+  assert.deepEqual(other(), { type: "full", retryAfterMs: 1 });
+  await clock.advance(0.5);
   claimed(other());
 });
 
@@ -266,8 +272,51 @@ test("a caller gets its whole share back by releasing its calls, and keeps what 
   };
   const claims = claimUntilFull();
   assert.equal(claims.length, 94);
+  for (const claim of claims.splice(0, 10)) await claim.release?.();
+  claims.push(...claimUntilFull());
+  assert.equal(claims.length, 94);
   for (const claim of claims.slice(1)) await claim.release?.();
   assert.equal(claimUntilFull().length, 93);
+});
+
+test("a caller gets back as many entries as have expired", async (t) => {
+  captureWarnings(t);
+  const clock = virtualClock();
+  const store = memoryReplyStore({ clock, maxEntries: 100 });
+  const call = (key: number) => store.claim({ ...request, key: `${key}` }) as ReplyClaim;
+  for (let key = 0; key < 10; key++) await claimed(call(key)).commit(reply);
+  for (let key = 10; key < 94; key++) claimed(call(key));
+  await clock.advance(600_000);
+  for (let key = 94; key < 104; key++) claimed(call(key));
+  assert.equal(call(104).type, "full");
+});
+
+test("a new call drops as many old replies as it needs", async (t) => {
+  captureWarnings(t);
+  const clock = virtualClock();
+  const store = memoryReplyStore({ clock, maxBytes: 10_000 });
+  const [small, large] = ["small", "large"].map((key, i) => store.claim({ ...request, key, remainingMs: i }));
+  await claimed(small).commit(reply);
+  await claimed(large).commit({ type: "reply", bytes: new Uint8Array(10_000) });
+  await clock.advance(1);
+  claimed(store.claim(request));
+});
+
+test("nothing of an expired entry or of its caller stays in memory", async () => {
+  setFlagsFromString("--expose-gc");
+  const clock = virtualClock();
+  const store = memoryReplyStore({ clock });
+  /** The entry refers to its caller's share, and that to the caller's name. Only an object can be observed. */
+  function callAs(name: object): WeakRef<object> {
+    void claimed(store.claim({ ...request, owner: name as never })).commit(reply);
+    return new WeakRef(name);
+  }
+  const owner = (() => callAs({}))();
+  await clock.advance(600_000);
+  claimed(store.claim(request));
+  await new Promise(setImmediate);
+  (runInNewContext("gc") as () => void)();
+  assert.deepEqual([owner.deref(), (store.claim(request) as ReplyClaim).type], [undefined, "running"]);
 });
 
 test("bytes that are a view are copied, so that the store keeps no larger buffer alive", async () => {
@@ -316,6 +365,17 @@ test("a store warns once when it reaches 90 % of a limit, and names that limit",
     assert.match(String(text), new RegExp(`nearly full.*raise ${name} from ${limit}, or lower ttlMs from 600000`));
     assert.equal(type, "PipitWarning");
   }
+});
+
+test("by default a store has 150,000 entries and 160 MiB", async (t) => {
+  const warn = captureWarnings(t);
+  const byCount = memoryReplyStore({ clock: virtualClock() });
+  for (let key = 1; key < 135_000; key++) void byCount.claim({ ...request, key: `${key}` });
+  await claimed(byCount.claim(request)).commit(reply);
+  const byBytes = memoryReplyStore({ clock: virtualClock() });
+  await claimed(byBytes.claim(request)).commit({ type: "reply", bytes: new Uint8Array(144 * 2 ** 20) });
+  const limits = warn.mock.calls.map(({ arguments: [text] }) => /raise (.*),/.exec(String(text))?.[1]);
+  assert.deepEqual(limits, ["maxEntries from 150000", `maxBytes from ${160 * 2 ** 20}`]);
 });
 
 test("the time of a claim does not depend on the number of running calls", () => {

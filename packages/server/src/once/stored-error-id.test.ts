@@ -32,5 +32,10 @@ test("the stored error of a cancelled handler names an id only if onError has go
   assert.match(String(await retryOf("abortUnderJest")), /cancelled or timed out$/);
   assert.equal(ids.length, 0);
   assert.equal(await retryOf("bug"), `The handler failed, error id ${ids[0]}`);
+
+  // No retry can get the error of a call without a key.
+  transport.call(Orders.methods.place, "bug").handler?.onCancel(new RpcError("cancelled", "The caller left"));
+  await new Promise((resolve) => setImmediate(resolve));
+  assert.equal(ids.length, 1);
   await server.close();
 });

@@ -25,8 +25,9 @@ test("a declared error is stored, whatever its code", () => {
   for (const code of codes) assert.ok(isStored(new RpcError(code, ""), code, "declined"), code);
 });
 
-test("a bug is not stored", () => {
-  for (const thrown of [new Error("bug"), { code: "not_found" }, undefined]) assert.ok(!isStored(thrown, "internal"));
+test("a bug is not stored, whatever code the caller gets", () => {
+  for (const thrown of [new Error("bug"), { code: "not_found" }, undefined])
+    for (const code of codes) assert.ok(!isStored(thrown, code), code);
 });
 
 test("the error of a nested call is not stored, even with another message", () => {

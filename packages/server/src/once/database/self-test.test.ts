@@ -4,7 +4,7 @@ import { ModelDatabase, type ModelTransaction } from "../../../test/support/mode
 import { databaseReplyStore } from "./database-reply-store.ts";
 import type { DatabaseReplyStoreOptions } from "./options.ts";
 import type { ReplyRow } from "./reply-row.ts";
-import { findMistake } from "./self-test.ts";
+import { canStoreSchemas, findMistake } from "./self-test.ts";
 
 type Options = DatabaseReplyStoreOptions<ModelTransaction>;
 
@@ -98,6 +98,32 @@ test("the test's rows have every column, since a table requires them", async () 
   const insert: Options["insert"] = (tx, row) => (columns.add(Object.keys(row).sort().join()), options.insert(tx, row));
   await findMistake({ ...options, insert });
   assert.deepEqual([...columns], ["body,call,digest,error,expires,id"]);
+});
+
+test("the test's rows fit the documented columns and expire after a day, and its transactions get a minute", async (t) => {
+  const nowMs = Date.now();
+  t.mock.method(Date, "now", () => nowMs);
+  const { options } = new ModelDatabase();
+  const seen = new Set<unknown>();
+  await findMistake({
+    ...options,
+    transaction: (run, timeoutMs) => (seen.add(timeoutMs), options.transaction(run, timeoutMs)),
+    insert(transaction, row) {
+      seen.add(`${row.id.length} ${row.digest.length} ${row.expires.getTime() - nowMs}`);
+      return options.insert(transaction, row);
+    },
+  });
+  assert.deepEqual([...seen], [60_000, "64 64 86400000"]);
+});
+
+test("the column call gets schemas if it holds 16,384 characters", async () => {
+  const { options } = new ModelDatabase();
+  const withWidth = (width: number): Promise<boolean> =>
+    canStoreSchemas({
+      ...options,
+      insert: (tx, row) => options.insert(tx, { ...row, call: row.call.slice(0, width) }),
+    });
+  assert.deepEqual([await withWidth(16_384), await withWidth(16_383)], [true, false]);
 });
 
 test("a transaction that drops the result of run, or does not wait for it, is named", async () => {

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { setImmediate as turn } from "node:timers/promises";
 import { inflateRawSync } from "node:zlib";
 import * as c from "@pipit/codec";
-import { RpcError, service, unary } from "@pipit/core";
+import { type Method, RpcError, service, unary } from "@pipit/core";
 import { warningsOf } from "../../../../../tooling/warnings.ts";
 import { ListeningTransport } from "../../../test/support/listening-transport.ts";
 import { ModelDatabase } from "../../../test/support/model-database.ts";
@@ -13,8 +13,10 @@ import { createServer } from "../../create-server.ts";
 import { compactSchema } from "../compact-schema.ts";
 import { memoryReplyStore } from "../memory-reply-store.ts";
 import type { ReplyStore, StoredReply } from "../reply-store.ts";
+import { calledMethod } from "../store-extensions.ts";
 import { databaseReplyStore } from "./database-reply-store.ts";
 import type { ReplyRow } from "./reply-row.ts";
+import { type StoredSchemas, schemasToStore } from "./stored-schemas.ts";
 
 /* test/releases/reply-table.test.ts runs deployments on PostgreSQL. */
 
@@ -129,6 +131,36 @@ for (const [change, writer, reader, value, expected] of [
   ["a rename of another case", withOneof("card"), withOneof("token"), iban, iban],
   ["a wider number", c.u32, c.nullable(c.u64), 7, 7n],
   ["the rollback of a wider number", c.nullable(c.u64), c.u32, 7n, 7],
+  [
+    "other changes of numbers",
+    c.tuple([c.i32, c.int, c.uint, c.f64, c.f64]),
+    c.tuple([c.i64, c.uint, c.u8, c.f32, c.f64]),
+    [-7, 7, 7, 0.5, 0.1],
+    [-7n, 7, 7, 0.5, 0.1],
+  ],
+  ["a wider key", c.map(c.u32, c.bool), c.map(c.u64, c.bool), new Map([[7, true]]), new Map([[7n, true]])],
+  [
+    "a change from int64String to string",
+    c.tuple([c.int64String, c.u8]),
+    c.tuple([c.string, c.u32]),
+    ["7", 1],
+    ["7", 1],
+  ],
+  ["a change from a number to an open enumeration", c.u8, c.openEnumeration({ open: 0, paid: 5 }), 9, 9],
+  [
+    "a rollback that keeps the aliased field too",
+    Aliased,
+    c.struct({ n: c.optional(c.u32), count: c.u32, id: c.u32 }),
+    { id: 7, count: 1 },
+    { id: 7, count: 1 },
+  ],
+  [
+    "the removal of a field that another lists as its alias",
+    c.struct({ n: c.u32, count: c.u32, id: c.u32 }),
+    Aliased,
+    { n: 2, count: 1, id: 7 },
+    { id: 7, count: 1 },
+  ],
 ] as const) {
   test(`a retry gets its reply after ${change}`, async () => {
     for (const store of [openStore(), memoryReplyStore()])
@@ -145,6 +177,8 @@ for (const [change, writer, reader, value] of [
   ["a change to CBOR", Order, c.any, order],
   ["a change of a typed array", c.typedArray(Int16Array), c.typedArray(Int8Array), Int16Array.of(300)],
   ["a shorter tuple", c.tuple([c.u32, c.u32]), c.tuple([c.u32]), [7, 1]],
+  ["a longer tuple", c.tuple([c.u32]), c.tuple([c.u32, c.any]), [7]],
+  ["a change from a string to an enumeration", c.string, c.enumeration(["paid"]), "paid"],
   ["a change that overflows its number", c.u32, c.u8, 300],
   ["a change that rounds its integer", c.u64, c.f64, 2n ** 53n + 1n],
   ["a change that rounds its fraction", c.f64, c.f32, 0.1],
@@ -316,4 +350,63 @@ test("storing a reply does not parse its schemas", async (t) => {
   const parse = t.mock.method(JSON, "parse");
   await buy(openStore(), Order, order);
   assert.ok(!parse.mock.calls.some(({ arguments: [text] }) => text.includes("struct")));
+});
+
+/** The schemas that the rows of a method get, as text and parsed. */
+function storedFor(method: Method) {
+  const name = { caller: "", owner: "", method: "", key: "", requestDigest: "", remainingMs: 0 };
+  const text = schemasToStore({ ...name, [calledMethod]: () => method }) ?? "{}";
+  return { text, ...(JSON.parse(text) as StoredSchemas) };
+}
+
+const methodWith = (reply: unknown, errors = {}): Method =>
+  service("test.Shop", { buy: unary(c.string, reply as typeof c.any, { errors }) }).methods.buy;
+
+test("schemas are stored as ASCII, with those of all errors", () => {
+  const { text, reply, errors } = storedFor(methodWith(c.enumeration(["thé", "茶", "~\x7f"]), { a: c.u32, b: c.bool }));
+  assert.match(text, /^[ -~]+$/);
+  assert.deepEqual([reply, errors], [["enumeration", 0, ["thé", "茶", "~\x7f"]], { a: "u32", b: "bool" }]);
+});
+
+test("schemas are deflated beyond 4,096 characters", () => {
+  const withName = (length: number) => storedFor(methodWith(c.enumeration(["x".repeat(length)])));
+  const fitting = 4096 - (withName(1).text.length - 1);
+  assert.deepEqual([withName(fitting).text.length, withName(fitting + 1).reply], [4096, undefined]);
+});
+
+test("deflated schemas may take 8,192 characters, and one warning names an error whose schema needs more", async () => {
+  const noise = createHash("shake256", { outputLength: 9000 }).update("").digest("base64");
+  const withName = (length: number) => methodWith(c.any, { soldOut: c.enumeration([noise.slice(0, length)]) });
+  let [fitting, tooLong] = [5000, noise.length];
+  await warningsOf(() => {
+    while (tooLong - fitting > 1) {
+      const middle = (fitting + tooLong) >> 1;
+      if (storedFor(withName(middle)).deflated === undefined) tooLong = middle;
+      else fitting = middle;
+    }
+  });
+  const { length } = storedFor(withName(fitting)).deflated ?? "";
+  assert.ok(length > 8180 && length <= 8192, `${length} characters`);
+  const method = withName(tooLong);
+  const warnings = await warningsOf(() => [storedFor(method), storedFor(method)]);
+  assert.deepEqual(
+    warnings.map((warning) => /the schema of (.*), which/.exec(warning)?.[1]),
+    ['the error "soldOut"'],
+  );
+});
+
+test("the width of the column is tested once, and only for a method with schemas", async () => {
+  const database = new ModelDatabase();
+  let wideRows = 0;
+  const store = databaseReplyStore({
+    ...database.options,
+    insert: (transaction, row) => (row.call.length > 1000 && wideRows++, database.options.insert(transaction, row)),
+  });
+  const counts: number[] = [];
+  for (const reply of [c.any, Order, Order]) {
+    database.rows.clear();
+    await buy(store, reply, order);
+    counts.push(wideRows);
+  }
+  assert.deepEqual(counts, [0, 1, 1]);
 });

@@ -515,9 +515,10 @@ test("a pool's listener can send a query at each checkout", async () => {
 
 test("a checkout fails if the pool's listener begins a transaction on every connection", async () => {
   const { pool, lent } = await setUp();
-  pool.on("acquire", (connection) => void connection.query("BEGIN"));
+  let tried = 0;
+  pool.on("acquire", (connection) => void (tried++, connection.query("BEGIN")));
   await assert.rejects(pool.query("INSERT"), /no connection that is outside a transaction/);
-  assert.equal(lent(), 0);
+  assert.deepEqual([tried, lent()], [100, 0]);
 });
 
 test("a connection that was returned before the answer to its COMMIT is kept, unless it stays silent", async (t) => {
@@ -611,4 +612,11 @@ test("a pg that does not report the transaction status fails guarded transaction
   );
   assert.deepEqual([own.sent, lent()], [[], 0]);
   await unguarded(() => {});
+});
+
+test("a refuseLateQueries that is no boolean causes a warning", async (t) => {
+  const { pool } = await setUp();
+  const warn = t.mock.method(process, "emitWarning", () => {});
+  transactionGuard(pool, { refuseLateQueries: "yes" as never });
+  assert.match(String(warn.mock.calls[0]?.arguments[0]), /refuseLateQueries/);
 });
