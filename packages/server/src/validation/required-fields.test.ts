@@ -6,6 +6,7 @@ import { service, unary } from "@pipit/core";
 import { asReceived, validatorOf } from "@pipit/core/internal";
 import * as v from "valibot";
 import { z } from "zod";
+import { z as z3 } from "zod/v3";
 import { IssuesError, withRequiredFields } from "./required-fields.ts";
 import { stripFields } from "./strip-fields.ts";
 
@@ -313,6 +314,15 @@ const notRequiring: Readonly<Record<string, object>> = {
   }),
   "a refinement in each member of a union": z.union([Refined, Refined]),
   "one member of a union": z.union([fieldOf("hash"), fieldOf("id")]),
+  "the only member of a union whose relations are loaded": z.union([fieldOf("hash"), fieldOf("team")]),
+  "a member of a union, while a refinement rejects the other": z.union([
+    fieldOf("hash"),
+    Login.refine(() => false, { path: ["absent"], abort: true }),
+  ]),
+  "a union of which no member can be completed": z.union([
+    fieldOf("hash").extend({ a: text }),
+    z.object({ b: text, c: text, d: text }),
+  ]),
   "a check of Valibot": v.pipe(
     v.object({ hash: v.optional(v.string()) }),
     v.forward(
@@ -416,4 +426,99 @@ test("only the fields that a toJSON omits, and that are sent, count as revealed"
   const revealed: string[] = [];
   assert.throws(() => send(z.object({ hash: z.number() }), user, revealed), /\$\.hash/);
   assert.deepEqual(revealed, []);
+});
+
+test("an id is not revealed if it repeats the _id that toJSON shows", () => {
+  for (const [id, _id, expected] of [
+    ["a1", { toJSON: () => "a1" }, []],
+    [7, "7", []],
+    [true, undefined, ["id"]],
+  ] as const) {
+    const revealed: string[] = [];
+    const Id = z.object({ id: z.union([text, z.number(), z.boolean()]) });
+    assert.deepEqual(send(Id, { id, toJSON: () => ({ _id }) }, revealed), { id });
+    assert.deepEqual(revealed, expected);
+  }
+});
+
+test("getters may be nested 64 deep", () => {
+  const nested = (depth: number) =>
+    Array.from({ length: depth - 1 }).reduce<z.ZodType>((friend) => z.object({ friend }), fieldOf("nick"));
+  assert.match(JSON.stringify(send(nested(64), new Person())), /"nick":"A"/);
+  assert.throws(() => send(nested(65), new Person()), { name: "RangeError", message: /deeper than 64/ });
+});
+
+test("a toJSON that is not enumerable applies, at any depth", () => {
+  const child = Object.defineProperty({ hash: "secret" }, "toJSON", { value: () => ({ name: "Ann" }) });
+  assert.deepEqual(send(childWith("name"), { child }), { child: { name: "Ann" } });
+});
+
+test("an invalid entity is validated once more, and a wrong value is not blamed on toJSON", () => {
+  for (const entity of [user, Object.assign(new Person(), { age: 30 })]) {
+    let runs = 0;
+    const Never = z.unknown().refine(() => ++runs === 0);
+    assert.throws(() => send(Never, entity), IssuesError);
+    assert.equal(runs, 2);
+  }
+});
+
+test("a method or a member of Object.prototype is no field, and toJSON's text has none", () => {
+  const Present = z.custom((value) => value !== undefined);
+  assert.throws(() => send(z.object({ total: Present }), new View()), IssuesError);
+  const [seen, masked] = [new Set<string>(), { hash: "secret", toJSON: () => "***" }];
+  for (const [message, key] of [
+    [new Person(), "__proto__"],
+    [masked, "hash"],
+  ] as const) {
+    const accept = (value: unknown): never => {
+      seen.add(JSON.stringify(value));
+      throw new IssuesError([{ path: [key], message: "Required" }]);
+    };
+    assert.throws(() => withRequiredFields(message, accept, () => {}), /Required/);
+  }
+  assert.deepEqual([...seen], ["{}", '"***"']);
+});
+
+test("the toJSON of a clone does not undo the fields that were added to it", () => {
+  const card = (number: string): object => ({ number, id: undefined, toJSON: () => card(`*${number}`) });
+  const entity = Object.assign(card("42"), { id: "7" });
+  assert.deepEqual(send(z.object({ id: text, number: text }), entity), { id: "7", number: "*42" });
+});
+
+test("the values of a Map that toJSON has turned into an object get their getters", () => {
+  const parent = parentOf(new Map([["ann", user]]), () => ({ ann: user.toJSON() }));
+  assert.deepEqual(send(z.object({ child: z.record(text, fieldOf("id")) }), parent), { child: { ann: { id: "7" } } });
+});
+
+test("no element gets a getter if toJSON has filtered its array", () => {
+  const parent = parentOf([user, user], () => [user.toJSON()]);
+  assertHidden(z.object({ child: z.array(fieldOf("id")) }), parent, "$.child[0].id");
+});
+
+test("a union of Zod 3 gets the getters of its closest member, below the root too", () => {
+  const Either = z3.union([z3.object({ name: z3.string(), nick: z3.string() }), z3.object({ nick: z3.string() })]);
+  assert.deepEqual(send(z3.object({ child: Either }), { child: new Person() }), { child: { nick: "A" } });
+});
+
+test("an error other than a rejection passes unchanged", () => {
+  const failure = new Error("No memory");
+  assert.throws(
+    () =>
+      withRequiredFields(
+        user,
+        () => assert.fail(failure),
+        () => {},
+      ),
+    failure,
+  );
+});
+
+test("an issue that is an instance, as in ArkType, requires its field although it has an input", () => {
+  class Issue {
+    readonly path = ["hash"];
+    readonly message = "Required";
+    readonly input = {};
+  }
+  const accept = (value: unknown): unknown => (value === user ? assert.fail(new IssuesError([new Issue()])) : value);
+  assert.equal(Reflect.get(withRequiredFields(user, accept, () => {}) as object, "hash"), "secret");
 });

@@ -7,6 +7,7 @@ import { asReceived, validatorOf } from "@pipit/core/internal";
 import { seededRandom } from "@pipit/simulation";
 import { z } from "zod";
 import { sampleSize } from "../../../../tooling/sample.ts";
+import { cloneSelection, copySelection } from "./selection.ts";
 import { stripFields } from "./strip-fields.ts";
 
 type Receive = (message: unknown) => unknown;
@@ -211,5 +212,33 @@ test("a field that a transform adds to its earlier output is not sent", () => {
       return (first = user);
     });
     assert.equal(send(schema, { id: 1, hash: "secret" }, receive, true).sent, "{ id: 1 }");
+  }
+});
+
+test("a selection and its clone share no object with their sources", () => {
+  const output = { rows: [{ at: new Date(5), isOpen: true, rank: 0, tags: ["a", null] }] };
+  const selection = copySelection({ ...structuredClone(output), hash: "secret" }, output) as typeof output;
+  const clone = cloneSelection(selection) as typeof output;
+  assert.deepEqual([selection, clone], [output, output]);
+  const objects = [output, selection, clone].flatMap(({ rows }) => [rows, rows[0], rows[0]?.at, rows[0]?.tags]);
+  assert.equal(new Set(objects).size, objects.length);
+});
+
+test("an output is no selection if an encoding could tell it from the message", () => {
+  const cycle: Row = {};
+  cycle["self"] = [cycle];
+  for (const [message, output] of [
+    [-0, -0],
+    [1n, 1n],
+    ["text", {}],
+    [new Map(), {}],
+    [{ toJSON: () => "masked" }, {}],
+    [new Entity(), { d: "x" }],
+    [[1, 2], [1]],
+    [{ 0: 1, length: 1 }, [1]],
+    [{ getTime: () => 5 }, new Date(5)],
+    [cycle, cycle],
+  ]) {
+    assert.equal(copySelection(message, output), undefined, show(message));
   }
 });

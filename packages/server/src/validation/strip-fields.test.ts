@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { inspect } from "node:util";
 import { service, unary } from "@pipit/core";
 import { asReceived, validatorOf } from "@pipit/core/internal";
-import { requireSync } from "@pipit/codec/internal";
+import { exactAny, requireSync } from "@pipit/codec/internal";
 import * as v from "valibot";
 import { z } from "zod";
 import { stripFields } from "./strip-fields.ts";
@@ -126,7 +126,52 @@ const cases: Readonly<Record<string, readonly [schema: object, message: unknown,
   "a transform that deletes a field of its input": [z.any().transform((user) => (delete user.hash, user)), row, name],
   "a transform that overwrites a field": [Name.transform((user) => ({ ...user, hash: "***" })), row, name],
   "a transform that clones": [z.preprocess((user) => structuredClone(user), Name), row, name],
+  "a transform that clones and renames": [
+    z.preprocess((user) => structuredClone(user), z.object({ name: z.string().optional() }).transform(Object.values)),
+    row,
+    name,
+  ],
+  "a field that one object needs and another does not": [
+    z.object({
+      users: z.array(z.union([Admin, Name])),
+      login: z.object({ hash: z.string().optional() }).transform(({ hash }) => ({ digest: hash })),
+    }),
+    { users: [row], login: row },
+    { users: [name], login: { hash: "x" } },
+  ],
+  "a random value beside an object that is not read": [
+    z.object({ user: z.object({}) }).transform(() => randomUUID()),
+    { user: row },
+    { user: {} },
+  ],
   "a transform that counts keys": [z.any().transform((user) => Object.keys(user).length), row, row],
+  "a transform that tests for a field": [z.any().transform((user) => "hash" in user), row, { hash: "x" }],
+  "a transform that tests for an own field": [
+    z.any().transform((user) => Object.hasOwn(user, "hash")),
+    row,
+    { hash: "x" },
+  ],
+  "a transform that tests for keys": [z.any().transform((user) => Reflect.ownKeys(user).length), row, row],
+  "a transform whose output has a cycle": [
+    Name.transform((user) => Object.assign(user, { self: user, hash: "***" })),
+    row,
+    name,
+  ],
+  "a transform whose output has a getter": [
+    z.object({ user: Name }).transform(({ user }) => Object.defineProperty({ ...user }, "user", { get: () => user })),
+    { user: row },
+    { user: name },
+  ],
+  "a closure that keeps a nested object": [
+    z.object({ user: z.any() }).transform(({ user }) => ({ load: () => user })),
+    { user: row, hash: "x" },
+    { user: row },
+  ],
+  "a toJSON that returns a Map": [
+    z.object({ users: z.map(z.number(), Name) }),
+    { users: { toJSON: () => new Map([[1, row]]) } },
+    { users: new Map([[1, name]]) },
+  ],
   "a transform to private fields": [
     z.object({ cents: z.number().default(0) }).transform(({ cents }) => new Money(cents)),
     { cents: 5, hash: "x" },
@@ -212,4 +257,65 @@ test("a field that the schema keeps and that cannot be encoded is an error, even
   );
   assert.throws(() => send(z.looseObject({}), entity()), /contains itself/);
   assert.throws(() => send(Admin, entity()), /invalid/);
+  const Renamed = z.object({ name: z.string().optional() }).transform((user) => ({ title: user.name }));
+  const Copied = z.preprocess((user) => ({ ...(user as object) }), Renamed);
+  assert.throws(() => send(Copied, entity()), /expected a serializable/);
+});
+
+test("a small message gets more trials than a large one, which keeps the fields that remain undecided", () => {
+  /** Reads every field, and needs all but the last. */
+  const Sum = z.looseObject({}).transform(({ hash: _hash, ...terms }) => Object.values(terms).flat().length);
+  for (const [termCount, length, isStripped] of [
+    [90, 1, true],
+    [91, 1, false],
+    [15, 100, true],
+    [16, 100, false],
+  ] as const) {
+    const terms = Array.from({ length: termCount }, (_, i) => [`term${i}`, Array<number>(length).fill(0)] as const);
+    const { sent } = send(Sum, { ...Object.fromEntries(terms), hash: "x" });
+    assert.equal(!Object.hasOwn(sent as object, "hash"), isStripped, `${termCount} of ${length}`);
+  }
+});
+
+test("a field that the format adds is not sent, and one that it renames stays", () => {
+  const Titled = z.object({ name: z.string(), rank: z.number() }).transform((user) => `${user.rank} ${user.name}`);
+  const receive = (message: unknown): unknown => {
+    const { fullName = "", ...rest } = message as { readonly fullName?: string };
+    return { rank: 0, name: fullName, ...rest };
+  };
+  const sent = stripFields({ fullName: "Ada", hash: "x" }, { receive, validate: (value) => Titled.parse(value) });
+  assert.deepEqual(sent, { fullName: "Ada" });
+});
+
+test("an entity is copied only if it loses a field", () => {
+  const admin = Object.assign(new Row(), { level: 1 });
+  const User = z.union([Admin.extend({ name: z.string() }), Name]);
+  const Users = z.object({ list: z.array(User), set: z.set(User), map: z.map(z.string(), User), n: z.coerce.string() });
+  const message = (user: object): object => {
+    const list = [admin, user];
+    return { list, set: new Set(list), map: new Map(Object.entries({ b: admin, a: user })), n: 1 };
+  };
+  assert.deepEqual(stripFields(message(row), { receive, validate: (value) => Users.parse(value) }), message(name));
+});
+
+test("the error for an object that became text has the path of that object alone", () => {
+  const Prices = z.object({ seller: Name, price: z.coerce.string() });
+  assert.throws(() => send(Prices, { seller: name, price: {} }), /^TypeError: \$\.price: /);
+});
+
+test("a schema that follows a cycle fails with the encoder's error", () => {
+  const Endless: z.ZodType = z.object({ posts: z.array(z.object({ author: z.lazy(() => Endless) })) });
+  assert.throws(() => send(Endless, entity()), /contains itself/);
+});
+
+test("a field that is never read is stripped beside a small bigint, whichever form of it the schema takes", () => {
+  const receive = (value: unknown): unknown => exactAny.decode(exactAny.encode(value));
+  for (const id of [z.bigint(), z.number()]) {
+    const validator = validatorOf(z.object({ id }).transform(() => randomUUID())) ?? assert.fail();
+    const validate = (value: unknown): unknown => {
+      const result = requireSync(validator.validate(value));
+      return result.issues === undefined ? result.value : assert.fail();
+    };
+    assert.deepEqual(stripFields({ id: 7n, hash: "x" }, { receive, validate }), { id: 7n });
+  }
 });

@@ -7,6 +7,7 @@ import * as z4 from "zod";
 import * as z from "zod/v3";
 import { warningsOf } from "../../../../tooling/warnings.ts";
 import { createServer } from "../create-server.ts";
+import type { warnOfZod3Collections } from "./zod3-warning.ts";
 
 const Row = z.object({ id: z.number() });
 const contract = (request: object) => service("example.Rows", { save: unary(request as z.ZodAny, z.array(Row)) });
@@ -31,4 +32,28 @@ test("a server warns once of a Zod 3 request with a collection, and of no reques
   const warnings = await warningsOf(() => [handle(Import), handle(Import)]);
   assert.equal(warnings.length, 1);
   assert.match(warnings[0] as string, /example\.Rows\/save can exhaust the heap.*Upgrade to Zod 4/);
+});
+
+let copies = 0;
+
+/** Whether a process that has not warned yet warns of this request. */
+async function warnsOf(request: object, maxRequestBytes = 131_073): Promise<boolean> {
+  const fresh = (await import(`./zod3-warning.ts?${++copies}`)) as {
+    warnOfZod3Collections: typeof warnOfZod3Collections;
+  };
+  const warnings = await warningsOf(() => fresh.warnOfZod3Collections(contract(request).methods.save, maxRequestBytes));
+  return warnings.length > 0;
+}
+
+test("each kind of collection causes the warning, wherever it is", async () => {
+  const Rows = z.array(Row.nullish());
+  const collections = [z.tuple([]).rest(Row), z.set(Row), z.map(z.string(), Row), z.record(Row), Row.catchall(Row)];
+  for (const [i, request] of [...collections, z.union([Row, Rows]), Rows.pipe(z.any())].entries())
+    assert.ok(await warnsOf(request), `${i}`);
+});
+
+test("a schema that is endless or not loaded yet, or whose items are never invalid, causes no warning", async () => {
+  const endless = (): z.ZodTypeAny => z.object({ next: z.lazy(endless) });
+  const Unloaded = z.lazy((): z.ZodTypeAny => assert.fail());
+  for (const request of [endless(), Unloaded, z.array(z.any())]) assert.ok(!(await warnsOf(request)));
 });
