@@ -122,3 +122,18 @@ test("a gateway passes content-disposition on, but not the backend's checksums a
     ["attachment", null, null, null],
   );
 });
+
+test("no header about the connection, the body or the browser passes as metadata, but one with a similar name does", async (t) => {
+  const Notes = service("test.Notes", { get: unary(string, string) });
+  const dropped =
+    `connection proxy-connection keep-alive transfer-encoding upgrade te host accept-encoding user-agent date
+    vary x-accel-buffering x-content-type-options access-control-max-age content-security-policy-report-only
+    content-range content-location`.split(/\s+/);
+  const kept = ["cache-control", "content-ranges", "dates", "state", "team", "update", "x-content-md5", "x-hint"];
+  const headers = { ...Object.fromEntries([...dropped, ...kept].map((name) => [name, "1"])), "x-hint": "no-transform" };
+  const backend = createFetchClient(Notes, { url, fetch: async () => Response.json("a", { headers }) });
+  const notes = connect(t, await listen(t, createServer().handle(Notes, forward(backend, Notes)))).service(Notes);
+  let names: unknown;
+  await notes.get("", { onMetadata: (metadata) => (names = metadata.toJSON().names) });
+  assert.deepEqual(names, kept);
+});

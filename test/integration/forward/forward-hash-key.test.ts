@@ -53,12 +53,15 @@ holdsEverywhere(
     });
 
     it("a key may be undefined, but a number or a promise fails the call", async (world) => {
-      const keys: Record<string, unknown> = { "7": 7, "a promise": Promise.resolve("7") };
+      const keys: Record<string, () => unknown> = {
+        "7": () => 7,
+        "a promise": () => Promise.reject(new Error("No user")),
+      };
       const backend = world.client(await startBackend(world, "a"), { balancer: ringHash });
       const errors: unknown[] = [];
       const gateway = world
         .server({ onError: (error) => void errors.push(error) })
-        .handle(Rooms, forward(backend, Rooms, { hashKey: (_, kind) => keys[kind as string] as string }));
+        .handle(Rooms, forward(backend, Rooms, { hashKey: (_, kind) => keys[kind as string]?.() as string }));
       const { owner } = world.client(await world.listen(gateway)).service(Rooms);
       assert.equal(await world.run(owner("none")), "a");
       for (const kind of Object.keys(keys)) {

@@ -94,7 +94,7 @@ test("unknown fields are removed at any depth of requests, items and error data,
     group: new Set([leaf]),
     choice: { type: "$unknown" as const, value },
     java: [leaf],
-    labels: { $unknown: "text" },
+    labels: { $unknown: "text", type: "$unknown", value: "text" },
   });
   const full = tree({ n: "a", $unknown: Uint8Array.of(1) } as { n: string }, Uint8Array.of(1));
   const declared = tree({ n: "a" }, new Uint8Array());

@@ -405,6 +405,9 @@ test("forward names a wrong argument", (t) => {
   assert.throws(() => forward(client, Shop, { metadata: { a: "b" } as never }), /Option metadata: expected a function/);
   assert.throws(() => forward(client, All, { subscriptions: "count" as never }), /expected an array/);
   assert.throws(() => forward(client, All, { subscriptions: ["echo"] }), /no method "echo" that streams replies/);
+  assert.throws(() => forward(client, All, { subscriptions: ["other" as never] }), /no method "other"/);
+  assert.throws(() => forward(client, Shop, { metdata() {} } as never), /metdata/);
+  assert.throws(() => forward(client, Shop.methods as never), /Contract: expected/);
   assert.throws(() => forward(client, Shop).look("", {} as never), /needs a call's context/);
 });
 
