@@ -18,7 +18,7 @@ function checkRows(hasRoom: boolean, count: number): { countedWords: number; wor
 
 test("rows that exceed their estimate are counted, but accepted while the heap has room", () => {
   const { countedWords, wordsLeft } = checkRows(true, 500);
-  assert.ok(countedWords > 1000);
+  assert.equal(countedWords, 50 * checkRows(true, 10).countedWords);
   assert.equal(wordsLeft, 1000);
 });
 

@@ -1,6 +1,7 @@
+// Runs in its own process: a row that has exceeded its limit concerns all later validations.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ValidationMemory } from "./validation-memory.ts";
+import { hasRoomForRows, ValidationMemory } from "./validation-memory.ts";
 
 const mib = 2 ** 20;
 
@@ -68,4 +69,10 @@ test("a validation that fills the heap between its waits is stopped, and not for
     await Promise.resolve();
   }
   assert.equal(heap.usedMib, 61);
+});
+
+test("after rows that have exceeded their limit, a full heap stops a validation that needs little", () => {
+  const row = {};
+  assert.ok(hasRoomForRows(row));
+  assert.deepEqual([isStopped([55, 60]), isStopped([55, 61]), row], [false, true, {}]);
 });

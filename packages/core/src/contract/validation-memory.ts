@@ -2,6 +2,9 @@
  * Stops the validation of a request before it exhausts the heap. What a schema allocates cannot be estimated: it fills in
  * defaults, calls transforms, and starts all asynchronous refinements at once. So the heap is measured, and a validation
  * stops only if the heap is almost full and has grown much during it. A cache that filled the heap earlier stops none.
+ *
+ * What an asynchronous step allocates after its first `await` cannot be measured in time. A reserve for it would refuse
+ * valid requests that take only half of the heap, so there is one only for Zod's own allocations.
  */
 import { RpcError } from "../errors/rpc-error.ts";
 import { oldGenerationBytes } from "../runtime/system-heap.ts";
@@ -24,12 +27,17 @@ const bytesPerAsyncStep = 500;
 
 const valuesPerMeasurement = 128;
 
-/** Whether the heap still has the room that a validation may take without being stopped. */
-export function hasRoomForValidation(): boolean {
+/** A row of the latest request whose rows took more than their limit. Such a request may have filled the heap. */
+let excessRow: WeakRef<object> | undefined;
+
+/**
+ * Whether a request whose rows have exceeded their limit may get more of them. While `row` is in memory, no validation
+ * has any growth for free.
+ */
+export function hasRoomForRows(row: object): boolean {
+  excessRow = new WeakRef(row);
   const { usedBytes, limitBytes } = heapStatistics();
-  const fullBytes = fullShare * oldGenerationBytes(limitBytes);
-  const neededBytes = usedBytes + allowedGrowth * limitBytes;
-  return usedBytes <= fullBytes && neededBytes <= Math.max(fullBytes, harmlessShare * limitBytes);
+  return usedBytes <= fullShare * oldGenerationBytes(limitBytes);
 }
 
 /** Watches the heap during one validation. */
@@ -89,7 +97,7 @@ export class ValidationMemory {
   #isHeapFull(): boolean {
     const { usedBytes, limitBytes } = this.#sample();
     const grownBytes = Math.min(this.#allocatedBytes, usedBytes - this.#lowestBytes);
-    if (grownBytes <= allowedGrowth * limitBytes) return false;
+    if (grownBytes <= allowedGrowth * limitBytes && excessRow?.deref() === undefined) return false;
     if (usedBytes <= (this.#asyncSteps > 0 ? harmlessAsyncShare : harmlessShare) * limitBytes) return false;
     // The count includes steps that have finished, whose memory is free again.
     const reserveBytes = Math.min(this.#asyncSteps * bytesPerAsyncStep, grownBytes / 2);
