@@ -311,6 +311,18 @@ test("a connection is idle if the endpoint's calls go to other connections", asy
   }
 });
 
+test("a connection that has received replies becomes idle once the endpoint's calls go to other connections", async () => {
+  const { clock, channel, open } = setUp({ idleTimeoutMs: 1000 });
+  const connection = open({ receivedAtMs: 0 });
+  clock.at(100, () => (connection.receivedAtMs = 100));
+  for (const atMs of [100, 700, 1100]) clock.at(atMs, () => channel.callCount++);
+  // The check at 250 ms is the last that finds the connection in use.
+  await clock.advance(1249);
+  assert.equal(connection.state, "ready");
+  await clock.advance(1);
+  assert.equal(connection.state, "closed");
+});
+
 for (const [name, traits, expected, state] of [
   ["is destroyed if nothing is in transit", { hasOneways: false }, "destroy", "idle"],
   ["is closed after its open calls", { hasOneways: false, openCalls: 1 }, "close", "idle"],
