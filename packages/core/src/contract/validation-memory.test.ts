@@ -1,78 +1,94 @@
-// Runs in its own process: a row that has exceeded its limit concerns all later validations.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { hasRoomForRows, ValidationMemory } from "./validation-memory.ts";
+import { ValidationMemory } from "./validation-memory.ts";
 
 const mib = 2 ** 20;
 
-/** Returns a watch of a heap whose limit is 100 MiB, and that heap. */
-function heapOf(oldMib = 60) {
-  const heap = { usedMib: 5 };
-  const measure = () => ({ usedBytes: heap.usedMib * mib, limitBytes: 100 * mib });
-  return { heap, memory: new ValidationMemory(measure, () => oldMib * mib) };
+/** Returns a heap of 100 MiB, and a validation in it. */
+function heapOf() {
+  const heap = {
+    liveMib: 5,
+    garbageMib: 0,
+    youngGarbageMib: 0,
+    fullCollections: 0,
+    usedBytes: () => (heap.liveMib + heap.garbageMib + heap.youngGarbageMib) * mib,
+    capacityBytes: () => 100 * mib,
+    collect(type: string) {
+      heap.youngGarbageMib = 0;
+      if (type === "minor") return;
+      heap.garbageMib = 0;
+      heap.fullCollections++;
+    },
+  };
+  return { heap, memory: new ValidationMemory(heap) };
 }
 
-/** Validates 1,000 values at each usage, in MiB. Returns whether it was stopped. */
-function isStopped(usages: readonly number[], { stepsPerValue = 0, oldMib = 60 } = {}): boolean {
-  const { heap, memory } = heapOf(oldMib);
+/** Validates 1,000 values at each usage, which is the live MiB and perhaps those of garbage. Returns whether it was stopped. */
+function isStopped(usages: readonly (number | readonly [number, number])[], stepsPerValue = 0): boolean {
+  const { heap, memory } = heapOf();
   let hasRoom = true;
   let steps = 1e9;
-  for (heap.usedMib of usages) for (let i = 0; i < 1000; i++) hasRoom = memory.hasRoom((steps += stepsPerValue));
+  for (const usage of usages) {
+    [heap.liveMib, heap.garbageMib] = typeof usage === "number" ? [usage, 0] : usage;
+    for (let i = 0; i < 1000; i++) hasRoom = memory.hasRoom((steps += stepsPerValue));
+  }
+  assert.ok(heap.fullCollections <= 1, "Full collections are rare");
   if (hasRoom) assert.equal(memory.confirm("result"), "result");
   else assert.throws(() => memory.confirm("result"), { code: "resource_exhausted" });
   return !hasRoom;
 }
 
 /** The lowest usage at which a validation is stopped, if it began at `startMib`. */
-function limitOf(options: Parameters<typeof isStopped>[1], startMib = 5): number | undefined {
-  return Array.from({ length: 100 }, (_, usedMib) => usedMib).find((used) => isStopped([startMib, used], options));
+function limitOf(stepsPerValue: number, startMib = 5): number | undefined {
+  return Array.from({ length: 100 }, (_, usedMib) => usedMib).find((used) =>
+    isStopped([startMib, used], stepsPerValue),
+  );
 }
 
-test("a validation may fill nine tenths of the old generation, or three fifths of a heap that is mostly young", () => {
-  assert.deepEqual([limitOf({ oldMib: 90 }), limitOf({ oldMib: 30 })], [82, 61]);
+test("a validation may fill 85 % of the heap, or less if its asynchronous steps need a larger reserve", () => {
+  assert.deepEqual([limitOf(0), limitOf(1), limitOf(10)], [86, 86, 81]);
 });
 
-test("an asynchronous validation keeps a reserve for each started step, but at most half of its growth", () => {
-  const limits = [1, 10, 1000].map((stepsPerValue) => limitOf({ oldMib: 90, stepsPerValue }));
-  assert.deepEqual(limits, [81, 72, 56]);
-  assert.equal(limitOf({ oldMib: 30, stepsPerValue: 1 }), 41);
+test("that reserve is at most half of the validation's own growth", () => {
+  assert.deepEqual([limitOf(1000), limitOf(1000, 40)], [62, 74]);
 });
 
-test("an asynchronous validation needs no reserve for a cache", () => {
-  assert.equal(limitOf({ oldMib: 90, stepsPerValue: 1000 }, 40), 68);
+test("garbage does not stop a validation", () => {
+  assert.deepEqual([isStopped([5, [80, 12]]), isStopped([5, [81, 12]])], [false, true]);
 });
 
-test("a cache that fills the heap does not stop a validation that needs little", () => {
-  assert.deepEqual([isStopped([75, 94]), isStopped([75, 94], { stepsPerValue: 1000 })], [false, false]);
+test("a cache that fills the heap does not stop a validation that keeps little", () => {
+  assert.deepEqual([isStopped([88, 93]), isStopped([88, [89, 9]]), isStopped([88, 94])], [false, false, true]);
+});
+
+test("young garbage beside a cache causes no full collection, of which V8 tolerates only a few", () => {
+  const { heap, memory } = heapOf();
+  heap.liveMib = 88;
+  for (let i = 0; i < 10_000; i++, heap.youngGarbageMib += 0.01) assert.ok(memory.hasRoom(0));
+  assert.equal(heap.fullCollections, 0);
 });
 
 test("garbage at the start does not hide the growth", () => {
-  assert.ok(isStopped([80, 20, 70]));
+  assert.ok(isStopped([[20, 70], 20, 91]));
 });
 
 test("a stopped validation stays stopped after a collection", () => {
-  assert.ok(isStopped([5, 70, 5]));
+  assert.ok(isStopped([5, 91, 5]));
 });
 
 test("what other code allocates while a validation waits does not stop it", async () => {
   const { heap, memory } = heapOf();
   memory.hasRoom(0);
   await Promise.resolve();
-  heap.usedMib = 80;
+  heap.liveMib = 95;
   for (let i = 0; i < 1000; i++) assert.ok(memory.hasRoom(0));
 });
 
 test("a validation that fills the heap between its waits is stopped, and not for the steps of others", async () => {
   const { heap, memory } = heapOf();
-  for (let steps = 0; heap.usedMib < 100 && memory.hasRoom(steps); steps += 1e6) {
-    heap.usedMib++;
+  for (let steps = 0; heap.liveMib < 100 && memory.hasRoom(steps); steps += 1e6) {
+    heap.liveMib++;
     await Promise.resolve();
   }
-  assert.equal(heap.usedMib, 61);
-});
-
-test("after rows that have exceeded their limit, a full heap stops a validation that needs little", () => {
-  const row = {};
-  assert.ok(hasRoomForRows(row));
-  assert.deepEqual([isStopped([55, 60]), isStopped([55, 61]), row], [false, true, {}]);
+  assert.equal(heap.liveMib, 86);
 });
