@@ -4,6 +4,7 @@ import { test } from "node:test";
 import { pathToFileURL } from "node:url";
 
 register("./resolve-hook.ts", import.meta.url);
+await import(new URL("../../../../../scripts/support/compile-early.mjs", import.meta.url).href);
 for (const file of process.argv.slice(2)) {
   await import(pathToFileURL(file).href).catch((error: unknown) => {
     test(`${file} loads`, () => Promise.reject(error));
