@@ -8,29 +8,36 @@ import { collectGarbage, oldGenerationBytes } from "./system-heap.ts";
 
 const mib = 2 ** 20;
 
-test("the old generation has the size of the last flag, or else most of the heap", (t) => {
+test("the old generation has the size of the last flag if that is in force, or else most of the heap", (t) => {
   const { execArgv, env } = process;
   t.after(() => Object.assign(process, { execArgv, env }));
   const sizeWith = (options: string, ...flags: string[]): number => {
     Object.assign(process, { execArgv: flags, env: { NODE_OPTIONS: options } });
-    return oldGenerationBytes(500 * mib) / mib;
+    return oldGenerationBytes(560 * mib) / mib;
   };
-  assert.equal(sizeWith("--max-old-space-size=100"), 100);
-  assert.equal(sizeWith("--max-old-space-size=100", "--max_old_space_size=300", "--max-semi-space-size=1"), 300);
-  assert.equal(sizeWith(""), 455);
+  assert.equal(sizeWith("--max-old-space-size=512"), 512);
+  assert.equal(sizeWith("--max-old-space-size=512", "--max_old_space_size=368"), 368);
+  assert.deepEqual(
+    ["", "--max-old-space-size=64", "--max-old-space-size=4096"].map((text) => sizeWith(text)),
+    [532, 532, 532],
+  );
 });
 
-test("a worker's old generation is what its young generation leaves, even if it sees no flag", (t) => {
+test("a worker's old generation has the size of its resource limit, whatever the young one's is", (t) => {
   const { resourceLimits } = workerThreads;
   t.after(() => Object.assign(workerThreads, { resourceLimits }));
-  Object.assign(workerThreads, { resourceLimits: { maxOldGenerationSizeMb: 4096, maxYoungGenerationSizeMb: 192 } });
-  assert.equal(oldGenerationBytes(704 * mib), 512 * mib);
+  Object.assign(workerThreads, { resourceLimits: { maxOldGenerationSizeMb: 256, maxYoungGenerationSizeMb: 192 } });
+  assert.deepEqual([oldGenerationBytes(448 * mib), oldGenerationBytes(259 * mib)], [256 * mib, 256 * mib]);
 });
 
-test("a collection frees garbage, and gives later contexts no gc function", async () => {
+test("a collection frees garbage, calls no global of the application, and gives later contexts no gc", async (t) => {
+  const before = runInNewContext("typeof gc");
+  if (before === "undefined") {
+    Reflect.set(globalThis, "gc", () => assert.fail("The application's function was called"));
+    t.after(() => Reflect.deleteProperty(globalThis, "gc"));
+  }
   const garbage = new WeakRef({});
   await setImmediate();
   collectGarbage("major");
-  assert.equal(garbage.deref(), undefined);
-  assert.equal(runInNewContext("typeof gc"), typeof globalThis.gc);
+  assert.deepEqual([garbage.deref(), runInNewContext("typeof gc")], [undefined, before]);
 });

@@ -4,33 +4,37 @@ import { loadBuiltin } from "./system-runtime.ts";
 
 const mib = 2 ** 20;
 
-/** Without a flag, V8 gives its young generation less than a tenth of the heap limit. */
-const defaultOldShare = 0.91;
+/** Without a flag, the old generation has 91 to 99 % of the heap limit. */
+const defaultOldShare = 0.95;
 
-interface Host {
-  readonly gc?: Collector;
-  readonly process?: {
-    readonly execArgv?: readonly string[];
-    readonly env?: Readonly<Record<string, string | undefined>>;
-  };
+interface NodeProcess {
+  readonly execArgv?: readonly string[];
+  readonly env?: Readonly<Record<string, string | undefined>>;
 }
 
 interface WorkerThreads {
-  readonly resourceLimits?: { readonly maxYoungGenerationSizeMb?: number };
+  readonly resourceLimits?: { readonly maxOldGenerationSizeMb?: number };
 }
 
 /**
  * The part of the heap limit that lasting values can take, in bytes. V8 reports only its sum with the young generation,
- * which is up to 192 MiB on Node 24, even if `--max-old-space-size` is smaller.
+ * which is up to 192 MiB on Node 24, even if `--max-old-space-size` is smaller. If the size is unknown, the result is
+ * rather too large, so that no request is refused in error.
  */
 export function oldGenerationBytes(limitBytes: number): number {
-  const { execArgv = [], env = {} } = (globalThis as Host).process ?? {};
+  const { execArgv = [], env = {} } = (globalThis as { readonly process?: NodeProcess }).process ?? {};
   const flags = [env["NODE_OPTIONS"], ...execArgv].join(" ");
-  const flaggedMib = Number([...flags.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1]);
-  // A worker with an `execArgv` of its own does not see the flag, although that overrides its `maxOldGenerationSizeMb`.
-  const { resourceLimits } = (findBuiltin("node:worker_threads") as WorkerThreads | undefined) ?? {};
-  const sizes = [flaggedMib * mib, limitBytes - Number(resourceLimits?.maxYoungGenerationSizeMb) * mib];
-  return sizes.find((bytes) => bytes > 0 && bytes < limitBytes) ?? defaultOldShare * limitBytes;
+  const flaggedMib = [...flags.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1];
+  const workerMib = (findBuiltin("node:worker_threads") as WorkerThreads | undefined)?.resourceLimits
+    ?.maxOldGenerationSizeMb;
+  const sizes = [flaggedMib, workerMib].map((size) => Number(size) * mib);
+  // A setting may not be in force, as when dotenv has loaded `NODE_OPTIONS`.
+  return sizes.find((bytes) => isYoungGeneration(limitBytes - bytes)) ?? defaultOldShare * limitBytes;
+}
+
+/** The young generation has three spaces, each of a power of two in MiB. */
+function isYoungGeneration(bytes: number): boolean {
+  return Number.isInteger(Math.log2(bytes / 3 / mib));
 }
 
 /** A minor collection frees only young values. A major one blocks for up to a second for each GB of the heap. */
@@ -43,23 +47,25 @@ let collect: Collector | undefined;
 
 /** Runs a garbage collection, if the runtime can. */
 export function collectGarbage(type: Collection): void {
-  collect ??= (globalThis as Host).gc ?? exposeCollector();
+  collect ??= findCollector() ?? (() => undefined);
   if (type === "minor") collect({ type });
   else collect();
 }
 
 /** Node has no API for a synchronous collection. The flag gives `gc` only to the contexts that are created while it is set. */
-function exposeCollector(): Collector {
+function findCollector(): Collector | undefined {
   try {
     const v8 = loadBuiltin("node:v8") as { setFlagsFromString(flags: string): void };
-    const vm = loadBuiltin("node:vm") as { runInNewContext(code: "gc"): Collector };
+    const vm = loadBuiltin("node:vm") as { runInNewContext(code: string): Collector | undefined };
+    const exposed = vm.runInNewContext("globalThis.gc");
+    if (exposed !== undefined) return exposed;
     v8.setFlagsFromString("--expose-gc");
     try {
-      return vm.runInNewContext("gc");
+      return vm.runInNewContext("globalThis.gc");
     } finally {
       v8.setFlagsFromString("--no-expose-gc");
     }
   } catch {
-    return () => undefined;
+    return undefined;
   }
 }
