@@ -7,8 +7,11 @@ import workerThreads from "node:worker_threads";
 import { collectGarbage, oldGenerationBytes } from "./system-heap.ts";
 
 const mib = 2 ** 20;
+const skip = ("Bun" in globalThis || "Deno" in globalThis) && "only Node has these flags and limits";
 
-test("the old generation has the size of the last flag if that is in force, or else most of the heap", (t) => {
+test("the old generation has the size of the last flag if that is in force, or else most of the heap", {
+  skip,
+}, (t) => {
   const { execArgv, env } = process;
   t.after(() => Object.assign(process, { execArgv, env }));
   const sizeWith = (options: string, ...flags: string[]): number => {
@@ -23,14 +26,16 @@ test("the old generation has the size of the last flag if that is in force, or e
   );
 });
 
-test("a worker's old generation has the size of its resource limit, whatever the young one's is", (t) => {
+test("a worker's old generation has the size of its resource limit, whatever the young one's is", { skip }, (t) => {
   const { resourceLimits } = workerThreads;
   t.after(() => Object.assign(workerThreads, { resourceLimits }));
   Object.assign(workerThreads, { resourceLimits: { maxOldGenerationSizeMb: 256, maxYoungGenerationSizeMb: 192 } });
   assert.deepEqual([oldGenerationBytes(448 * mib), oldGenerationBytes(259 * mib)], [256 * mib, 256 * mib]);
 });
 
-test("a collection frees garbage, calls no global of the application, and gives later contexts no gc", async (t) => {
+test("a collection frees garbage, calls no global of the application, and gives later contexts no gc", {
+  skip,
+}, async (t) => {
   const before = runInNewContext("typeof gc");
   if (before === "undefined") {
     Reflect.set(globalThis, "gc", () => assert.fail("The application's function was called"));
