@@ -45,12 +45,12 @@ function limitOf(stepsPerValue: number, startMib = 5): number | undefined {
   );
 }
 
-test("a validation may fill 85 % of the heap, less a reserve for each asynchronous step", () => {
-  assert.deepEqual([limitOf(0), limitOf(1), limitOf(10)], [86, 85, 76]);
+test("a validation may fill 85 % of the heap, or less if its asynchronous steps need a larger reserve", () => {
+  assert.deepEqual([limitOf(0), limitOf(1), limitOf(10)], [86, 86, 81]);
 });
 
 test("that reserve is at most half of the validation's own growth", () => {
-  assert.deepEqual([limitOf(1000), limitOf(1000, 40)], [59, 71]);
+  assert.deepEqual([limitOf(1000), limitOf(1000, 40)], [62, 74]);
 });
 
 test("garbage does not stop a validation", () => {
