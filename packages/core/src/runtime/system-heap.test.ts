@@ -21,7 +21,7 @@ test("the old generation has the size of the last flag if that is in force, or e
   assert.equal(sizeWith("--max-old-space-size=512"), 512);
   assert.equal(sizeWith("--max-old-space-size=512", "--max_old_space_size=368"), 368);
   assert.deepEqual(
-    ["", "--max-old-space-size=64", "--max-old-space-size=4096"].map((text) => sizeWith(text)),
+    ["", "--max-old-space-size=176", "--max-old-space-size=4096"].map((text) => sizeWith(text)),
     [532, 532, 532],
   );
 });
@@ -31,6 +31,12 @@ test("a worker's old generation has the size of its resource limit, whatever the
   t.after(() => Object.assign(workerThreads, { resourceLimits }));
   Object.assign(workerThreads, { resourceLimits: { maxOldGenerationSizeMb: 256, maxYoungGenerationSizeMb: 192 } });
   assert.deepEqual([oldGenerationBytes(448 * mib), oldGenerationBytes(259 * mib)], [256 * mib, 256 * mib]);
+});
+
+test("Bun's heap has no limit", { skip }, (t) => {
+  t.after(() => Reflect.deleteProperty(process.versions, "bun"));
+  Reflect.set(process.versions, "bun", "1.5.0");
+  assert.equal(oldGenerationBytes(168 * mib), Number.POSITIVE_INFINITY);
 });
 
 test("a collection frees garbage, calls no global of the application, and gives later contexts no gc", {

@@ -1,6 +1,6 @@
 /** What the guards of the heap need from V8, beyond its statistics. */
 import { findBuiltin } from "#builtin";
-import { loadBuiltin } from "./system-runtime.ts";
+import { loadBuiltin, runtimeVersions } from "./system-runtime.ts";
 
 const mib = 2 ** 20;
 
@@ -22,9 +22,9 @@ interface WorkerThreads {
  * rather too large, so that no request is refused in error.
  */
 export function oldGenerationBytes(limitBytes: number): number {
-  const { execArgv = [], env = {} } = (globalThis as { readonly process?: NodeProcess }).process ?? {};
-  const flags = [env["NODE_OPTIONS"], ...execArgv].join(" ");
-  const flaggedMib = [...flags.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1];
+  // What Bun reports as its limit grows with the heap.
+  if ("bun" in runtimeVersions) return Number.POSITIVE_INFINITY;
+  const flaggedMib = [...nodeFlags().matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1];
   const workerMib = (findBuiltin("node:worker_threads") as WorkerThreads | undefined)?.resourceLimits
     ?.maxOldGenerationSizeMb;
   const sizes = [flaggedMib, workerMib].map((size) => Number(size) * mib);
@@ -32,9 +32,14 @@ export function oldGenerationBytes(limitBytes: number): number {
   return sizes.find((bytes) => isYoungGeneration(limitBytes - bytes)) ?? defaultOldShare * limitBytes;
 }
 
-/** The young generation has three spaces, each of a power of two in MiB. */
+function nodeFlags(): string {
+  const { execArgv = [], env = {} } = (globalThis as { readonly process?: NodeProcess }).process ?? {};
+  return [env["NODE_OPTIONS"], ...execArgv].join(" ");
+}
+
+/** The young generation has three spaces, each of a power of two in MiB, and by default of at most 64. */
 function isYoungGeneration(bytes: number): boolean {
-  return Number.isInteger(Math.log2(bytes / 3 / mib));
+  return bytes <= 192 * mib && Number.isInteger(Math.log2(bytes / 3 / mib));
 }
 
 /** A minor collection frees only young values. A major one blocks for up to a second for each GB of the heap. */
@@ -58,7 +63,8 @@ function findCollector(): Collector | undefined {
     const v8 = loadBuiltin("node:v8") as { setFlagsFromString(flags: string): void };
     const vm = loadBuiltin("node:vm") as { runInNewContext(code: string): Collector | undefined };
     const exposed = vm.runInNewContext("globalThis.gc");
-    if (exposed !== undefined) return exposed;
+    // Setting a frozen flag aborts the process.
+    if (exposed !== undefined || /--freeze[-_]flags/.test(nodeFlags())) return exposed;
     v8.setFlagsFromString("--expose-gc");
     try {
       return vm.runInNewContext("globalThis.gc");
