@@ -19,7 +19,8 @@ export interface Heap {
   usedBytes(): number;
   /** The most that lasting values can take. */
   capacityBytes(): number;
-  collect(type: Collection): void;
+  /** Returns false if the runtime cannot collect on demand. */
+  collect(type: Collection): boolean;
 }
 
 let systemCapacityBytes = 0;
@@ -42,8 +43,7 @@ export function isHeapFull(heap: Heap, neededBytes = 0, hasGrown = (): boolean =
   const reserveBytes = Math.max(neededBytes, freeGrowthShare * capacityBytes);
   const isAbove = (share: number): boolean => hasGrown() && heap.usedBytes() + reserveBytes > share * capacityBytes;
   for (const type of ["minor", "major"] as const) {
-    if (!isAbove(suspectShare)) return false;
-    heap.collect(type);
+    if (!isAbove(suspectShare) || !heap.collect(type)) return false;
   }
   return isAbove(fullShare);
 }

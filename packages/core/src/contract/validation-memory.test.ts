@@ -15,9 +15,10 @@ function heapOf() {
     capacityBytes: () => 100 * mib,
     collect(type: string) {
       heap.youngGarbageMib = 0;
-      if (type === "minor") return;
+      if (type === "minor") return true;
       heap.garbageMib = 0;
       heap.fullCollections++;
+      return true;
     },
   };
   return { heap, memory: new ValidationMemory(heap) };
@@ -55,6 +56,14 @@ test("that reserve is at most half of the validation's own growth", () => {
 
 test("garbage does not stop a validation", () => {
   assert.deepEqual([isStopped([5, [80, 12]]), isStopped([5, [81, 12]])], [false, true]);
+});
+
+test("a validation is not stopped if the runtime cannot tell garbage from values in use", () => {
+  const { heap, memory } = heapOf();
+  heap.collect = () => false;
+  memory.hasRoom(0);
+  heap.garbageMib = 90;
+  assert.ok(Array.from({ length: 1000 }, () => memory.hasRoom(0)).every(Boolean));
 });
 
 test("a cache that fills the heap does not stop a validation that keeps little", () => {

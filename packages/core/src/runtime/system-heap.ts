@@ -13,6 +13,7 @@ interface NodeProcess {
 }
 
 interface WorkerThreads {
+  readonly isMainThread?: boolean;
   readonly resourceLimits?: { readonly maxOldGenerationSizeMb?: number };
 }
 
@@ -25,11 +26,14 @@ export function oldGenerationBytes(limitBytes: number): number {
   // What Bun reports as its limit grows with the heap.
   if ("bun" in runtimeVersions) return Number.POSITIVE_INFINITY;
   const flaggedMib = [...nodeFlags().matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1];
-  const workerMib = (findBuiltin("node:worker_threads") as WorkerThreads | undefined)?.resourceLimits
-    ?.maxOldGenerationSizeMb;
+  const workerMib = workerThreads()?.resourceLimits?.maxOldGenerationSizeMb;
   const sizes = [flaggedMib, workerMib].map((size) => Number(size) * mib);
   // A setting may not be in force, as when dotenv has loaded `NODE_OPTIONS`.
   return sizes.find((bytes) => isYoungGeneration(limitBytes - bytes)) ?? defaultOldShare * limitBytes;
+}
+
+function workerThreads(): WorkerThreads | undefined {
+  return findBuiltin("node:worker_threads") as WorkerThreads | undefined;
 }
 
 function nodeFlags(): string {
@@ -39,7 +43,8 @@ function nodeFlags(): string {
 
 /** The young generation has three spaces, each of a power of two in MiB, and by default of at most 64. */
 function isYoungGeneration(bytes: number): boolean {
-  return bytes <= 192 * mib && Number.isInteger(Math.log2(bytes / 3 / mib));
+  const isPossible = bytes <= 192 * mib || /--max[-_]semi[-_]space[-_]size/.test(nodeFlags());
+  return isPossible && Number.isInteger(Math.log2(bytes / 3 / mib));
 }
 
 /** A minor collection frees only young values. A major one blocks for up to a second for each GB of the heap. */
@@ -48,13 +53,16 @@ export type Collection = "minor" | "major";
 /** V8's `gc`. Without options, it runs a major collection. */
 type Collector = (options?: { readonly type: "minor" }) => void;
 
-let collect: Collector | undefined;
+/** False if the runtime has none. */
+let collect: Collector | false | undefined;
 
-/** Runs a garbage collection, if the runtime can. */
-export function collectGarbage(type: Collection): void {
-  collect ??= findCollector() ?? (() => undefined);
+/** Runs a garbage collection. Returns false if the runtime cannot. */
+export function collectGarbage(type: Collection): boolean {
+  collect ??= findCollector() ?? false;
+  if (collect === false) return false;
   if (type === "minor") collect({ type });
   else collect();
+  return true;
 }
 
 /** Node has no API for a synchronous collection. The flag gives `gc` only to the contexts that are created while it is set. */
@@ -64,7 +72,7 @@ function findCollector(): Collector | undefined {
     const vm = loadBuiltin("node:vm") as { runInNewContext(code: string): Collector | undefined };
     const exposed = vm.runInNewContext("globalThis.gc");
     // Setting a frozen flag aborts the process.
-    if (exposed !== undefined || /--freeze[-_]flags/.test(nodeFlags())) return exposed;
+    if (exposed !== undefined || /--freeze[-_]flags/.test(processFlags())) return exposed;
     v8.setFlagsFromString("--expose-gc");
     try {
       return vm.runInNewContext("globalThis.gc");
@@ -74,4 +82,15 @@ function findCollector(): Collector | undefined {
   } catch {
     return undefined;
   }
+}
+
+/**
+ * A worker's `execArgv` may lack the flags of its process.
+ *
+ * @throws in a worker, except on Linux
+ */
+function processFlags(): string {
+  if (workerThreads()?.isMainThread !== false) return nodeFlags();
+  const fs = loadBuiltin("node:fs") as { readFileSync(path: string, encoding: "utf8"): string };
+  return fs.readFileSync("/proc/self/cmdline", "utf8");
 }

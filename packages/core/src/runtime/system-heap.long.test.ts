@@ -1,0 +1,33 @@
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { test } from "node:test";
+
+const skip = ("Bun" in globalThis || "Deno" in globalThis) && "only Node has these flags";
+const frozen = "--freeze-flags-after-init";
+const loader = ["--conditions=pipit-source", "--import", "tsx"];
+const file = JSON.stringify(new URL("system-heap.ts", import.meta.url));
+
+/** Returns what a program prints that has the module as `heap`. */
+function print(expression: string, flags: string[], isWorker = false): string {
+  // A worker does not run `--import`'s hooks on Node 20.
+  const load = isWorker ? `import("tsx/esm/api").then((tsx) => tsx.tsImport(${file}, ${file}))` : `import(${file})`;
+  const code = `${load}.then((heap) => console.log(String(${expression})))`;
+  const options = JSON.stringify({ eval: true, execArgv: ["--conditions=pipit-source"] });
+  const program = isWorker ? `new worker_threads.Worker(${JSON.stringify(code)}, ${options})` : code;
+  return execFileSync(process.execPath, [...flags, ...loader, "-e", program], { encoding: "utf8" }).trim();
+}
+
+test("with frozen flags, there is a collection only if gc is exposed, and the process survives", { skip }, () => {
+  const results = [[frozen], [frozen, "--expose-gc"]].map((flags) => print('heap.collectGarbage("major")', flags));
+  assert.deepEqual(results, ["false", "true"]);
+});
+
+test("a worker with its own execArgv collects on Linux, unless its process has frozen flags", { skip }, () => {
+  const results = [[], [frozen]].map((flags) => print('heap.collectGarbage("major")', flags, true));
+  assert.deepEqual(results, [String(process.platform === "linux"), "false"]);
+});
+
+test("the old generation has the size of its flag beside an enlarged young generation", { skip }, () => {
+  const size = "heap.oldGenerationBytes(v8.getHeapStatistics().heap_size_limit) / 2 ** 20";
+  assert.equal(print(size, ["--max-old-space-size=1024", "--max-semi-space-size=128"]), "1024");
+});
