@@ -22,9 +22,9 @@ test("with frozen flags, there is a collection only if gc is exposed, and the pr
   assert.deepEqual(results, ["false", "true"]);
 });
 
-test("a worker with its own execArgv collects on Linux, unless its process has frozen flags", { skip }, () => {
-  const results = [[], [frozen]].map((flags) => print('heap.collectGarbage("major")', flags, true));
-  assert.deepEqual(results, [String(process.platform === "linux"), "false"]);
+test("a worker sets no flag, and collects only if its process has exposed gc", { skip }, () => {
+  const results = [[], [frozen], ["--expose-gc"]].map((flags) => print('heap.collectGarbage("major")', flags, true));
+  assert.deepEqual(results, ["false", "false", "true"]);
 });
 
 test("the old generation has the size of its flag beside an enlarged young generation", { skip }, () => {

@@ -71,8 +71,9 @@ function findCollector(): Collector | undefined {
     const v8 = loadBuiltin("node:v8") as { setFlagsFromString(flags: string): void };
     const vm = loadBuiltin("node:vm") as { runInNewContext(code: string): Collector | undefined };
     const exposed = vm.runInNewContext("globalThis.gc");
-    // Setting a frozen flag aborts the process.
-    if (exposed !== undefined || /--freeze[-_]flags/.test(processFlags())) return exposed;
+    // Setting a frozen flag aborts the process, and a worker cannot tell whether the flags of its process are frozen.
+    const maySetFlags = workerThreads()?.isMainThread === true && !/--freeze[-_]flags/.test(nodeFlags());
+    if (exposed !== undefined || !maySetFlags) return exposed;
     v8.setFlagsFromString("--expose-gc");
     try {
       return vm.runInNewContext("globalThis.gc");
@@ -82,15 +83,4 @@ function findCollector(): Collector | undefined {
   } catch {
     return undefined;
   }
-}
-
-/**
- * A worker's `execArgv` may lack the flags of its process.
- *
- * @throws in a worker, except on Linux
- */
-function processFlags(): string {
-  if (workerThreads()?.isMainThread !== false) return nodeFlags();
-  const fs = loadBuiltin("node:fs") as { readFileSync(path: string, encoding: "utf8"): string };
-  return fs.readFileSync("/proc/self/cmdline", "utf8");
 }
