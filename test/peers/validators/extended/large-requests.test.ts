@@ -16,7 +16,7 @@ const program = fileURLToPath(new URL("programs/large-request-server.ts", import
 const execArgv = ["--conditions=pipit-source", "--import", "tsx", "--max-old-space-size=512"];
 
 for (const { zod, only } of largeRequestZods) {
-  test(`with Zod ${zod}, a server survives large invalid requests`, async (t) => {
+  test(`with Zod ${zod}, a server survives large requests`, async (t) => {
     const server = fork(program, [zodFolders[zod] as string], { execArgv });
     t.after(() => server.kill("SIGKILL"));
     const [port] = (await once(server, "message")) as [number];
