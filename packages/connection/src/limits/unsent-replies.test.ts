@@ -1,6 +1,7 @@
 // Runs in its own process: it replaces the size of the machine's memory.
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
+import v8 from "node:v8";
 import { UnsentReplies } from "./unsent-replies.ts";
 
 const kib = 1024;
@@ -74,4 +75,25 @@ test("the first reply after a frozen client has left, or has read its replies, i
     frozen.forEach(recover);
     assert.ok(connect().hasRoom(100 * kib));
   }
+});
+
+const skip = ("Bun" in globalThis || "Deno" in globalThis) && "only Node has quick collections";
+
+test("refused replies cause garbage collections only if the memory is almost gone, and kept ones never", {
+  skip,
+}, (t) => {
+  const { connect } = container(t, 80 * mib);
+  const [frozen, healthy] = [connect(), connect()];
+  fill(frozen, mib);
+  function countCollections(replies: UnsentReplies, isKept: boolean): number {
+    const profiler = new v8.GCProfiler();
+    profiler.start();
+    for (let i = 0; i < 400; i++) assert.equal(replies.hasRoom(mib), isKept);
+    return profiler.stop().statistics.length;
+  }
+  // V8 also collects the garbage of the test itself.
+  assert.ok(countCollections(frozen, false) < 50);
+  t.mock.method(process, "constrainedMemory", () => 400 * mib);
+  assert.ok(countCollections(frozen, false) >= 100);
+  assert.ok(countCollections(healthy, true) < 50);
 });

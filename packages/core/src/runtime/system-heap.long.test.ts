@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { test } from "node:test";
+import { collectIfQuick } from "./system-heap.ts";
 
 const skip = ("Bun" in globalThis || "Deno" in globalThis) && "only Node has these flags";
 const frozen = "--freeze-flags-after-init";
@@ -25,6 +26,13 @@ test("with frozen flags, there is a collection only if gc is exposed, and the pr
 test("a worker sets no flag, and collects only if its process has exposed gc", { skip }, () => {
   const results = [[], [frozen], ["--expose-gc"]].map((flags) => print('heap.collectGarbage("major")', flags, true));
   assert.deepEqual(results, ["false", "false", "true"]);
+});
+
+test("a quick collection runs only on Node, and only while the heap is small", () => {
+  assert.equal(collectIfQuick(), skip === false);
+  const live = Array.from({ length: 200 }, () => Array.from({ length: 200_000 }, () => 0.5));
+  assert.equal(collectIfQuick(), false);
+  assert.equal(live.length, 200);
 });
 
 test("the old generation has the size of its flag beside an enlarged young generation", { skip }, () => {

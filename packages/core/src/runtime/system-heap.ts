@@ -1,6 +1,6 @@
 /** What the guards of the heap need from V8, beyond its statistics. */
 import { findBuiltin } from "#builtin";
-import { loadBuiltin, runtimeVersions } from "./system-runtime.ts";
+import { heapStatistics, loadBuiltin, runtimeVersions } from "./system-runtime.ts";
 
 const mib = 2 ** 20;
 
@@ -63,6 +63,15 @@ export function collectGarbage(type: Collection): boolean {
   if (type === "minor") collect({ type });
   else collect();
   return true;
+}
+
+/** The pauses that forced minor collections cause grow with the heap, to almost a second at 1 GB. */
+const smallHeapBytes = 128 * mib;
+
+/** Runs a minor collection if that is quick. Bun and Deno would run a major one instead. Returns whether it has run one. */
+export function collectIfQuick(): boolean {
+  if ("bun" in runtimeVersions || "deno" in runtimeVersions) return false;
+  return heapStatistics().usedBytes <= smallHeapBytes && collectGarbage("minor");
 }
 
 /** Node has no API for a synchronous collection. The flag gives `gc` only to the contexts that are created while it is set. */

@@ -27,8 +27,6 @@ interface Load {
   readonly delayMs?: number;
   readonly isStream?: boolean;
   readonly cacheMib?: number;
-  /** Why the server may exceed its container. */
-  readonly openFault?: string;
 }
 
 export const loads = {
@@ -44,12 +42,7 @@ export const loads = {
   },
   "large replies, on five connections": { bytes: mib, callCount: 300, clientCount: 5 },
   "large stream items": { bytes: mib, callCount: 700, isStream: true },
-  "large replies, beside a large cache": {
-    bytes: mib,
-    callCount: 700,
-    cacheMib: 250,
-    openFault: "refused replies take up to 280 MiB until Node 24 collects them",
-  },
+  "large replies, beside a large cache": { bytes: mib, callCount: 700, cacheMib: 250 },
   "large replies of one turn": { bytes: mib, callCount: 700, delayMs: -1 },
 } as const satisfies Record<string, Load>;
 
@@ -148,7 +141,6 @@ export function testContainer(name: string, loadName: keyof typeof loads): void 
 
   test(`${name}: a server with 512 MiB survives unread ${loadName}, and serves others`, {
     skip: noSocketFiles,
-    todo: load.openFault ?? false,
   }, async (t) => {
     const server = await startServer(t, name, load.cacheMib ?? 0);
     const healthy = connectClient(t, protocol, (await startRelay(t, server.path)).port);
