@@ -77,7 +77,7 @@ test("the first reply after a frozen client has left, or has read its replies, i
   }
 });
 
-const skip = ("Bun" in globalThis || "Deno" in globalThis) && "only Node has quick collections";
+const skip = ("Bun" in globalThis || "Deno" in globalThis) && "only Node has minor collections on demand";
 
 test("refused replies cause garbage collections only if the memory is almost gone, and kept ones never", {
   skip,
@@ -89,11 +89,12 @@ test("refused replies cause garbage collections only if the memory is almost gon
     const profiler = new v8.GCProfiler();
     profiler.start();
     for (let i = 0; i < 400; i++) assert.equal(replies.hasRoom(mib), isKept);
-    return profiler.stop().statistics.length;
+    return profiler.stop().statistics.filter(({ gcType }) => gcType === "Scavenge").length;
   }
   // V8 also collects the garbage of the test itself.
   assert.ok(countCollections(frozen, false) < 50);
   t.mock.method(process, "constrainedMemory", () => 400 * mib);
-  assert.ok(countCollections(frozen, false) >= 100);
+  const count = countCollections(frozen, false);
+  assert.ok(count >= 100 && count < 150, `${count} collections`);
   assert.ok(countCollections(healthy, true) < 50);
 });

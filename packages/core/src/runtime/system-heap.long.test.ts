@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { test } from "node:test";
-import { collectIfQuick } from "./system-heap.ts";
+import { collectYoungGarbage } from "./system-heap.ts";
 
 const skip = ("Bun" in globalThis || "Deno" in globalThis) && "only Node has these flags";
 const frozen = "--freeze-flags-after-init";
@@ -28,10 +28,10 @@ test("a worker sets no flag, and collects only if its process has exposed gc", {
   assert.deepEqual(results, ["false", "false", "true"]);
 });
 
-test("a quick collection runs only on Node, and only while the heap is small", () => {
-  assert.equal(collectIfQuick(), skip === false);
+test("young garbage is collected only on Node, and only while the heap is small", () => {
+  assert.equal(collectYoungGarbage(), skip === false);
   const live = Array.from({ length: 200 }, () => Array.from({ length: 200_000 }, () => 0.5));
-  assert.equal(collectIfQuick(), false);
+  assert.equal(collectYoungGarbage(), false);
   assert.equal(live.length, 200);
 });
 

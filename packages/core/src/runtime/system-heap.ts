@@ -68,8 +68,11 @@ export function collectGarbage(type: Collection): boolean {
 /** The pauses that forced minor collections cause grow with the heap, to almost a second at 1 GB. */
 const smallHeapBytes = 128 * mib;
 
-/** Runs a minor collection if that is quick. Bun and Deno would run a major one instead. Returns whether it has run one. */
-export function collectIfQuick(): boolean {
+/**
+ * Runs a minor collection if the heap is small, and returns whether it has run one. Bun and Deno would run a major one
+ * instead, so they get none. On Node 24, frequent calls also make the major collections longer and more frequent.
+ */
+export function collectYoungGarbage(): boolean {
   if ("bun" in runtimeVersions || "deno" in runtimeVersions) return false;
   return heapStatistics().usedBytes <= smallHeapBytes && collectGarbage("minor");
 }
