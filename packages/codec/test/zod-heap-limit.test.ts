@@ -27,13 +27,13 @@ for (const isAsync of [false, true]) {
     test(`${name} with ${isAsync ? "an asynchronous" : "a"} transform stops when the heap has no room`, async () => {
       calls = 0;
       const refined = schema.refine(() => assert.fail("A refinement got unvalidated members"));
-      const steps: number[] = [];
-      const memory = { hasRoom: (stepsSoFar: number) => (steps.push(stepsSoFar), calls < 100) };
+      const asked: unknown[] = [];
+      const memory = { hasRoom: (member: unknown) => (asked.push(member), calls < 100) };
       const options = { abortEarly: true, copyZod: boundedCopy, canWait: true, memory };
       const { issues } = await runSchema(refined, value, options);
       assert.deepEqual([calls, issues !== undefined], [100, true]);
-      const counted = Math.max(...steps) - Math.min(...steps);
-      assert.equal(counted, isAsync ? 100 : 0, "Each promise needs a reserve in the heap, but not one for each level");
+      const idsAsked = asked.map((member) => (member as { id?: number } | undefined)?.id ?? member);
+      assert.ok(idsAsked.includes(0), "The check gets each member, so that it can tell rows from other values");
     });
   }
 }

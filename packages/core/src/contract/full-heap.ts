@@ -9,7 +9,7 @@ const suspectShare = 0.9;
 const fullShare = 0.85;
 
 /**
- * The share that a validation may take even in a full heap, and so the least reserve. A heap is therefore full from 80 %
+ * The share that a validation may take even in a full heap, and so the reserve. A heap is therefore full from 80 %
  * on. V8 ends a process after four full collections in a row that leave more, so a request must not go on to cause them.
  */
 export const freeGrowthShare = 0.05;
@@ -35,12 +35,11 @@ export const systemHeap: Heap = {
 /**
  * Whether the values in use leave no room for a request to go on. Runs a full collection before it returns true.
  *
- * @param neededBytes what the request will allocate even if it is stopped
  * @param hasGrown whether the request takes enough to be stopped. A collection can change that
  */
-export function isHeapFull(heap: Heap, neededBytes = 0, hasGrown = (): boolean => true): boolean {
+export function isHeapFull(heap: Heap, hasGrown = (): boolean => true): boolean {
   const capacityBytes = heap.capacityBytes();
-  const reserveBytes = Math.max(neededBytes, freeGrowthShare * capacityBytes);
+  const reserveBytes = freeGrowthShare * capacityBytes;
   const isAbove = (share: number): boolean => hasGrown() && heap.usedBytes() + reserveBytes > share * capacityBytes;
   for (const type of ["minor", "major"] as const) {
     if (!isAbove(suspectShare) || !heap.collect(type)) return false;

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { ValidationMemory } from "./validation-memory.ts";
 
 const mib = 2 ** 20;
+const row = {};
 
 /** Returns a heap of 100 MiB, and a validation in it. */
 function heapOf() {
@@ -25,13 +26,12 @@ function heapOf() {
 }
 
 /** Validates 1,000 values at each usage, which is the live MiB and perhaps those of garbage. Returns whether it was stopped. */
-function isStopped(usages: readonly (number | readonly [number, number])[], stepsPerValue = 0): boolean {
+function isStopped(usages: readonly (number | readonly [number, number])[], value: unknown = row): boolean {
   const { heap, memory } = heapOf();
   let hasRoom = true;
-  let steps = 1e9;
   for (const usage of usages) {
     [heap.liveMib, heap.garbageMib] = typeof usage === "number" ? [usage, 0] : usage;
-    for (let i = 0; i < 1000; i++) hasRoom = memory.hasRoom((steps += stepsPerValue));
+    for (let i = 0; i < 1000; i++) hasRoom = memory.hasRoom(value);
   }
   assert.ok(heap.fullCollections <= 1, "Full collections are rare");
   if (hasRoom) assert.equal(memory.confirm("result"), "result");
@@ -39,19 +39,31 @@ function isStopped(usages: readonly (number | readonly [number, number])[], step
   return !hasRoom;
 }
 
-/** The lowest usage at which a validation is stopped, if it began at `startMib`. */
-function limitOf(stepsPerValue: number, startMib = 5): number | undefined {
-  return Array.from({ length: 100 }, (_, usedMib) => usedMib).find((used) =>
-    isStopped([startMib, used], stepsPerValue),
-  );
-}
-
-test("a validation may fill 85 % of the heap, or less if its asynchronous steps need a larger reserve", () => {
-  assert.deepEqual([limitOf(0), limitOf(1), limitOf(10)], [86, 86, 81]);
+test("a validation may fill 85 % of the heap", () => {
+  assert.deepEqual([isStopped([5, 85]), isStopped([5, 86])], [false, true]);
 });
 
-test("that reserve is at most half of the validation's own growth", () => {
-  assert.deepEqual([limitOf(1000), limitOf(1000, 40)], [62, 74]);
+test("only rows stop a validation", () => {
+  const values = [0, "text", true, 1n, null, [], {}];
+  const stopping = values.filter((value) => isStopped([5, 99], value));
+  assert.deepEqual(stopping, [[], {}]);
+});
+
+test("a stopped validation skips every kind of value", () => {
+  const { heap, memory } = heapOf();
+  memory.hasRoom(row);
+  heap.liveMib = 90;
+  for (let i = 0; i < 1000; i++) memory.hasRoom(row);
+  assert.equal(memory.hasRoom(0), false);
+});
+
+test("beside a cache, wide rows stop a validation, and narrow ones do not", () => {
+  const fits = (rowBytes: number): boolean => {
+    const { heap, memory } = heapOf();
+    for (heap.liveMib = 75; heap.liveMib < 95; heap.liveMib += rowBytes / mib) if (!memory.hasRoom(row)) return false;
+    return true;
+  };
+  assert.deepEqual([fits(120), fits(136)], [true, false]);
 });
 
 test("garbage does not stop a validation", () => {
@@ -61,9 +73,9 @@ test("garbage does not stop a validation", () => {
 test("a validation is not stopped if the runtime cannot tell garbage from values in use", () => {
   const { heap, memory } = heapOf();
   heap.collect = () => false;
-  memory.hasRoom(0);
+  memory.hasRoom(row);
   heap.garbageMib = 90;
-  assert.ok(Array.from({ length: 1000 }, () => memory.hasRoom(0)).every(Boolean));
+  assert.ok(Array.from({ length: 1000 }, () => memory.hasRoom(row)).every(Boolean));
 });
 
 test("a cache that fills the heap does not stop a validation that keeps little", () => {
@@ -73,7 +85,7 @@ test("a cache that fills the heap does not stop a validation that keeps little",
 test("young garbage beside a cache causes no full collection, of which V8 tolerates only a few", () => {
   const { heap, memory } = heapOf();
   heap.liveMib = 88;
-  for (let i = 0; i < 10_000; i++, heap.youngGarbageMib += 0.01) assert.ok(memory.hasRoom(0));
+  for (let i = 0; i < 10_000; i++, heap.youngGarbageMib += 0.01) assert.ok(memory.hasRoom(row));
   assert.equal(heap.fullCollections, 0);
 });
 
@@ -87,15 +99,15 @@ test("a stopped validation stays stopped after a collection", () => {
 
 test("what other code allocates while a validation waits does not stop it", async () => {
   const { heap, memory } = heapOf();
-  memory.hasRoom(0);
+  memory.hasRoom(row);
   await Promise.resolve();
   heap.liveMib = 95;
-  for (let i = 0; i < 1000; i++) assert.ok(memory.hasRoom(0));
+  for (let i = 0; i < 1000; i++) assert.ok(memory.hasRoom(row));
 });
 
-test("a validation that fills the heap between its waits is stopped, and not for the steps of others", async () => {
+test("a validation that fills the heap between its waits is stopped", async () => {
   const { heap, memory } = heapOf();
-  for (let steps = 0; heap.liveMib < 100 && memory.hasRoom(steps); steps += 1e6) {
+  while (heap.liveMib < 100 && memory.hasRoom(row)) {
     heap.liveMib++;
     await Promise.resolve();
   }

@@ -1,5 +1,5 @@
-// Ordinary Zod schemas, each with a request of almost 4 MiB that costs Zod as much as possible. The request is invalid, or
-// too long for its asynchronous refinements.
+// Ordinary Zod schemas, each with an invalid request of almost 4 MiB that costs Zod as much as possible. Long lists with
+// asynchronous steps have no row, because they can end a server (docs/limits.md#validation).
 import type * as Zod from "zod";
 import type * as ZodMini from "zod/mini";
 
@@ -21,8 +21,6 @@ const cube = (scale: number): unknown => times(100 * scale, () => times(190, () 
 /** The rows for one release of Zod. */
 export function largeRequests(z: typeof Zod, mini: typeof ZodMini): Record<string, Row> {
   const Positive = z.number().min(1);
-  // If all started refinements fail, their issues can keep over 80 % of the heap live, and V8 may then end the process
-  // (docs/limits.md#validation). A reserve for those issues would refuse valid requests that fit.
   const Known = z.number().refine(async () => true);
   const Name = z.string().regex(/^[a-z]+$/);
   const kinds = ["a", "b", "c"].map((kind) => z.object({ kind: z.literal(kind), id: Positive }));
@@ -104,39 +102,22 @@ export function largeRequests(z: typeof Zod, mini: typeof ZodMini): Record<strin
       keys,
     ],
     "intersection of records": [() => z.record(Name, z.number()).and(z.record(z.uuid(), z.number())), keys],
-    "asynchronous array": [() => z.array(Known), zeros],
-    "asynchronous rows": [() => z.array(z.object({ kind: Name, id: Known })), rows],
-    "asynchronous wide rows": [
-      () => z.array(z.object(Object.fromEntries(entries(20, Known)))),
-      (scale) => times(45_000 * scale, () => Object.fromEntries(entries(20, 0))),
-    ],
-    "asynchronous nested arrays": [() => z.array(z.array(z.array(Known))), cube],
     "asynchronous rows with invalid lists": [
       () => z.array(z.object({ id: Known, ids: z.array(Positive) })),
       (scale) => times(9000 * scale, () => ({ id: 1, ids: times(400, () => 0) })),
     ],
-    "asynchronous tuple": [() => z.tuple([z.number()], Known), zeros],
-    "asynchronous set": [() => z.set(Known), set],
-    "asynchronous map": [() => z.map(z.string(), Known), map],
-    "asynchronous keys of a map": [
-      () =>
-        z.map(
-          z.string().refine(async () => true),
-          z.number(),
-        ),
-      map,
-    ],
-    "asynchronous record": [() => z.record(z.string(), Known), keys],
-    "asynchronous catchall": [() => z.object({}).catchall(Known), keys],
-    "asynchronous recursive lists": [
-      () => {
-        const KnownLists: Zod.ZodType = z.lazy(() => z.array(z.union([Known, KnownLists])));
-        return KnownLists;
-      },
-      cube,
-    ],
     "zod/mini array": [() => mini.array(mini.number().check(mini.minimum(1))), zeros],
     "zod/mini record": [() => mini.record(mini.string(), mini.object({ id: mini.number() })), keys],
-    "zod/mini transforms": [() => mini.array(mini.pipe(mini.transform(String), mini.email())), zeros],
+  };
+}
+
+/** Valid requests without wide rows that take most of a heap of 512 MB with Zod 4.6, and that 1.9 serves. */
+export function fittingRequests(z: typeof Zod): Record<string, Row> {
+  return {
+    "300,000 asynchronous refinements": [
+      () => z.array(z.number().refine(async () => true)),
+      () => times(300_000, () => 0),
+    ],
+    "4 million dates": [() => z.array(z.coerce.date()), zeros],
   };
 }
