@@ -27,13 +27,59 @@ for (const isAsync of [false, true]) {
     test(`${name} with ${isAsync ? "an asynchronous" : "a"} transform stops when the heap has no room`, async () => {
       calls = 0;
       const refined = schema.refine(() => assert.fail("A refinement got unvalidated members"));
-      const asked: unknown[] = [];
-      const memory = { hasRoom: (member: unknown) => (asked.push(member), calls < 100) };
+      const memory = { hasRoom: () => calls < 100 };
       const options = { abortEarly: true, copyZod: boundedCopy, canWait: true, memory };
       const { issues } = await runSchema(refined, value, options);
       assert.deepEqual([calls, issues !== undefined], [100, true]);
-      const idsAsked = asked.map((member) => (member as { id?: number } | undefined)?.id ?? member);
-      assert.ok(idsAsked.includes(0), "The check gets each member, so that it can tell rows from other values");
     });
   }
+}
+
+const objectOf = (count: number) =>
+  z.object(Object.fromEntries(ids.slice(0, count).map((id) => [`f${id}`, z.number().default(0)])));
+const lists = (row: z.ZodType): z.ZodType => {
+  const Lists: z.ZodType = z.lazy(() => z.union([z.array(Lists), row]));
+  return Lists;
+};
+const places: Readonly<Record<string, readonly [(row: z.ZodObject) => z.ZodType, unknown]>> = {
+  "a list": [(row) => z.array(row), [{}]],
+  "nested lists": [(row) => z.array(z.array(row)), [[{}]]],
+  "a record": [(row) => z.record(z.string(), row), { key: {} }],
+  "a field": [(row) => z.array(z.object({ row: row.optional() })), [{ row: {} }]],
+  "a getter": [
+    (row) =>
+      z.array(
+        z.object({
+          get row() {
+            return row;
+          },
+        }),
+      ),
+    [{ row: {} }],
+  ],
+  "a tuple": [(row) => z.array(z.tuple([row])), [[{}]]],
+  "a union": [(row) => z.array(z.union([z.string(), row])), [{}]],
+  "an intersection": [(row) => z.array(z.object({}).and(row)), [{}]],
+  "a pipe": [(row) => z.array(z.preprocess(() => ({}), row)), [null]],
+  "a prefault": [(row) => z.array(row.prefault({})), [undefined]],
+  "a recursive union": [lists, [[{}]]],
+};
+
+for (const [name, [schemaOf, value]] of Object.entries(places)) {
+  test(`a row in ${name} is wide if it has over twelve fields or a large numeric name`, async () => {
+    // Zod reads the shape of an object at its first use, which changes the copy.
+    for (const isUsed of [false, true]) {
+      const found: boolean[] = [];
+      for (const row of [objectOf(12), objectOf(13), z.object({ 1000: z.number().optional() })]) {
+        const schema = schemaOf(row);
+        if (isUsed) schema.parse(value);
+        let hasWideRow = false;
+        const memory = { hasRoom: (isWideRow: boolean) => ((hasWideRow ||= isWideRow), true) };
+        const { issues } = await runSchema(schema, value, { copyZod: boundedCopy, canWait: true, memory });
+        assert.equal(issues, undefined);
+        found.push(hasWideRow);
+      }
+      assert.deepEqual(found, [false, true, true], isUsed ? "after its first use" : "at its first use");
+    }
+  });
 }

@@ -3,7 +3,6 @@ import { test } from "node:test";
 import { ValidationMemory } from "./validation-memory.ts";
 
 const mib = 2 ** 20;
-const row = {};
 
 /** Returns a heap of 100 MiB, and a validation in it. */
 function heapOf() {
@@ -26,12 +25,12 @@ function heapOf() {
 }
 
 /** Validates 1,000 values at each usage, which is the live MiB and perhaps those of garbage. Returns whether it was stopped. */
-function isStopped(usages: readonly (number | readonly [number, number])[], value: unknown = row): boolean {
+function isStopped(usages: readonly (number | readonly [number, number])[], isWideRow = true): boolean {
   const { heap, memory } = heapOf();
   let hasRoom = true;
   for (const usage of usages) {
     [heap.liveMib, heap.garbageMib] = typeof usage === "number" ? [usage, 0] : usage;
-    for (let i = 0; i < 1000; i++) hasRoom = memory.hasRoom(value);
+    for (let i = 0; i < 1000; i++) hasRoom = memory.hasRoom(isWideRow);
   }
   assert.ok(heap.fullCollections <= 1, "Full collections are rare");
   if (hasRoom) assert.equal(memory.confirm("result"), "result");
@@ -43,27 +42,16 @@ test("a validation may fill 85 % of the heap", () => {
   assert.deepEqual([isStopped([5, 85]), isStopped([5, 86])], [false, true]);
 });
 
-test("only rows stop a validation", () => {
-  const values = [0, "text", true, 1n, null, [], {}];
-  const stopping = values.filter((value) => isStopped([5, 99], value));
-  assert.deepEqual(stopping, [[], {}]);
+test("only wide rows stop a validation", () => {
+  assert.deepEqual([isStopped([5, 99], false), isStopped([5, 99], true)], [false, true]);
 });
 
 test("a stopped validation skips every kind of value", () => {
   const { heap, memory } = heapOf();
-  memory.hasRoom(row);
+  memory.hasRoom(true);
   heap.liveMib = 90;
-  for (let i = 0; i < 1000; i++) memory.hasRoom(row);
-  assert.equal(memory.hasRoom(0), false);
-});
-
-test("beside a cache, wide rows stop a validation, and narrow ones do not", () => {
-  const fits = (rowBytes: number): boolean => {
-    const { heap, memory } = heapOf();
-    for (heap.liveMib = 75; heap.liveMib < 95; heap.liveMib += rowBytes / mib) if (!memory.hasRoom(row)) return false;
-    return true;
-  };
-  assert.deepEqual([fits(120), fits(136)], [true, false]);
+  for (let i = 0; i < 1000; i++) memory.hasRoom(true);
+  assert.equal(memory.hasRoom(false), false);
 });
 
 test("garbage does not stop a validation", () => {
@@ -73,9 +61,9 @@ test("garbage does not stop a validation", () => {
 test("a validation is not stopped if the runtime cannot tell garbage from values in use", () => {
   const { heap, memory } = heapOf();
   heap.collect = () => false;
-  memory.hasRoom(row);
+  memory.hasRoom(true);
   heap.garbageMib = 90;
-  assert.ok(Array.from({ length: 1000 }, () => memory.hasRoom(row)).every(Boolean));
+  assert.ok(Array.from({ length: 1000 }, () => memory.hasRoom(true)).every(Boolean));
 });
 
 test("a cache that fills the heap does not stop a validation that keeps little", () => {
@@ -85,7 +73,7 @@ test("a cache that fills the heap does not stop a validation that keeps little",
 test("young garbage beside a cache causes no full collection, of which V8 tolerates only a few", () => {
   const { heap, memory } = heapOf();
   heap.liveMib = 88;
-  for (let i = 0; i < 10_000; i++, heap.youngGarbageMib += 0.01) assert.ok(memory.hasRoom(row));
+  for (let i = 0; i < 10_000; i++, heap.youngGarbageMib += 0.01) assert.ok(memory.hasRoom(true));
   assert.equal(heap.fullCollections, 0);
 });
 
@@ -99,15 +87,15 @@ test("a stopped validation stays stopped after a collection", () => {
 
 test("what other code allocates while a validation waits does not stop it", async () => {
   const { heap, memory } = heapOf();
-  memory.hasRoom(row);
+  memory.hasRoom(true);
   await Promise.resolve();
   heap.liveMib = 95;
-  for (let i = 0; i < 1000; i++) assert.ok(memory.hasRoom(row));
+  for (let i = 0; i < 1000; i++) assert.ok(memory.hasRoom(true));
 });
 
 test("a validation that fills the heap between its waits is stopped", async () => {
   const { heap, memory } = heapOf();
-  while (heap.liveMib < 100 && memory.hasRoom(row)) {
+  while (heap.liveMib < 100 && memory.hasRoom(true)) {
     heap.liveMib++;
     await Promise.resolve();
   }

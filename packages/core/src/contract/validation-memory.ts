@@ -4,13 +4,10 @@
  * heap is almost full and its rows have taken much of it. A cache stops no validation that needs little.
  *
  * The check must act while the heap still has room, so it also refuses some requests that would just fit. It therefore
- * ignores narrow rows and values such as numbers, and keeps no reserve for what asynchronous steps allocate later.
+ * runs only for rows that the schema declares as wide, and keeps no reserve for what asynchronous steps allocate later.
  */
 import { RpcError } from "../errors/rpc-error.ts";
 import { freeGrowthShare, type Heap, isHeapFull, systemHeap } from "./full-heap.ts";
-
-/** Rows are wide if their validation keeps more than this for each, which is about what twelve fields take. */
-const narrowRowBytes = 128;
 
 const rowsPerMeasurement = 128;
 
@@ -31,9 +28,8 @@ export class ValidationMemory {
   }
 
   /** Call this before each of many values. Once it has returned false, the validation must skip all further ones. */
-  hasRoom(value: unknown): boolean {
-    if (this.#isExhausted) return false;
-    if (typeof value !== "object" || value === null) return true;
+  hasRoom(isWideRow: boolean): boolean {
+    if (this.#isExhausted || !isWideRow) return !this.#isExhausted;
     const hasWaited = this.#lastBytes === undefined;
     if (hasWaited) void Promise.resolve().then(() => this.#pause());
     if (++this.#rows % rowsPerMeasurement === 0 || hasWaited) this.#isExhausted = this.#fillsHeap();
@@ -55,7 +51,7 @@ export class ValidationMemory {
   };
 
   #fillsHeap(): boolean {
-    const freeBytes = Math.max(freeGrowthShare * this.#heap.capacityBytes(), this.#rows * narrowRowBytes);
+    const freeBytes = freeGrowthShare * this.#heap.capacityBytes();
     return isHeapFull(this.#heap, () => this.#measureGrowth() > freeBytes);
   }
 

@@ -1,5 +1,5 @@
-// Ordinary Zod schemas, each with an invalid request of almost 4 MiB that costs Zod as much as possible. Long lists with
-// asynchronous steps have no row, because they can end a server (docs/limits.md#validation).
+// Ordinary Zod schemas, each with a request of almost 4 MiB that costs Zod as much as possible. The request is invalid, or
+// has too many wide rows. Long lists with asynchronous steps have no row, because they can end a server (docs/limits.md#validation).
 import type * as Zod from "zod";
 import type * as ZodMini from "zod/mini";
 
@@ -25,6 +25,7 @@ export function largeRequests(z: typeof Zod, mini: typeof ZodMini): Record<strin
   const Name = z.string().regex(/^[a-z]+$/);
   const kinds = ["a", "b", "c"].map((kind) => z.object({ kind: z.literal(kind), id: Positive }));
   const Wide = z.object(Object.fromEntries(entries(50, z.string())));
+  const Defaults = z.object(Object.fromEntries(entries(50, z.number().default(0))));
   const Lists: Zod.ZodType = z.lazy(() => z.array(z.union([Positive, Lists])));
   const Folder: Zod.ZodType = z.object({
     ids: z.array(Positive),
@@ -106,6 +107,17 @@ export function largeRequests(z: typeof Zod, mini: typeof ZodMini): Record<strin
       () => z.array(z.object({ id: Known, ids: z.array(Positive) })),
       (scale) => times(9000 * scale, () => ({ id: 1, ids: times(400, () => 0) })),
     ],
+    "rows of defaults in a recursive union": [
+      () => {
+        const Rows: Zod.ZodType = z.lazy(() => z.union([z.array(Rows), Defaults]));
+        return Rows;
+      },
+      (scale) => times(1_500_000 * scale, () => ({})),
+    ],
+    "rows of defaults that arrive as null": [
+      () => z.array(z.preprocess((row) => row ?? {}, Defaults)),
+      (scale) => times(4_000_000 * scale, () => null),
+    ],
     "zod/mini array": [() => mini.array(mini.number().check(mini.minimum(1))), zeros],
     "zod/mini record": [() => mini.record(mini.string(), mini.object({ id: mini.number() })), keys],
   };
@@ -119,5 +131,9 @@ export function fittingRequests(z: typeof Zod): Record<string, Row> {
       () => times(300_000, () => 0),
     ],
     "4 million dates": [() => z.array(z.coerce.date()), zeros],
+    "39,000 lists of 100 dates": [
+      () => z.array(z.array(z.coerce.date())),
+      () => times(39_000, () => times(100, () => 0)),
+    ],
   };
 }
