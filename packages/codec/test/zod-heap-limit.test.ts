@@ -83,3 +83,14 @@ for (const [name, [schemaOf, value]] of Object.entries(places)) {
     }
   });
 }
+
+test("the heap is measured while a list collects issues", async () => {
+  const measured: boolean[] = [];
+  for (const id of [1, 0]) {
+    let isMeasured = false;
+    const memory = { hasRoom: (shouldMeasure: boolean) => ((isMeasured ||= shouldMeasure), true) };
+    await runSchema(z.array(z.number().min(1)), [id, id], { copyZod: boundedCopy, canWait: true, memory });
+    measured.push(isMeasured);
+  }
+  assert.deepEqual(measured, [false, true]);
+});

@@ -1,20 +1,20 @@
 /*
- * Stops the validation of a request whose wide rows would exhaust the heap. What a schema allocates for a row cannot be
+ * Stops the validation of a request whose wide rows or issues would exhaust the heap. What a schema allocates cannot be
  * estimated, since it fills in defaults and calls transforms. So the heap is measured, and a validation stops only if the
- * heap is almost full and its rows have taken much of it. A cache stops no validation that needs little.
+ * heap is almost full and has grown during it. A cache stops no validation that needs little.
  *
  * The check must act while the heap still has room, so it also refuses some requests that would just fit. It therefore
- * runs only for rows that the schema declares as wide, and keeps no reserve for what asynchronous steps allocate later.
+ * ignores all other values, and keeps no reserve for what asynchronous steps allocate later.
  */
 import { RpcError } from "../errors/rpc-error.ts";
 import { freeGrowthShare, type Heap, isHeapFull, systemHeap } from "./full-heap.ts";
 
-const rowsPerMeasurement = 128;
+const valuesPerMeasurement = 128;
 
 /** Watches the heap during one validation. */
 export class ValidationMemory {
   readonly #heap: Heap;
-  #rows = 0;
+  #values = 0;
   /** The lowest usage counts as the start, since the first measurement may include garbage. */
   #lowestBytes = Number.POSITIVE_INFINITY;
   /** What was allocated while the validation ran. What other code allocates while it waits must not stop it. */
@@ -28,11 +28,11 @@ export class ValidationMemory {
   }
 
   /** Call this before each of many values. Once it has returned false, the validation must skip all further ones. */
-  hasRoom(isWideRow: boolean): boolean {
-    if (this.#isExhausted || !isWideRow) return !this.#isExhausted;
+  hasRoom(shouldMeasure: boolean): boolean {
+    if (this.#isExhausted || !shouldMeasure) return !this.#isExhausted;
     const hasWaited = this.#lastBytes === undefined;
     if (hasWaited) void Promise.resolve().then(() => this.#pause());
-    if (++this.#rows % rowsPerMeasurement === 0 || hasWaited) this.#isExhausted = this.#fillsHeap();
+    if (++this.#values % valuesPerMeasurement === 0 || hasWaited) this.#isExhausted = this.#fillsHeap();
     return !this.#isExhausted;
   }
 
