@@ -41,7 +41,7 @@ const lists = (row: z.ZodType): z.ZodType => {
   const Lists: z.ZodType = z.lazy(() => z.union([z.array(Lists), row]));
   return Lists;
 };
-const places: Readonly<Record<string, readonly [(row: z.ZodObject) => z.ZodType, unknown]>> = {
+const places: Readonly<Record<string, readonly [(row: z.ZodType) => z.ZodType, unknown]>> = {
   "a list": [(row) => z.array(row), [{}]],
   "nested lists": [(row) => z.array(z.array(row)), [[{}]]],
   "a record": [(row) => z.record(z.string(), row), { key: {} }],
@@ -59,38 +59,54 @@ const places: Readonly<Record<string, readonly [(row: z.ZodObject) => z.ZodType,
   ],
   "a tuple": [(row) => z.array(z.tuple([row])), [[{}]]],
   "a union": [(row) => z.array(z.union([z.string(), row])), [{}]],
-  "an intersection": [(row) => z.array(z.object({}).and(row)), [{}]],
+  "an intersection's left side": [(row) => z.array(row.and(z.object({}))), [{}]],
+  "an intersection's right side": [(row) => z.array(z.object({}).and(row)), [{}]],
   "a pipe": [(row) => z.array(z.preprocess(() => ({}), row)), [null]],
   "a prefault": [(row) => z.array(row.prefault({})), [undefined]],
   "a recursive union": [lists, [[{}]]],
 };
 
+/** Whether the validation of a value asks for a measurement of the heap. */
+async function isMeasured(schema: z.ZodType, value: unknown, isValid = true): Promise<boolean> {
+  let hasAsked = false;
+  const memory = { hasRoom: (shouldMeasure: boolean) => ((hasAsked ||= shouldMeasure), true) };
+  const { issues } = await runSchema(schema, value, { copyZod: boundedCopy, canWait: true, memory });
+  assert.equal(issues === undefined, isValid);
+  return hasAsked;
+}
+
 for (const [name, [schemaOf, value]] of Object.entries(places)) {
-  test(`a row in ${name} is wide if it has over twelve fields or a large numeric name`, async () => {
+  test(`a row in ${name} is wide if it can have over twelve fields or a large numeric name`, async () => {
     // Zod reads the shape of an object at its first use, which changes the copy.
     for (const isUsed of [false, true]) {
-      const found: boolean[] = [];
-      for (const row of [objectOf(12), objectOf(13), z.object({ 1000: z.number().optional() })]) {
+      const narrow = [objectOf(12), z.strictObject({})];
+      const numeric = z.object({ 1000: z.number().optional() });
+      const wide = [objectOf(13), numeric, z.looseObject({}), z.record(z.string(), z.number())];
+      for (const [index, row] of [...narrow, ...wide].entries()) {
         const schema = schemaOf(row);
         if (isUsed) schema.parse(value);
-        let hasWideRow = false;
-        const memory = { hasRoom: (isWideRow: boolean) => ((hasWideRow ||= isWideRow), true) };
-        const { issues } = await runSchema(schema, value, { copyZod: boundedCopy, canWait: true, memory });
-        assert.equal(issues, undefined);
-        found.push(hasWideRow);
+        assert.equal(await isMeasured(schema, value), index >= narrow.length, `row ${index}, used before: ${isUsed}`);
       }
-      assert.deepEqual(found, [false, true, true], isUsed ? "after its first use" : "at its first use");
     }
   });
 }
 
-test("the heap is measured while a list collects issues", async () => {
-  const measured: boolean[] = [];
-  for (const id of [1, 0]) {
-    let isMeasured = false;
-    const memory = { hasRoom: (shouldMeasure: boolean) => ((isMeasured ||= shouldMeasure), true) };
-    await runSchema(z.array(z.number().min(1)), [id, id], { copyZod: boundedCopy, canWait: true, memory });
-    measured.push(isMeasured);
-  }
-  assert.deepEqual(measured, [false, true]);
+test("the search for a wide object reads only the shapes of an endless schema that a value needs", async () => {
+  let depth = 0;
+  const endless = (): z.ZodType =>
+    z.object({
+      get next() {
+        assert.ok(++depth < 100, "The search follows the getters");
+        return endless().optional();
+      },
+    });
+  assert.equal(await isMeasured(z.array(endless()), [{ next: {} }]), false);
+});
+
+test("the heap is measured while a list collects issues, if the validation waits for a promise", async () => {
+  const Ids = z.array(z.number().min(1));
+  const Waiting = z.object({ id: z.number().refine(async () => true), ids: Ids });
+  assert.equal(await isMeasured(Waiting, { id: 0, ids: [0, 0] }, false), true);
+  assert.equal(await isMeasured(Waiting, { id: 0, ids: [1, 1] }), false);
+  assert.equal(await isMeasured(Ids.catch([]), [0, 0]), false);
 });

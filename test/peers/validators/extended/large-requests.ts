@@ -114,6 +114,10 @@ export function largeRequests(z: typeof Zod, mini: typeof ZodMini): Record<strin
       },
       (scale) => times(1_500_000 * scale, () => ({})),
     ],
+    "records with a numeric key": [
+      () => z.array(z.record(z.string(), z.number())),
+      (scale) => times(100_000 * scale, () => ({ 1000: 1 })),
+    ],
     "rows of defaults that arrive as null": [
       () => z.array(z.preprocess((row) => row ?? {}, Defaults)),
       (scale) => times(4_000_000 * scale, () => null),
