@@ -67,11 +67,11 @@ const places: Readonly<Record<string, readonly [(row: z.ZodType) => z.ZodType, u
 };
 
 /** Whether the validation of a value asks for a measurement of the heap. */
-async function isMeasured(schema: z.ZodType, value: unknown, isValid = true): Promise<boolean> {
+async function isMeasured(schema: z.ZodType, value: unknown): Promise<boolean> {
   let hasAsked = false;
-  const memory = { hasRoom: (shouldMeasure: boolean) => ((hasAsked ||= shouldMeasure), true) };
+  const memory = { hasRoom: (isWideRow: boolean) => ((hasAsked ||= isWideRow), true) };
   const { issues } = await runSchema(schema, value, { copyZod: boundedCopy, canWait: true, memory });
-  assert.equal(issues === undefined, isValid);
+  assert.equal(issues, undefined);
   return hasAsked;
 }
 
@@ -101,12 +101,4 @@ test("the search for a wide object reads only the shapes of an endless schema th
       },
     });
   assert.equal(await isMeasured(z.array(endless()), [{ next: {} }]), false);
-});
-
-test("the heap is measured while a list collects issues, if the validation waits for a promise", async () => {
-  const Ids = z.array(z.number().min(1));
-  const Waiting = z.object({ id: z.number().refine(async () => true), ids: Ids });
-  assert.equal(await isMeasured(Waiting, { id: 0, ids: [0, 0] }, false), true);
-  assert.equal(await isMeasured(Waiting, { id: 0, ids: [1, 1] }), false);
-  assert.equal(await isMeasured(Ids.catch([]), [0, 0]), false);
 });

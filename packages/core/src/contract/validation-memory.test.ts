@@ -25,12 +25,12 @@ function heapOf() {
 }
 
 /** Validates 1,000 values at each usage, which is the live MiB and perhaps those of garbage. Returns whether it was stopped. */
-function isStopped(usages: readonly (number | readonly [number, number])[], shouldMeasure = true): boolean {
+function isStopped(usages: readonly (number | readonly [number, number])[], isWideRow = true): boolean {
   const { heap, memory } = heapOf();
   let hasRoom = true;
   for (const usage of usages) {
     [heap.liveMib, heap.garbageMib] = typeof usage === "number" ? [usage, 0] : usage;
-    for (let i = 0; i < 1000; i++) hasRoom = memory.hasRoom(shouldMeasure);
+    for (let i = 0; i < 1000; i++) hasRoom = memory.hasRoom(isWideRow);
   }
   assert.ok(heap.fullCollections <= 1, "Full collections are rare");
   if (hasRoom) assert.equal(memory.confirm("result"), "result");
@@ -42,7 +42,7 @@ test("a validation may fill 85 % of the heap", () => {
   assert.deepEqual([isStopped([5, 85]), isStopped([5, 86])], [false, true]);
 });
 
-test("only a value that asks for a measurement stops a validation", () => {
+test("only wide rows stop a validation", () => {
   assert.deepEqual([isStopped([5, 99], false), isStopped([5, 99], true)], [false, true]);
 });
 

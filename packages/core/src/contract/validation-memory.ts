@@ -1,5 +1,5 @@
 /*
- * Stops the validation of a request whose wide rows or issues would exhaust the heap. What a schema allocates cannot be
+ * Stops the validation of a request whose wide rows would exhaust the heap. What a schema allocates cannot be
  * estimated, since it fills in defaults and calls transforms. So the heap is measured, and a validation stops only if the
  * heap is almost full and has grown during it. A cache stops no validation that needs little.
  *
@@ -9,12 +9,12 @@
 import { RpcError } from "../errors/rpc-error.ts";
 import { freeGrowthShare, type Heap, isHeapFull, systemHeap } from "./full-heap.ts";
 
-const valuesPerMeasurement = 128;
+const rowsPerMeasurement = 128;
 
 /** Watches the heap during one validation. */
 export class ValidationMemory {
   readonly #heap: Heap;
-  #values = 0;
+  #rows = 0;
   /** The lowest usage counts as the start, since the first measurement may include garbage. */
   #lowestBytes = Number.POSITIVE_INFINITY;
   /** What was allocated while the validation ran. What other code allocates while it waits must not stop it. */
@@ -28,11 +28,11 @@ export class ValidationMemory {
   }
 
   /** Call this before each of many values. Once it has returned false, the validation must skip all further ones. */
-  hasRoom(shouldMeasure: boolean): boolean {
-    if (this.#isExhausted || !shouldMeasure) return !this.#isExhausted;
+  hasRoom(isWideRow: boolean): boolean {
+    if (this.#isExhausted || !isWideRow) return !this.#isExhausted;
     const hasWaited = this.#lastBytes === undefined;
     if (hasWaited) void Promise.resolve().then(() => this.#pause());
-    if (++this.#values % valuesPerMeasurement === 0 || hasWaited) this.#isExhausted = this.#fillsHeap();
+    if (++this.#rows % rowsPerMeasurement === 0 || hasWaited) this.#isExhausted = this.#fillsHeap();
     return !this.#isExhausted;
   }
 

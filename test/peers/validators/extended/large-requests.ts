@@ -21,7 +21,6 @@ const cube = (scale: number): unknown => times(100 * scale, () => times(190, () 
 /** The rows for one release of Zod. */
 export function largeRequests(z: typeof Zod, mini: typeof ZodMini): Record<string, Row> {
   const Positive = z.number().min(1);
-  const Known = z.number().refine(async () => true);
   const Name = z.string().regex(/^[a-z]+$/);
   const kinds = ["a", "b", "c"].map((kind) => z.object({ kind: z.literal(kind), id: Positive }));
   const Wide = z.object(Object.fromEntries(entries(50, z.string())));
@@ -103,10 +102,6 @@ export function largeRequests(z: typeof Zod, mini: typeof ZodMini): Record<strin
       keys,
     ],
     "intersection of records": [() => z.record(Name, z.number()).and(z.record(z.uuid(), z.number())), keys],
-    "asynchronous rows with invalid lists": [
-      () => z.array(z.object({ id: Known, ids: z.array(Positive) })),
-      (scale) => times(9000 * scale, () => ({ id: 1, ids: times(400, () => 0) })),
-    ],
     "rows of defaults in a recursive union": [
       () => {
         const Rows: Zod.ZodType = z.lazy(() => z.union([z.array(Rows), Defaults]));
