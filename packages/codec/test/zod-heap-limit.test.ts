@@ -102,3 +102,16 @@ test("the search for a wide object reads only the shapes of an endless schema th
     });
   assert.equal(await isMeasured(z.array(endless()), [{ next: {} }]), false);
 });
+
+test("lists without wide rows are never measured, whatever their validation takes", async () => {
+  const Known = z.number().refine(async () => true);
+  const requests: readonly (readonly [z.ZodType, unknown])[] = [
+    [z.array(Known), ids],
+    [z.array(z.object({ id: Known })), ids.map((id) => ({ id }))],
+    [z.array(z.coerce.date()), ids],
+    [z.array(z.array(z.coerce.date())), [ids, ids]],
+    [z.record(z.string(), Known), Object.fromEntries(entries)],
+  ];
+  for (const [index, [schema, value]] of requests.entries())
+    assert.equal(await isMeasured(schema, value), false, `request ${index}`);
+});

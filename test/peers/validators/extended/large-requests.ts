@@ -121,18 +121,3 @@ export function largeRequests(z: typeof Zod, mini: typeof ZodMini): Record<strin
     "zod/mini record": [() => mini.record(mini.string(), mini.object({ id: mini.number() })), keys],
   };
 }
-
-/** Valid requests without wide rows that take most of a heap of 512 MB with Zod 4.6, and that 1.9 serves. */
-export function fittingRequests(z: typeof Zod): Record<string, Row> {
-  return {
-    "300,000 asynchronous refinements": [
-      () => z.array(z.number().refine(async () => true)),
-      () => times(300_000, () => 0),
-    ],
-    "4 million dates": [() => z.array(z.coerce.date()), zeros],
-    "39,000 lists of 100 dates": [
-      () => z.array(z.array(z.coerce.date())),
-      () => times(39_000, () => times(100, () => 0)),
-    ],
-  };
-}

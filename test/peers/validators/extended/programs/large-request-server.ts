@@ -5,11 +5,11 @@ import { join } from "node:path";
 import { createServer, service, unary } from "pipit";
 import type * as Zod from "zod";
 import type * as ZodMini from "zod/mini";
-import { fittingRequests, largeRequests } from "../large-requests.ts";
+import { largeRequests } from "../large-requests.ts";
 
 const require = createRequire(join(process.argv[2] as string, "package.json"));
 const z = require("zod") as typeof Zod;
-const rows = Object.values({ ...fittingRequests(z), ...largeRequests(z, require("zod/mini") as typeof ZodMini) });
+const rows = Object.values(largeRequests(z, require("zod/mini") as typeof ZodMini));
 // On a busy machine, one validation can outlast the default wait for a ping.
 const server = createServer({ limits: { keepaliveTimeoutMs: 3_600_000 } });
 for (const [index, [schema]] of rows.entries())
