@@ -85,16 +85,18 @@ test("refused replies cause garbage collections only if the memory is almost gon
   const { connect } = container(t, 80 * mib);
   const [frozen, healthy] = [connect(), connect()];
   fill(frozen, mib);
-  function countCollections(replies: UnsentReplies, isKept: boolean): number {
+  function collections(replies: UnsentReplies, isKept: boolean): string[] {
     const profiler = new v8.GCProfiler();
     profiler.start();
     for (let i = 0; i < 400; i++) assert.equal(replies.hasRoom(mib), isKept);
-    return profiler.stop().statistics.filter(({ gcType }) => gcType === "Scavenge").length;
+    return profiler.stop().statistics.map(({ gcType }) => gcType);
   }
   // V8 also collects the garbage of the test itself.
-  assert.ok(countCollections(frozen, false) < 50);
+  assert.ok(collections(frozen, false).length < 50);
   t.mock.method(process, "constrainedMemory", () => 400 * mib);
-  const count = countCollections(frozen, false);
-  assert.ok(count >= 100 && count < 150, `${count} collections`);
-  assert.ok(countCollections(healthy, true) < 50);
+  const types = collections(frozen, false);
+  assert.ok(types.length >= 100 && types.length < 150, `${types.length} collections`);
+  // V8 runs a major collection instead of a minor one when that is due.
+  assert.ok(types.filter((type) => type !== "Scavenge").length < 10, types.join());
+  assert.ok(collections(healthy, true).length < 50);
 });
