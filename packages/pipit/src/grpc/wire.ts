@@ -1,1 +1,0 @@
-export * from "@pipit/grpc/wire";
