@@ -6,7 +6,7 @@ const port = process.env.PORT ?? 50051;
 const [name] = process.argv.slice(2);
 
 if (name === undefined) {
-  const server = createServer({ strict: true }).handle(Greeter, {
+  const server = createServer().handle(Greeter, {
     sayHello: ({ name }) => ({ message: `Hello, ${name}!` }),
   });
   // The native protocol and gRPC share the port.

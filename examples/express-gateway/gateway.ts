@@ -22,7 +22,6 @@ const inventory = createClient({
 });
 
 const server = createServer({
-  strict: true,
   identify: ({ metadata }) => sessions.get(metadata.text("authorization")),
   publicMethods: [[PublicShop, "getProduct"]],
 }).handle(

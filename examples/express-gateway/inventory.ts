@@ -5,7 +5,6 @@ const stock = new Map([["tea", 3]]);
 const wishlists = new Map<string, Set<string>>();
 
 const server = createServer({
-  strict: true,
   // This service trusts `x-user`, so only the gateway and other internal services may reach its port.
   identify: ({ metadata }) => metadata.text("x-user"),
   publicMethods: [[Shop, "getProduct"]],

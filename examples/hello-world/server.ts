@@ -1,7 +1,7 @@
 import { createServer, shutdownOnSignals } from "pipit";
 import { Greeter } from "./contract.ts";
 
-const server = createServer({ strict: true }).handle(Greeter, {
+const server = createServer().handle(Greeter, {
   sayHello: ({ name }) => ({ message: `Hello, ${name}!` }),
 });
 const { port } = await server.listen({ port: process.env.PORT ?? 50051 });

@@ -15,7 +15,6 @@ export const Shop = service("example.Shop", {
 const users = new Map([["Bearer s3cret", "ada"]]);
 const prices = new Map([["tea", 450]]);
 export const server = createServer({
-  strict: true,
   // This shop keeps its data in memory. With a database, use `databaseReplyStore`.
   replyStore: memoryReplyStore(),
   identify: ({ metadata }) => users.get(metadata.text("authorization") ?? ""),

@@ -6,7 +6,7 @@ const prices = new Map([
   ["PIPIT", 990],
 ]);
 
-const server = createServer({ strict: true }).handle(Quotes, {
+const server = createServer().handle(Quotes, {
   getPrice({ symbol }) {
     const priceCents = prices.get(symbol);
     if (priceCents === undefined) throw new RpcError("not_found", `Unknown symbol ${symbol}`);

@@ -6,7 +6,7 @@ import { Poll } from "./contract.ts";
 const tallies = new Map(["Meadow pipit", "Tree pipit", "Water pipit"].map((option) => [option, 0]));
 const events = new EventEmitter().setMaxListeners(0);
 
-const server = createServer({ strict: true }).handle(Poll, {
+const server = createServer().handle(Poll, {
   vote({ option }) {
     const before = tallies.get(option);
     if (before === undefined) throw new RpcError("not_found", "No such option");

@@ -6,7 +6,6 @@ import { fromTrpcErrors } from "./errors.ts";
 import { handlers } from "./handlers.ts";
 
 export const server = createServer({
-  strict: true,
   identify,
   publicMethods: [[Posts, "get"]],
 })

@@ -17,7 +17,6 @@ async function startLimited(t: TestContext, userOf: (name: string) => unknown) {
     "createServer(options);",
   );
   const options = {
-    strict: true,
     identify: ({ metadata }: Untyped) => metadata.has("user") && userOf(metadata.text("user")),
     publicMethods: [Echo, Health],
     overloadProtection: false,

@@ -36,7 +36,7 @@ test("the server that turns the rules on one at a time keeps the email, because 
 });
 
 test("an exposed server without authentication and TLS is refused with the text that the guide shows", async () => {
-  const refusal = await createServer({ strict: true }).listen(exposedPort()).catch(String);
+  const refusal = await createServer().listen(exposedPort()).catch(String);
   const withoutFixes = (refusal as string).replaceAll(/(?:\n {4}.*)+/g, " …").replace(/\nTo waive.*/, "");
   assert.deepEqual(withoutFixes.split(/\s+/), codeBlock("docs/deploying.md", "violates").trim().split(/\s+/));
 });

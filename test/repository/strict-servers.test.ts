@@ -4,18 +4,15 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { filesUnder, root } from "../../tooling/repository.ts";
 
-const maxExceptions = 2;
+const maxWaivers = 2;
 
 /** Tests, their helpers and generated files. */
 const notAProgram = /\/(test|peers|bench|dist|generated|\.next)\/|[.-](tests?|spec)\.ts$/;
 
-/** Users copy this file, and give it their own options. So its callers are checked instead. */
-const strategy = "examples/nestjs-grpc/src/pipit-strategy.ts";
-
-test("every server of an example or an app is strict, with few exceptions and their reasons", () => {
+test("the examples and apps set the option strict only for a few waivers, each with its reason", () => {
   const files = ["examples", "apps", "libs"]
     .flatMap((folder) => filesUnder(folder))
-    .filter((path) => /\.[jt]sx?$/.test(path) && !notAProgram.test(path) && path !== strategy);
+    .filter((path) => /\.[jt]sx?$/.test(path) && !notAProgram.test(path));
   assert.ok(files.includes("examples/hello-world/server.ts"));
   const faults = files.flatMap((path) =>
     faultsOf(readFileSync(join(root, path), "utf8")).map((fault) => `${path}: ${fault}`),
@@ -23,13 +20,13 @@ test("every server of an example or an app is strict, with few exceptions and th
   assert.deepEqual(faults, []);
 });
 
-test("the check finds a server that is not strict, a missing reason and a third exception", () => {
+test("the check finds strict: true, a missing reason and a third waiver", () => {
   for (const [source, count] of [
-    ["createServer({ strict: true, id })", 0],
+    ["createServer({ id })", 0],
     ['createServer({\n  // tls: a proxy encrypts.\n  strict: { except: ["tls"] },\n})', 0],
-    ["createServer()", 1],
+    ["createServer({ id, strict: true })", 1],
     ["createServer({ strict: false })", 1],
-    ["new PipitStrategy(options)", 1],
+    ["new PipitStrategy(options, { strict: true })", 1],
     ['createServer({\n  // tls: a proxy encrypts.\n  strict: { except: ["tls", "schemas"] },\n})', 1],
     ['createServer({\n  // a: x\n  // b: y\n  // c: z\n  strict: { except: ["a", "b", "c"] },\n})', 1],
   ] as const) {
@@ -38,15 +35,13 @@ test("the check finds a server that is not strict, a missing reason and a third 
 });
 
 function faultsOf(source: string): string[] {
-  const calls = source.split(/\bcreateServer\(|\bnew PipitStrategy\(\w+,?/).slice(1);
-  return calls.flatMap((options) => {
-    const match = /^\s*\{((?:\s*\/\/.*\n)*)\s*strict: (?:true\b|\{ except: \[(.*?)\] \})/.exec(options);
-    if (match === null) return ["a server's first option must be strict: true"];
-    const [, comments = "", except = ""] = match;
+  const options = source.matchAll(/((?:\/\/.*\n\s*)*)\bstrict:(?: \{ except: \[(.*?)\] \})?/g);
+  return Array.from(options).flatMap(([, comments = "", except]) => {
+    if (except === undefined) return ["the rules apply by default: set strict only to waive one"];
     const rules = except.match(/[\w-]+/g) ?? [];
-    if (rules.length > maxExceptions) return [`a server has more than ${maxExceptions} exceptions`];
+    if (rules.length > maxWaivers) return [`a server has more than ${maxWaivers} waivers`];
     return rules
       .filter((rule) => !comments.includes(`// ${rule}: `))
-      .map((rule) => `the exception needs a comment above it: // ${rule}: its reason`);
+      .map((rule) => `the waiver needs a comment above it: // ${rule}: its reason`);
   });
 }

@@ -8,7 +8,7 @@ async function main(): Promise<void> {
   const options = { ...grpcOptions, url: `127.0.0.1:${port}` };
   // On grpc-js, the second argument was { transport: Transport.GRPC, options }.
   const app = await NestFactory.createMicroservice<MicroserviceOptions>(AppModule, {
-    strategy: new PipitStrategy(options, { strict: true }),
+    strategy: new PipitStrategy(options),
   });
   await app.enableShutdownHooks().listen();
   console.log(`Listening on port ${port}`);

@@ -51,7 +51,6 @@ export async function start(t: TestContext, transport: string, setup: Setup = {}
     transport === "Pipit"
       ? {
           strategy: new PipitStrategy(options, {
-            strict: true,
             tls: tls && { ...tls, ca: tls.cert, requestClientCert: true },
           }),
         }

@@ -20,7 +20,6 @@ const accessLog: Observer = {
 };
 
 const server = createServer({
-  strict: true,
   observer: accessLog,
   async identify() {
     const token = await sessionToken();

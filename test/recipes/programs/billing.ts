@@ -8,7 +8,7 @@ const Billing = service("example.Billing", {
 });
 const Chat = service("example.Chat", { answer: serverStream(string, string) });
 
-const billingServer = createServer({ strict: true }).handle(Billing, {
+const billingServer = createServer().handle(Billing, {
   record(usage) {
     console.log(usage); // { user: 'Ada', words: 1 }
     return {};
@@ -20,7 +20,6 @@ const billing = createClient({
 
 const sessions = new Map([["secret", "Ada"]]);
 const server = createServer({
-  strict: true,
   identify: ({ metadata }) => sessions.get(metadata.text("session") ?? ""),
 }).handle(Chat, {
   async *answer(question, context) {

@@ -7,7 +7,7 @@ const Catalog = service("example.Catalog", {
 });
 const Page = service("example.Page", { show: unary(string, string) });
 
-const catalogServer = createServer({ strict: true }).handle(Catalog, {
+const catalogServer = createServer().handle(Catalog, {
   get: (item) => setTimeout(200, item),
 });
 const catalog = createClient({
@@ -16,7 +16,6 @@ const catalog = createClient({
 
 // The catalog copes with 32 calls at a time, which are 8 pages.
 const server = createServer({
-  strict: true,
   maxConcurrentCalls: 8,
   maxQueueWaitMs: 100,
 }).handle(Page, {

@@ -7,14 +7,14 @@ const Ads = service("example.Ads", {
 const Page = service("example.Page", { show: unary(string, string) });
 
 // never answers
-const adServer = createServer({ strict: true }).handle(Ads, {
+const adServer = createServer().handle(Ads, {
   pick: () => new Promise<string>(() => {}),
 });
 const ads = createClient({
   target: `127.0.0.1:${(await adServer.listen()).port}`,
 });
 
-const server = createServer({ strict: true }).handle(Page, {
+const server = createServer().handle(Page, {
   async show(user) {
     const ad = await ads
       .service(Ads)

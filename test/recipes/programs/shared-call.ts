@@ -7,7 +7,7 @@ const Rates = service("example.Rates", {
 });
 const Shop = service("example.Shop", { price: unary(string, string) });
 
-const rateServer = createServer({ strict: true }).handle(Rates, {
+const rateServer = createServer().handle(Rates, {
   load: () => setTimeout(300, "1.08"),
 });
 const rates = createClient({
@@ -19,7 +19,7 @@ function currentRate(): Promise<string> {
   loading ??= detached(() => rates.service(Rates).load("EUR")).finally(() => (loading = undefined));
   return loading;
 }
-const server = createServer({ strict: true }).handle(Shop, {
+const server = createServer().handle(Shop, {
   price: async (item) => `${item} at ${await currentRate()}`,
 });
 

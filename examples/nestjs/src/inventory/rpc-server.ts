@@ -16,7 +16,7 @@ import { InventoryService } from "./inventory.service";
 /** Serves the providers over RPC for as long as the application runs. */
 @Injectable()
 export class RpcServer implements OnApplicationBootstrap, OnApplicationShutdown {
-  readonly server = createServer({ strict: true }).use(sendHttpExceptions);
+  readonly server = createServer().use(sendHttpExceptions);
   port = 0;
 
   constructor(inventory: InventoryService) {

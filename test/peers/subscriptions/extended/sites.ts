@@ -52,7 +52,7 @@ export const withJwt: Mount = async (app, port) => {
 /** Adds the manual's handler to a server. The test emits the prices, with `app.locals.emitter`. */
 async function serve(guarded: unknown, app: Untyped): Promise<void> {
   const printed = replaced(codeBlock("docs/subscriptions.md", "channel<number>"), /^const client = [^]*/m, "");
-  const code = replaced(replaced(printed, "createServer({ strict: true })", "guarded"), /^setInterval.*/m, "");
+  const code = replaced(replaced(printed, "createServer()", "guarded"), /^setInterval.*/m, "");
   app.locals.emitter = (await importCode<Untyped>(code, { given: { guarded }, exports: ["emitter"] })).emitter;
 }
 
