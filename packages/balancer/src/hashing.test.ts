@@ -1,15 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import {
-  type BalancerOptions,
-  boundedLoad,
-  type Endpoint,
-  hash64,
-  maglev,
-  rendezvous,
-  ringHash,
-} from "@pipit/balancer";
+import { type BalancerOptions, boundedLoad, type Endpoint, maglev, rendezvous, ringHash } from "@pipit/balancer";
 import { endpoints, lettered, take, weighted, without } from "../test/support/fixtures.ts";
+import { hash64 } from "../test/support/hash64.ts";
 import { Testbed } from "../test/support/testbed.ts";
 import { maglevTable } from "./policies/maglev.ts";
 

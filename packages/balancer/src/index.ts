@@ -34,6 +34,5 @@ export type { SlowStartOptions } from "./selection/slow-start.ts";
 export type { SubsetOptions } from "./selection/subset.ts";
 export type { ZoneOptions } from "./selection/zone.ts";
 
-// Statistics shared between balancers, and the hash function of the hashing policies.
+// Statistics shared between balancers.
 export { createPool, type EndpointStats, type Pool, type PoolOptions } from "./pool/pool.ts";
-export { hash64 } from "./numbers/hash.ts";

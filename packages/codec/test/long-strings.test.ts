@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as fc from "fast-check";
-import { array, interpreted, string, struct } from "../src/index.ts";
+import { interpreted } from "../src/engine/codec.ts";
+import { array, string, struct } from "../src/index.ts";
 
 test("long strings, which the generated encoder does not join, keep their place among short and wide ones", () => {
   // A type that is used twice gets a function of its own.

@@ -7,19 +7,20 @@ import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { buildSync } from "esbuild";
 import { z } from "zod";
+import { interpreted } from "../src/engine/codec.ts";
 import {
-  type CompiledModule,
-  CodecError,
   any,
   array,
   bytes,
   checked,
+  type Codec,
+  CodecError,
   codecFromSchema,
+  type CompiledModule,
   compileToSource,
   date,
   enumeration,
   fingerprintOf,
-  interpreted,
   lazy,
   map,
   nullable,
@@ -31,11 +32,10 @@ import {
   struct,
   toJsonSchema,
   tuple,
-  u8,
   u32,
   u64,
+  u8,
   union,
-  type Codec,
 } from "../src/index.ts";
 import type * as codecs from "../src/index.ts";
 import { engines, hex } from "./engines.ts";

@@ -1,7 +1,8 @@
 // The generated encoder assumes Latin-1, and needs a second pass if that was wrong. A getter counts the passes.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { array, interpreted, string, struct } from "../src/index.ts";
+import { interpreted } from "../src/engine/codec.ts";
+import { array, string, struct } from "../src/index.ts";
 
 /** Returns a function that encodes names with one codec, checks the bytes, and returns the number of passes. */
 function passCounter(): (names: string[]) => number {

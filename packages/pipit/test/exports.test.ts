@@ -13,7 +13,6 @@ test("`pipit` has all of the codec that a contract needs: only framing, code gen
     "disableCodeGeneration",
     "encodeFrame",
     "includeCodeGenerator",
-    "interpreted",
     "precompiled",
   ]);
 });

@@ -17,7 +17,7 @@ export interface DatagramConditions {
 }
 
 /** A healthy local network: 1 to 4 ms, no loss. */
-export const quietNetwork: DatagramConditions = {
+const quietNetwork: DatagramConditions = {
   minLatencyMs: 1,
   maxLatencyMs: 4,
   loss: 0,

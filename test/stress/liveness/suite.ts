@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { memoryInUse } from "@pipit/connection/unstable";
+import { memoryInUse } from "@pipit/connection/internal";
 // oxlint-disable-next-line no-restricted-imports -- the server does not export its counters
 import { heapInUse } from "../../../packages/server/src/call/request-memory.ts";
 import { protocols } from "../../../packages/conformance/test/support/protocols.ts";

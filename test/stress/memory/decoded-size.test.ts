@@ -2,6 +2,7 @@
 /* oxlint-disable no-restricted-imports -- the engines of the native codec are not exported */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { decodedSize, enableCollisionCount, interpreted } from "@pipit/codec/internal";
 import {
   any,
   array,
@@ -11,7 +12,6 @@ import {
   date,
   i32,
   i64,
-  interpreted,
   map,
   optional,
   readerOf,
@@ -19,7 +19,6 @@ import {
   set,
   struct,
 } from "@pipit/codec";
-import { decodedSize, enableCollisionCount } from "@pipit/codec/internal";
 import { hessian } from "@pipit/dubbo";
 import { engines } from "../../../packages/codec/test/engines.ts";
 import { binaryDecoders, type Decoder } from "./decoders.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { hash64 } from "@pipit/balancer";
+import { hash64 } from "../../test/support/hash64.ts";
 import { seeded } from "../../test/support/fixtures.ts";
 import { Hasher } from "./hash.ts";
 

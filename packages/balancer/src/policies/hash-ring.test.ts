@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { hash64 } from "@pipit/balancer";
+import { hash64 } from "../../test/support/hash64.ts";
 import { endpoints, seeded, take } from "../../test/support/fixtures.ts";
 import { Testbed } from "../../test/support/testbed.ts";
 import { boundedLoad } from "./bounded-load.ts";

@@ -1,6 +1,6 @@
 import type { Reader } from "@pipit/codec";
 import { toCodecError } from "@pipit/codec/internal";
-import type { MessageFormat } from "@pipit/connection/unstable";
+import type { MessageFormat } from "@pipit/connection/internal";
 import type { RpcError } from "@pipit/core";
 import { readReplyAttachments } from "../calls/attachments.ts";
 import { isException, toRpcError, writeException } from "../calls/exceptions.ts";

@@ -1,5 +1,5 @@
 import type { ByteTransport, Method, Transport } from "@pipit/core";
-import { encodeWhole } from "@pipit/connection/unstable";
+import { encodeWhole } from "@pipit/connection/internal";
 import type { TransportContext } from "../calls/transport-context.ts";
 import type { Formats } from "../formats/formats.ts";
 import { isSendable } from "../rules/metadata.ts";

@@ -1,6 +1,6 @@
 import type { CallAcceptor, IncomingCall, Method, OutgoingCall, Service } from "@pipit/core";
 import type { BuiltInMethod } from "@pipit/core/internal";
-import type { MessageFormat } from "@pipit/connection/unstable";
+import type { MessageFormat } from "@pipit/connection/internal";
 
 /** The path, headers and message encodings of a method's calls. */
 export interface MethodFormat {

@@ -1,5 +1,6 @@
 import type { Reader } from "@pipit/codec";
-import { FrameAssembler, type FrameLayout } from "@pipit/connection/unstable";
+import { FrameAssembler } from "@pipit/connection/internal";
+import type { FrameLayout } from "@pipit/connection/unstable";
 import { ErrorCode, Flag, frameHeaderBytes, FrameType, Http2Fault, u24, u31 } from "./frames.ts";
 
 /** Receives HTTP/2 frames. The bytes passed to a method are valid only until it returns. */

@@ -1,11 +1,5 @@
-import {
-  BaseServerConnection,
-  Keepalive,
-  type KeepaliveTarget,
-  lingerMs,
-  serverClosing,
-  unreadTimeoutMs,
-} from "@pipit/connection/unstable";
+import { lingerMs, serverClosing, unreadTimeoutMs } from "@pipit/connection/internal";
+import { BaseServerConnection, Keepalive, type KeepaliveTarget } from "@pipit/connection/unstable";
 import { type ByteStream, RpcError, type ServeOptions } from "@pipit/core";
 import { ErrorCode, type Http2Fault } from "./frames.ts";
 import type { RequestHeaders } from "./headers.ts";

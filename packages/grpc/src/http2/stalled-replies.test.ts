@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { unreadTimeoutMs } from "@pipit/connection/unstable";
+import { unreadTimeoutMs } from "@pipit/connection/internal";
 import { grpcWorld } from "../../test/support/grpc-world.ts";
 import { ErrorCode } from "./frames.ts";
 import type { Http2ServerSession } from "./server-session.ts";

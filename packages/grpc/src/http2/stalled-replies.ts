@@ -1,4 +1,4 @@
-import { unreadTimeoutMs } from "@pipit/connection/unstable";
+import { unreadTimeoutMs } from "@pipit/connection/internal";
 import type { Clock } from "@pipit/core";
 import { afterReads } from "@pipit/core/internal";
 import { ErrorCode } from "./frames.ts";

@@ -1,6 +1,6 @@
 import { CodecError, Writer } from "@pipit/codec";
 import { type ErrorDetail, type Metadata, RpcError } from "@pipit/core";
-import { detailsOf } from "@pipit/connection/unstable";
+import { detailsOf } from "@pipit/connection/internal";
 import { errorNameField, listBytesOf } from "../calls/call-fields.ts";
 import type { MethodFormat } from "../formats/formats.ts";
 import { cutMessage, maxTextBytes, statusToFields } from "../rules/status.ts";

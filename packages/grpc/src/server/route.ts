@@ -1,4 +1,4 @@
-import { type CallHeaders, fieldOf } from "@pipit/connection/unstable";
+import { type CallHeaders, fieldOf } from "@pipit/connection/internal";
 import { CallFields } from "../calls/call-fields.ts";
 import type { FoundMethod } from "../formats/formats.ts";
 import type { RequestHeaders } from "../http2/headers.ts";

@@ -4,7 +4,7 @@
  */
 import type { RpcError } from "@pipit/core";
 import { badRequestDetail, badRequestOf, maxIssuesInMessage } from "@pipit/core/internal";
-import { detailsOf } from "@pipit/connection/unstable";
+import { detailsOf } from "@pipit/connection/internal";
 import { listBytesOf } from "../calls/call-fields.ts";
 import { cutMessage, maxTextBytes, statusToFields } from "../rules/status.ts";
 import { encodeStatusDetails } from "../rules/status-details.ts";

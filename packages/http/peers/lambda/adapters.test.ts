@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { describe, test, type TestContext } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { gunzipSync, gzipSync } from "node:zlib";
-import { memoryInUse } from "@pipit/connection/unstable";
+import { memoryInUse } from "@pipit/connection/internal";
 import { type Context, RpcError } from "@pipit/core";
 import { importCode } from "../../../../tooling/import-code.ts";
 import { codeBlock, replaced } from "../../../../tooling/manual.ts";

@@ -1,6 +1,7 @@
 import type * as Http from "node:http";
 import type * as Stream from "node:stream";
-import { BaseClientConnection, type StallTarget } from "@pipit/connection/unstable";
+import type { StallTarget } from "@pipit/connection/internal";
+import { BaseClientConnection } from "@pipit/connection/unstable";
 import { type AsyncScope, maxMetadataBytes, RpcError } from "@pipit/core";
 import { keepScope, loadBuiltin, startPeerTimeout } from "@pipit/core/internal";
 import { fieldOf, type RequestTarget } from "@pipit/grpc/internal";

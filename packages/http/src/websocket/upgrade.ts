@@ -2,7 +2,7 @@ import type { Hash } from "node:crypto";
 import type * as Http from "node:http";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import { lingerMs } from "@pipit/connection/unstable";
+import { lingerMs } from "@pipit/connection/internal";
 import { type ServeOptions, type StreamPeer, systemClock, type Wire, type WireConnection } from "@pipit/core";
 import { loadBuiltin, startPeerTimeout } from "@pipit/core/internal";
 import { TcpStream } from "@pipit/transport-tcp/internal";

@@ -1,4 +1,4 @@
-import type { MemoryAccount } from "@pipit/connection/unstable";
+import type { MemoryAccount } from "@pipit/connection/internal";
 import type { StreamAtServer } from "./stream-at-server.ts";
 
 /**

@@ -1,5 +1,5 @@
 import { copyBytes } from "@pipit/codec/internal";
-import { ProtocolFault } from "@pipit/connection/unstable";
+import { ProtocolFault } from "@pipit/connection/internal";
 import type { Output } from "./output/output.ts";
 import { pingFrame } from "./flow/pace-mark.ts";
 import { FrameType, pingBytes } from "./frames/constants.ts";

@@ -1,6 +1,7 @@
 import { CodecError, type Reader } from "@pipit/codec";
 import { type Code, type Handled, isCode, RpcError } from "@pipit/core";
-import { decodeDetails, detailsOf, encodeDetails, type MessageFormat, parseHandled } from "@pipit/connection/unstable";
+import { decodeDetails, detailsOf, encodeDetails, type MessageFormat } from "@pipit/connection/internal";
+import { parseHandled } from "@pipit/connection/unstable";
 import { StructCodec } from "../codec/struct-codec.ts";
 import type { MemberPlan, ScalarPlan, StructPlan } from "../match/plan.ts";
 import { binary, compact, type Protocol } from "../protocol/protocol.ts";

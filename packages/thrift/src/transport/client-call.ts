@@ -1,4 +1,5 @@
-import { decodeReply, setReader, UnaryClientCall } from "@pipit/connection/unstable";
+import { decodeReply, setReader } from "@pipit/connection/internal";
+import { UnaryClientCall } from "@pipit/connection/unstable";
 import { type OutgoingCall, RpcError } from "@pipit/core";
 import { MessageType } from "../protocol/message-head.ts";
 import type { Protocol } from "../protocol/protocol.ts";

@@ -1,5 +1,5 @@
 import type { CallAcceptor, Method } from "@pipit/core";
-import type { MessageFormat } from "@pipit/connection/unstable";
+import type { MessageFormat } from "@pipit/connection/internal";
 import type { Protocol } from "../protocol/protocol.ts";
 
 /** The Thrift function name and the request, response and error codecs for the calls of one method. */

@@ -1,4 +1,4 @@
-import { encodeWhole } from "@pipit/connection/unstable";
+import { encodeWhole } from "@pipit/connection/internal";
 import { binary } from "../protocol/protocol.ts";
 import { describeUnsupported, type Unsupported } from "../protocol/unsupported.ts";
 import { applicationErrorFormat } from "./application-error.ts";

@@ -1,10 +1,5 @@
-import {
-  EncodedRequest,
-  type MessageFormat,
-  rawMessages,
-  roundTrip,
-  UnaryServerCall,
-} from "@pipit/connection/unstable";
+import { EncodedRequest, type MessageFormat, roundTrip } from "@pipit/connection/internal";
+import { rawMessages, UnaryServerCall } from "@pipit/connection/unstable";
 import { type IncomingCall, type Method, RpcError } from "@pipit/core";
 import { MessageType } from "../protocol/message-head.ts";
 import type { Style } from "../protocol/recognise.ts";

@@ -1,12 +1,6 @@
 import { copyBytes } from "@pipit/codec/internal";
-import {
-  encodeWhole,
-  LengthPrefixedSplitter,
-  type MessageFormat,
-  rawMessages,
-  type Splitter,
-  UnaryServerConnection,
-} from "@pipit/connection/unstable";
+import { encodeWhole, type MessageFormat } from "@pipit/connection/internal";
+import { LengthPrefixedSplitter, rawMessages, type Splitter, UnaryServerConnection } from "@pipit/connection/unstable";
 import { type ByteStream, isRpcError, type Method, RpcError, type ServeOptions } from "@pipit/core";
 import { type BufferedSink, BufferedSplitter } from "../protocol/buffered-splitter.ts";
 import { HeadReader, MessageType } from "../protocol/message-head.ts";

@@ -1,5 +1,6 @@
 import { Reader } from "@pipit/codec";
-import { authenticatePeer, decodeWhole, type MessageFormat, UnaryServerCall } from "@pipit/connection/unstable";
+import { authenticatePeer, decodeWhole, type MessageFormat } from "@pipit/connection/internal";
+import { UnaryServerCall } from "@pipit/connection/unstable";
 import { type CallSource, type ListenOptions, type Method, RpcError, type StreamPeer } from "@pipit/core";
 import { assertReceivable, DatagramListener, peerAt, type SocketAddress } from "@pipit/transport-udp/internal";
 import { firstByte, HeadReader, MessageType } from "../protocol/message-head.ts";

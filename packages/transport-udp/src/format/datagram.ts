@@ -3,10 +3,10 @@ import { CodecError, type Reader, Writer } from "@pipit/codec";
 import {
   type MessageFormat,
   receiveLimitName,
-  tooLongToSend,
   receiveLimitOf,
   sendLimitOf,
-} from "@pipit/connection/unstable";
+  tooLongToSend,
+} from "@pipit/connection/internal";
 import { type Code, RpcError, type SessionLimits } from "@pipit/core";
 
 /** The first byte of a datagram. */

@@ -1,5 +1,5 @@
 import { Reader, type Writer } from "@pipit/codec";
-import { authenticatePeer } from "@pipit/connection/unstable";
+import { authenticatePeer } from "@pipit/connection/internal";
 import { type ListenOptions, RpcError } from "@pipit/core";
 import * as format from "../format/datagram.ts";
 import { At, type Header, noToken, Type } from "../format/datagram.ts";

@@ -1,6 +1,6 @@
 import type * as Http from "node:http";
 import type { Duplex } from "node:stream";
-import { lingerMs, unreadTimeoutMs } from "@pipit/connection/unstable";
+import { lingerMs, unreadTimeoutMs } from "@pipit/connection/internal";
 import { type ByteStream, type Method, RpcError, type ServeOptions, type WireConnection } from "@pipit/core";
 import { afterReads, loadBuiltin, startPeerTimeout } from "@pipit/core/internal";
 import { errorToJson } from "../../rules/errors.ts";

@@ -1,4 +1,4 @@
-import { type AwaitedCall, ReassemblyBuffer, receiveLimitName, type Reservation } from "@pipit/connection/unstable";
+import { type AwaitedCall, ReassemblyBuffer, receiveLimitName, type Reservation } from "@pipit/connection/internal";
 import { RpcError } from "@pipit/core";
 import type { Exchange } from "./exchange.ts";
 

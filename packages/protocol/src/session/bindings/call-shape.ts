@@ -1,5 +1,5 @@
 import type { Method } from "@pipit/core";
-import { ProtocolFault } from "@pipit/connection/unstable";
+import { ProtocolFault } from "@pipit/connection/internal";
 
 // The frames that each kind of call has (specification, the table in "Streams").
 

@@ -1,4 +1,4 @@
-import { ProtocolFault } from "@pipit/connection/unstable";
+import { ProtocolFault } from "@pipit/connection/internal";
 import { initialCreditBytes } from "../frames/constants.ts";
 import { maxCredit } from "./flow-control.ts";
 

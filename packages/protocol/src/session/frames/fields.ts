@@ -1,5 +1,5 @@
 import { Reader, type Writer } from "@pipit/codec";
-import { ProtocolFault } from "@pipit/connection/unstable";
+import { ProtocolFault } from "@pipit/connection/internal";
 import { readBlock, readByte, readVarint, writeBlock, writeByte, writeVarint } from "./bytes.ts";
 
 /*

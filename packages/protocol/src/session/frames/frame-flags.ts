@@ -1,5 +1,5 @@
 import type { Reader } from "@pipit/codec";
-import { ProtocolFault } from "@pipit/connection/unstable";
+import { ProtocolFault } from "@pipit/connection/internal";
 import { readByte } from "./bytes.ts";
 import { Flag } from "./constants.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as fc from "fast-check";
-import { ProtocolFault } from "@pipit/connection/unstable";
+import { ProtocolFault } from "@pipit/connection/internal";
 import { FrameParser, type FrameSink } from "./frame-parser.ts";
 import { FrameType, maxFrameBytes } from "./constants.ts";
 

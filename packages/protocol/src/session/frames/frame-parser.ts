@@ -1,5 +1,6 @@
 import { allocate } from "@pipit/codec/internal";
-import { FrameAssembler, type FrameLayout, ProtocolFault } from "@pipit/connection/unstable";
+import { FrameAssembler, ProtocolFault } from "@pipit/connection/internal";
+import type { FrameLayout } from "@pipit/connection/unstable";
 import { countedHeadBytes, FrameType, frameHeadBytes, maxFrameBytes } from "./constants.ts";
 
 /** Receives whole frames. The payload is `bytes[start … end)`, which may be kept unless it is read in place. */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Reader } from "@pipit/codec";
-import { ProtocolFault } from "@pipit/connection/unstable";
+import { ProtocolFault } from "@pipit/connection/internal";
 import { Metadata } from "@pipit/core";
 import { metadataBytes, readMetadata } from "./metadata-pairs.ts";
 

@@ -1,6 +1,6 @@
 import { Reader, Writer } from "@pipit/codec";
 import { copyBytes, readLatin1, readUtf8 } from "@pipit/codec/internal";
-import { assertMetadataSize, ProtocolFault } from "@pipit/connection/unstable";
+import { assertMetadataSize, ProtocolFault } from "@pipit/connection/internal";
 import { maxMetadataBytes, Metadata } from "@pipit/core";
 import { severalValues } from "@pipit/core/internal";
 import { encodeText, readByte, readVarint, skipBlock, writeBlock, writeByte, writeText, writeVarint } from "./bytes.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Reader, Writer } from "@pipit/codec";
 import { Metadata } from "@pipit/core";
-import { ProtocolFault } from "@pipit/connection/unstable";
+import { ProtocolFault } from "@pipit/connection/internal";
 import { writeVarint } from "./bytes.ts";
 import { endFields, writeField, writeNumberField } from "./fields.ts";
 import {

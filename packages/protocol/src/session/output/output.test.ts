@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Writer } from "@pipit/codec";
 import type { ByteStream } from "@pipit/core";
-import { maxCopiedBytes, SlabPool } from "@pipit/connection/unstable";
+import { maxCopiedBytes, SlabPool } from "@pipit/connection/internal";
 import { BulkSend } from "./bulk-send.ts";
 import { Output } from "./output.ts";
 import { FrameType } from "../frames/constants.ts";
