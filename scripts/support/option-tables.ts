@@ -53,13 +53,11 @@ export function optionsPage(): string {
     const { summary, rows } = readOptions(code, source.name);
     const table = [...(source.base === undefined ? [] : readOptions(code, source.base).rows), ...rows]
       .filter(({ type }) => !typesForTests.has(type))
-      .filter(({ name }) => source.only?.includes(name) ?? true)
       .map((row) => (source.defaults === undefined ? row : withDefault(row, code, source.defaults)))
       .map(({ name, type, text }) => `| \`${name}\` | ${type} | ${withoutUnit(name, text)} |`);
     const head = `## ${source.heading.replace(/^[\w.]+\(.*\)$/, "`$&`")}\n\n\`${source.name}\`.`;
     const lead = describedElsewhere.has(source.name) ? "" : ` ${summary.replace(repeatsHeading, "")}`.trimEnd();
-    const rest = source.only === undefined ? "" : " The type documents further fields, which rarely need a change.";
-    return `${head}${lead}${rest}\n\n| option | type | description |\n|---|---|---|\n${table.join("\n")}\n`;
+    return `${head}${lead}\n\n| option | type | description |\n|---|---|---|\n${table.join("\n")}\n`;
   });
   return `${introduction}\n\n${parts.join("\n")}`;
 }
