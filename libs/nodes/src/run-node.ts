@@ -2,6 +2,8 @@ import {
   bool,
   createClient,
   createServer,
+  type HandlerFailure,
+  isRpcError,
   type PipitClient,
   type Registry,
   type Server,
@@ -77,17 +79,8 @@ export async function runNode<S extends NodeSettings>(
   const client = connect({ registry });
   try {
     const node = await setUp(settings, { registry, client, connect });
-    const peers = createServer({
-      // logged-causes: while a database is down, every failed load would print a line in the user's terminal.
-      strict: { except: ["logged-causes"] },
-      id,
-      registry,
-    });
-    const users = createServer({
-      // logged-causes: so would every failed read, and the cache's page makes up to 150 a second.
-      strict: { except: ["logged-causes"] },
-      id,
-    });
+    const peers = createServer({ id, registry, onError: logUnlessOutage });
+    const users = createServer({ id, onError: logUnlessOutage });
     node.servePeers(peers);
     node.serveUsers(users);
     users.handle(Wire, {
@@ -116,4 +109,13 @@ export async function runNode<S extends NodeSettings>(
     notifyParent({ type: "failed", reason: message || (code ?? "unknown error") });
     process.exit(1);
   }
+}
+
+/** While a database is down, every read fails, and the cache's page makes up to 150 a second. The page shows that. */
+function logUnlessOutage(error: unknown, { method, id }: HandlerFailure): void {
+  if (isRpcError(error) && error.code === "unavailable") return;
+  console.error(
+    `Handler of ${method.service}/${method.name} failed, id ${id}\n`,
+    error instanceof Error ? error.stack : error,
+  );
 }

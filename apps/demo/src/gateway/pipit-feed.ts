@@ -134,7 +134,7 @@ class PipitFeed implements Feed {
 
   async #receiveReadings(signal: AbortSignal): Promise<void> {
     const table = new SensorTable();
-    const server = createServer({ strict: true, id: "gateway", registry: this.#registry });
+    const server = createServer({ id: "gateway", registry: this.#registry });
     server.handle(Sensors, { report: (reading) => table.add(Date.now(), reading) });
     await server.listen({ transport: udp() });
     await repeat(pollMs, signal, async () => this.#emit({ type: "sensors", sensors: table.sensors(Date.now()) }));

@@ -24,7 +24,7 @@ export async function computeCharts(
   const plan = new Map(planned.map(({ specification }) => [specification.characteristic, specification]));
   // Without a path, SQLite spills to a temporary file, which it deletes.
   const store = await ChartStore.open("");
-  const server = createServer({ strict: true }).handle(
+  const server = createServer().handle(
     Charts,
     chartHandlers({ owner: "charts", plan, store, changes: new ChangeSignal() }),
   );

@@ -26,7 +26,7 @@ export async function serveSupervisor(supervisor: ProcessSupervisor, registry: R
   }
 
   let canaryPercent = 0;
-  const server = createServer({ strict: true, id: supervisorId, registry });
+  const server = createServer({ id: supervisorId, registry });
   server.handle(Supervisor, {
     list: () => ({ processes: supervisor.list(), canaryPercent }),
     crash: (request, context) => act(request, context, (id) => supervisor.kill(id)),
