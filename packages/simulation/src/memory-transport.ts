@@ -27,6 +27,7 @@ export function memoryTransport(): MemoryTransport {
 
   return {
     name: "memory",
+    isInProcess: true,
     address: `${hostName}:${firstPort}`,
     connect: (address, { signal, clock }) =>
       new Promise<ByteStream>((resolve, reject) => {

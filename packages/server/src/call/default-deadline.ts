@@ -1,20 +1,19 @@
+// Tested in packages/conformance/test/guarantees/strict.test.ts.
+import type { Clock, IncomingCall, Method } from "@pipit/core";
 import { methodPath } from "@pipit/core/internal";
-import { deadlineSlackMs, type ServerCall } from "../call/server-call.ts";
 
-/** Gives a call without a deadline the one that a client of its contract would have sent. */
-export function defaultDeadline({ core, incoming, method: { timeoutMs } }: ServerCall): number | undefined {
-  if (timeoutMs === undefined || incoming.deadlineMs !== Number.POSITIVE_INFINITY) return undefined;
+/** The deadline that the caller sent. Without one, the deadline that a client of the method's contract would have sent. */
+export function deadlineOf({ deadlineMs }: IncomingCall, { timeoutMs }: Method, clock: Clock): number {
+  if (timeoutMs === undefined || deadlineMs !== Number.POSITIVE_INFINITY) return deadlineMs;
   // oxlint-disable-next-line typescript/no-unnecessary-type-conversion -- JavaScript may pass text from the environment
-  return core.clock.now() + Number(timeoutMs);
+  return clock.now() + Number(timeoutMs);
 }
 
-/** The message for a call whose deadline is due; undefined if it is not, or if the caller sent it. */
-export function explainDeadline({ incoming, method, deadlineMs, remainingMs }: ServerCall): string | undefined {
-  // A nested call that has inherited the deadline may report it a moment early.
-  if (deadlineMs === incoming.deadlineMs || remainingMs() >= deadlineSlackMs) return undefined;
+/** The error message for a call that arrived without a deadline, and has exceeded the `timeoutMs` of its method. */
+export function methodTimeoutMessage(method: Method): string {
   // Over Dubbo, UDP and HTTP, a timeout that is too long for its field counts as none.
   return (
     `The call arrived without a deadline, and has exceeded the timeoutMs of ${methodPath(method)}, ` +
-    `${method.timeoutMs} ms (strict rule timeouts). Send a longer timeout, of at most a week, or raise the contract's`
+    `${method.timeoutMs} ms. Send a longer timeout, of at most a week, or raise the contract's`
   );
 }
