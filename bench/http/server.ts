@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
-import type { PipitServer } from "pipit";
+import type { PipitServer, ServerOptions } from "pipit";
 import { echo, hello, samples, typeOf } from "./messages.ts";
 
 /** The servers of this program. */
@@ -22,13 +22,13 @@ async function structServer(): Promise<PipitServer> {
   return pipit.createServer().handle(Bench, { hello, echo });
 }
 
-async function zodServer(): Promise<PipitServer> {
+async function zodServer(options?: Pick<ServerOptions, "strict">): Promise<PipitServer> {
   const [pipit, { zodOf }] = await Promise.all([import("pipit"), import("./zod.ts")]);
   const Bench = pipit.service("bench.Bench", {
     hello: pipit.unary(zodOf(samples.hello.request), zodOf(samples.hello.reply)),
     echo: pipit.unary(zodOf(samples.echo.request), zodOf(samples.echo.reply)),
   });
-  return pipit.createServer().handle(Bench, { hello, echo });
+  return pipit.createServer(options).handle(Bench, { hello, echo });
 }
 
 async function listenOnOwnPort(server: PipitServer): Promise<number> {
@@ -93,7 +93,8 @@ const servers: Readonly<Record<SystemName, () => Promise<number>>> = {
   "pipit-zod": async () => listenOnOwnPort(await zodServer()),
   async "pipit-hono"() {
     const [{ app, listener }, { httpHandler }] = await Promise.all([honoApp(), import("pipit/http")]);
-    const rpc = httpHandler(await zodServer());
+    // The rivals authenticate nobody either, and the application listens on loopback.
+    const rpc = httpHandler(await zodServer({ strict: { except: ["authentication"] } }));
     app.post("/*", (c) => rpc.fetch(c.req.raw));
     return listen(listener);
   },

@@ -16,6 +16,9 @@ export interface System {
 
 const query = { limit: 100 };
 
+// The rivals authenticate nobody either, and the application listens on loopback.
+const mounted = { strict: { except: ["authentication"] } } as const;
+
 function pipit(schemas: "zod" | "struct"): System {
   async function contractOf({ schema }: Page) {
     const { service, unary } = await import("pipit");
@@ -29,7 +32,7 @@ function pipit(schemas: "zod" | "struct"): System {
     runsFunctions: schemas === "zod",
     async serve(page) {
       const [{ createServer }, { httpHandler }] = await Promise.all([import("pipit"), import("pipit/http")]);
-      return httpHandler(createServer().handle(await contractOf(page), { list: () => page.reply })).node;
+      return httpHandler(createServer(mounted).handle(await contractOf(page), { list: () => page.reply })).node;
     },
     async call(page, url, fetch) {
       const { createFetchClient } = await import("pipit/http/client");
@@ -40,7 +43,7 @@ function pipit(schemas: "zod" | "struct"): System {
   };
 }
 
-/** Pipit with a handler that converts and parses its rows, as docs/validation-rules.md advises. */
+/** Pipit with a handler that converts and parses its rows, so that its reply schema has no transform. */
 const pipitParsing: System = {
   keepsDates: true,
   runsFunctions: true,
@@ -50,7 +53,7 @@ const pipitParsing: System = {
       import("pipit/http"),
     ]);
     const contract = service("bench.Rows", { list: unary(Query, inHandler.schema) });
-    return httpHandler(createServer().handle(contract, { list: inHandler.reply })).node;
+    return httpHandler(createServer(mounted).handle(contract, { list: inHandler.reply })).node;
   },
   call: (page, url, fetch) => pipit("zod").call({ ...page, schema: page.inHandler.schema }, url, fetch),
 };

@@ -52,7 +52,7 @@ function writeProject(project: string, host: Host): void {
   const service = filesIn("The service");
   // That service is public too, and has only types.
   const withProbe = replaced(service["rpc.ts"] ?? "", "[Greeter]", "[Greeter, Probe]");
-  const rpc = replaced(withProbe, "strict: true", 'strict: { except: ["schemas"] }') + probeHandlers(host);
+  const rpc = replaced(withProbe, "createServer({", '$& strict: { except: ["schemas"] },') + probeHandlers(host);
   writeFiles(join(project, host.folder ?? ""), { ...service, "rpc.ts": rpc, "probe.ts": probeContract });
   writeFiles(project, { "package.json": { type: "module" }, ...host.scaffold, ...filesIn(host.heading) });
 }

@@ -3,7 +3,9 @@ import { createServer, service, string, struct, unary } from "pipit";
 import { httpHandler } from "pipit/http";
 
 const Text = struct({ text: string });
-const server = createServer().handle(service("Echo", { say: unary(Text, Text) }), { say: (request) => request });
+const Echo = service("Echo", { say: unary(Text, Text) });
+const server = createServer({ identify: () => undefined, publicMethods: [Echo] });
+server.handle(Echo, { say: (request) => request });
 
 // oxlint-disable-next-line import/no-default-export -- the entry point of a Worker
 export default { fetch: httpHandler(server).fetch };
