@@ -19,13 +19,10 @@ declare function resultOf<F>(f: F): F extends (...args: never) => infer R
 `;
 
 /** Any release may change these entry points. */
-const unstable = /\/(?:unstable|wire)$/;
+const unstable = /\/unstable$/;
 
 /** The constraints of these functions are in no real result. {@link genericResults} calls them with arguments. */
 const combinators = ["array", "checked", "implicit", "lazy", "map", "nullable", "optional", "record", "set", "tuple"];
-
-/** `processWide` is internal, and its export is deprecated. */
-const skipped = new Set([...combinators, "processWide"]);
 
 /** Results whose types depend on the arguments, by entry point. */
 const genericResults: Readonly<Record<string, string>> = {
@@ -75,7 +72,7 @@ async function resultPrograms(project: string, entries: readonly string[]): Prom
     Object.entries(JSON.parse(output) as Record<string, string[]>).map(([entry, names]) => {
       const imports = `import "pipit";\nimport * as entry from "${entry}";\n`;
       const results = names
-        .filter((name) => !skipped.has(name))
+        .filter((name) => !combinators.includes(name))
         .map((name) => `export const ${name}Result = resultOf(entry.${name});\n`);
       return [entry, imports + helpers + results.join("") + (genericResults[entry] ?? "")];
     }),
