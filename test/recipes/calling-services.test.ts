@@ -56,7 +56,8 @@ async function load(t: TestContext, code: string): Promise<Untyped> {
   symlinkSync(join(root, "node_modules/pipit"), join(folder, "node_modules/pipit"), "junction");
   const withLongTimeouts = replaced(code, /createClient\(\{/g, `$& defaults: { timeoutMs: ${timeoutMs} },`);
   // The servers would log the failures that the tests provoke.
-  const quiet = replaced(withLongTimeouts, /createServer\(\{/g, "$& onError() {},");
+  const withOptions = withLongTimeouts.replaceAll("createServer()", "createServer({})");
+  const quiet = replaced(withOptions, /createServer\(\{/g, "$& onError() {},");
   writeFileSync(join(folder, "recipe.mts"), `export const hooks = {};\n${quiet}`);
   const recipe = await import(pathToFileURL(join(folder, "recipe.mts")).href);
   for (const end of recipe.ends) t.after(() => end.close({ graceMs: 0 }));

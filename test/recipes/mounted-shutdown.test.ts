@@ -16,7 +16,8 @@ test("on SIGTERM, a mounted server stops listening, answers two running calls, a
   const Echo = service("test.Echo", { say: unary(string, string) });
   const release = deferred();
   let running = 0;
-  const server = createServer().handle(Echo, { say: (text) => (running++, release.promise.then(() => text)) });
+  const server = createServer({ identify: () => undefined, publicMethods: [Echo] });
+  server.handle(Echo, { say: (text) => (running++, release.promise.then(() => text)) });
   const httpServer = createHttpServer(httpHandler(server).node).listen(0, "127.0.0.1");
   await once(httpServer, "listening");
   const url = `http://127.0.0.1:${(httpServer.address() as AddressInfo).port}`;

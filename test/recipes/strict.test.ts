@@ -1,38 +1,35 @@
-// The example of docs/strict.md, and the refusal and the waiver of docs/deploying.md, as printed.
+// The rules and waivers of docs/strict.md, and the refusal and the waiver of docs/deploying.md, as printed.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { inspect } from "node:util";
 import { createServer } from "pipit";
 import { createTransport, fakeClock, seededRandom, simulatedNetwork } from "pipit/testing";
+import { rules } from "../../packages/server/src/strict/rules.ts";
 import { importCode } from "../../tooling/import-code.ts";
-import { codeBlock, replaced } from "../../tooling/manual.ts";
+import { codeBlock } from "../../tooling/manual.ts";
 import type { Untyped } from "./support.ts";
 
-/** A port beyond loopback, on a simulated machine. */
+/** A port beyond loopback. Its machine is simulated, but claims to be real, so that the rules apply. */
 function exposedPort() {
   const network = simulatedNetwork({ clock: fakeClock(), random: seededRandom(1) });
-  return { host: "0.0.0.0", port: 50051, transport: createTransport(network.host("server")) };
+  const machine = Object.assign(network.host("server"), { isInProcess: false });
+  return { host: "0.0.0.0", port: 50051, transport: createTransport(machine) };
 }
 
-async function outputOf(code: string): Promise<string> {
-  let output = "";
-  await importCode(code, { given: { console: { log: (value: unknown) => (output += inspect(value)) } } });
-  return output;
+/** The first column of the table in a section of docs/strict.md. */
+function namesIn(heading: string): (string | undefined)[] {
+  const sections = readFileSync(new URL("../../docs/strict.md", import.meta.url), "utf8").split("\n## ");
+  const section = sections.find((text) => text.startsWith(`${heading}\n`)) ?? "";
+  return Array.from(section.matchAll(/^\| `([\w-]+)`/gm), ([, name]) => name);
 }
 
-test("the page describes every rule that `except` accepts, and no other", () => {
-  const page = readFileSync(new URL("../../docs/strict.md", import.meta.url), "utf8");
-  const [reference = ""] = page.split("\n## Waive a rule\n");
-  const names = Array.from(reference.matchAll(/^(?:\||###) `([\w-]+)`/gm), ([, name]) => name);
-  const message = new RegExp(`some of ${names.join(", ")}, got`);
-  assert.throws(() => createServer({ strict: { except: ["unknown" as never] } }), { message });
+test("the page describes every rule of the setup, and no other", () => {
+  assert.deepEqual(namesIn("Rules of the setup"), Object.keys(rules));
 });
 
-test("the server that turns the rules on one at a time keeps the email, because of the rule that it has", async () => {
-  const code = codeBlock("docs/strict.md", "Not turned on yet");
-  assert.ok(code.includes(`\n// ${await outputOf(code)}\n`));
-  assert.doesNotMatch(await outputOf(replaced(code, "except: [", '$&"undefined-properties",')), /ada@example/);
+test("the page describes every waiver that `except` accepts, and no other", () => {
+  const message = new RegExp(`some of ${namesIn("Waive a rule").join(", ")}, got`);
+  assert.throws(() => createServer({ strict: { except: ["unknown" as never] } }), { message });
 });
 
 test("an exposed server without authentication and TLS is refused with the text that the guide shows", async () => {
@@ -41,12 +38,14 @@ test("an exposed server without authentication and TLS is refused with the text 
   assert.deepEqual(withoutFixes.split(/\s+/), codeBlock("docs/deploying.md", "violates").trim().split(/\s+/));
 });
 
-test("the guide's server behind a load balancer opens its port", async () => {
-  const given = { createServer, identify: () => "ada" };
-  const { server } = await importCode<Untyped>(codeBlock("docs/deploying.md", "except"), {
-    given,
-    exports: ["server"],
+for (const [page, place] of [
+  ["docs/deploying.md", "behind a load balancer"],
+  ["docs/strict.md", "in a service mesh"],
+] as const) {
+  test(`the server of ${page} ${place} opens its port`, async () => {
+    const given = { createServer, identify: () => "ada" };
+    const { server } = await importCode<Untyped>(codeBlock(page, "except"), { given, exports: ["server"] });
+    await server.listen(exposedPort());
+    await server.close({ graceMs: 0 });
   });
-  await server.listen(exposedPort());
-  await server.close({ graceMs: 0 });
-});
+}
