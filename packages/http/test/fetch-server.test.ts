@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { test } from "node:test";
 import { bytes, date, string, struct, u32, u64 } from "@pipit/codec";
 import { type CallEnd, oneway, serverStream, service, unary } from "@pipit/core";
-import { createServer } from "@pipit/server";
+import { createServer, memoryReplyStore } from "@pipit/server";
 import * as z from "zod";
 import { createFetchClient } from "../src/client.ts";
 import { http, httpHandler } from "../src/index.ts";
@@ -25,7 +25,8 @@ for (const way of ["port", "fetch handler"]) {
   test(`the fetch client calls a server [${way}]`, async () => {
     const events = new EventTarget();
     let payments = 0;
-    await using server = createServer().handle(Shop, {
+    const strict = { except: ["authentication"] } as const;
+    await using server = createServer({ strict, replyStore: memoryReplyStore() }).handle(Shop, {
       echo(item, { metadata, replyMetadata, trailers }) {
         replyMetadata.set("tenant", metadata.text("tenant") ?? "");
         trailers.set("id-bin", metadata.get("id-bin") ?? "");

@@ -4,7 +4,7 @@ import { type TestContext, test } from "node:test";
 import { any, string, struct } from "@pipit/codec";
 import { createClient } from "@pipit/client";
 import { issuesOf, type RpcError, serverStream, service, unary } from "@pipit/core";
-import { createServer, type ServerOptions } from "@pipit/server";
+import { createServer, memoryReplyStore, type ServerOptions } from "@pipit/server";
 import { tcp } from "@pipit/transport-tcp";
 import * as z from "zod";
 import { createFetchClient } from "../src/client.ts";
@@ -32,7 +32,8 @@ async function describe(file: Blob): Promise<string> {
 
 async function start(t: TestContext, options: ServerOptions = {}) {
   let runs = 0;
-  const server = createServer(options).handle(Album, {
+  const strict = { except: ["authentication", "schemas"] } as const;
+  const server = createServer({ strict, replyStore: memoryReplyStore(), ...options }).handle(Album, {
     add: async ({ photo, at }) => ({ text: await describe(photo), at }),
     addAll: ({ files, byName }) => Promise.all([...files, ...(byName?.values() ?? [])].map(describe)),
     addOnce: () => ++runs,

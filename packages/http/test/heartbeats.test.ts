@@ -27,6 +27,7 @@ import { captureWarnings } from "../../../tooling/warnings.ts";
 const Feed = service("test.Feed", { watch: serverStream(string, string, { compress: true }) });
 type Watch = Handler<typeof Feed.methods.watch>;
 
+const strict = { except: ["authentication"] } as const;
 const minute = 60_000;
 const sleep = (clock: VirtualClock, ms: number): Promise<void> => new Promise((resolve) => clock.after(ms, resolve));
 const forever = (): Promise<never> => new Promise(() => undefined);
@@ -48,7 +49,7 @@ interface Pair {
 
 /** The fetch client and the fetch handler, with a gateway between them that may change the request's headers. */
 function overFetch(t: TestContext, clock: VirtualClock, watch: Watch, rewrite?: (headers: Headers) => void) {
-  const server = createServer({ clock, onError() {} }).handle(Feed, { watch });
+  const server = createServer({ strict, clock, onError() {} }).handle(Feed, { watch });
   t.after(() => clock.runUntil(server.close({ graceMs: 0 })));
   const handler = httpHandler(server);
   const seen = { headers: new Headers(), body: "", atMs: [0] };
@@ -321,7 +322,7 @@ test("heartbeats pass between compressed items", async (t) => {
 test("a mounted handler may set headers on Node's response until its first item, and gets heartbeats after it", async (t) => {
   const clock = virtualClock();
   let raw: ServerResponse | undefined;
-  const server = createServer({ clock, onError() {} }).handle(Feed, {
+  const server = createServer({ strict, clock, onError() {} }).handle(Feed, {
     async *watch() {
       await clock.advance(minute);
       raw?.setHeader("set-cookie", "late=1");

@@ -47,7 +47,9 @@ test("the limit on sent messages counts the bytes of a long list exactly", async
   const query = { hasDates: true };
   const text = JSON.stringify(pageOf(query));
   async function post(maxSendMessageBytes: number): Promise<string> {
-    await using server = createServer({ limits: { maxSendMessageBytes }, onError() {} }).handle(Pages, handlers);
+    const strict = { except: ["authentication"] } as const;
+    await using server = createServer({ strict, limits: { maxSendMessageBytes }, onError() {} });
+    server.handle(Pages, handlers);
     const init = { method: "POST", headers: { "content-type": "application/json" }, body: JSON.stringify(query) };
     const response = await httpHandler(server).fetch(new Request("http://localhost/test.Pages/get", init));
     return await response.text();

@@ -15,7 +15,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { bytes, string, struct, u64 } from "@pipit/codec";
 import { bidi, clientStream, type Implementation, oneway, RpcError, serverStream, service, unary } from "@pipit/core";
 import { parseProto } from "@pipit/protobuf";
-import { createServer, type Server, type ServerOptions } from "@pipit/server";
+import { createServer, memoryReplyStore, type Server, type ServerOptions } from "@pipit/server";
 import { http, httpHandler, type HttpHandlerOptions } from "../../src/index.ts";
 import { toEnvelope } from "../../src/rules/envelope.ts";
 
@@ -41,7 +41,7 @@ export const greeterProto = parseProto(`
   message Text { string text = 1; }`);
 
 const echo = <T>(value: T): T => value;
-const defaults: Implementation<typeof Shop> = {
+export const shopHandlers: Implementation<typeof Shop> = {
   echo({ text }, context) {
     if (text === "sold") throw context.error("soldOut", { id: 2n ** 63n });
     if (text === "cancel") throw new RpcError("cancelled", "Never mind");
@@ -140,11 +140,13 @@ export function describeAdapters(
   }
 }
 
-/** A server with {@link Shop} and {@link Greeter}, which is closed after the test. */
+/** A server with {@link Shop} and {@link Greeter}, which may be mounted, and is closed after the test. */
 export function createShop(t: Pick<TestContext, "after">, { server: options, handlers }: Setup = {}): Server {
-  const server = createServer({ overloadProtection: false, ...options });
+  // The method `untyped` has no schemas.
+  const strict = { except: options?.identify ? ["schemas"] : ["schemas", "authentication"] } as const;
+  const server = createServer({ strict, replyStore: memoryReplyStore(), overloadProtection: false, ...options });
   t.after(() => server.close({ graceMs: 0 }));
-  return server.handle(Shop, { ...defaults, ...handlers }).handle(Greeter, { sayHello: echo, ping: echo });
+  return server.handle(Shop, { ...shopHandlers, ...handlers }).handle(Greeter, { sayHello: echo, ping: echo });
 }
 
 function complete({ method = "POST", body = method === "POST" ? json("a") : undefined, ...init }: Init = {}) {
