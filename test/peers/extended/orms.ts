@@ -51,12 +51,12 @@ function withKnex(db: Untyped, connection: unknown): Orm {
 }
 
 /** Kysely on one connection. */
-export function kyselyOn(connection: unknown): Untyped {
+function kyselyOn(connection: unknown): Untyped {
   const pool = { connect: async () => connection, end: async () => {} };
   return new Kysely({ dialect: new PostgresDialect({ pool }) });
 }
 
-/** Each ORM on `context.transaction`, as in docs/reply-stores.md. */
+/** Each ORM on `context.transaction`. */
 export const orms: Readonly<Record<string, (connection: unknown) => Orm>> = {
   Drizzle: await loadDrizzle("drizzle-orm"),
   "Drizzle 1.0": await loadDrizzle("drizzle-1"),

@@ -19,57 +19,51 @@ const running =
   };
 
 for (const [rows, ...statements] of [
-  [["b"], "begin work;", a, "ABORT", " START TRANSACTION ", b, "END;"],
-  [["a"], "BEGIN ISOLATION LEVEL READ COMMITTED, READ WRITE", a],
-  [["a"], a, "BEGIN READ ONLY"],
-  [["b"], "BEGIN READ ONLY", a, "ROLLBACK", b],
-  [["a", "b"], "BEGIN", a, "COMMIT", b, "ROLLBACK"],
-  [["b"], "BEGIN", a, "SELECT 1 / 0", "COMMIT", b],
-  [["b"], "BEGIN", "SAVEPOINT s", a, "ROLLBACK TO s", b, "COMMIT"],
+  [["b"], "SAVEPOINT s", a, "ROLLBACK TO s", b, "RELEASE s"],
+  [["b"], "SAVEPOINT s", a, "SELECT 1 / 0", "rollback work to savepoint s;", b],
+  [["a"], `DO $$ BEGIN ${a}; END $$`],
+  [["COMMIT"], insert("COMMIT")],
+  [["a"], a, "SET TRANSACTION READ ONLY"],
 ] as [string[], ...string[]][]) {
   test(`a handler may run: ${statements.join(" | ")}`, async () => {
     assert.deepEqual(await clickTwice(running(...statements)), succeeded(...rows));
   });
 }
 
-for (const [cause, ...statements] of [
-  [/cannot overlap/, "BEGIN", a, "BEGIN", b, "COMMIT", "COMMIT"],
-  [/isolation level/, a, "BEGIN ISOLATION LEVEL SERIALIZABLE", "ROLLBACK", b],
-  [/rolled back context.transaction/, a, "ROLLBACK", b],
-] as [RegExp, ...string[]][]) {
-  test(`a call fails and commits nothing, although its handler catches: ${statements.join(" | ")}`, async () => {
-    const { results, rows, logged } = await clickTwice(running(...statements));
+for (const statement of [
+  "BEGIN",
+  "begin work;",
+  " START TRANSACTION ",
+  "BEGIN ISOLATION LEVEL READ COMMITTED, READ WRITE",
+  "COMMIT",
+  "END;",
+  "ROLLBACK",
+  "ABORT",
+]) {
+  test(`a call fails and commits nothing, although its handler catches the error of ${statement.trim()}`, async () => {
+    const { results, rows, logged } = await clickTwice(running(a, statement, b));
     assert.deepEqual([results, rows], [["internal", "internal"], []]);
-    assert.match(logged, cause);
+    assert.match(logged, /A handler sent BEGIN, COMMIT or ROLLBACK/);
   });
 }
 
-test("a transaction that is open when the handler returns commits with the reply, unless it then fails", async () => {
-  const leaving = (...late: string[]) =>
-    clickTwice(async (connection) => {
-      await connection.query({ text: "BEGIN" });
-      void running(a, ...late)(connection);
-    });
+test("a query that outlives its handler commits with the reply, unless it fails or ends the transaction", async () => {
+  const leaving = (...late: string[]) => clickTwice(async (connection) => void running(a, ...late)(connection));
   assert.deepEqual(await leaving(), succeeded("a"));
-  assert.deepEqual(await leaving("COMMIT", "ROLLBACK"), succeeded("a"));
-  for (const late of [["ROLLBACK"], [b, "ROLLBACK"], [b, "SELECT 1 / 0"]]) {
+  for (const [cause, ...late] of [
+    [/A handler sent BEGIN, COMMIT or ROLLBACK/, "COMMIT"],
+    [/A handler sent BEGIN, COMMIT or ROLLBACK/, b, "ROLLBACK"],
+    [/Await every query/, b, "SELECT 1 / 0"],
+  ] as [RegExp, ...string[]][]) {
     const { results, rows, logged } = await leaving(...late);
     assert.deepEqual([results, rows], [["internal", "internal"], []]);
-    assert.match(logged, /Await every query/);
-  }
-});
-
-test("a handler that has committed the call's transaction can run transactions of its own", async () => {
-  for (const first of [[a, "COMMIT"], [`BEGIN; ${a}; COMMIT`]]) {
-    const { results, runs, rows, logged } = await clickTwice(running(...first, "BEGIN", b, "ROLLBACK"));
-    // The duplicate may find the committed claim before it has a reply, and then gets data_loss.
-    assert.deepEqual([results.includes("ok"), runs, rows, logged], [true, 1, ["a"], ""]);
+    assert.match(logged, cause);
   }
 });
 
 test("other SQL that ends the transaction is named", async (t) => {
   const warn = t.mock.method(process, "emitWarning", () => {});
-  await clickTwice(running("BEGIN", a, "COMMIT"));
+  await clickTwice(running("SAVEPOINT s", a, "RELEASE s"));
   await clickTwice(running("SET LOCAL TIME ZONE 'Asia/Tokyo'", "SET LOCAL DateStyle = German", a));
   assert.equal(warn.mock.callCount(), 0);
   await clickTwice(running(a, "COMMIT AND CHAIN"));
@@ -92,13 +86,13 @@ test("the connection is a Client whose query and release can be wrapped, and whi
       release: () => release(true),
     });
     connection.release();
-    await running("BEGIN", a, "ROLLBACK", "BEGIN", b, "COMMIT")(connection);
+    await running("SAVEPOINT s", a, "ROLLBACK TO s", b)(connection);
   });
   assert.deepEqual(clicks, succeeded("b"));
   assert.deepEqual([seen.includes(b), seen.at(-1)], [true, "COMMIT"]);
 });
 
-test("state can be kept per connection, and a failed call's leftover work reaches no other call", async (t) => {
+test("state can be kept per connection, and the leftover work of a refused transaction reaches no other call", async (t) => {
   const pool = new Pool({ ...database.connection, max: 1 });
   t.after(() => pool.end());
   const connections: PoolClient[] = [];
@@ -106,9 +100,7 @@ test("state can be kept per connection, and a failed call's leftover work reache
   await using server = createServer({ replyStore: postgresReplyStore(pool), onError() {} }).handle(Shop, {
     async buy(item, context) {
       const index = connections.indexOf(context.transaction as PoolClient);
-      await connections[index]?.query(item === "open in an ORM" ? { text: "BEGIN" } : "BEGIN");
-      if (item.startsWith("open")) throw context.error("soldOut", { item });
-      await connections[index]?.query("ROLLBACK");
+      if (item === "begin") await connections[index]?.query({ text: "BEGIN" });
       if (item === "conflict") throw Object.assign(new Error("Conflict"), { code: "40001" });
       if (item === "none") throw context.error("soldOut", { item });
       return `connection ${index}`;
@@ -116,12 +108,10 @@ test("state can be kept per connection, and a failed call's leftover work reache
   });
   await using client = createClient({ target: `127.0.0.1:${(await server.listen()).port}` });
   const buy = (item: string) => client.service(Shop).buy(item, { timeoutMs: 60_000 });
-  await assert.rejects(buy("open"), { error: "soldOut" });
+  await assert.rejects(buy("none"), { error: "soldOut" });
   await assert.rejects(buy("conflict"), { code: "unavailable" });
   assert.deepEqual([await buy("a"), await buy("b")], ["connection 0", "connection 0"]);
-  await assert.rejects(buy("none"), { error: "soldOut" });
+  await assert.rejects(buy("begin"), { code: "internal" });
   await assert.rejects(async () => connections[0]?.query(a), /not queryable/);
   assert.equal(await buy("c"), "connection 1");
-  await assert.rejects(buy("open in an ORM"), { error: "soldOut" });
-  await assert.rejects(async () => connections[1]?.query(a), /not queryable/);
 });

@@ -9,6 +9,7 @@ import {
   channel,
   createClient,
   createServer,
+  memoryReplyStore,
   isRpcError,
   Metadata,
   serverStream,
@@ -34,7 +35,8 @@ const Shop = service("example.Shop", {
 const tea = { text: "tea" };
 
 async function start(t: TestContext) {
-  const server = createServer({ overloadProtection: false }).handle(Shop, {
+  const strict = { except: ["authentication"] } as const;
+  const server = createServer({ strict, replyStore: memoryReplyStore(), overloadProtection: false }).handle(Shop, {
     echo: (request) => request,
     buy: (request, context) => Promise.reject(context.error("soldOut", request)),
     list: (request) => [request],

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { z } from "zod";
-import { assertSent } from "../../../../packages/conformance/test/support/sent-reply.ts";
+import { assertNotSent, assertSent } from "../../../../packages/conformance/test/support/sent-reply.ts";
 import { warningsOf } from "../../../../tooling/warnings.ts";
 import { load } from "../../values/libraries.ts";
 
@@ -51,12 +51,12 @@ test("NestJS's @Exclude hides nothing, unless the handler applies it", async () 
   await assertSent(Card, instanceToPlain(new User()), {});
 });
 
-test("a Mongoose getter masks a column only with getters: true", async () => {
+test("a Mongoose getter masks a column only with getters: true, and toObject skips it", async () => {
   const columns = { card: { type: String, get: () => "**99" } };
   const plain = model("Plain", new Schema(columns)).hydrate(real);
   const masking = model("Masking", new Schema(columns, { toJSON: { getters: true } })).hydrate(real);
 
-  await assertSentWithoutWarning(Card, plain, real);
+  await assertNotSent(Card, plain, /"card".*getters: true/);
   await assertSentWithoutWarning(Card, plain.toObject(), real);
   await assertSent(Card, masking, { card: "**99" });
 });

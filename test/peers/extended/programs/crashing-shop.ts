@@ -1,4 +1,4 @@
-// A server that dies after its ORM has committed, and before the reply is stored. The request names the ORM.
+// A server that dies after its ORM has written, and before the reply is stored. The request names the ORM.
 import { Pool } from "pg";
 import { createServer } from "pipit";
 import { postgresReplyStore } from "pipit/server/postgres";
@@ -7,7 +7,7 @@ import { orms } from "../orms.ts";
 
 const server = createServer({ replyStore: postgresReplyStore(new Pool()) }).handle(Shop, {
   async buy(name, context) {
-    await orms[name]?.(context.transaction).transaction((tx) => tx.insert("before the crash"));
+    await orms[name]?.(context.transaction).insert("before the crash");
     process.kill(process.pid, "SIGKILL");
     return name;
   },

@@ -27,7 +27,7 @@ interface Backend {
 type Start = (server: Server, port: number) => Promise<Backend>;
 
 function createShop(id: number, onAccepted: (call: number) => void): Server {
-  return createServer({ overloadProtection: false }).handle(Shop, {
+  return createServer({ strict: { except: ["authentication"] }, overloadProtection: false }).handle(Shop, {
     order({ call }) {
       onAccepted(call);
       return sleep(10, id);

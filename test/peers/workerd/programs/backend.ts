@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
-import { createServer } from "pipit";
+import { createServer, memoryReplyStore } from "pipit";
 import { createLocals, httpHandler } from "pipit/http";
 import { createFetchClient } from "pipit/http/client";
 import { Shop } from "./shop.ts";
@@ -16,7 +16,10 @@ const orderCounts = new Map<string, number>();
 const counting = new Set<string>();
 let nextFailure: "before" | "after" | undefined;
 
-const server = createServer({ identify: ({ metadata }) => metadata.text("x-user") }).handle(Shop, {
+const server = createServer({
+  replyStore: memoryReplyStore(),
+  identify: ({ metadata }) => metadata.text("x-user"),
+}).handle(Shop, {
   async buy(item, { user, replyMetadata }) {
     const count = (orderCounts.get(item) ?? 0) + 1;
     orderCounts.set(item, count);

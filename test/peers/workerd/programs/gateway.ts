@@ -1,7 +1,7 @@
 // A Worker that forwards to backend.ts over a service binding.
 // @ts-expect-error -- Cloudflare's types are not installed
 import { env } from "cloudflare:workers";
-import { createServer, forward } from "pipit";
+import { createServer, forward, memoryReplyStore } from "pipit";
 import { httpHandler } from "pipit/http";
 import { createFetchClient } from "pipit/http/client";
 import { Shop } from "./shop.ts";
@@ -13,7 +13,11 @@ const backend = createFetchClient(Shop, {
   retry: { sharedReplyStore: true },
 });
 
-const gateway = createServer({ identify: ({ metadata }) => metadata.text("user"), onError() {} });
+const gateway = createServer({
+  replyStore: memoryReplyStore(),
+  identify: ({ metadata }) => metadata.text("user"),
+  onError() {},
+});
 gateway.handle(
   Shop,
   forward(backend, Shop, { metadata: ({ user }) => ({ "x-user": user }), replyMetadata: ["set-cookie"] }),

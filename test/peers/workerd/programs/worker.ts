@@ -1,7 +1,7 @@
 // A Cloudflare Worker, written as the manual shows it: the server is created at the top level.
 import { AsyncLocalStorage } from "node:async_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
-import { afterCall, type Context, createServer, type EndedCall, RpcError } from "pipit";
+import { afterCall, type Context, createServer, type EndedCall, memoryReplyStore, RpcError } from "pipit";
 import { createLocalClient, createLocals, httpHandler } from "pipit/http";
 import { createFetchClient } from "pipit/http/client";
 import { Edge } from "./edge.ts";
@@ -18,6 +18,8 @@ const bindings = createLocals((_request: Request, env: Env) => env);
 let payments = 0;
 
 const server = createServer({
+  strict: { except: ["schemas"] },
+  replyStore: memoryReplyStore(),
   identify: async ({ metadata }) => (await sleep(1), metadata.text("user")),
   onError: (error) => void seen.push(String(error)),
 }).use((call, next) => {

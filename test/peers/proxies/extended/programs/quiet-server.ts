@@ -7,7 +7,7 @@ export const Quiet = service("proxies.Quiet", { watch: serverStream(u32, string)
 
 /** Is quiet for the requested milliseconds before its first item, and again before its second. */
 export function quietServer(): Server {
-  return createServer().handle(Quiet, {
+  return createServer({ strict: { except: ["authentication"] } }).handle(Quiet, {
     async *watch(quietMs, { signal }) {
       for (const item of ["first", "second"]) yield await sleep(quietMs, item, { signal });
     },
