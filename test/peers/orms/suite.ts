@@ -133,7 +133,8 @@ export async function testLibrary(library: Library): Promise<void> {
       const code = codes[run - 1];
       return code === undefined ? "reply" : Promise.reject(new RpcError(code, "The payment service has failed"));
     });
-    for (const code of codes) assert.equal(await first.buy("salt"), code);
+    // Only the code of an outage is passed on.
+    for (const code of ["deadline_exceeded", "internal"]) assert.equal(await first.buy("salt"), code);
     assert.match(await first.buy("salt"), reply);
     assert.deepEqual(await countsOf("salt"), { runs: 3, orders: 1 });
   });

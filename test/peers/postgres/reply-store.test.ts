@@ -232,11 +232,13 @@ test("a call on a connection that no longer answers is logged, and runs on a new
 
 test("a handler that ends the transaction itself makes no false reply", async () => {
   const buy = (item: string) => outcome(atA.buy(item, { idempotencyKey: item }));
-  letThem((inCall) => inCall.query("COMMIT"));
+  await using _ = await captureWarnings(/A handler ended context.transaction/);
+  // The store refuses a lone COMMIT or ROLLBACK, but not a query of several statements.
+  letThem((inCall) => inCall.query("SELECT 1; COMMIT"));
   assert.deepEqual([await buy("oil"), await buy("oil"), runs], ["oil from a", "oil from a", 1]);
   letThem((inCall) => inCall.query("COMMIT; SELECT pg_terminate_backend(pg_backend_pid())").catch(() => {}));
   assert.deepEqual([await buy("salt"), runs, await paidFor("salt")], ["data_loss, handled maybe", 1, 1]);
-  letThem((inCall) => inCall.query("ROLLBACK"));
+  letThem((inCall) => inCall.query("SELECT 1; ROLLBACK"));
   assert.deepEqual([await buy("leek"), await paidFor("leek")], ["internal, handled yes", 0]);
   assert.match(logged.join(), /rolled back context.transaction/);
 });
