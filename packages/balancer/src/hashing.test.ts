@@ -102,15 +102,6 @@ const scenarios: Readonly<Record<string, Scenario>> = {
       rendezvous: "gdedgceggggfbgdgfeedeegfgggbfbgeeecbdggefbebggcg",
     },
   },
-  "a subset": {
-    list: even,
-    options: { subset: { size: 3, seed: 7 } },
-    picks: {
-      ring: "eedceeeccddeedddddccdceeecdeececcedcedededceccec",
-      maglev: "edcddeddececeddeddeecddcdceccdcedcececeeceddcedd",
-      rendezvous: "ededecedcedcdddcceedeeddeededcceeeedddceceeecddd",
-    },
-  },
   "slow start": {
     list: weighted(1, 1, 1),
     options: { slowStart: {} },
@@ -174,10 +165,8 @@ test("a hashing policy picks for a call without a request, and nothing if all en
 
 test("of endpoints with the same hash key, the first in the list gets the calls", () => {
   for (const policy of [ringHash, rendezvous]) {
-    for (const subset of [undefined, { size: 1 }]) {
-      const balancer = policy({ subset });
-      balancer.update(lettered({ hashKey: "same" }, { hashKey: "same" }));
-      assert.deepEqual(take(balancer, 1, { hashKey: "key" }), ["a"], policy.name);
-    }
+    const balancer = policy();
+    balancer.update(lettered({ hashKey: "same" }, { hashKey: "same" }));
+    assert.deepEqual(take(balancer, 1, { hashKey: "key" }), ["a"], policy.name);
   }
 });

@@ -7,8 +7,7 @@ import { assertOption } from "../pool/options.ts";
 export interface SubsetOptions {
   /**
    * Number of endpoints that this client uses. Default 20. Subsets are random, so load is even only if each server
-   * has many clients. An unreachable member is not replaced until it is ejected or leaves the list. With a hashing
-   * policy, only leaving the list replaces a member.
+   * has many clients. An unreachable member is not replaced until it is ejected or leaves the list.
    */
   readonly size?: number | undefined;
   /** Seed of the subset choice, 0 to 2³² − 1. Should be stable and differ between clients. Default: random. */
