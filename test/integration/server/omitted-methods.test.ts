@@ -1,58 +1,50 @@
 // Methods without a handler, and HTTP's option `services` with a contract that has fewer methods than the server's.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createServer, service, string, unary } from "pipit";
+import { createClient, createServer, service, string, unary } from "pipit";
 import { createLocalClient, http, httpHandler } from "pipit/http";
-import { captureWarnings } from "../../../tooling/warnings.ts";
+import { webSocket } from "pipit/http/client";
 
 const method = unary(string, string);
-const find = (): string => "found";
-const refund = (): string => "refunded";
+const Full = service("test.Orders", { find: method, refund: method });
+const Smaller = service(Full.name, { find: method });
+const handlers = { find: (): string => "found", refund: (): string => "refunded" };
+const mountable = { identify: () => "ada" };
 
-/** Each test needs a service name of its own, since a process prints each warning only once. */
-function contracts(name: string) {
-  return { Full: service(name, { find: method, refund: method }), Smaller: service(name, { find: method }) };
+for (const when of ["before", "after"]) {
+  test(`a mount hides the methods that its contract omits, if the service is added ${when} it`, async () => {
+    await using server = createServer(mountable);
+    if (when === "before") server.handle(Full, handlers);
+    const orders = createLocalClient(Full, httpHandler(server, { services: [Smaller] }));
+    if (when === "after") server.handle(Full, handlers);
+    assert.equal(await orders.find(""), "found");
+    await assert.rejects(orders.refund(""), { code: "unimplemented" });
+    assert.equal(await createLocalClient(Full, httpHandler(server)).refund(""), "refunded");
+  });
 }
 
-for (const way of ["port", "mount"]) {
-  for (const when of ["before", "after"]) {
-    test(`an omitted method causes one warning if its service is added ${when} the ${way}`, async () => {
-      await using warnings = await captureWarnings();
-      const { Full, Smaller } = contracts(`${way}.${when}.Orders`);
-      const options = { services: [Smaller] };
-      await using server = createServer();
-      if (when === "before") server.handle(Full, { find, refund });
-      if (way === "port") await server.listen({ transport: http(options) });
-      else httpHandler(server, options);
-      if (when === "after") server.handle(Full, { find, refund });
-      assert.match(String(await warnings.messages()), /also call [\w.]+Orders\/refund\. To hide a method, move it/);
-
-      assert.equal(await createLocalClient(Full, httpHandler(server, options)).refund(""), "refunded");
-      assert.equal((await warnings.messages()).length, 1);
-    });
+test("a port hides the methods that its contract omits, also from WebSockets and from its hints", async () => {
+  await using server = createServer().handle(Full, handlers);
+  const { port } = await server.listen({ transport: http({ services: [Smaller], webSocket: true }) });
+  for (const [scheme, transport] of [
+    ["http", http()],
+    ["ws", webSocket()],
+  ] as const) {
+    await using client = createClient({ target: `${scheme}://127.0.0.1:${port}`, transport });
+    assert.equal(await client.service(Full).find(""), "found");
+    await assert.rejects(client.service(Full).refund(""), { code: "unimplemented" });
   }
-}
-
-test("both remedies hide the method, without a warning", async () => {
-  await using warnings = await captureWarnings();
-  const { Full, Smaller } = contracts("remedies.Orders");
-  const Refunds = service("remedies.Refunds", { refund: method });
-  await using server = createServer().handle(Smaller, { find }).handle(Refunds, { refund });
-  const handler = httpHandler(server, { services: [Smaller] });
-  assert.equal(await createLocalClient(Full, handler).find(""), "found");
-  await assert.rejects(createLocalClient(Full, handler).refund(""), { code: "unimplemented" });
-  await assert.rejects(createLocalClient(Refunds, handler).refund(""), { code: "unimplemented" });
-  assert.deepEqual(await warnings.messages(), []);
+  const init = { method: "POST", body: '""', headers: { "content-type": "application/json" } };
+  const response = await fetch(`http://127.0.0.1:${port}/test.Orders/Refund`, init);
+  assert.equal(response.ok, false);
+  assert.doesNotMatch(await response.text(), /refund/);
 });
 
-test("an omitted method causes no warning if it has no handler, or another listed contract declares it", async () => {
-  await using warnings = await captureWarnings();
-  const { Full, Smaller } = contracts("quiet.Orders");
-  await using partial = createServer().handle(Full, { find } as never);
-  httpHandler(partial, { services: [Smaller] });
-  await using complete = createServer().handle(Full, { find, refund });
-  httpHandler(complete, { services: [Smaller, service(Full.name, { refund: method })] });
-  assert.deepEqual(await warnings.messages(), []);
+test("a method is served if any listed contract of its service declares it", async () => {
+  await using server = createServer(mountable).handle(Full, handlers);
+  const services = [Smaller, service(Full.name, { refund: method })];
+  const orders = createLocalClient(Full, httpHandler(server, { services }));
+  assert.deepEqual([await orders.find(""), await orders.refund("")], ["found", "refunded"]);
 });
 
 test("a function that every object inherits is no handler, but one that overrides it is", async () => {
@@ -61,8 +53,8 @@ test("a function that every object inherits is no handler, but one that override
     password = "secret";
     toString = (): string => "own";
   }
-  for (const handlers of [new Handlers(), { toString: (): string => "own" }]) {
-    await using server = createServer().handle(Assets, handlers);
+  for (const own of [new Handlers(), { toString: (): string => "own" }]) {
+    await using server = createServer({ ...mountable, strict: { except: ["schemas"] } }).handle(Assets, own);
     const assets = createLocalClient(Assets, httpHandler(server));
     await assert.rejects(assets.valueOf(1), { code: "unimplemented" });
     assert.equal(await assets.toString("a"), "own");
