@@ -1,5 +1,6 @@
 import { checkKeys } from "@pipit/core/internal";
 import { resolveTiming } from "../gossip/interface/config.ts";
+import { resolveEmptyProtection } from "../instances/empty-protection.ts";
 import { ipVersion } from "../support/address.ts";
 import type { GossipRegistryOptions } from "./gossip-options.ts";
 import { assertSeeds } from "./seed-resolver.ts";
@@ -20,6 +21,7 @@ export function checkGossipOptions(
   }
   const { joinTimeoutMs, leaveTimeoutMs, emptyProtection: { windowMs, holdMs } = {} } = options;
   checkTimes({ joinTimeoutMs, leaveTimeoutMs, windowMs, holdMs });
+  resolveEmptyProtection(options.emptyProtection);
   if (seeds !== undefined) assertSeeds(seeds);
   if (member === false && (seeds ?? []).length === 0 && typeof seeds !== "function")
     throw new TypeError(

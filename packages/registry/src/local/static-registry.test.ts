@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { warningsOf } from "../../../../tooling/warnings.ts";
 import { registrySuite, suiteService } from "../../test/registry-suite.ts";
 import { staticRegistry } from "./static-registry.ts";
 
@@ -57,14 +56,10 @@ test("a static instance may have a tag", async () => {
   );
 });
 
-test("a static instance that is not serving stays in rotation, with one warning", async () => {
+test("a static instance that is not serving is draining", async () => {
   const open = (fields: object) => staticRegistry({ greeter: [{ host: "h", port: 1, ...fields }] });
-  assert.deepEqual(await warningsOf(() => [{}, { serving: true }, { serving: false, weight: 0 }].map(open)), []);
-  const warnings = await warningsOf(async () => {
-    for (const registry of [{ serving: false }, { serving: false }].map(open))
-      assert.equal((await registry.list("greeter")).instances[0]?.state, "up");
-  });
-  assert.deepEqual(warnings, [
-    'staticRegistry ignores serving: false, so instance "h:1" of "greeter" still gets calls. Give it weight 0 instead',
-  ]);
+  const stateOf = async (fields: object) => (await open(fields).list("greeter")).instances[0]?.state;
+  const states = await Promise.all([{}, { serving: true }, { serving: null }, { serving: false }].map(stateOf));
+  assert.deepEqual(states, ["up", "up", "up", "draining"]);
+  assert.throws(() => open({ serving: "false" }), /^TypeError: Option serving/);
 });

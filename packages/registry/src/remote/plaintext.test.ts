@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Registry } from "@pipit/core";
-import { warningsOf } from "../../../../tooling/warnings.ts";
 import { consulRegistry } from "../consul/index.ts";
 import { etcdRegistry } from "../etcd/index.ts";
 import { kubernetesRegistry } from "../kubernetes/index.ts";
@@ -35,11 +34,10 @@ const withUrls: Readonly<Record<string, (url: string, tls?: object) => Registry>
 };
 
 for (const [name, open] of Object.entries(withUrls)) {
-  test(`${name} warns once that it ignores tls for an http: URL, and shows no secret`, async () => {
-    assert.deepEqual(await warningsOf(() => open("http://127.0.0.1:1/secret?key=secret", {}).close()), [
-      `${name} ignores the option tls for http://127.0.0.1:1, and sends its requests and any credentials unencrypted. Use https: URLs`,
-    ]);
-    assert.deepEqual(await warningsOf(() => open("https://127.0.0.1:1", {}).close()), []);
-    assert.deepEqual(await warningsOf(() => open("http://127.0.0.1:1").close()), []);
+  test(`${name} refuses tls beside an http: URL, and shows no secret`, async () => {
+    const message = `${name}: the option tls needs https: URLs, got http://127.0.0.1:1`;
+    assert.throws(() => open("http://127.0.0.1:1/secret?key=secret", {}), { name: "TypeError", message });
+    await open("https://127.0.0.1:1", {}).close();
+    await open("http://127.0.0.1:1").close();
   });
 }
