@@ -1,4 +1,4 @@
-// The warning of an interceptor that caches a stream, which only one call can read.
+// An interceptor that caches a stream, which only one call can read.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
@@ -11,8 +11,9 @@ import {
   string,
 } from "pipit";
 import { memory } from "pipit/testing";
-import { captureWarnings } from "../../../tooling/warnings.ts";
 import { collect } from "../../../packages/conformance/test/support/outcome.ts";
+
+const Shop = service("test.Shop", { list: serverStream(string, string) });
 
 async function* copyOf(items: AsyncIterable<unknown> | Iterable<unknown>): AsyncGenerator {
   yield* items;
@@ -38,18 +39,26 @@ const buffer: Interceptor = async (request, next) => {
 
 const pass: Interceptor = (request, next) => next({ ...request });
 
-/** Calls a stream of one item three times. */
+/** Calls a stream of one item three times. Returns each call's items or error, and the server's errors. */
 async function callThrice(side: "server" | "client", interceptors: readonly Interceptor[]) {
-  await using warnings = await captureWarnings();
-  const Shop = service("test.Shop", { list: serverStream(string, string) });
   const transport = memory();
-  await using server = createServer().handle(Shop, { list: () => ["tea"] });
+  const errors: unknown[] = [];
+  await using server = createServer({ onError: (error) => void errors.push(error) }).handle(Shop, {
+    list: () => ["tea"],
+  });
   const { host, port } = await server.listen({ transport });
   await using client = createClient({ target: `${host}:${port}`, transport });
   for (const interceptor of interceptors) ({ server, client })[side].use(interceptor);
-  const items: string[] = [];
-  for (let turn = 0; turn < 3; turn++) for await (const item of client.service(Shop).list("")) items.push(item);
-  return { items, warnings: await warnings.messages() };
+  const results: string[] = [];
+  for (let turn = 0; turn < 3; turn++) {
+    try {
+      for await (const item of client.service(Shop).list("")) results.push(item);
+    } catch (error) {
+      results.push("failed");
+      if (side === "client") errors.push(error);
+    }
+  }
+  return { results, errors };
 }
 
 for (const [side, place, interceptors] of [
@@ -59,28 +68,27 @@ for (const [side, place, interceptors] of [
   ["server", "with its own wrapper", [cache(wrap)]],
   ["client", "outside a wrapper", [cache(), wrap]],
 ] as const) {
-  test(`a ${side}'s cache of a stream causes one warning, ${place}`, async () => {
-    const { items, warnings } = await callThrice(side, interceptors);
-    assert.deepEqual([items, warnings.length], [["tea"], 1]);
-    assert.match(warnings.join(), /two calls of test\.Shop\/list.*only if request\.method\.kind is "unary"/);
+  test(`a ${side}'s cache of a stream fails the later calls, ${place}`, async () => {
+    const { results, errors } = await callThrice(side, interceptors);
+    assert.deepEqual(results, ["tea", "failed", "failed"]);
+    assert.match(String(errors[0]), /two calls of test\.Shop\/list.*only if request\.method\.kind is "unary"/);
   });
 }
 
-test("a client's cache causes a warning when two callers share a stream", async () => {
-  await using warnings = await captureWarnings();
-  const Shop = service("test.Shop", { list: serverStream(string, string) });
+test("of two callers that share a client's cached stream, one gets all items, and the other fails", async () => {
   const transport = memory();
   await using server = createServer().handle(Shop, { list: () => ["tea", "milk"] });
   const { host, port } = await server.listen({ transport });
   await using client = createClient({ target: `${host}:${port}`, transport });
   client.use(cache());
-  await Promise.all([1, 2].map(() => collect(client.service(Shop).list(""))));
-  assert.equal((await warnings.messages()).length, 1);
+  const first = collect(client.service(Shop).list(""));
+  await assert.rejects(copyOf(client.service(Shop).list("")).next(), /one stream for two calls/);
+  assert.deepEqual((await first).items, ["tea", "milk"]);
 });
 
 for (const side of ["server", "client"] as const) {
-  test(`a ${side}'s interceptors cause no warning if they pass a stream on, or cache its items`, async () => {
-    const expected = { items: ["tea", "tea", "tea"], warnings: [] };
+  test(`a ${side}'s interceptors may pass a stream on, or cache its items`, async () => {
+    const expected = { results: ["tea", "tea", "tea"], errors: [] };
     assert.deepEqual(await callThrice(side, [pass, wrap, pass, pass]), expected);
     assert.deepEqual(await callThrice(side, [wrap, cache(), buffer]), expected);
   });
