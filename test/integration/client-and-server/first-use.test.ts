@@ -129,15 +129,14 @@ test("a client call with a callback is told that there are none", async (t) => {
   const server = createServer().handle(Greeter, { greet: ({ name }) => name });
   const client = createClient({ target: `127.0.0.1:${(await server.listen()).port}` });
   t.after(() => client.close().then(() => server.close()));
-  const warnings = warningsOf(t);
   const untyped = (timeoutMs?: number) =>
     client.service(Greeter, timeoutMs === undefined ? {} : { timeoutMs }).greet as (
       ...args: unknown[]
     ) => Promise<string>;
   const callback = (): void => assert.fail("called");
-  await assert.rejects(async () => untyped()({ name: "Ada" }, callback), /calls take no callback; await/);
-  // Released behaviour: these calls are sent.
-  assert.equal(await untyped()({ name: "Ada" }, {}, callback), "Ada");
-  assert.equal(await untyped(60_000)({ name: "Ada" }, callback), "Ada");
-  assert.equal(warnings.filter((warning) => warning.includes("calls take no callback")).length, 3);
+  for (const call of [untyped(), untyped(60_000)]) {
+    for (const args of [[callback], [{ name: "Ada" }, callback], [{ name: "Ada" }, {}, callback]])
+      assert.throws(() => call(...args), /calls take no callback; await/);
+    assert.equal(await call({ name: "Ada" }), "Ada");
+  }
 });

@@ -8,7 +8,7 @@ import { createClient, createServer, serverStream, service, string, unary } from
 const Feed = service("test.Feed", { read: serverStream(string, string), nested: unary(string, string) });
 
 test("nested calls inherit a stream's deadline if the process creates its first client during the stream", async (t) => {
-  const server = createServer();
+  const server = createServer({ strict: { except: ["authentication"] } });
   t.after(() => server.close());
   const { host, port } = await server.listen();
   const deadlines: number[] = [];

@@ -15,7 +15,6 @@ import {
   unary,
 } from "pipit";
 import { memory } from "pipit/testing";
-import { captureWarnings } from "../../../tooling/warnings.ts";
 import { deferred, failure } from "../../../packages/conformance/test/support/outcome.ts";
 
 const Bank = service("test.Bank", { charge: unary(string, u32), statement: serverStream(string, u32) });
@@ -70,7 +69,7 @@ test("a fallback's error does not deny a call that an interceptor has left runni
   assert.equal(bank.counts.charges, 1);
 });
 
-test("a call that a slower interceptor may still send is not reported as unhandled", async () => {
+test("a call that has failed is not sent by a slower interceptor, and is reported as unhandled", async () => {
   await using bank = await openBank();
   const token = deferred();
   const late: Promise<unknown>[] = [];
@@ -87,14 +86,17 @@ test("a call that a slower interceptor may still send is not reported as unhandl
   for (const call of [bank.charge, (text: string, options: CallOptions) => bank.statement(text, options).next()]) {
     assert.equal((await failure(call("", { metadata: { anonymous: "" } }))).handled, "no");
     assert.equal((await failure(call("", { signal: AbortSignal.abort() }))).handled, "no");
-    assert.equal((await failure(call("", { metadata: { impatient: "" } }))).handled, "maybe");
+    assert.equal((await failure(call("", { metadata: { impatient: "" } }))).handled, "no");
   }
   token.resolve();
-  await Promise.all(late);
-  assert.equal(bank.counts.charges, 1);
+  assert.deepEqual(
+    (await Promise.all(late.map(failure))).map(({ code }) => code),
+    ["cancelled", "cancelled"],
+  );
+  assert.equal(bank.counts.charges, 0);
 });
 
-test("an interceptor's earlier run may still send a call whose later runs have failed", async () => {
+test("an interceptor's earlier run cannot send a call whose later runs have failed", async () => {
   await using bank = await openBank();
   const token = deferred();
   let first: Promise<unknown> | undefined;
@@ -108,18 +110,17 @@ test("an interceptor's earlier run may still send a call whose later runs have f
     await token.promise;
     return next(request);
   });
-  assert.equal((await failure(bank.charge(""))).handled, "maybe");
+  assert.equal((await failure(bank.charge(""))).handled, "no");
   token.resolve();
-  await first;
-  assert.equal(bank.counts.charges, 1);
+  await assert.rejects(async () => first, { code: "cancelled" });
+  assert.equal(bank.counts.charges, 0);
 });
 
-test("a fallback's error does not deny a call that an outbox has sent meanwhile", async () => {
-  await using _warnings = await captureWarnings(/called next\(\) after/);
+test("a late next sends nothing while a fallback keeps the call open", async () => {
   let sendLate = (): Promise<unknown> => assert.fail("No call was kept");
   await using bank = await openBank({
     async fallback(error) {
-      await sendLate();
+      assert.equal((await failure(sendLate())).code, "cancelled");
       throw error;
     },
   });
@@ -127,7 +128,7 @@ test("a fallback's error does not deny a call that an outbox has sent meanwhile"
     sendLate = () => next(request);
     throw new RpcError("unavailable", "Kept for later");
   });
-  assert.deepEqual([(await failure(bank.charge(""))).handled, bank.counts.charges], ["maybe", 1]);
+  assert.deepEqual([(await failure(bank.charge(""))).handled, bank.counts.charges], ["no", 0]);
 });
 
 test("an interceptor that retries unhandled calls does not repeat one whose audit has failed", async () => {
@@ -173,11 +174,9 @@ test("an interceptor learns that its own attempt was not sent, after an earlier 
   assert.equal((await failure(sendUnsent())).handled, "no");
 });
 
-test("a late next warns once, and only if its call was reported as unhandled", async () => {
-  await using warnings = await captureWarnings();
+test("a late next is sent after a success, and rejects after a failure", async () => {
   await using bank = await openBank();
-  // Other tests have used up the warning of `Bank`.
-  const { charge } = bank.client.service(service("test.Bank", { charge: unary(string, u32) }));
+  const { charge } = bank;
   let sendLate = (): Promise<unknown> => assert.fail("No call was kept");
   bank.client.use(async (request, next) => {
     sendLate = () => next(request);
@@ -186,14 +185,14 @@ test("a late next warns once, and only if its call was reported as unhandled", a
   });
   await charge("");
   await sendLate();
-  await failure(charge("fail"));
-  await failure(sendLate());
-  assert.deepEqual(await warnings.messages(), []);
+  assert.equal(bank.counts.charges, 2);
 
-  await failure(charge("", { metadata: { slow: "" } }));
-  await sendLate();
-  await sendLate();
-  assert.match((await warnings.messages()).join("\n"), /^An interceptor called next\(\) after .*charge.* twice$/);
+  for (const fail of [() => charge("fail"), () => charge("", { metadata: { slow: "" } })]) {
+    await failure(fail());
+    const before: number = bank.counts.charges;
+    await assert.rejects(sendLate(), { code: "cancelled", message: /called next\(\) after its call had failed/ });
+    assert.equal(bank.counts.charges, before);
+  }
 });
 
 test("a failure that an interceptor has handled is no unhandled rejection of an earlier one", async () => {

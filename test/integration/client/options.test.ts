@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { type CallRecord, type Client, memoryRegistry, RpcError } from "pipit";
+import { type CallRecord, type Client, memoryRegistry, memoryReplyStore, RpcError } from "pipit";
 import { pickFirst, roundRobin } from "pipit/balancer";
 import { Probe } from "../../../packages/conformance/test/support/contracts.ts";
 import { holdsEverywhere } from "../../../packages/conformance/test/support/suite.ts";
@@ -47,7 +47,8 @@ holdsEverywhere((it) => {
     const registry = memoryRegistry();
     for (const zone of ["north", "south"]) {
       const answer = (): { text: string } => ({ text: zone });
-      await world.listen(world.server({ id: zone, registry, zone }).handle(Probe, { safe: answer } as never));
+      const server = world.server({ id: zone, registry, zone, replyStore: memoryReplyStore() });
+      await world.listen(server.handle(Probe, { safe: answer } as never));
     }
     const { safe } = world.client({ registry }, { zone: "south", balancer: roundRobin }).service(Probe);
     for (let count = 0; count < 4; count++) assert.equal((await world.run(safe({ text: "" }))).text, "south");
@@ -238,7 +239,7 @@ holdsEverywhere((it) => {
     const client = world.client("127.0.0.1:1");
     const cases = [
       [{ retry: { baseMs: 5, maxMs: 1 } }, /retry.baseMs and retry.maxMs/],
-      [{ retry: { budget: { ratio: -1 } } }, /Retry budget/],
+      [{ retry: { budget: { ratio: -1 } } }, /retry\.budget\.ratio/],
       [{ breaker: { failures: 0 } }, /breaker.failures/],
       [{ ejection: { maxPercent: -1 } }, /ejection.maxPercent/],
       [{ concurrency: { max: 0 } }, /concurrency.max/],

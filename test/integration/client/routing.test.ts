@@ -9,6 +9,7 @@ import {
   createServer,
   failback,
   forking,
+  memoryReplyStore,
   RpcError,
   type ServerOptions,
 } from "pipit";
@@ -43,7 +44,13 @@ class Fleet {
       return { text: name };
     };
     const tag = name.replace(/stable|\d/g, "");
-    const server = this.world.server({ registry: this.registry, id: name, tag, ...options });
+    const server = this.world.server({
+      registry: this.registry,
+      id: name,
+      tag,
+      replyStore: memoryReplyStore(),
+      ...options,
+    });
     server.handle(Probe, { plain: answer, safe: answer, once: answer } as never);
     this.addresses.set(name, await this.world.listen(server));
     await this.world.pass(1);

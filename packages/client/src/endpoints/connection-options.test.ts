@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { warningsOf } from "../../../../tooling/warnings.ts";
 import { resolveConnectionOptions } from "./connection-options.ts";
 
 test("connection options have their documented defaults", () => {
@@ -24,10 +23,8 @@ test("a connection option out of range is rejected by name", () => {
   assert.throws(() => resolveConnectionOptions({ connectionsPerEndpoint: 65 }), RangeError);
 });
 
-test("a backoff may be given as text, as from the environment, and one of 0 is a warning", async () => {
-  const warnings = await warningsOf(() => {
-    const { backoff } = resolveConnectionOptions({ backoff: { baseMs: "50" as never, factor: 0, maxMs: 1 } });
-    assert.deepEqual([backoff.baseMs, backoff.factor, backoff.maxMs], [50, 0, 1]);
-  });
-  assert.deepEqual(warnings, ["Option backoff.factor: expected more than 0, got 0"]);
+test("a backoff may be given as text, as from the environment, but not as 0", () => {
+  const { backoff } = resolveConnectionOptions({ backoff: { baseMs: "50" as never, maxMs: 1 } });
+  assert.deepEqual([backoff.baseMs, backoff.maxMs], [50, 1]);
+  assert.throws(() => resolveConnectionOptions({ backoff: { factor: 0 } }), /backoff\.factor: expected more than 0/);
 });

@@ -20,14 +20,9 @@ export class InterceptorRuns {
     this.chain = call.plan.core.interceptors.map((one, index) => (index === 0 ? one : this.#tracked(one, index)));
   }
 
-  /** Returns undefined for a sole interceptor, which has ended when its call fails. */
+  /** Returns undefined for a sole interceptor, which has no other to inform. */
   static of(call: ClientCall): InterceptorRuns | undefined {
     return call.plan.core.interceptors.length > 1 ? new InterceptorRuns(call) : undefined;
-  }
-
-  /** Called when the call fails. Makes it report `"maybe"` if an interceptor can still send it. */
-  onFailed(): void {
-    if (this.#maySendAfter(0)) this.#call.log.addHandled("maybe");
   }
 
   #maySendAfter(index: number): boolean {

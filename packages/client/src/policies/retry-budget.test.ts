@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { virtualClock } from "@pipit/simulation";
-import { warningsOf } from "../../../../tooling/warnings.ts";
 import { RetryBudget } from "./retry-budget.ts";
 
 function spend(budget: RetryBudget): number {
@@ -57,17 +56,14 @@ test("if all calls fail, retries add at most 20 % and 10 per second to the load"
 });
 
 test("invalid options of a budget are refused", () => {
-  assert.throws(() => new RetryBudget(virtualClock(), { ratio: -1 }), RangeError);
-  assert.throws(() => new RetryBudget(virtualClock(), { perSecond: -1 }), RangeError);
-  assert.throws(() => new RetryBudget(virtualClock(), { windowMs: 9 }), RangeError);
+  assert.throws(() => new RetryBudget(virtualClock(), { ratio: -1 }), /budget\.ratio/);
+  assert.throws(() => new RetryBudget(virtualClock(), { perSecond: -1 }), /budget\.perSecond/);
+  assert.throws(() => new RetryBudget(virtualClock(), { windowMs: 9 }), /budget\.windowMs/);
 });
 
-test("the smallest budget is valid, and one given as text works with a warning", async () => {
+test("the smallest budget is valid, and so is one given as text", () => {
   assert.equal(spend(new RetryBudget(virtualClock(), { ratio: 0, perSecond: 100, windowMs: 10 })), 1);
-  const warnings = await warningsOf(() => {
-    assert.equal(spend(new RetryBudget(virtualClock(), { ratio: "0.5", perSecond: "1" } as never)), 10);
-  });
-  assert.match(warnings.join(), /^Option ratio: .*,Option perSecond: /);
+  assert.equal(spend(new RetryBudget(virtualClock(), { ratio: "0.5", perSecond: "1" } as never)), 10);
 });
 
 test("a window that begins late on the clock moves like any other, also after a long pause", async () => {
