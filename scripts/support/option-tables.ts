@@ -43,7 +43,7 @@ For [tests](testing.md), clients, servers, \`tcp\` and network registries also t
 \`keys\`, that generator must be cryptographically secure.
 
 Convert environment variables before you pass them: the text \`"false"\` is not \`false\`, and \`Number()\` of an unset variable is \`NaN\`. Most such
-values get an error, or one warning per process, that names the option. The switches of codecs and the simulated network are not checked.
+values get an error that names the option. The switches of codecs and the simulated network are not checked.
 Pass \`undefined\` for the default. Do not assume that \`null\` or 0 turns an option off. To lift a limit, pass \`Infinity\` where it is accepted, and not 0 or -1.`;
 
 /** The text of `docs/options.md`. */

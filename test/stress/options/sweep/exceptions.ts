@@ -7,7 +7,6 @@ export const unsweptInterfaces: Readonly<Record<string, readonly string[]>> = {
     "OptionalOptions",
     "StructOptions",
     "UnionOptions",
-    "VersionedOptions",
   ],
   "They depend on what the calling code does with a buffer, and are read for each message": [
     "DecodeOptions",

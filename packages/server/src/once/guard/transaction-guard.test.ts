@@ -614,9 +614,7 @@ test("a pg that does not report the transaction status fails guarded transaction
   await unguarded(() => {});
 });
 
-test("a refuseLateQueries that is no boolean causes a warning", async (t) => {
+test("a refuseLateQueries that is no boolean is refused", async () => {
   const { pool } = await setUp();
-  const warn = t.mock.method(process, "emitWarning", () => {});
-  transactionGuard(pool, { refuseLateQueries: "yes" as never });
-  assert.match(String(warn.mock.calls[0]?.arguments[0]), /refuseLateQueries/);
+  assert.throws(() => transactionGuard(pool, { refuseLateQueries: "yes" as never }), /Option refuseLateQueries/);
 });
