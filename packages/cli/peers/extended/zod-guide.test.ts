@@ -88,7 +88,7 @@ test("the guide's CI job stops a field that a merge has renumbered, and passes w
   write("api.ts", replaced(read("api.ts"), discount, discount + tip));
   await exportFiles();
   assert.match(read("api.proto"), /discount = 2;\s+optional double tip = 3;/);
-  assert.match(await failureOfJob(), /api\.proto --against origin\/main --strict\n.*Query\.tip/);
+  assert.match(await failureOfJob(), /api\.proto --against origin\/main\n.*Query\.tip/);
 
   git("checkout origin/main -- api.proto");
   await exportFiles();

@@ -100,7 +100,7 @@ for (const [dialect, { object, number, optional, zeroByDefault, choice }] of Obj
 
     await t.test("the job stops the removal of the old field while its clients remain", async () => {
       await team.propose(`{ ${cents}, ${colors} }`, `{ price: ${number}, cents: ${number} }`);
-      assert.match(await team.failureOfJob(), /^.* oldest-deployed --strict\n[^]*^breaking: .*price/m);
+      assert.match(await team.failureOfJob(), /^.* oldest-deployed\n[^]*^breaking: .*price/m);
       const find = (query: Message): Message => ({ price: Number(query["cents"] ?? 0) / 100, cents: 0 });
       assert.deepEqual(await team.call(find, { price: 4.5 }), [{ price: 0 }], "the alarm is true");
     });
@@ -133,7 +133,7 @@ for (const [dialect, { object, number, optional, zeroByDefault, choice }] of Obj
       // The oldest revision still declares `price`, so any new field looks like its new name.
       await team.propose(`{ ${cents}, ${green}, limit: ${optional} }`, product);
       const failure = await team.failureOfJob();
-      assert.match(failure, /^.* api\.proto --against oldest-deployed --strict\n/);
+      assert.match(failure, /^.* api\.proto --against oldest-deployed\n/);
       assert.ok(failure.includes(`run "${replaced(acceptInProto, "npx ", "")}"`), failure);
       await team.run(acceptInProto);
       await team.merge();

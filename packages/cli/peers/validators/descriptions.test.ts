@@ -9,7 +9,8 @@ import { toOpenApi } from "pipit/http";
 import type * as valibot from "valibot";
 import * as mini from "zod/mini";
 import { findingLines, undescribedLines } from "../../src/snapshot/report.ts";
-import { findingsOf, snapshotOf } from "../../test/snapshot/findings-of.ts";
+import { compareSnapshots } from "../../src/snapshot/compare-snapshots.ts";
+import { snapshotOf } from "../../test/snapshot/findings-of.ts";
 
 const library = createRequire(process.env["VALIDATORS"] as string);
 const v = library("valibot") as typeof valibot;
@@ -22,7 +23,7 @@ const name = v.pipe(v.string(), v.trim(), v.maxLength(9));
 
 /** The warnings and breaking changes of an edit of a request's fields. */
 function linesOf(old: valibot.ObjectEntries, now: valibot.ObjectEntries): string[] {
-  return findingLines(findingsOf(taking(old), taking(now)), "count").filter((line) =>
+  return findingLines(compareSnapshots(snapshotOf(taking(old)), snapshotOf(taking(now))), "count").filter((line) =>
     /^(?:warning|breaking)/.test(line),
   );
 }
@@ -54,9 +55,10 @@ test("a Valibot action or type that JSON Schema lacks hides nothing else", () =>
   assert.match(String(linesOf({ at: v.string() }, { at: v.date() })), /^breaking: .*server wants date/);
 });
 
-test("a new Valibot check is a warning, and a new brand is not", () => {
+test("a new Valibot check fails the check, and a new brand does not", () => {
   assert.deepEqual(linesOf({ name }, { name: v.pipe(name, v.check<string>(Boolean)) }), [
-    "warning: S/m request.name: Valibot's check is new, and may reject old clients' requests",
+    "breaking: S/m request.name: Valibot's check is new, so old clients' calls may fail, or deliver another value. " +
+      "Apply it in the handler, or to a new field",
   ]);
   assert.deepEqual(linesOf({ name }, { name: v.pipe(name, v.brand("Name")) }), []);
 });

@@ -4,7 +4,7 @@ import { basename } from "node:path";
 import type { ReadFile } from "@pipit/idl/internal";
 import { type CommandOptions, UsageError } from "../shell/command-line.ts";
 import { moduleOfFile } from "../contracts/contracts.ts";
-import { notJudgedInIdl } from "./not-judged.ts";
+import { missingInRevision, notJudgedInIdl } from "./not-judged.ts";
 import type { Terminal } from "../shell/terminal.ts";
 import { acceptance, type IdlFinding, nameOf, withAccepted } from "../idl/accepted.ts";
 import { isRenumbering } from "../idl/breaks.ts";
@@ -64,7 +64,7 @@ export async function checkFile(
   options: CommandOptions,
   terminal: Terminal,
 ): Promise<boolean> {
-  const { against, strict } = options;
+  const { against } = options;
   const format = formatOf(path, options);
   const module = await moduleOfFile(contract);
   const mismatches = format.mismatches(module, path, readIfThere);
@@ -81,7 +81,7 @@ export async function checkFile(
     `Judged only ${format.name} clients that use ${path}, and no validation rules. ` +
       "For Pipit's native and HTTP clients, export and check a .json snapshot",
   );
-  if (strict) await terminal.print(notJudgedInIdl(format.name));
+  if (against !== undefined) await terminal.print(notJudgedInIdl(format.name));
   return passes;
 }
 
@@ -106,13 +106,10 @@ function judgeChanges(
   { contract, module, path, matches, against }: Comparison,
   options: CommandOptions,
 ): { readonly passes: boolean; readonly lines: readonly string[] } {
-  const { strict, includePaths } = options;
+  const { includePaths } = options;
   const readRevision = readFromGit(against, path);
   const old = readRevision(path);
-  if (old === undefined) {
-    const advice = strict ? ". Omit --strict until that revision has the file" : "";
-    return { passes: !strict, lines: [`${path} does not exist in ${against}${advice}`] };
-  }
+  if (old === undefined) return { passes: false, lines: [missingInRevision(path, against)] };
   const format = formatOf(path, options);
   // An unversioned import could hide the revision's own version in a later folder of the search.
   const readOld = format.canParse(path, readRevision) ? readRevision : withUnversioned(readRevision, path);
@@ -124,12 +121,10 @@ function judgeChanges(
   const isBroken = breaks.some(isOpen);
   const permanent = risksSince(readIfThere);
   const asRisk = (text: string): IdlFinding => ({ text, kind: permanent.includes(text) ? "always" : "strict" });
-  // Beside a break, warnings mostly repeat it. A strict check lists everything, so that one command can accept it.
-  const risks = strict || !isBroken ? risksSince(readOld).map(asRisk) : [];
-  const findings = [...breaks, ...risks];
-  const failures = (strict ? findings : breaks).filter(isOpen);
+  // Risks are listed also beside a break, so that one command can accept everything.
+  const findings = [...breaks, ...risksSince(readOld).map(asRisk)];
+  const failures = findings.filter(isOpen);
   const lines = [
-    ...(strict ? [] : risks.filter(isOpen)).map(({ text }) => `warning: ${text}`),
     ...findings.filter(isAccepted).map(({ text }) => `accepted: ${text}`),
     ...failures.map(({ text }) => text),
   ];
@@ -146,6 +141,6 @@ function judgeChanges(
   ].join(" ");
   const verdict = isBroken
     ? `This breaks ${format.name} clients of ${against}. If that is intended`
-    : `${format.name} clients of ${against} may lose values, which only warns without --strict. If that is harmless`;
+    : `${format.name} clients of ${against} may lose values. If that is harmless`;
   return { passes: false, lines: [...lines, `${verdict}, run "${command}"`] };
 }

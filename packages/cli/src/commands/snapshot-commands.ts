@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from "node:util";
 import { type CommandOptions, UsageError } from "../shell/command-line.ts";
 import { moduleOfFile } from "../contracts/contracts.ts";
 import { isInGitHistory, readFromGit, readIfThere } from "../shell/node-files.ts";
-import { notJudgedInSnapshot } from "./not-judged.ts";
+import { missingInRevision, notJudgedInSnapshot } from "./not-judged.ts";
 import type { Terminal } from "../shell/terminal.ts";
 import { isStrictNameIn } from "../snapshot/accepted.ts";
 import { compareSnapshots } from "../snapshot/compare-snapshots.ts";
@@ -51,7 +51,7 @@ export async function exportSnapshot(
 export async function checkSnapshot(
   contract: string,
   path: string,
-  { against, strict }: CommandOptions,
+  { against }: CommandOptions,
   terminal: Terminal,
 ): Promise<boolean> {
   const methods = describeMethods((await moduleOfFile(contract)).contracts);
@@ -62,19 +62,19 @@ export async function checkSnapshot(
   const now = { ...stored, methods };
   const stale = staleParts(stored.methods, methods);
   // Compared with itself, a snapshot yields only what no check can judge.
-  const findings = compareSnapshots(old ?? now, now, strict);
-  const noClients = against === undefined ? "pass --against REF" : `${path} does not exist in ${against}`;
+  const findings = compareSnapshots(old ?? now, now);
+  const noClients = against === undefined ? "pass --against REF" : missingInRevision(path, against);
   const lines = [
     ...staleLines(stale, path, exportCommand),
     ...undescribedLines(now, old),
     ...findingLines(findings, against === undefined ? "list" : "count"),
-    ...(strict ? [notJudgedInSnapshot] : []),
+    ...(old === undefined ? [] : [notJudgedInSnapshot]),
     old === undefined || against === undefined
-      ? `No clients were checked: ${noClients}${strict ? ". Omit --strict until that revision has the file" : ""}`
+      ? `No clients were checked: ${noClients}`
       : verdict(findings, { old, now, against, exportCommand }),
   ];
   for (const line of lines) await terminal.print(line);
-  return stale.length === 0 && !findings.some(isBreaking) && !(strict && old === undefined);
+  return stale.length === 0 && !findings.some(isBreaking) && (against === undefined || old !== undefined);
 }
 
 function readSnapshot(path: string): Snapshot | undefined {

@@ -3,7 +3,7 @@
  * which excuses findings only against revisions with a lower count. Each count is a comment in the file.
  *
  * A count belongs to the name with which a finding starts, and not to a method. So accepting a false alarm about one field
- * does not hide that a merge has renumbered another. A finding that fails only a strict check has a prefix before that name,
+ * does not hide that a merge has renumbered another. A finding that a value may be lost has a prefix before that name,
  * so that accepting it excuses no break of the same field.
  */
 import { decodeText } from "@pipit/idl/internal";
@@ -18,10 +18,13 @@ function subjectOf(finding: string): string {
   return /^[\w./]*/.exec(finding)?.[0] ?? "";
 }
 
-/** A line of a check's output, and which checks it fails. */
+/** A line of a check's output, and why it fails the check. */
 export interface IdlFinding {
   readonly text: string;
-  /** A `break` fails any check. The others fail a strict one, and `always` does so even against the file itself. */
+  /**
+   * A `break` makes calls fail. The others may lose a value, and `always` does so even between equal versions. They
+   * are the prefixes of accepted names, which files store.
+   */
   readonly kind: "break" | "strict" | "always";
 }
 

@@ -70,8 +70,7 @@ Options
   -I, --include DIR     folder in which to search for imported IDL files; may be repeated
   --int64 TYPE          for generate and import: bigint, number or string (default for generate: bigint)
   --optional            for import: let senders omit fields, as in Protobuf
-  --against REF         for check: also fail on breaking changes since the git revision REF
-  --strict              for check --against: also fail on changes that may lose or alter a value
+  --against REF         for check: also fail on changes since the git revision REF that break calls or may lose a value
   --accept NAME         for export: accept a change that fails the check; may be repeated. NAME is a method
                         (SERVICE/NAME) of a snapshot, or a name that the failed check prints
   --service-prefix      for export to a .proto: start new unnamed requests and responses with their service's name
@@ -113,8 +112,6 @@ export interface CommandOptions extends RegistryOptions {
   readonly optional: boolean;
   /** The git revision against which `check` looks for breaking changes. */
   readonly against: string | undefined;
-  /** Whether `check` also fails on changes that may lose or alter a value. */
-  readonly strict: boolean;
   /** The methods, or the declarations of an IDL file, whose breaking changes `export` records as deliberate. */
   readonly accept: readonly string[];
   /** Whether `export` starts the names of new unnamed requests and responses with their service's name. */
@@ -184,7 +181,6 @@ export function readCommandLine(args: readonly string[]): { command: Command; op
     serviceLabel: values["service-label"],
     optional: values.optional === true,
     against: values.against,
-    strict: values.strict === true,
     accept: values.accept ?? [],
     servicePrefix: values["service-prefix"] === true,
     out: values.out,
@@ -201,7 +197,8 @@ export function readCommandLine(args: readonly string[]): { command: Command; op
   if (options.accept.length > 0 && command.type !== "export") {
     throw new UsageError('--accept is an option of "pipit export CONTRACT FILE"');
   }
-  if (options.strict && (command.type !== "check" || options.against === undefined)) {
+  // Every check is strict, so the flag changes nothing.
+  if (values.strict === true && (command.type !== "check" || options.against === undefined)) {
     throw new UsageError('--strict is an option of "pipit check CONTRACT FILE --against REF"');
   }
   if (options.servicePrefix && !(command.type === "export" && command.file.toLowerCase().endsWith(".proto"))) {

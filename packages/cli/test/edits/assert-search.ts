@@ -3,9 +3,9 @@ import type { TestContext } from "node:test";
 import { routes } from "./deployment.ts";
 import { type Result, searchSeeds } from "./search.ts";
 
-/** The share of harmless edits that pass the plain check, and may fail the strict one. */
+/** The share of harmless edits without a break that may fail the check. */
 const maxFalseAlarmShare = 0.06;
-/** The share of seeds that must pass strictly on each route, so that a broken export cannot empty the search. */
+/** The share of seeds that must pass the check on each route, so that a broken export cannot empty the search. */
 const minPassedShare = 0.08;
 
 /** Searches `count` seeds, prints its statistics, and fails if a check missed any harm or raised too many alarms. */
@@ -17,8 +17,8 @@ export async function assertSearch(
   const results = await searchSeeds(firstSeed, count);
   const harmless = results.filter(({ probes }) => probes.every(({ harms }) => harms.length === 0));
   const falseAlarms = harmless.filter(({ probes }) => probes.some(({ isStopped }) => isStopped));
-  t.diagnostic(`${results.length} of ${count} edits pass the plain check`);
-  t.diagnostic(`${harmless.length} of them are harmless, of which ${falseAlarms.length} fail strictly`);
+  t.diagnostic(`${results.length} of ${count} edits have no break`);
+  t.diagnostic(`${harmless.length} of them are harmless, of which ${falseAlarms.length} fail the check`);
   const excuses = results.flatMap((result) => [
     ...new Set(passedProbes(result).flatMap((probe) => [...probe.excuses])),
   ]);
@@ -27,10 +27,10 @@ export async function assertSearch(
 
   const missed = results.flatMap((result) => result.missed.slice(0, 1));
   assert.equal(missed.length, 0, `The check missed harm in ${missed.length} edits:\n${missed.join("\n")}`);
-  assert.ok(falseAlarms.length <= maxFalseAlarmShare * harmless.length, "Too many harmless edits fail strictly");
+  assert.ok(falseAlarms.length <= maxFalseAlarmShare * harmless.length, "Too many harmless edits fail the check");
   for (const route of routes) {
     const passed = results.flatMap(passedProbes).filter((probe) => probe.route === route);
-    t.diagnostic(`${passed.length} edits pass strictly, and hold over ${route}`);
+    t.diagnostic(`${passed.length} edits pass the check, and hold over ${route}`);
     assert.ok(passed.length >= minPassedShare * count, `Too few edits were called over ${route}`);
   }
 }

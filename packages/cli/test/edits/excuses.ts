@@ -1,4 +1,4 @@
-/** The changes that the search tolerates. Each applies to one field, and only while the strict check prints it. */
+/** The changes that the search tolerates. Each applies to one field, and only while the check prints it. */
 import { isDeepStrictEqual } from "node:util";
 import { fallbackOf, type Library, type Type } from "./model.ts";
 import type { History } from "./random-edits.ts";

@@ -31,16 +31,16 @@ function enumOf(...names: string[]): Enum {
   return { kind: "enum", members: names.map((name, id) => ({ id, name })), fallbackId: 0 };
 }
 
-/** The trial of an edit that must pass the plain check. */
+/** The trial of an edit that must have no break. */
 function trialFor(edit: Pick<History, "seed" | "library" | "part" | "old" | "now">): Trial {
   return trialOf({ ...edit, edits: [], retired: [], skipped: [] }) ?? assert.fail(sourceOf(edit.now, edit.library));
 }
 
-test("no edit that passes the strict check fails a call or changes a value", async (t) => {
+test("no edit that passes the check fails a call or changes a value", async (t) => {
   await assertSearch(t, 1, 400);
 });
 
-test("in handwritten files, exports keep every number, and no edit that passes the strict check does harm", async (t) => {
+test("in handwritten files, exports keep every number, and no edit that passes the check does harm", async (t) => {
   await assertHandwrittenSearch(t, 1, 200);
 });
 

@@ -1,6 +1,6 @@
 /**
  * Compares the verdicts of `pipit check` with real calls, from a client of the old contract to a server of the new one.
- * If the strict check passes, no call may fail, and no value may change. If the plain check passes and has judged
+ * If the check passes, no call may fail, and no value may change. If it finds no break and has judged
  * everything, no native or HTTP call may fail.
  */
 import { captureWarnings } from "../../../../tooling/warnings.ts";
@@ -23,7 +23,7 @@ const alarmDrawCount = 60;
 /** What the calls of one trial showed on one route. */
 interface Probe {
   readonly route: Route;
-  /** Whether a strict check that covers the route fails. */
+  /** Whether a check that covers the route fails. */
   readonly isStopped: boolean;
   /** The harm that no printed limit excuses. */
   readonly harms: readonly Harm[];
@@ -31,7 +31,7 @@ interface Probe {
   readonly excuses: ReadonlySet<string>;
 }
 
-/** The result of one edit that passes the plain check. */
+/** The result of one edit that has no break. */
 export interface Result {
   readonly probes: readonly Probe[];
   /** The harm that a check should have reported, with all that is needed to reproduce it. */

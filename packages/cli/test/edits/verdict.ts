@@ -5,7 +5,7 @@ import type { IdlFormat } from "../../src/idl/format.ts";
 import { protoFormat } from "../../src/idl/proto/proto-format.ts";
 import { thriftFormat } from "../../src/idl/thrift/thrift-format.ts";
 import { notJudgedInIdl, notJudgedInSnapshot } from "../../src/commands/not-judged.ts";
-import { compareSnapshots } from "../../src/snapshot/compare-snapshots.ts";
+import { changesOf, compareSnapshots } from "../../src/snapshot/compare-snapshots.ts";
 import { type Finding, isBreaking } from "../../src/snapshot/finding.ts";
 import { snapshotOf } from "../snapshot/findings-of.ts";
 import type { Type } from "./model.ts";
@@ -14,7 +14,7 @@ import { methodOf } from "./source-code.ts";
 
 export type Version = "old" | "now";
 
-/** What a strict check prints about one file. */
+/** What a check prints about one file. */
 export interface Verdict {
   readonly failures: readonly string[];
   readonly notJudged: string;
@@ -25,25 +25,25 @@ export interface Verdict {
 /** An exported `.proto` or `.thrift`, with its text in both versions. */
 interface CheckedFile extends Verdict, Readonly<Record<Version, string>> {}
 
-/** A history whose snapshot passes the plain check. It has only the files that pass their export and plain check. */
+/** A history whose snapshot has risks at most, and no break. It has only the files that export without a break. */
 export interface Trial extends Readonly<Record<Version, Service>> {
   readonly history: History;
-  /** The findings of the plain check of the snapshot. */
+  /** The changes of the snapshot. */
   readonly findings: readonly Finding[];
   readonly snapshot: Verdict;
   readonly grpc: CheckedFile | undefined;
   readonly thrift: CheckedFile | undefined;
 }
 
-/** Returns undefined if the plain check of the snapshot fails. */
+/** Returns undefined if the snapshot has a break. */
 export function trialOf(history: History): Trial | undefined {
   const { seed, library, part } = history;
   const contractOf = (type: Type) => service(`seed${seed}.Api${seed}`, { run: methodOf(type, library, part) });
   const [old, now] = [contractOf(history.old), contractOf(history.now)];
   const [before, after] = [snapshotOf(old.methods.run), snapshotOf(now.methods.run)];
-  const findings = compareSnapshots(before, after);
+  const findings = changesOf("S/m", before, after);
   if (findings.some(isBreaking)) return undefined;
-  const failures = compareSnapshots(before, after, true)
+  const failures = compareSnapshots(before, after)
     .filter(isBreaking)
     .map(({ path, text }) => `${path}: ${text}`);
   const versions = [...history.retired.map(contractOf), old, ...history.skipped.map(contractOf), now];

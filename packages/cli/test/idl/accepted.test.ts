@@ -39,7 +39,7 @@ export const Shop = p.service("shop.Shop", { ${method}: p.unary(Order, p.bool) }
     git("add", ".");
     git("commit", "--allow-empty", "-m", "change");
   }
-  const check = (expected: number, revision = "HEAD") => run(expected, "check", "--against", revision, "--strict");
+  const check = (expected: number, revision = "HEAD") => run(expected, "check", "--against", revision);
   git("init");
   commit();
   await publish(`id: p.i32, ${optional("note")}`);
@@ -83,7 +83,7 @@ for (const [name, subject, id, renumberedId] of [
   test(`an accepted false alarm in ${name} hides no renumbered field, and nothing hides a mismatch`, async (t) => {
     const { run, publish, check, edit, accept } = await project(t, name);
     await publish(`id: p.i32, ${optional("coupon")}`);
-    assert.match(await run(0, "check", "--against", "HEAD"), /^warning: .*Order.*coupon/m);
+    assert.match(await check(1), /^\S*Order.*coupon/m);
     await accept();
     await check(0);
     edit(id, renumberedId);
@@ -91,7 +91,7 @@ for (const [name, subject, id, renumberedId] of [
     assert.doesNotMatch(await check(1), /--accept/);
     await run(0, "export", "--accept", subject);
     await check(0);
-    await run(0, "check", "--against", "HEAD");
+    await run(0, "check", "--against", "HEAD", "--strict");
     await run(0, "export", "--accept", "shop.Shop/buy");
     edit(/\w+32 id/, "string id");
     await check(1);
@@ -165,9 +165,9 @@ test("the export says how to bring back a removed field or enum value", async (t
   await check(0);
 });
 
-test("a strict check fails if the revision lacks the file, and --accept takes only a name", async (t) => {
+test("the check fails if the revision lacks the file, and --accept takes only a name", async (t) => {
   const { run, read, check } = await project(t, "api.proto");
-  assert.match(await check(1, "HEAD~"), /does not exist in HEAD~\. Omit --strict/);
+  assert.match(await check(1, "HEAD~"), /does not exist in HEAD~\. Omit --against/);
   const before = read();
   for (const name of ["", "shop.Order.id = 1", "a\nb"]) await run(2, "export", "--accept", name);
   assert.equal(read(), before);

@@ -1,4 +1,4 @@
-// The changes of a .proto or .thrift that fail only a strict check. ../edits compares these rules with real calls.
+// The changes of a .proto or .thrift that may lose a value. ../edits compares these rules with real calls.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { MessageSource, Method } from "@pipit/core";
@@ -28,7 +28,7 @@ function exported(format: IdlFormat, ...versions: Methods[]): string {
   }, "");
 }
 
-/** The risks of a file that passes the plain check, one in each line. */
+/** The risks of a file that has no break, one in each line. */
 function risksOfFile(format: IdlFormat, methods: Methods, old: string, now: string): string {
   const file = [moduleOf(methods), "api", reader(now)] as const;
   assert.deepEqual([...format.mismatches(...file), ...format.breaks(...file, reader(old))], []);

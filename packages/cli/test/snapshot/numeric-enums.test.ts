@@ -4,7 +4,7 @@ import type { Method } from "@pipit/core";
 import { string, unary } from "pipit";
 import * as z from "zod";
 import { compareSnapshots } from "../../src/snapshot/compare-snapshots.ts";
-import { failsStrictly, isBreaking } from "../../src/snapshot/finding.ts";
+import { failsCheck, isBreaking } from "../../src/snapshot/finding.ts";
 import { formatSnapshot, parseSnapshot, type Snapshot } from "../../src/snapshot/snapshot.ts";
 import { staleParts } from "../../src/snapshot/stale-parts.ts";
 import { findingsOf, snapshotOf } from "./findings-of.ts";
@@ -22,17 +22,17 @@ const parsed = (file: object): Snapshot => parseSnapshot(Buffer.from(JSON.string
 const stalePaths = (stored: Snapshot, type: z.ZodType): string[] =>
   staleParts(stored.methods, snapshotOf(request(type)).methods).map(({ path }) => path);
 
-/** The members for which a change fails a strict check. It must pass the plain one. */
+/** The members for which a change is a risk. It must have no break. */
 function renumbered(old: Method, now: Method): string[] {
   const findings = findingsOf(old, now);
   assert.deepEqual(findings.filter(isBreaking), []);
   return findings
-    .filter(failsStrictly)
+    .filter(failsCheck)
     .map(({ text }) => /the number of "(\w+)" changed/.exec(text)?.[1] ?? text)
     .sort();
 }
 
-test("a moved member of a numeric enum fails a strict check, wherever the enum is", () => {
+test("a moved member of a numeric enum fails the check, wherever the enum is", () => {
   const places: readonly ((type: z.ZodEnum) => Method)[] = [
     request,
     (type) => unary(string, type),
@@ -83,5 +83,5 @@ test("other names make a snapshot stale, but a description does not", () => {
 test("a snapshot without the table, as release 1.8 wrote it, is not stale, and has no findings", () => {
   const earlier = parsed({ ...fileOf(state), numericEnums: undefined });
   assert.deepEqual(stalePaths(earlier, state), []);
-  assert.deepEqual(compareSnapshots(earlier, snapshotOf(request(state)), true), []);
+  assert.deepEqual(compareSnapshots(earlier, snapshotOf(request(state))), []);
 });

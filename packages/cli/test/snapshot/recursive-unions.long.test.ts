@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { string, unary } from "pipit";
 import * as z from "zod";
-import { failsStrictly, isBreaking } from "../../src/snapshot/finding.ts";
+import { failsCheck, isBreaking } from "../../src/snapshot/finding.ts";
 import { findingsOf } from "./findings-of.ts";
 
 const text = z.string();
@@ -24,12 +24,12 @@ const trees: Readonly<Record<string, (leaf: z.ZodType) => z.ZodType>> = {
 };
 
 for (const [name, union] of Object.entries(trees)) {
-  test(`a new field beside a recursive union ${name} passes a strict check`, () => {
+  test(`a new field beside a recursive union ${name} passes the check`, () => {
     const old = z.object({ a: union(text) });
-    assert.deepEqual(findingsOf(reply(old), reply(old.extend({ b: text.optional() }))).filter(failsStrictly), []);
+    assert.deepEqual(findingsOf(reply(old), reply(old.extend({ b: text.optional() }))).filter(failsCheck), []);
   });
 
-  test(`a changed recursive union ${name} fails only a strict check, and hides no break`, () => {
+  test(`a changed recursive union ${name} is a risk, and hides no break`, () => {
     const old = reply(z.object({ a: union(caught("a")), b: text }));
     const now = reply(z.object({ a: union(caught("a", "b")), b: z.int() }));
     const found = findingsOf(old, now);
@@ -37,6 +37,6 @@ for (const [name, union] of Object.entries(trees)) {
       found.filter(isBreaking).map(({ path }) => path),
       ["S/m reply.b"],
     );
-    assert.match(found.find(({ path }) => path === "S/m reply")?.strictText ?? "", /too many combinations/);
+    assert.match(found.find(({ path }) => path === "S/m reply")?.risk ?? "", /too many combinations/);
   });
 }

@@ -14,7 +14,7 @@ import { type Language, languages } from "./files.ts";
 /** The share of seeds that must pass strictly, so that a broken export or check cannot empty the search. */
 const minPassedShare = 0.3;
 
-/** A history passes the strict check and harms no call, or the export or check stops it, or it shows a fault. */
+/** A history passes the check and harms no call, or the export or check stops it, or it shows a fault. */
 type Outcome = "passed" | "stopped" | { readonly fault: string };
 
 /** Searches `count` seeds in each language, prints its statistics, and fails if it finds a fault. */
@@ -55,7 +55,7 @@ async function runSeed(language: Language, seed: number): Promise<Outcome> {
   const comparison = [...fileOf(now), reader(old.text)] as const;
   if (format.breaks(...comparison).length > 0 || format.risks(...comparison).length > 0) return "stopped";
   const harm = await findHarm(language, old, now);
-  return harm === undefined ? "passed" : faulty(`the strict check passed, but ${harm}`);
+  return harm === undefined ? "passed" : faulty(`the check passed, but ${harm}`);
 }
 
 /** Describes a member that an export has renumbered, or has removed without reserving its number. */

@@ -31,7 +31,7 @@ for (const part of ["reply", "error"] as const) {
     assert.deepEqual(breaks, [`Order.Line.id = 1 ${effect}`]);
   });
 
-  test(`a field of the ${part} that becomes optional fails only a strict check`, () => {
+  test(`a field of the ${part} that becomes optional is a risk, and no break`, () => {
     const { breaks, risks } = check(part, struct({ id: string }), required, relaxed);
     assert.deepEqual(breaks, []);
     assert.match(risks.join(), /^Order\.id = 1: is no longer required/);

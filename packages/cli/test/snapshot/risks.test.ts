@@ -23,76 +23,76 @@ const either = (first: z.ZodType, second: z.ZodType = z.object({ b: text })) => 
 /** The last sentence of each failure. */
 const wayOut = /\. (?:Apply|Keep|Remove|Restore|Undo|Validate) [^.]+$/;
 
-/** Declares a test of a change that passes the plain check, and the strict one at least once it is accepted. */
-function strict(
+/** Declares a test of a change that has no break, and passes the check at least once it is accepted. */
+function judges(
   verdict: "passes" | "fails",
   change: string,
   method: typeof request,
   old: MessageSource,
   now: MessageSource,
 ): void {
-  test(`${change} ${verdict} a strict check`, () => {
-    const failures = (isStrict: boolean, accepted = {}) =>
-      compareSnapshots(snapshotOf(method(old)), { ...snapshotOf(method(now)), accepted }, isStrict).filter(isBreaking);
-    assert.deepEqual([...failures(false), ...failures(true, { "S/m": 1 })], []);
-    assert.equal(failures(true).length > 0, verdict === "fails");
-    const names = failures(true).flatMap(({ unaccepted = [] }) => unaccepted);
-    assert.deepEqual(failures(true, Object.fromEntries(names.map((name) => [name, 1]))), []);
-    for (const failure of failures(true)) assert.match(failure.text, wayOut);
+  test(`${change} ${verdict} the check`, () => {
+    const failures = (accepted = {}) =>
+      compareSnapshots(snapshotOf(method(old)), { ...snapshotOf(method(now)), accepted }).filter(isBreaking);
+    assert.deepEqual([...findingsOf(method(old), method(now)).filter(isBreaking), ...failures({ "S/m": 1 })], []);
+    assert.equal(failures().length > 0, verdict === "fails");
+    const names = failures().flatMap(({ unaccepted = [] }) => unaccepted);
+    assert.deepEqual(failures(Object.fromEntries(names.map((name) => [name, 1]))), []);
+    for (const failure of failures()) assert.match(failure.text, wayOut);
   });
 }
 
-strict("passes", "a new field with a transform", request, z.object({}), field(text.trim().optional()));
-strict("passes", "a removed optional field", reply, field(text.refine(Boolean).optional()), z.object({}));
-strict("passes", "a default for a required field", request, field(text), field(text.default("a")));
-strict("passes", "a new value behind a fallback", reply, choices("a"), choices("a", "b"));
-strict("passes", "a new value behind a catch", reply, caught("a"), caught("a", "b"));
-strict("passes", "a new case behind a catch", reply, cases("a"), cases("a", "b"));
-strict("passes", "a new catch", reply, z.enum(["other", "a"]), caught("a"));
-strict("passes", "a request without its refinement", request, text.refine(Boolean), text);
-strict(
+judges("passes", "a new field with a transform", request, z.object({}), field(text.trim().optional()));
+judges("passes", "a removed optional field", reply, field(text.refine(Boolean).optional()), z.object({}));
+judges("passes", "a default for a required field", request, field(text), field(text.default("a")));
+judges("passes", "a new value behind a fallback", reply, choices("a"), choices("a", "b"));
+judges("passes", "a new value behind a catch", reply, caught("a"), caught("a", "b"));
+judges("passes", "a new case behind a catch", reply, cases("a"), cases("a", "b"));
+judges("passes", "a new catch", reply, z.enum(["other", "a"]), caught("a"));
+judges("passes", "a request without its refinement", request, text.refine(Boolean), text);
+judges(
   "passes",
   "a new field in a later case",
   request,
   either(field(text)),
   either(field(text), z.object({ b: text, c: text.optional() })),
 );
-strict("fails", "a renamed field", request, field(text), z.object({ b: text.optional() }));
-strict("fails", "a default for an optional field", request, field(text.optional()), field(text.default("a")));
-strict("fails", "a renamed value", reply, choices("a"), choices("b"));
-strict("fails", "a renamed case", reply, cases("a"), cases("b"));
-strict("fails", "a value that old clients still send", request, caught("a"), caught());
-strict("fails", "a value that stored replies still have", stored, choices("a", "b"), choices("a"));
-strict("fails", "a removed field with a catch", reply, field(z.int().catch(0)), z.object({}));
-strict(
+judges("fails", "a renamed field", request, field(text), z.object({ b: text.optional() }));
+judges("fails", "a default for an optional field", request, field(text.optional()), field(text.default("a")));
+judges("fails", "a renamed value", reply, choices("a"), choices("b"));
+judges("fails", "a renamed case", reply, cases("a"), cases("b"));
+judges("fails", "a value that old clients still send", request, caught("a"), caught());
+judges("fails", "a value that stored replies still have", stored, choices("a", "b"), choices("a"));
+judges("fails", "a removed field with a catch", reply, field(z.int().catch(0)), z.object({}));
+judges(
   "fails",
   "a new value that a whole object falls back for",
   reply,
   field(z.enum(["a", "b"])).catch({ a: "a" }),
   field(z.enum(["a", "b", "c"])).catch({ a: "a" }),
 );
-strict("fails", "a record that becomes an object", request, z.record(text, text), field(text.optional()));
-strict("fails", "a case that takes a later one", request, either(field(text)), either(field(text.optional())));
-strict("fails", "a reply without its refinement", reply, text.refine(Boolean), text);
-strict("fails", "a new transform", request, text, text.trim());
-strict("fails", "a new validator of a codec", request, p.string, p.checked(p.string, text.min(1)));
-strict("fails", "a renumbered value", reply, p.openEnumeration({ a: 0, b: 1 }), p.openEnumeration({ a: 1, b: 0 }));
-strict(
+judges("fails", "a record that becomes an object", request, z.record(text, text), field(text.optional()));
+judges("fails", "a case that takes a later one", request, either(field(text)), either(field(text.optional())));
+judges("fails", "a reply without its refinement", reply, text.refine(Boolean), text);
+judges("fails", "a new transform", request, text, text.trim());
+judges("fails", "a new validator of a codec", request, p.string, p.checked(p.string, text.min(1)));
+judges("fails", "a renumbered value", reply, p.openEnumeration({ a: 0, b: 1 }), p.openEnumeration({ a: 1, b: 0 }));
+judges(
   "passes",
   "a reordered open enumeration",
   reply,
   p.openEnumeration({ a: 0, b: 1 }),
   p.openEnumeration({ b: 1, a: 0 }),
 );
-strict("fails", "a field that becomes a record's caught entry", request, field(caught("a")), z.record(text, caught()));
-strict(
+judges("fails", "a field that becomes a record's caught entry", request, field(caught("a")), z.record(text, caught()));
+judges(
   "fails",
   "a case with which the server strips a later one",
   reply,
   either(z.object({ b: text }), field(text.optional())),
   either(field(text.optional())),
 );
-strict(
+judges(
   "fails",
   "an alias for another old field",
   request,
@@ -101,18 +101,18 @@ strict(
 );
 
 function failureLines(old: Method, now: Method): string[] {
-  return compareSnapshots(snapshotOf(old), snapshotOf(now), true)
+  return compareSnapshots(snapshotOf(old), snapshotOf(now))
     .filter(isBreaking)
     .map((each) => `${each.path}: ${each.text}`);
 }
 
-test("a strict failure names the field, what an old client gets, and a way out", () => {
+test("a risk names the field, what an old client gets, and a way out", () => {
   assert.deepEqual(failureLines(reply(field(caught("cancelled"))), reply(field(caught("canceled")))), [
     'S/m reply.a: lost "cancelled" and gained "canceled". If that is a rename, old clients get their fallback instead. Keep "cancelled" until no old client remains',
   ]);
 });
 
-test("a renamed error fails a strict check", () => {
+test("a renamed error fails the check", () => {
   const throwing = (name: string): Method => p.unary(p.bool, p.bool, { errors: { [name]: p.bool } });
   assert.match(
     failureLines(throwing("gone"), throwing("missing")).join(),
@@ -120,7 +120,7 @@ test("a renamed error fails a strict check", () => {
   );
 });
 
-test("a method that is no longer safe fails a strict check", () => {
+test("a method that is no longer safe fails the check", () => {
   const method = (idempotency: "safe" | "idempotent"): Method => p.unary(p.bool, p.bool, { idempotency });
   assert.match(failureLines(method("safe"), method("idempotent")).join(), /cannot be called with GET\. Keep/);
 });
@@ -161,7 +161,7 @@ test("a reply's removed field with a default warns that old clients get the defa
     assert.equal(findingsOf(reply(old), reply(now))[0]?.text, "was removed, so old clients always get its default");
 });
 
-test("the harmful edits that are known to pass a strict check are among its printed limits", () => {
+test("the harmful edits that are known to pass the check are among its printed limits", () => {
   const zip = text.optional();
   const address = field(text.refine(Boolean)).meta({ id: "Address" });
   const union = (a: z.ZodType, b: z.ZodType) => either(tagged("a").extend({ v: a }), tagged("b").extend({ v: b }));
@@ -185,7 +185,7 @@ const lists = (leaf: z.ZodType) =>
   either(z.array(text), z.array(field(leaf.meta({ id: "Leaf" })).meta({ id: "Item" })));
 
 const withLists = field(lists(text));
-strict("passes", "a new field beside a union with ids", request, withLists, withLists.extend({ b: text.optional() }));
+judges("passes", "a new field beside a union with ids", request, withLists, withLists.extend({ b: text.optional() }));
 
 test("a change behind two references is found, although the union itself looks the same", () => {
   assert.match(failureLines(request(field(lists(text))), request(field(lists(text.max(1))))).join(), /request\.a\[\]/);
