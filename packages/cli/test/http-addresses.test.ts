@@ -20,7 +20,7 @@ function run(...args: readonly string[]) {
 }
 
 function calendarServer(t: TestContext) {
-  const server = createServer({ reflection: true }).handle(Calendar, {
+  const server = createServer({ reflection: true, strict: { except: ["authentication"] } }).handle(Calendar, {
     year: ({ day }, { metadata }) => `${day.getUTCFullYear()} ${metadata.text("cookie") ?? ""}`.trim(),
     days: ({ day }) => [day, day],
   });

@@ -21,7 +21,11 @@ export interface Echo {
 export async function serveEcho(t: TestContext, request: unknown, response: unknown = string): Promise<Echo> {
   const contract = service("test.Echo", { take: unary(request as MessageSource, response as typeof string) });
   const received: unknown[] = [];
-  const server = createServer({ reflection: true, onError: () => undefined }).handle(contract, {
+  const server = createServer({
+    reflection: true,
+    strict: { except: ["authentication"] },
+    onError: () => undefined,
+  }).handle(contract, {
     take: (value) => String(received.push(value)),
   });
   const handler = httpHandler(server, { basePath: "/api/rpc", services: [contract, Reflection] });

@@ -189,7 +189,7 @@ describe("the CLI and reflection describe Zod contracts", () => {
       assert.doesNotMatch(reply, /private/);
       const { code, out, errors } = await pipit(["template", echo.addresses[0], "Echo/take"]);
       assert.deepEqual([code, out], [0, "{}"]);
-      assert.match(errors, /no schema.*--contract FILE/);
+      assert.match(errors, /no schema.*Templates need/);
     }
   });
 
