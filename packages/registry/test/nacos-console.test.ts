@@ -73,7 +73,7 @@ test("values that the console has saved give way to a later registration, unless
   nacos.editInConsole(suiteService, 1, { enabled: true, weight: 1 });
   const reader = open();
   await untilListed(reader, "second up 2 edited new", show);
-  await second.setServing?.(false);
+  await second.setServing(false);
   await untilListed(reader, "second draining 2 edited new", show);
 });
 
@@ -82,7 +82,7 @@ test("metadata that does not fit twice is registered once, with one warning", { 
   const warn = t.mock.method(process, "emitWarning", () => {});
   const note = "x".repeat(500);
   const first = await open().register({ ...at("first"), metadata: { note } });
-  await first.setServing?.(false);
+  await first.setServing(false);
   await untilListed(open(), `first draining ${note}`, show);
   assert.equal(warn.mock.calls.filter((call) => String(call.arguments[0]).includes("does not fit twice")).length, 1);
   // This entry has the format of Pipit 1.1.
@@ -97,10 +97,10 @@ test("services with one name stay independent after the console has saved one of
   const [writer, reader] = [open({ names: () => "shared" }), open({ names: () => "shared" })];
   const first = await writer.register({ ...at("a"), service: "first" });
   await writer.register({ ...at("a"), service: "second" });
-  await first.setServing?.(false);
+  await first.setServing(false);
   nacos.editInConsole("shared", 1, { weight: 1 });
   await untilListed(reader, "a draining", show, "first");
   await untilListed(reader, "a up", show, "second");
-  await first.setServing?.(true);
+  await first.setServing(true);
   await untilListed(reader, "a up", show, "first");
 });

@@ -82,7 +82,7 @@ export function leaseScene(
       const lease = await registry.register({ ...registration(`process-${++starts}`), ...fields, port });
       processes.set(port, { registry, lease });
     },
-    setOut: (port, isOut) => processes.get(port)?.lease.setServing?.(!isOut),
+    setOut: (port, isOut) => processes.get(port)?.lease.setServing(!isOut),
   };
 }
 

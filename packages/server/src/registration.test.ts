@@ -11,7 +11,7 @@ function register(request: Partial<RegistrationRequest>, overrides: object = {})
   const registered: Record<string, unknown>[] = [];
   const registry = {
     register: (instance: Record<string, unknown>) => (
-      registered.push(instance), { instance: { ...instance, generation: 5 } }
+      registered.push(instance), { instance: { ...instance, generation: 5 }, setServing: never }
     ),
     ...overrides,
   } as unknown as Registry;
@@ -44,7 +44,7 @@ test("the registry gets the metadata, the protocols and whether the service is r
   const names = ["metadata", "protocols", "serving", "weight"];
   assert.deepEqual(
     [...names.map((name) => registered[0]?.[name]), clock.waitingCount],
-    [metadata, ["grpc"], false, 0, 0],
+    [metadata, ["grpc"], false, undefined, 0],
   );
 });
 

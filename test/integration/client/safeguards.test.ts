@@ -150,7 +150,7 @@ test("an ejected server that is taken out of rotation gets no trial call", async
   const client = connect([], { target: { registry }, balancer: roundRobin });
   await client.send(40);
   assert.deepEqual(client.ejected(), ["a:1"]);
-  await lease.setServing?.(false);
+  await lease.setServing(false);
   broken = "b";
   assert.equal(countOf(await client.send(100), "internal"), 100);
 });

@@ -50,7 +50,7 @@ for (const leaseTag of [undefined, "canary"]) {
       watch: (name, options) => inner.watch(name, options),
       async register(registration) {
         const lease = await inner.register({ ...registration, tag: undefined });
-        return { instance: { ...lease.instance, tag: leaseTag }, release: () => lease.release() } as Lease;
+        return Object.create(lease, { instance: { value: { ...lease.instance, tag: leaseTag } } }) as Lease;
       },
     };
     await using canary = createServer({ registry, tag: "canary" }).handle(Probe, {} as never);
@@ -80,7 +80,7 @@ const never = (): Promise<never> => new Promise(() => undefined);
 
 test("a server drains and closes in time although its registry never answers", async () => {
   const clock = virtualClock();
-  const lease = { update: never, drain: never, release: never };
+  const lease = { update: never, setServing: never, drain: never, release: never };
   const registry = { ...memoryRegistry(), register: () => Promise.resolve(lease) } as unknown as Registry;
   const link = memory();
   const gate = deferred();
@@ -105,6 +105,9 @@ test("a server drains and closes in time although the lease of its registry thro
   const clock = virtualClock();
   await using warnings = await captureWarnings();
   const lease = {
+    setServing: () => {
+      throw new Error("No rotation");
+    },
     drain: () => {
       throw new Error("No drain");
     },
@@ -115,9 +118,25 @@ test("a server drains and closes in time although the lease of its registry thro
   const registry = { ...memoryRegistry(), register: () => Promise.resolve(lease) } as unknown as Registry;
   const server = createServer({ registry, clock }).handle(Probe, {} as never);
   await clock.runUntil(server.listen({ transport: memory() }));
+  await clock.runUntil(server.setServing(false));
   await clock.runUntil(server.close());
   assert.equal(server.stats().state, "closed");
-  assert.deepEqual(await warnings.messages(), ["No release"]);
+  assert.deepEqual(await warnings.messages(), ["No rotation", "No release"]);
+});
+
+test("a server does not listen if its lease has no setServing, and releases that lease", async () => {
+  const inner = memoryRegistry();
+  const registry: Registry = {
+    ...inner,
+    register: async (registration) =>
+      Object.create(await inner.register(registration), { setServing: { value: undefined } }) as Lease,
+  };
+  await using server = createServer({ registry }).handle(Probe, {} as never);
+  await assert.rejects(
+    server.listen({ transport: memory() }),
+    /^TypeError: .* lease has no method setServing\. Add it/,
+  );
+  assert.deepEqual([server.stats().addresses, (await inner.list(Probe.name)).instances], [[], []]);
 });
 
 test("a server that cannot be registered does not listen, and may try again with the same id", async () => {
@@ -169,7 +188,9 @@ for (const [name, release, warned] of [
     const registry = {
       ...memoryRegistry(),
       register: ({ service }: Registration) =>
-        service === Probe.name ? Promise.resolve({ release }) : Promise.reject(new Error("The registry is full")),
+        service === Probe.name
+          ? Promise.resolve({ release, setServing: never })
+          : Promise.reject(new Error("The registry is full")),
     } as unknown as Registry;
     const server = createServer({ registry, clock })
       .handle(Probe, {} as never)

@@ -187,9 +187,9 @@ for (const event of ["registers again", "becomes ready"]) {
     assert.equal((await fleet.callFor(5))[2], 0);
     if (event === "registers again") await register("c");
     else {
-      await lease?.setServing?.(false);
+      await lease?.setServing(false);
       await fleet.callFor(1);
-      await lease?.setServing?.(true);
+      await lease?.setServing(true);
     }
     await fleet.callFor(2);
     assertSpread(await fleet.callFor(5));

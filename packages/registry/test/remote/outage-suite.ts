@@ -127,7 +127,7 @@ export function outageSuite(
 
     law("an instance that goes out of rotation meanwhile does so once it is back, and can return", async (scene) => {
       const { server, leases } = scene;
-      const setServing = async (serving: boolean): Promise<void> => leases[0]?.setServing?.(serving);
+      const setServing = async (serving: boolean): Promise<void> => leases[0]?.setServing(serving);
       await server.stop();
       // Some drivers wait for the server, and others fail. None may confirm.
       let isConfirmed = false;

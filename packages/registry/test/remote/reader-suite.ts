@@ -24,8 +24,8 @@ export async function assertSharedName(writer: Registry, reader: Registry): Prom
   const first = await writer.register({ ...registration("a"), service: "first" });
   const second = await writer.register({ ...registration("a"), service: "second" });
   for (const isServing of [false, true]) {
-    await first.setServing?.(isServing);
-    await second.setServing?.(!isServing);
+    await first.setServing(isServing);
+    await second.setServing(!isServing);
     await untilListed(reader, isServing ? "a up" : "a draining", undefined, "first");
     await untilListed(reader, isServing ? "a draining" : "a up", undefined, "second");
   }
@@ -66,7 +66,7 @@ export function readerSuite(name: string, open: () => () => Registry): void {
       const lease = await writer.register({ ...registration("a"), serving: false });
       await untilListed(reader, "a draining");
       for (const isServing of [true, false, true]) {
-        await lease.setServing?.(isServing);
+        await lease.setServing(isServing);
         await untilListed(reader, isServing ? "a up" : "a draining");
       }
     });

@@ -29,10 +29,10 @@ export class OwnLease {
         return lease.drain();
       case "stop serving":
         if (this.state === "up") this.state = "not serving";
-        return lease.setServing?.(false);
+        return lease.setServing(false);
       case "serve":
         if (this.state === "not serving") this.state = "up";
-        return lease.setServing?.(true);
+        return lease.setServing(true);
       case "weight":
         this.weight++;
         return lease.update({ weight: this.weight });
