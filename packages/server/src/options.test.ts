@@ -54,3 +54,14 @@ test("a port may be a decimal string of up to 65535", () => {
   );
   for (const port of ["", "65536", "0x50", "80a"]) assert.throws(() => portNumber("port", port), RangeError);
 });
+
+test("the deleted option authorize names its replacement, also if it is inherited", () => {
+  const own = { authorize: () => false };
+  for (const options of [own, Object.create(own), { authorize: null }]) {
+    assert.throws(
+      () => resolveServerOptions(options as never),
+      /^TypeError: .*"authorize"; move its check into identify/,
+    );
+  }
+  assert.doesNotThrow(() => resolveServerOptions({ authorize: undefined } as never));
+});
