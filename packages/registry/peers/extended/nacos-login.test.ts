@@ -48,7 +48,7 @@ test("readers keep their instances while logins fail, and writes resume afterwar
   await untilListed(reader, "a up");
   password = "wrong";
   await untilExpired();
-  await assert.rejects(async () => lease.setServing?.(false), /Cannot announce "a"/);
+  await assert.rejects(async () => lease.setServing(false), /Cannot announce "a"/);
   await untilListed(reader, "a up");
   password = nacosUser.password;
   await untilListed(reader, "a draining");

@@ -123,9 +123,9 @@ test("other frameworks see tags, weight and metadata, but no instance that wants
   const [{ Tags, Weights, Meta } = {}] = await untilPassing("seen", 1);
   assert.deepEqual([Tags, Weights], [["public", "canary"], { Passing: 3, Warning: 1 }]);
   assert.equal((Meta as Record<string, string>)["role"], "x");
-  await lease.setServing?.(false);
+  await lease.setServing(false);
   await untilPassing("seen", 0);
-  await lease.setServing?.(true);
+  await lease.setServing(true);
   await untilPassing("seen", 1);
   await lease.update({ weight: 0 });
   await untilPassing("seen", 0);
@@ -185,8 +185,8 @@ test("maintenance mode of a service or node drains it, and only the operator end
   for (const path of [`/v1/agent/service/maintenance/${String(ID)}`, "/v1/agent/maintenance"]) {
     await consul.call("PUT", `${path}?enable=true`);
     await untilListed(reader, "a draining");
-    await lease.setServing?.(false);
-    await lease.setServing?.(true);
+    await lease.setServing(false);
+    await lease.setServing(true);
     await lease.update({ version: path });
     await untilListed(reader, `${path} draining`, ({ version, state }) => `${version} ${state}`);
     await consul.call("PUT", `${path}?enable=false`);

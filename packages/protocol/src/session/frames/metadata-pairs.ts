@@ -7,7 +7,7 @@ import { encodeText, readByte, readVarint, skipBlock, writeBlock, writeByte, wri
 
 /**
  * The kinds of metadata pairs. The last three describe several values, and come before the `text` or `bytes` pair of
- * their name. Older peers keep only the last pair of each name, and so get one value.
+ * their name. A peer that keeps only the last pair of each name therefore gets one value.
  */
 const Kind = { text: 0, bytes: 1, laterText: 2, laterBytes: 3, textLengths: 4 } as const;
 

@@ -9,7 +9,7 @@ import { deflateJson, inflateJson } from "./deflated-json.ts";
 
 /** The schemas that wrote a row's result (docs/spec/reply-row.md). A codec's bytes have no field names. */
 export interface StoredSchemas extends Schemas {
-  /** Further {@link Schemas}, which are too large as plain text. Releases up to 1.9 ignore them. */
+  /** Further {@link Schemas}, which are too large as plain text. */
   readonly deflated?: string | undefined;
 }
 
@@ -92,6 +92,6 @@ export function withConverter(
   const plain = select(result, schemas?.reply, schemas?.errors);
   if (plain !== undefined || schemas?.deflated === undefined) return convertible(result, plain, method);
   const large = inflateJson(schemas.deflated) as Schemas | undefined;
-  // Releases up to 1.9 read these results by position, so a deployment that was safe with them must stay safe.
+  // These results may be read by position, or a stored reply would not open after a rename without an alias.
   return convertible(result, select(result, large?.reply, large?.errors), method, true);
 }
