@@ -6,9 +6,12 @@ import { createClient, createServer, memoryRegistry, type Registry, service, una
 import { serveAdmin } from "pipit/server/admin";
 import { httpHandler } from "pipit/http";
 import { memory } from "pipit/testing";
-import { Probe } from "../../../packages/conformance/test/support/contracts.ts";
+import { Probe as WholeProbe } from "../../../packages/conformance/test/support/contracts.ts";
 import { deferred, failure, outcome } from "../../../packages/conformance/test/support/outcome.ts";
 import { captureWarnings } from "../../../tooling/warnings.ts";
+
+/** Without the `once` method, for which a registered server needs a reply store. */
+const Probe = service(WholeProbe.name, { plain: WholeProbe.methods.plain });
 
 test("the registry gets the address at which the server can be reached, not the one on which it listens", async () => {
   const registry = memoryRegistry();
@@ -86,7 +89,7 @@ test("a server drains and closes in time although its registry never answers", a
   const gate = deferred();
   const server = createServer({ registry, clock }).handle(Probe, {
     plain: () => gate.promise.then(() => ({ text: "ended" })),
-  } as never);
+  });
   await clock.runUntil(server.listen({ transport: link }));
   const client = createClient({ target: link.address, transport: link, clock });
   const running = client.call(Probe.methods.plain, { text: "" });
@@ -220,7 +223,7 @@ test("a listen that is interrupted by close rejects, and has no other effect", a
   const [started, end] = [deferred(), deferred()];
   const server = createServer({ registry: slow, id: "one" }).handle(Probe, {
     plain: () => (started.resolve(), end.promise.then(() => ({ text: "ended" }))),
-  } as never);
+  });
   await server.listen({ transport: link });
   await using client = createClient({ target: link.address, transport: link });
   const running = client.call(Probe.methods.plain, { text: "" });
