@@ -177,7 +177,7 @@ async function checkCommands(setup: Setup, type: PackageType): Promise<void> {
     const { ok, output } = await run("git", args, { cwd: project.cwd });
     assert.ok(ok, output);
   }
-  const check = ["check", "api.ts", "api.json", "--against", "HEAD", "--strict"];
+  const check = ["check", "api.ts", "api.json", "--against", "HEAD"];
   await succeeds(project, ...check);
   writeFiles(project.cwd, { "schemas.ts": schemas.replace("max(10)", "max(5)").replace("tags:", "labels:") });
   const { code, stdout, stderr } = await project.pipit(...check);
