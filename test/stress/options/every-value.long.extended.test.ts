@@ -51,7 +51,7 @@ describe("the values that configuration yields", { skip }, () => {
     );
   });
 
-  test("each does what a person means, or an error or a single warning names the option", () => {
+  test("each does what a person means, or an error names the option", () => {
     const faults = results.flatMap((result) => {
       const { verdict, site } = result;
       return verdict.type === "wrong" && !excepted.includes(nameOf(result))

@@ -57,7 +57,6 @@ export const exceptions: Readonly<Record<string, Readonly<Record<string, readonl
     "ZooKeeperServerOptions.ttlMs": [2 ** 31],
   },
   "It is no object, so the first use throws a TypeError, whose message does not name the option": {
-    "BalancerOptions.zone": [null],
     "CallOptions.context": primitives,
     "CallOptions.metadata": [null, ...primitives],
     "MethodOptions.errors": [null, ...texts],
@@ -65,14 +64,5 @@ export const exceptions: Readonly<Record<string, Readonly<Record<string, readonl
     "ResilienceOptions.ejection": [null],
     "ResumeOptions.signal": truthy,
     "ServiceOptions.methods": [null, ...texts],
-  },
-  "A warning names the callback at each call, as it does for a callback that throws": {
-    "BroadcastOptions.onResult": [null, ...primitives],
-    "CallOptions.onEnd": primitives,
-    "ResumeOptions.onRestart": primitives,
-  },
-  "One warning names the option, and another reports the consequence": {
-    "DubboServiceOptions.group": [null, Number.NaN, Infinity, 0, -1, false],
-    "DubboServiceOptions.version": [null, Number.NaN, Infinity, 0, -1, false],
   },
 };

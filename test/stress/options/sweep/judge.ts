@@ -5,12 +5,12 @@ import { isCorrect, meaningsOf, omitted } from "./values.ts";
 
 /** How Pipit has treated a value. */
 export type Verdict =
-  | { readonly type: "works" | "refused" | "warned" }
+  | { readonly type: "works" | "refused" }
   | { readonly type: "wrong"; readonly why: string };
 
 const wrong = (why: string): Verdict => ({ type: "wrong", why });
 
-/** Decides whether a value does what a person means, or an error or a single warning names its option. */
+/** Decides whether a value does what a person means, or an error names its option. */
 export async function judge(
   option: Option,
   value: unknown,
@@ -26,12 +26,7 @@ export async function judge(
   if (outcome.blocked.length > 0) return wrong(`reaches for ${JSON.stringify(outcome.blocked[0])}`);
   if (outcome.crash !== undefined) return wrong(`crashes: ${outcome.crash}`);
   if (outcome.hasFailed && outcome.errors.some(namesOption)) return { type: "refused" };
-  if (warnings.length > 1) return wrong(`warns ${warnings.length} times: ${warnings[0]}`);
-  if (warnings.length === 1) {
-    return value === undefined || isCorrect(option, value)
-      ? wrong(`is correct, but warns: ${warnings[0]}`)
-      : { type: "warned" };
-  }
+  if (warnings.length > 0) return wrong(`only warns: ${warnings[0]}`);
   if (outcome.isStuck) return wrong("hangs or spins");
   if (isCorrect(option, value)) return { type: "works" };
 

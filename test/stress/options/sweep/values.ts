@@ -55,7 +55,7 @@ export function isCorrect({ name, types }: Option, value: unknown): boolean {
   return types.includes("number") && (value === sampleOf(name) || (value === 0 && literalZero.has(name)));
 }
 
-/** The values that a person may mean by one that is not correct. If there is none, only an error or a warning will do. */
+/** The values that a person may mean by one that is not correct. If there is none, only an error will do. */
 export function meaningsOf({ name, types }: Option, value: unknown): unknown[] {
   if (value === undefined) return [omitted];
   if (types.includes("number")) return numericMeanings(name, value);

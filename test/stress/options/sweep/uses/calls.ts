@@ -1,7 +1,7 @@
 // A client and a server that make small, parallel, streaming, large, cancelled and slow calls, and then close.
 import { randomBytes } from "node:crypto";
 import net from "node:net";
-import { createClient, createServer, memoryRegistry, tcp } from "pipit";
+import { createClient, createServer, memoryRegistry, memoryReplyStore, tcp } from "pipit";
 import { dubbo } from "pipit/dubbo";
 import { grpc } from "pipit/grpc";
 import { http } from "pipit/http";
@@ -83,7 +83,8 @@ export async function calls(setup: Setup, trial: Trial): Promise<void> {
 async function startServer(setup: Setup, trial: Trial) {
   const { protocol = "tcp" } = setup;
   const registry = memoryRegistry();
-  const server = trial.own(createServer({ ...trial.system, registry, onError: trial.log, ...setup.server }));
+  const replyStore = memoryReplyStore({ clock: trial.clock });
+  const server = trial.own(createServer({ ...trial.system, registry, replyStore, onError: trial.log, ...setup.server }));
   server.handle(
     Unary,
     {

@@ -83,7 +83,7 @@ export async function mounted(
   setup: { readonly handler?: object; readonly client?: object },
   trial: Trial,
 ): Promise<void> {
-  const handler = httpHandler(echoServer(trial), setup.handler);
+  const handler = httpHandler(echoServer(trial, { strict: { except: ["authentication"] } }), setup.handler);
   const fetch = (url: string, init: RequestInit) => handler.fetch(new Request(new URL(url, "http://localhost"), init));
   const stub = createFetchClient(Unary, { url: "/", ...setup.client, fetch });
   await trial.step("call", () => stub.say(empty));
