@@ -1,7 +1,7 @@
 import type { CallOptions } from "@pipit/core";
 
 /** Call options that are all own, enumerable properties, so that a spread keeps them. */
-export type PlainOptions = { -readonly [Name in keyof CallOptions]: CallOptions[Name] };
+type PlainOptions = { -readonly [Name in keyof CallOptions]: CallOptions[Name] };
 
 /**
  * Copies call options to a plain object, and reads each option once. A spread alone omits what comes from a getter of a

@@ -4,9 +4,7 @@ import type { Option } from "./table.ts";
 import { isCorrect, meaningsOf, omitted } from "./values.ts";
 
 /** How Pipit has treated a value. */
-export type Verdict =
-  | { readonly type: "works" | "refused" }
-  | { readonly type: "wrong"; readonly why: string };
+export type Verdict = { readonly type: "works" | "refused" } | { readonly type: "wrong"; readonly why: string };
 
 const wrong = (why: string): Verdict => ({ type: "wrong", why });
 

@@ -84,7 +84,9 @@ async function startServer(setup: Setup, trial: Trial) {
   const { protocol = "tcp" } = setup;
   const registry = memoryRegistry();
   const replyStore = memoryReplyStore({ clock: trial.clock });
-  const server = trial.own(createServer({ ...trial.system, registry, replyStore, onError: trial.log, ...setup.server }));
+  const server = trial.own(
+    createServer({ ...trial.system, registry, replyStore, onError: trial.log, ...setup.server }),
+  );
   server.handle(
     Unary,
     {
