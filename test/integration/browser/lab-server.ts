@@ -2,13 +2,14 @@ import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createServer, type Server, type ServerOptions } from "pipit";
 import { chunkBytes, Lab } from "./contract.ts";
+import { mountable } from "../../../packages/conformance/test/support/mountable.ts";
 
 /** Creates a server of {@link Lab}. Its handlers count their events by name. */
 export function labServer(options: ServerOptions = {}): { server: Server; counters: Map<string, number> } {
   const counters = new Map<string, number>();
   const count = (name: string): void => void counters.set(name, (counters.get(name) ?? 0) + 1);
   let releaseUpload = (): void => {};
-  const server = createServer(options).handle(Lab, {
+  const server = createServer(mountable(options)).handle(Lab, {
     echo({ text }, context) {
       count(`echo ${text}`);
       if (text === "") throw context.error("empty", { hint: "say something" });

@@ -13,6 +13,7 @@ import { httpHandler } from "pipit/http";
 import { codeBlock } from "../../../tooling/manual.ts";
 import { eventually } from "../../../tooling/until.ts";
 import { openTab, type Tab } from "./tab.ts";
+import { mountable } from "../../../packages/conformance/test/support/mountable.ts";
 
 /** The limit is below the minute after which Chromium itself closes the streams of a left page. */
 const polling = { timeoutMs: 45_000, intervalMs: 100, now: () => performance.now() };
@@ -71,7 +72,7 @@ class Orders extends EventEmitter {
 
 /** Serves the pages /0, /1 and so on over HTTP/1.1. Each page subscribes, and links to the next. */
 async function startSite(t: TestContext, script: string, orders: Orders, port = 0) {
-  const server = createServer().handle(Shop, {
+  const server = createServer(mountable()).handle(Shop, {
     async *watch({ after }, { signal, sendMetadata }) {
       sendMetadata({ subscribed: "yes" });
       for (;;) {

@@ -16,9 +16,11 @@ import {
 } from "pipit";
 import { http, httpHandler } from "pipit/http";
 import { createFetchClient } from "pipit/http/client";
+import { memoryReplyStore } from "pipit/server";
 import * as z from "zod";
 import { connect, listen } from "../../recipes/support.ts";
 import { collect } from "../../../packages/conformance/test/support/outcome.ts";
+import { mountable } from "../../../packages/conformance/test/support/mountable.ts";
 
 const Album = service("test.Album", {
   add: unary(z.object({ photos: z.array(z.file()) }), z.string(), { idempotency: "once" }),
@@ -36,7 +38,7 @@ test("a gateway over fetch carries files, stores no outage, and keeps its users'
   let count = 0;
   let isUp = false;
   const reach = fetchOf(
-    createServer({ identify }).handle(Album, {
+    createServer({ replyStore: memoryReplyStore(), identify }).handle(Album, {
       add: async ({ photos }, { user }) => `${++count} ${user} ${await photos[0]?.text()}`,
       list: () => [],
     }),
@@ -47,7 +49,7 @@ test("a gateway over fetch carries files, stores no outage, and keeps its users'
     fetch: async (target, init) => (isUp ? reach(target, init) : page()),
     retry: { sharedReplyStore: true },
   });
-  const gateway = createServer({ identify, onError() {} });
+  const gateway = createServer({ replyStore: memoryReplyStore(), identify, onError() {} });
   gateway.handle(Album, forward(backend, Album, { metadata: ({ user }) => ({ "x-user": user }) }));
   const album = createFetchClient(Album, { url, fetch: fetchOf(gateway), headers: { "x-user": "ada" } });
   const photos = [new File(["x"], "a.png")];
@@ -71,7 +73,10 @@ test("a JSON error keeps its code, and its text and cookie pass only if it has a
     const page = async () =>
       Response.json({ code, message: "10.0.0.7" }, { status: 401, headers: { "set-cookie": "proxy=1" } });
     const backend = createFetchClient(Album, { url, fetch: page, retry: { sharedReplyStore: true } });
-    const gateway = createServer({ identify, onError() {} }).handle(Album, forward(backend, Album));
+    const gateway = createServer({ replyStore: memoryReplyStore(), identify, onError() {} }).handle(
+      Album,
+      forward(backend, Album),
+    );
     const album = createFetchClient(Album, { url, fetch: fetchOf(gateway), headers: { "x-user": "ada" } });
     let hasCookie = false;
     const onMetadata = (headers: Metadata) => void (hasCookie ||= headers.has("set-cookie"));
@@ -84,10 +89,10 @@ test("a JSON error keeps its code, and its text and cookie pass only if it has a
 test("the headers that HTTP adds to a backend's response do not pass as its metadata", async (t) => {
   const Feed = service("test.Feed", { get: unary(string, string), watch: serverStream(string, string) });
   const get = (text: string, { replyMetadata }: Context) => (replyMetadata.set("etag", "1"), text);
-  const backend = createServer().handle(Feed, { get, watch: (text, context) => [get(text, context)] });
+  const backend = createServer(mountable()).handle(Feed, { get, watch: (text, context) => [get(text, context)] });
   const { port } = await backend.listen({ transport: http({ origins: ["*"] }) });
   t.after(() => backend.close({ graceMs: 0 }));
-  const gateway = createServer().handle(
+  const gateway = createServer(mountable()).handle(
     Feed,
     forward(createFetchClient(Feed, { url: `http://127.0.0.1:${port}` }), Feed),
   );
@@ -114,7 +119,7 @@ test("a gateway passes content-disposition on, but not the backend's checksums a
     "content-security-policy": "default-src *",
   };
   const backend = createFetchClient(Notes, { url, fetch: async () => Response.json("a", { headers }) });
-  await using gateway = createServer().handle(Notes, forward(backend, Notes));
+  await using gateway = createServer(mountable()).handle(Notes, forward(backend, Notes));
   const init = { method: "POST", headers: { "content-type": "application/json" }, body: '""' };
   const response = await httpHandler(gateway).fetch(new Request(`${url}/test.Notes/get`, init));
   assert.deepEqual(

@@ -20,6 +20,7 @@ import { Admin, type AdminOptions, serveAdmin } from "pipit/server/admin";
 import { deferred, failure } from "../../../packages/conformance/test/support/outcome.ts";
 import { warningsOf } from "../../../tooling/warnings.ts";
 import { webSocketOver } from "../../../packages/conformance/test/support/web-socket-client.ts";
+import { mountable } from "../../../packages/conformance/test/support/mountable.ts";
 
 const Shop = service("shop.Shop", { get: unary(string, string) });
 const Bank = service("shop.Bank", { get: unary(string, string) });
@@ -37,7 +38,7 @@ async function start(
       return text;
     },
   };
-  const server = createServer({ id: "a", ...options })
+  const server = createServer(mountable({ id: "a", ...options }))
     .handle(Shop, handlers)
     .handle(Bank, handlers);
   const lines: string[] = [];

@@ -25,6 +25,7 @@ import { memoryDatabase } from "../../../packages/conformance/test/support/memor
 import { collect, deferred, failure, outcome } from "../../../packages/conformance/test/support/outcome.ts";
 import { holdsEverywhere } from "../../../packages/conformance/test/support/suite.ts";
 import { type MakeWorld, type World, worlds } from "../../../packages/conformance/test/support/world.ts";
+import { mountable } from "../../../packages/conformance/test/support/mountable.ts";
 
 const Shop = service("test.Shop", { get: unary(string, string) });
 const Orders = service("test.Orders", { buy: unary(string, string, { idempotency: "once" }) });
@@ -131,17 +132,20 @@ test("the function runs after the commit, where context.transaction and transact
       Promise.resolve(database.transaction(run, timeoutMs)).finally(() => events.push("end")),
   });
   const errors: unknown[] = [];
-  const server = createServer({ replyStore: store, onError: (error) => void errors.push(error) }).handle(Orders, {
-    buy(item, context) {
-      store.transactionOf(context);
-      events.length = 0;
-      afterCall(context, () => events.push("afterCall"));
-      afterCall(context, () => context.transaction);
-      afterCall(context, () => store.transactionOf(context));
-      afterCall(context, () => (currentContext() as Context).transaction);
-      return item;
+  const server = createServer(mountable({ replyStore: store, onError: (error) => void errors.push(error) })).handle(
+    Orders,
+    {
+      buy(item, context) {
+        store.transactionOf(context);
+        events.length = 0;
+        afterCall(context, () => events.push("afterCall"));
+        afterCall(context, () => context.transaction);
+        afterCall(context, () => store.transactionOf(context));
+        afterCall(context, () => (currentContext() as Context).transaction);
+        return item;
+      },
     },
-  });
+  );
   await createLocalClient(Orders, httpHandler(server)).buy("tea");
   await server.close();
   assert.deepEqual([events[0], events.includes("afterCall")], ["end", true]);
@@ -335,7 +339,7 @@ test("a mounted server's close() waits for the function, which has the locals of
   const session = createLocals((request: Request) => request.headers.get("session"));
   const gate = deferred();
   const events: unknown[] = [];
-  const server = createServer().handle(Shop, {
+  const server = createServer(mountable()).handle(Shop, {
     get(text, context) {
       afterCall(context, async () => {
         await gate.promise;

@@ -9,6 +9,7 @@ import { memory } from "pipit/testing";
 import { Probe as WholeProbe } from "../../../packages/conformance/test/support/contracts.ts";
 import { deferred, failure, outcome } from "../../../packages/conformance/test/support/outcome.ts";
 import { captureWarnings } from "../../../tooling/warnings.ts";
+import { mountable } from "../../../packages/conformance/test/support/mountable.ts";
 
 /** Without the `once` method, for which a registered server needs a reply store. */
 const Probe = service(WholeProbe.name, { plain: WholeProbe.methods.plain });
@@ -263,7 +264,7 @@ test("a service that is added after listen is not registered, and causes one war
 test("a late service causes no warning if it is registered after all, or needs no registration", async () => {
   await using warnings = await captureWarnings();
   const registry = memoryRegistry();
-  await using server = createServer({ registry });
+  await using server = createServer(mountable({ registry }));
   const add = (name: string) => server.handle(service(name, Probe.methods), {} as never);
   httpHandler(server);
   add("test.AfterMounting");

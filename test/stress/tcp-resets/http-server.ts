@@ -19,6 +19,7 @@ import { parseThrift } from "pipit/thrift";
 import { thriftHttp } from "pipit/thrift/http";
 import { eventually } from "../../../tooling/until.ts";
 import { polling } from "./reset-table.ts";
+import { mountable } from "../../../packages/conformance/test/support/mountable.ts";
 
 const Text = struct({ text: string });
 
@@ -53,7 +54,7 @@ export const uploadedItems = 3;
 
 /** A server that checks at its end that no call is left over. */
 export class NotesServer implements AsyncDisposable {
-  readonly server: Server = createServer({ overloadProtection: false, limits: { maxMessageBytes } });
+  readonly server: Server = createServer(mountable({ overloadProtection: false, limits: { maxMessageBytes } }));
   readonly options: HttpHandlerOptions = { basePath, origins: [listedOrigin], thrift: thriftHttp({ idl: echoIdl }) };
   /** The signals of the calls that end only by a cancellation. */
   readonly #endless: AbortSignal[] = [];

@@ -18,6 +18,7 @@ import type { World } from "../support/world.ts";
 import { hops } from "./hops.ts";
 import { forwardOverFetch, replaceSystemClock } from "./over-fetch.ts";
 import { backHopOf, type GatewayRoute } from "./routes.ts";
+import { mountable } from "../support/mountable.ts";
 
 /** The metadata in which a gateway names the user whom it has identified. */
 const userHeader = "x-gateway-user";
@@ -48,7 +49,8 @@ export function gatewayWorld(route: GatewayRoute): World {
   function createPair(options: ServerOptions = {}): Server {
     const users = new Map<string | undefined, User>();
     const namedUser = (request: IdentifyRequest): User | undefined => users.get(request.metadata.text(userHeader));
-    const backend = front.server(backendOptions(options, hasMetadata ? options.identify && namedUser : undefined));
+    const ofBackend = backendOptions(options, hasMetadata ? options.identify && namedUser : undefined);
+    const backend = front.server(route.back === "fetch" ? mountable({ clock: front.clock, ...ofBackend }) : ofBackend);
     const gateway = front.server(gatewayOptions(options, nestedErrors));
     const contracts: Service[] = [];
     let client: PipitClient | undefined;

@@ -8,6 +8,7 @@ import { createClient, createServer, serverStream, service, string, unary } from
 import { httpHandler } from "pipit/http";
 import { createFetchClient } from "pipit/http/client";
 import { protocols } from "../support/protocols.ts";
+import { mountable } from "../support/mountable.ts";
 
 const Shop = service("test.Shop", {
   send: unary(string, string),
@@ -40,7 +41,7 @@ test("grpc: the rejection of a proxy's retry is marked, even if the proxy has re
 });
 
 test("after a proxy's retry, the fetch client does not resend a none call that a closed server refused", async () => {
-  const server = createServer().handle(Shop, { send: () => "", find: () => "", async *watch() {} });
+  const server = createServer(mountable()).handle(Shop, { send: () => "", find: () => "", async *watch() {} });
   const handler = httpHandler(server);
   await server.close();
   let requests = 0;

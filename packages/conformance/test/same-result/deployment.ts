@@ -14,6 +14,7 @@ import type { Contracts } from "./contracts.ts";
 import { hopsOf, type Route } from "./routes.ts";
 import { grpcWebClient, plainJsonClient, type Send } from "./third-party-clients.ts";
 import { type Traffic, tapTcp, tapUdp } from "./wiretap.ts";
+import { mountable } from "../support/mountable.ts";
 
 /** The message size limits of both ends. Default: Pipit's. */
 export interface SizeLimits {
@@ -52,7 +53,7 @@ export async function deploy(route: Route, contracts: Contracts, limits: SizeLim
   const forwarders: Untyped = {};
   for (const name of Object.keys(service.methods))
     forwarders[name] = (request: unknown, context: unknown) => handlers.get(name)?.(request, context);
-  const backend = createServer({ limits: limits.server, onError() {} }).handle(service, forwarders);
+  const backend = createServer(mountable({ limits: limits.server, onError() {} })).handle(service, forwarders);
   const clients: PipitClient[] = [];
   const server = route.back === undefined ? backend : await startGateway(route.back);
 
@@ -71,7 +72,10 @@ export async function deploy(route: Route, contracts: Contracts, limits: SizeLim
       const methods = Object.entries(service.methods).filter(([, { kind }]) => kind !== "client_stream");
       const part = { ...service, methods: Object.fromEntries(methods) };
       const options = { url: `http://${host}:${address.port}`, retry: { sharedReplyStore: true } };
-      return createServer({ onError() {} }).handle(part, forward(createFetchClient(part, options), part) as never);
+      return createServer(mountable({ onError() {} })).handle(
+        part,
+        forward(createFetchClient(part, options), part) as never,
+      );
     }
     if (typeof client === "string") throw new TypeError(`A gateway cannot forward over ${back.name}`);
     const created = createClient({
@@ -80,7 +84,7 @@ export async function deploy(route: Route, contracts: Contracts, limits: SizeLim
       retry: { ...retry, sharedReplyStore: true },
     });
     clients.push(created);
-    return createServer({ onError() {} }).handle(service, forward(created, service) as never);
+    return createServer(mountable({ onError() {} })).handle(service, forward(created, service) as never);
   }
 
   function connect(): unknown {

@@ -13,6 +13,7 @@ import { tapTcp, tapUdp } from "../../same-result/wiretap.ts";
 import type { Untyped } from "../../support/random-schemas.ts";
 import { allowsTwoContracts, privateContracts, publicContracts } from "./contracts.ts";
 import { kinds } from "./kinds.ts";
+import { mountable } from "../../support/mountable.ts";
 
 /** What the backend or its proxy sends next. */
 export interface Script {
@@ -70,7 +71,7 @@ export async function startGateway(
 ): Promise<{ readonly api: Untyped; readonly sent: Buffer[] }> {
   const contract = serviceOf(route, publicContracts);
   const toBackend = route.back.client === "fetch" ? fetchClient(contract, backend) : fullClient(t, route.back, backend);
-  const gateway = createServer({ onError() {} });
+  const gateway = createServer(mountable({ onError() {} }));
   gateway.handle(contract, forward(toBackend, contract, { replyMetadata }) as never);
   t.after(() => gateway.close({ graceMs: 0 }));
   if (route.client === "local") return localCaller(contract, gateway);

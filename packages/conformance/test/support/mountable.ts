@@ -1,0 +1,9 @@
+import type { ServerOptions } from "pipit";
+import { memoryReplyStore } from "pipit/server";
+
+/** Options of a test server that is mounted, and so exposed, although it has no users and may have only types. */
+export function mountable(options: ServerOptions = {}): ServerOptions {
+  const waived = typeof options.strict === "object" ? (options.strict.except ?? []) : [];
+  const replyStore = options.replyStore ?? memoryReplyStore({ clock: options.clock });
+  return { ...options, replyStore, strict: { except: ["authentication", "schemas", ...waived] } };
+}
