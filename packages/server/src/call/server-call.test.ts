@@ -132,7 +132,8 @@ test("an interceptor cannot start the handler of a once call whose key it has re
   server.use((request, next) => ((resume = () => next(request)), Promise.reject(cancelled)));
   const call = start("once", { idempotencyKey: "k" });
   await clock.advance(1);
-  await assert.rejects(resume(), /idempotency key released/);
+  t.mock.method(process, "emitWarning", () => {});
+  await assert.rejects(resume(), /called next after its answer/);
   assert.equal(call.hasStarted(), false);
 });
 
