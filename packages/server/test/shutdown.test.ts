@@ -4,13 +4,16 @@ import { type TestContext, test } from "node:test";
 import { type Listener, RpcError } from "@pipit/core";
 import { processWide } from "@pipit/core/internal";
 import { drainSignal } from "../src/index.ts";
+import { memoryReplyStore } from "../src/index.ts";
 import { cancelled, never, scriptedServer } from "./support/scripted-server.ts";
 
 const lost = new RpcError("unavailable", "The connection is lost");
 
 /** A server with an attached listener, which records what the server asks of it, and when. */
 async function withListener(t: TestContext, drain: () => Promise<void>, finish: () => Promise<void>) {
-  const rig = await scriptedServer(t);
+  // An attached listener exposes the server.
+  const strict = { except: ["authentication", "schemas"] } as const;
+  const rig = await scriptedServer(t, { strict, replyStore: memoryReplyStore() });
   const events: string[] = [];
   const note = (name: string): void => void events.push(`${name} ${rig.clock.now()}`);
   const listener: Listener = {

@@ -22,12 +22,12 @@ export const Everything = c.struct({
   tags: c.optional(c.array(c.string), { default: () => ["new"] }),
 });
 
-const Length = z.string().transform((text) => text.length);
+const Capitals = z.string().transform((text) => text.toUpperCase());
 
 export const Shop = service("shop.Shop", {
   echo: unary(Everything, Everything),
-  zod: unary(z.string(), Length),
-  checked: unary(c.string, c.checked(c.string, Length)),
+  zod: unary(z.string(), Capitals),
+  checked: unary(c.string, c.checked(c.string, Capitals)),
   untyped: unary<unknown, unknown>(),
   count: serverStream(c.u32, c.u32, { errors: { done: c.struct({ total: c.u64 }) } }),
 });

@@ -47,7 +47,7 @@ test("under pipit-json-only, the fetch client works with every kind of schema", 
   assert.deepEqual(await shop.echo({ ...value, tags: undefined }), value);
   await assert.rejects(shop.echo({ ...value, nothing: 1 as never }), { message: /\$\.nothing: expected string/ });
   assert.deepEqual(await shop.untyped({ a: [1] }), { a: [1] });
-  assert.deepEqual([await shop.zod("ab"), await shop.checked("abc")], [2, 3]);
+  assert.deepEqual([await shop.zod("ab"), await shop.checked("abc")], ["AB", "ABC"]);
   const counts = shop.count(3)[Symbol.asyncIterator]();
   assert.deepEqual(await counts.next(), { done: false, value: 3 });
   await assert.rejects(counts.next(), { data: { total: 1n } });

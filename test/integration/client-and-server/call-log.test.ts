@@ -63,7 +63,8 @@ const secret = { text: "secret" };
 
 const logsEveryCall: Guarantee = (it) => {
   it("unary and one-way calls are logged on both sides, without their values", async (world) => {
-    const server = world.server().handle(Probe, {
+    // Not every protocol carries an idempotency key.
+    const server = world.server({ strict: { except: ["once-key"] } }).handle(Probe, {
       plain: (request: object) => request,
       once: () => Promise.reject(new RpcError("not_found", "No secret")),
       declared: () => Promise.reject(new RpcError("not_found", "No secret", { error: "notFound", data: { id: 7 } })),

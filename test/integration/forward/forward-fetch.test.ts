@@ -75,7 +75,7 @@ test("a JSON error keeps its code, and its text and cookie pass only if it has a
     const backend = createFetchClient(Album, { url, fetch: page, retry: { sharedReplyStore: true } });
     const gateway = createServer({ replyStore: memoryReplyStore(), identify, onError() {} }).handle(
       Album,
-      forward(backend, Album),
+      forward(backend, Album, { replyMetadata: ["set-cookie"] }),
     );
     const album = createFetchClient(Album, { url, fetch: fetchOf(gateway), headers: { "x-user": "ada" } });
     let hasCookie = false;
@@ -92,9 +92,10 @@ test("the headers that HTTP adds to a backend's response do not pass as its meta
   const backend = createServer(mountable()).handle(Feed, { get, watch: (text, context) => [get(text, context)] });
   const { port } = await backend.listen({ transport: http({ origins: ["*"] }) });
   t.after(() => backend.close({ graceMs: 0 }));
+  const replyMetadata = ["etag", "content-type", "content-length", "date", "vary", "x-content-type-options"];
   const gateway = createServer(mountable()).handle(
     Feed,
-    forward(createFetchClient(Feed, { url: `http://127.0.0.1:${port}` }), Feed),
+    forward(createFetchClient(Feed, { url: `http://127.0.0.1:${port}` }), Feed, { replyMetadata }),
   );
   const feed = connect(t, await listen(t, gateway)).service(Feed);
   const names: unknown[] = [];
@@ -119,7 +120,10 @@ test("a gateway passes content-disposition on, but not the backend's checksums a
     "content-security-policy": "default-src *",
   };
   const backend = createFetchClient(Notes, { url, fetch: async () => Response.json("a", { headers }) });
-  await using gateway = createServer(mountable()).handle(Notes, forward(backend, Notes));
+  await using gateway = createServer(mountable()).handle(
+    Notes,
+    forward(backend, Notes, { replyMetadata: Object.keys(headers) }),
+  );
   const init = { method: "POST", headers: { "content-type": "application/json" }, body: '""' };
   const response = await httpHandler(gateway).fetch(new Request(`${url}/test.Notes/get`, init));
   assert.deepEqual(
@@ -137,7 +141,8 @@ test("no header about the connection, the body or the browser passes as metadata
   const kept = ["cache-control", "content-ranges", "dates", "state", "team", "update", "x-content-md5", "x-hint"];
   const headers = { ...Object.fromEntries([...dropped, ...kept].map((name) => [name, "1"])), "x-hint": "no-transform" };
   const backend = createFetchClient(Notes, { url, fetch: async () => Response.json("a", { headers }) });
-  const notes = connect(t, await listen(t, createServer().handle(Notes, forward(backend, Notes)))).service(Notes);
+  const gateway = createServer().handle(Notes, forward(backend, Notes, { replyMetadata: [...dropped, ...kept] }));
+  const notes = connect(t, await listen(t, gateway)).service(Notes);
   let names: unknown;
   await notes.get("", { onMetadata: (metadata) => (names = metadata.toJSON().names) });
   assert.deepEqual(names, kept);

@@ -41,6 +41,8 @@ const proto = parseProto(`syntax = "proto3"; package test;
   service Shop { rpc Buy(Text) returns (Text); } message Text { string text = 1; }`);
 const idl = parseThrift("namespace * test struct Text { 1: string text } service Shop { Text buy(1: Text text) }");
 
+const allNames = ["city", "digest", "connection", "path", "large", "access-control-allow-origin", "db", "etag", "cost"];
+
 function setMetadata({ replyMetadata, trailers }: Context): void {
   for (const metadata of [replyMetadata, trailers]) {
     metadata.set("city", "Tromsø").set("digest", Uint8Array.of(1)).set("connection", "close").set("path", "/");
@@ -74,7 +76,7 @@ for (const [name, transport] of Object.entries({
 })) {
   test(`a backend's reply metadata does not fail the call, and the usable part arrives [${name}]`, async (t) => {
     await using _ = await captureWarnings(/was dropped/);
-    const gateway = createServer().handle(Shop, forward(await shop(t), Shop));
+    const gateway = createServer().handle(Shop, forward(await shop(t), Shop, { replyMetadata: allNames }));
     const { buy } = (await connect(t, gateway, transport)).service(Shop);
     let names = new Set<string>();
     assert.deepEqual(await buy({ text: "tea" }, { onEnd: (end) => (names = namesOf(end)) }), { text: "tea" });
@@ -128,7 +130,7 @@ test("dropped reply metadata warns once per method, but not if it is unlisted or
     const { buy } = (await connect(t, gateway, http())).service(Own);
     return (await warningsOf(() => Promise.allSettled([buy({ text }), buy({ text })]))).length;
   }
-  assert.deepEqual([await count("tea", ["etag"]), await count(""), await count("tea")], [0, 0, 1]);
+  assert.deepEqual([await count("tea", ["etag"]), await count("", allNames), await count("tea", allNames)], [0, 0, 1]);
 });
 
 test("the gateway's own code can convert reply metadata that the caller's protocol would refuse", async (t) => {
@@ -163,7 +165,7 @@ test("a backend's large cookie does not displace the gateway's own", async (t) =
   const backend = createServer().handle(Shop, {
     buy: (request, { replyMetadata }) => (replyMetadata.set("set-cookie", "cart=".padEnd(5000, "x")), request),
   });
-  const forwarded = forward(await connect(t, backend, tcp()), Shop);
+  const forwarded = forward(await connect(t, backend, tcp()), Shop, { replyMetadata: ["set-cookie"] });
   const session = "session=".padEnd(4000, "x");
   const gateway = createServer({ limits: { maxMetadataBytes: 8192 } }).handle(Shop, {
     buy: (request, context) =>
@@ -176,7 +178,7 @@ test("a backend's large cookie does not displace the gateway's own", async (t) =
 });
 
 test("with an error, a backend's unsendable header does not displace the gateway's own", async (t) => {
-  const forwarded = forward(await shop(t), Shop);
+  const forwarded = forward(await shop(t), Shop, { replyMetadata: allNames });
   const gateway = createServer().handle(Shop, {
     buy: (request, context) =>
       forwarded.buy(request, context).finally(() => context.replyMetadata.append("set-cookie", "session=")),
@@ -194,7 +196,8 @@ test("a backend's Retry-After reaches the page once", async (t) => {
       throw new RpcError("resource_exhausted", "Busy", { retryAfterMs: 9000 });
     },
   });
-  const gateway = createServer().handle(Shop, forward(await connect(t, backend, http(), { retries: false }), Shop));
+  const toBackend = await connect(t, backend, http(), { retries: false });
+  const gateway = createServer().handle(Shop, forward(toBackend, Shop, { replyMetadata: ["retry-after"] }));
   const { port } = await gateway.listen({ transport: http() });
   t.after(() => gateway.close({ graceMs: 0 }));
   const init = { method: "POST", headers: { "content-type": "application/json" }, body: '{"text":"a"}' };

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { createServer as createTcpServer, type Server, type Socket } from "node:net";
 import { test } from "node:test";
 import { createClient, createServer, memoryRegistry, type Registry } from "pipit";
+import { memoryReplyStore } from "pipit/server";
 import { Probe } from "../../../packages/conformance/test/support/contracts.ts";
 
 const timeout = 20_000;
@@ -18,7 +19,7 @@ test("a client reports refused and reset connections to the registry by instance
     close: () => inner.close(),
     report: (id, evidence) => told.push(`${id} ${evidence}`),
   };
-  const healthy = createServer({ registry, id: "healthy" }).handle(Probe, {
+  const healthy = createServer({ registry, replyStore: memoryReplyStore(), id: "healthy" }).handle(Probe, {
     plain: () => ({ text: "" }),
   } as never);
   await healthy.listen({ port: 0 });

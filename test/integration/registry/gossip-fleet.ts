@@ -1,5 +1,6 @@
 /** Servers that find each other by gossip on loopback, each as a member, and a client that watches them. */
 import { type GossipRegistry, type PipitClient, type Server, createClient, createServer, gossipRegistry } from "pipit";
+import { memoryReplyStore } from "pipit/server";
 import { Probe } from "../../../packages/conformance/test/support/contracts.ts";
 
 /** A tenth of the default times, so that a death is noticed in well under a second. */
@@ -32,7 +33,7 @@ export class GossipFleet {
     const seeds = this.#replicas.map(({ gossip }) => gossip);
     const registry = gossipRegistry({ id: name, port, seeds, timing });
     const at = await registry.open();
-    const server = createServer({ registry, id: name });
+    const server = createServer({ registry, replyStore: memoryReplyStore(), id: name });
     server.handle(Probe, { plain: () => ({ text: name }), safe: () => ({ text: name }) } as never);
     await server.listen({ port: 0 });
     const replica = { name, gossip: `${at.host}:${at.port}`, server, registry };

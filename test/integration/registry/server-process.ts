@@ -3,13 +3,14 @@
  * seeds separated by commas. Prints its gossip address when it serves.
  */
 import { createServer, gossipRegistry, shutdownOnSignals } from "pipit";
+import { memoryReplyStore } from "pipit/server";
 import { Probe } from "../../../packages/conformance/test/support/contracts.ts";
 
 const [name, seeds] = process.argv.slice(2) as [string, string];
 
 const registry = gossipRegistry({ id: name, seeds: seeds === "" ? [] : seeds.split(",") });
 const { host, port } = await registry.open();
-const server = createServer({ registry, id: name });
+const server = createServer({ registry, replyStore: memoryReplyStore(), id: name });
 server.handle(Probe, { plain: () => ({ text: name }) } as never);
 await server.listen({ port: 0 });
 shutdownOnSignals(server, { onClosed: () => registry.close() });

@@ -127,10 +127,13 @@ test("server.handle overrides the flag, which also holds with a validator, compr
   for (const { inContract, inHandle, code } of cases) {
     const contract = service(Probe.name, { items: serverStream(Request, Text, { subscription: inContract }) });
     const { items } = new NewsFeed().handlers;
-    const server = world.server(expiringIn(1000)).use((request, next) => next(request));
+    const server = world.server().use((request, next) => next(request));
     server.handle(contract, { items }, { compress: true, methods: { items: { subscription: inHandle } } });
     const ada = subscribe(world.client(await world.listen(server)).service(Probe).items);
-    await world.pass(2000);
+    await world.pass(100);
+    // Only a subscription ends as soon as its server drains.
+    void server.drain();
+    await world.pass(100);
     assert.equal(ada.error?.code, code);
   }
 });

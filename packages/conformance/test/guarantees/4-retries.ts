@@ -384,11 +384,13 @@ export const retryGuarantee: Guarantee = (it) => {
     const closed = world.client("127.0.0.1:1");
     await world.run(closed.close());
     const reword = (error: RpcError): RpcError => RpcError.with(error, "Cannot send the receipt", {});
-    for (const [next, code] of [
-      [lacking, "unimplemented"],
-      [closed, "unavailable"],
+    const rethrow = (error: RpcError): RpcError => error;
+    for (const [next, rewordedCode, rethrownCode] of [
+      [lacking, "unimplemented", "internal"],
+      [closed, "unavailable", "unavailable"],
     ] as const) {
-      for (const passOn of [(error: RpcError) => error, reword, (error: RpcError) => reword(reword(error))]) {
+      for (const passOn of [rethrow, reword, (error: RpcError) => reword(reword(error))]) {
+        const code = passOn === rethrow ? rethrownCode : rewordedCode;
         const ran: string[] = [];
         const nested = async (): Promise<never> => {
           throw passOn(await failure(next.call(Probe.methods.plain, { text: "" })));

@@ -56,6 +56,7 @@ test("a client's socket has no TCP keepalive by default", { skip }, async (t) =>
   const server = createServer({
     authenticate({ address }) {
       clientPort = Number(address.split(":")[1]);
+      return address;
     },
   });
   t.after(() => server.close({ graceMs: 0 }));

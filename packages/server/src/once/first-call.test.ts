@@ -16,6 +16,6 @@ test("currentContext finds the first call of a server with a replyStore, and oth
   const server = createServer({ overloadProtection: false, replyStore: memoryReplyStore() });
   const transport = new ListeningTransport();
   await server.handle(Orders, { place: (_, context) => Object.is(currentContext(), context) }).listen({ transport });
-  assert.equal(transport.call(Orders.methods.place, "").replied, true);
+  assert.equal(transport.call(Orders.methods.place, "", { idempotencyKey: "k" }).replied, true);
   await server.close();
 });

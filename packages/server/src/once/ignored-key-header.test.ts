@@ -16,7 +16,7 @@ test("Idempotency-Key is no idempotency key, and a once method warns once of a c
   const emitWarning = t.mock.method(process, "emitWarning", () => {});
   let runs = 0;
   const run = (): number => ++runs;
-  const server = createServer({ overloadProtection: false });
+  const server = createServer({ overloadProtection: false, strict: { except: ["once-key"] } });
   const transport = new ListeningTransport();
   await server.handle(Payments, { charge: run, refund: run, keyed: run, quote: run }).listen({ transport });
   t.after(() => server.close());
