@@ -44,7 +44,7 @@ test("a plain record is short, since defaults are left out", () => {
   assert.equal(instanceKey("helloworld.Greeter", "node 1/a"), "helloworld.Greeter/node%201%2Fa");
 });
 
-test("members that know only Pipit's protocol give no calls to a port that does not speak it", () => {
+test("a record lists its protocols unless they are only the native one, and has its real weight", () => {
   const base = { id: "a", service: "greeter", host: "h", port: 1, generation: 5, weight: 3 };
   const record = (protocols: string[]): unknown =>
     JSON.parse(
@@ -55,7 +55,12 @@ test("members that know only Pipit's protocol give no calls to a port that does 
   const common = { host: "h", port: 1, generation: 5 };
   assert.deepEqual(record(["pipit"]), { ...common, weight: 3 });
   assert.deepEqual(record(["pipit", "grpc"]), { ...common, weight: 3, protocols: ["pipit", "grpc"] });
-  assert.deepEqual(record(["grpc"]), { ...common, weight: 0, share: 3, protocols: ["grpc"] });
+  assert.deepEqual(record(["grpc"]), { ...common, weight: 3, protocols: ["grpc"] });
+});
+
+test("the weight of an instance without the native protocol is read as 1.10 writes it", () => {
+  const value = new TextEncoder().encode('{"host":"h","port":1,"weight":0,"share":3,"protocols":["grpc"]}');
+  assert.equal(decodeInstance("s/a", value, 1).instance.weight, 3);
 });
 
 test("a record without a generation gets that of its owner", () => {

@@ -76,38 +76,31 @@ class Pair {
   }
 }
 
-const formats = {
-  "with a base": (packet: Uint8Array) => packet,
-  "without a base": (packet: Uint8Array) => forgedPacket([MessageType.records, packet.subarray(9, -4)]),
-};
-
-for (const [name, format] of Object.entries(formats)) {
-  test(`chunks ${name}: the records of a lost chunk are requested again at once`, () => {
-    for (const lost of [0, 1, 2]) {
-      const pair = new Pair();
-      pair.put(0, 100);
-      pair.sync((packet, index) => (index === lost ? undefined : format(packet)));
-      pair.assertComplete();
-    }
-  });
-
-  test(`chunks ${name}: a transfer completes if overwritten records leave holes between its chunks`, () => {
-    const pair = new Pair();
-    for (const first of [0, 32, 64]) for (let i = 0; i < 3; i++) pair.put(first, first + 32);
-    pair.forget("k95");
-    pair.sync(format);
-    pair.assertComplete();
-  });
-
-  test(`chunks ${name}: a deleted record disappears even if the first chunk of the reset is lost`, () => {
+test("the records of a lost chunk are requested again at once", () => {
+  for (const lost of [0, 1, 2]) {
     const pair = new Pair();
     pair.put(0, 100);
-    pair.sync(format);
-    pair.forget("k5");
-    pair.sync((packet, index) => (index === 0 ? undefined : format(packet)));
+    pair.sync((packet, index) => (index === lost ? undefined : packet));
     pair.assertComplete();
-  });
-}
+  }
+});
+
+test("a transfer completes if overwritten records leave holes between its chunks", () => {
+  const pair = new Pair();
+  for (const first of [0, 32, 64]) for (let i = 0; i < 3; i++) pair.put(first, first + 32);
+  pair.forget("k95");
+  pair.sync();
+  pair.assertComplete();
+});
+
+test("a deleted record disappears even if the first chunk of the reset is lost", () => {
+  const pair = new Pair();
+  pair.put(0, 100);
+  pair.sync();
+  pair.forget("k5");
+  pair.sync((packet, index) => (index === 0 ? undefined : packet));
+  pair.assertComplete();
+});
 
 test("an owner stays incomplete while a chunk keeps getting lost, and the next sync completes it", () => {
   const pair = new Pair();

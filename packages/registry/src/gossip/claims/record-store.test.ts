@@ -59,6 +59,7 @@ function watchOwner() {
     for (const [key, version] of records) {
       writeRecord(writer, { key, version, value: new Uint8Array(1), extra: new Uint8Array(0) });
     }
+    writer.u32(0); // the base, which every receiver has
     recordStore.onRecords(new Reader().reset(writer.bytes, 0, writer.pos), {
       from: owner.address,
       salt: undefined,
