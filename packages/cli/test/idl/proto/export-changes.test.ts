@@ -181,7 +181,7 @@ test("a new field of a shared message has presence only if a method needs it, an
     [z.string(), z.string().default(""), /\n {2}string y/, /so it defaults to zero/],
     [z.int().min(1), z.int().default(0), /\n {2}int64 y/, /so it defaults to zero/],
     [z.string().min(1), z.string().optional(), /optional string y/, /so their calls fail/],
-    [z.string().optional(), z.string(), /optional string y/, /so their calls fail/],
+    [z.string().optional(), z.string().min(1), /optional string y/, /so their calls fail/],
   ] as const;
   for (const [a, b, field, warning] of cases) {
     const { text, problems, notes } = exported(sharingField(a, b), sharedEmptyMessage());
@@ -195,6 +195,8 @@ test("a new field of a shared message has presence only if a method needs it, an
 test("a new field of a shared message is refused if one method needs its zero value, and another its absence", () => {
   const contract = sharingField(z.boolean(), z.boolean().optional());
   assert.match(exported(contract, sharedEmptyMessage()).problems.join(), /^Task\.y is new.*Make it optional in all/);
+  const reversed = sharingField(z.boolean().optional(), z.boolean());
+  assert.match(exported(reversed, sharedEmptyMessage()).problems.join(), /^Task\.y is new/);
   for (const y of [z.literal([0, 1]), z.literal(false), z.enum(["", "X"]), z.enum(["unspecified", "a"])])
     assert.match(exported(sharingField(y, y.optional()), sharedEmptyMessage()).problems.join(), /^Task\.y is new/);
   const { text, problems } = exported(
