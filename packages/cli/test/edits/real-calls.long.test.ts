@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { bool, optional, service, struct, unary } from "pipit";
-import { isBreaking } from "../../src/snapshot/finding.ts";
+import { failsCheck } from "../../src/snapshot/finding.ts";
 import { findingsOf } from "../snapshot/findings-of.ts";
 import { assertSearch } from "./assert-search.ts";
 import { routes } from "./deployment.ts";
@@ -77,7 +77,7 @@ test("if the check passes a change of idempotency, no call fails", async () => {
   );
   const trials = methods
     .flatMap((old) => methods.map((now) => ({ old, now })))
-    .filter(({ old, now }) => !findingsOf(old, now).some(isBreaking))
+    .filter(({ old, now }) => !findingsOf(old, now).some(failsCheck))
     .map(
       ({ old, now }, seed): Trial => ({
         ...trialFor({ seed, library: "codec", part: "request", old: type, now: type }),

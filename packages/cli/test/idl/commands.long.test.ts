@@ -4,6 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, sep } from "node:path";
 import { after, test } from "node:test";
+import { notJudgedInIdl } from "../../src/commands/not-judged.ts";
 import { runCommand } from "../../src/run-command.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "pipit-idl-"));
@@ -112,16 +113,25 @@ test("check --against fails with what breaks clients of a version in git", async
   git("commit", "--quiet", "-m", "first");
   assert.equal((await pipit("check", name, "d.proto", "--against", "HEAD")).code, 0);
   writeFileSync(join(folder, "d.proto"), read("d.proto").replaceAll("uint32 id = 1;", "uint32 id = 2;"));
+  const lost =
+    "is not in the contract, which gained id = 2. If that is a rename, the value is lost in old clients' calls. " +
+    "Restore the file, and keep the old name, or an alias for it";
   assert.deepEqual(await pipit("check", name, "d.proto", "--against", "HEAD"), {
     code: 1,
     out: `shop.FindRequest.id = 1: its number is now 2. Old clients read and write 1
 shop.FindResponse.id = 1: its number is now 2. Old clients read and write 1
+shop.FindRequest.id = 1: ${lost}
+shop.FindResponse.id = 1: ${lost}
 This breaks Protobuf clients of HEAD. A number must not change: restore d.proto from git, and export again
-${judged("d.proto")}`,
+${judged("d.proto")}
+${notJudgedInIdl("Protobuf")}`,
     errors: "",
   });
   await pipit("export", name, "e.proto");
-  assert.match((await pipit("check", name, "e.proto", "--against", "HEAD")).out, /^e\.proto does not exist in HEAD\n/);
+  assert.match(
+    (await pipit("check", name, "e.proto", "--against", "HEAD")).out,
+    /^e\.proto does not exist in HEAD\. Omit/,
+  );
   const unknown = await pipit("check", name, "d.proto", "--against", "nothing");
   assert.deepEqual([unknown.code, unknown.errors.split("\n")[0]], [2, 'Unknown git revision "nothing" for d.proto']);
 });

@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { pathToFileURL } from "node:url";
+import { notJudgedInSnapshot } from "../../src/commands/not-judged.ts";
 import { pipit } from "../pipit.ts";
 
 const find = (max: number): string => `find: unary(z.object({ text: z.string().max(${max}) }), string)`;
@@ -62,7 +63,11 @@ test("check fails for a stale snapshot, and for a breaking change", async (t) =>
   write(find(10));
   assertResult(await check(), 1, /is stale for shop.Shop\/find/);
   await run("export");
-  assertResult(await check(), 0, /Deploy servers first.*\nCompatible with Pipit clients of HEAD$/);
+  assertResult(
+    await check(),
+    0,
+    /Deploy servers first.*\nThe check does not judge: .*\nCompatible with Pipit clients of HEAD$/,
+  );
   write(find(8));
   await run("export");
   assertResult(await check(), 1, /breaking: shop.Shop\/find request.text: server requires maxLength 8/);
@@ -100,7 +105,7 @@ test("a snapshot of format version 1 is read however it was saved, and is not re
   for (const bytes of [Buffer.from(JSON.stringify(snapshot)), Buffer.from(windows), Buffer.from(windows, "utf16le")]) {
     writeFileSync(file, bytes);
     commit();
-    assertResult(await check(), 0, /is up to date\nCompatible/);
+    assertResult(await check(), 0, /is up to date\nThe check does not judge: .*\nCompatible/);
     assertResult(await run("export"), 0, /is up to date/);
     assert.deepEqual(readFileSync(file), bytes);
   }
@@ -125,9 +130,9 @@ test("a file that is no readable snapshot is reported, and never overwritten", a
   assertResult(await check(), 1, /is missing or empty. Run "pipit export/);
 });
 
-test("a first snapshot passes, but a revision or file that was not fetched does not", async (t) => {
+test("a revision fails the check if it lacks the file, or was not fetched", async (t) => {
   const { folder, git, contract, check } = await project(t);
-  assertResult(await check("HEAD~"), 0, /No clients were checked: .* does not exist in HEAD~/);
+  assertResult(await check("HEAD~"), 1, /No clients were checked: .* does not exist in HEAD~\. Omit --against/);
   git("clone", "--depth=1", pathToFileURL(folder).href, "clone");
   const inClone = (revision: string) =>
     pipit(["check", contract(), join(folder, "clone/api.json"), "--against", revision]);
@@ -144,7 +149,7 @@ test("a .proto or .thrift file that git cannot read fails the check, as a snapsh
   for (const name of ["api.proto", "api.thrift"]) {
     const run = (command: string, ...flags: string[]) => pipit([command, contract(), join(folder, name), ...flags]);
     await run("export");
-    assertResult(await run("check", "--against", "HEAD"), 0, /does not exist in HEAD/);
+    assertResult(await run("check", "--against", "HEAD"), 1, /does not exist in HEAD/);
     commit();
     // The objects that a blobless clone and a treeless clone lack.
     for (const id of [git("rev-parse", `HEAD:${name}`), git("rev-parse", "HEAD^{tree}")]) {
@@ -202,8 +207,10 @@ test("the check lists what breaks and what is new, and has one line for each kin
     "not judged: 100 unchanged rules. For a list, run the check without --against",
     "note: shop.Shop/m100, shop.Shop/m101, shop.Shop/m102, shop.Shop/m103, shop.Shop/m104 and 95 more: new or extended. " +
       "Deploy servers first; new clients may prevent their rollback",
-    "warning: shop.Shop/m0 request: a refinement is new, and may reject old clients' requests",
     "breaking: shop.Shop/find request.text: server requires maxLength 8, client does not",
+    "breaking: shop.Shop/m0 request: a refinement is new, so old clients' calls may fail. " +
+      "Apply it in the handler, or to a new field",
+    notJudgedInSnapshot,
   ]);
   assert.equal((await run("check")).out.match(/^not judged: .*: a refinement$/gm)?.length, 200);
 });
@@ -218,13 +225,13 @@ test("a snapshot without hiddenRules, as release 1.3 wrote it, is not stale, and
   );
   writeFileSync(file, JSON.stringify(earlier));
   commit();
-  const quiet = /up to date\nnot judged: 1 unchanged rule\..*\nCompatible/;
+  const quiet = /up to date\nnot judged: 1 unchanged rule\..*\nThe check does not judge: .*\nCompatible/;
   assertResult(await check(), 0, quiet);
   assertResult(await run("export"), 0, /was written/);
   assertResult(await check(), 0, quiet);
   write(method("z.string().refine(Boolean)"));
   await run("export");
-  assertResult(await check(), 0, /warning: shop.Shop\/m request.b: a refinement is new/);
+  assertResult(await check(), 1, /breaking: shop.Shop\/m request.b: a refinement is new/);
 });
 
 test("hidden rules are stored outside the methods, which release 1.3 compares in full", async (t) => {
