@@ -159,7 +159,9 @@ for (const [name, transport] of Object.entries({ native: tcp(), gRPC: grpc({ pro
     assert.deepEqual(events.map(summaryOf).sort(), expected);
     const ids = messages.flatMap((message) => /error id (\w+)/.exec(message)?.[1] ?? []);
     assert.equal(ids.length, 4);
-    assert.deepEqual(events.flatMap(({ tags }) => tags["errorId"] ?? []).sort(), ids.sort());
+    // An RpcError reaches its caller unchanged, without an id.
+    const unexpected = events.filter(({ tags }) => tags["rpc.method"] !== "Shop/pay");
+    assert.deepEqual(unexpected.flatMap(({ tags }) => tags["errorId"] ?? []).sort(), ids.sort());
   });
 }
 
