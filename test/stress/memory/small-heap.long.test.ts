@@ -13,8 +13,8 @@ after(() => program[Symbol.asyncDispose]());
 
 const { Store, Streams } = atClient;
 const options = { timeoutMs: 120_000 };
-/** Empty rows that take 400 MB, and 50 MB: the limit is between 60 and 90 MB, by the version of Node. */
-const [tooMany, justFewEnough] = [50_000, 6000];
+/** Empty rows that take 400 MB, and 40 MB: the limit is between 46 and 64 MB, by the version of Node. */
+const [tooMany, justFewEnough] = [50_000, 5000];
 const tooLarge = /would take more than \d+ MiB of memory when decoded.*--max-old-space-size/;
 
 for (const [name, { create, streams }] of Object.entries(transports)) {

@@ -1,5 +1,6 @@
 // Runs in its own process: replaces `process.getBuiltinModule`, and functions of `node:v8`.
 import assert from "node:assert/strict";
+import { totalmem } from "node:os";
 import { test } from "node:test";
 import v8 from "node:v8";
 import type * as Runtime from "./system-runtime.ts";
@@ -28,4 +29,25 @@ test("on Bun, only the first heap sample visits every object", async () => {
   const sample = heapStatistics();
   v8.getHeapStatistics = getHeapStatistics;
   assert.deepEqual([visits, sample.limitBytes, sample.usedBytes > 0], [isBun ? 0 : 1, limitBytes, true]);
+});
+
+test("a small heap limit counts as half where most of it may be V8's young generation", {
+  skip: needsNode,
+}, async (t) => {
+  const mib = 2 ** 20;
+  const hasLargeYoungGeneration = Number.parseInt(process.versions.v8, 10) >= 13 && totalmem() > 1024 * mib;
+  const half = hasLargeYoungGeneration ? 160 : 320;
+  for (const [heapMib, containerMib, expectedMib] of [
+    [320, 0, half],
+    [320, 512, 320],
+    [131, 0, 131],
+    [560, 0, 560],
+  ] as const) {
+    t.mock.method(v8, "getHeapStatistics", () => ({ used_heap_size: 1, heap_size_limit: heapMib * mib }));
+    t.mock.method(process, "constrainedMemory", () => containerMib * mib);
+    const url = new URL(`system-runtime.ts?${heapMib}-${containerMib}`, import.meta.url);
+    const { heapStatistics } = (await import(url.href)) as typeof Runtime;
+    assert.equal(heapStatistics().limitBytes, expectedMib * mib);
+    t.mock.restoreAll();
+  }
 });
