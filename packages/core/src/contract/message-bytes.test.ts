@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { any, Simple, string, struct, Tagged } from "@pipit/codec";
+import { any, array, optional, Reader, Simple, string, struct, Tagged } from "@pipit/codec";
 import { cborCopy } from "@pipit/codec/internal";
 import * as fc from "fast-check";
 import { service, unary } from "./contract.ts";
-import { asReceived } from "./message-bytes.ts";
+import { asReceived, decodeMessageBytes, encodeMessage } from "./message-bytes.ts";
+import { decodeMessage, typesOf } from "./message-type.ts";
 
 const { loose, typed } = service("test.Copies", {
   loose: unary(any, any),
@@ -79,4 +80,22 @@ test("many references to one object are left to the codec, which limits their me
 
 test("a message with its own codec is encoded, which drops other fields", () => {
   assert.deepEqual(asReceived(typed, "response", { name: "Ada", secret: 1 }), { name: "Ada" });
+});
+
+test("a stored message opens although it exceeds the limit on the decoded size of a received one", () => {
+  // Each row is charged 1 MB for this default. The rows share the text, so the test needs no such heap.
+  const text = "x".repeat(2 ** 20);
+  const Row = struct({ note: optional(struct({ text: string }), { default: () => ({ text }) }) });
+  const rowsOf = (row: typeof Row) => service("test.Rows", { list: unary(any, array(row)) }).methods.list;
+  const [list, withoutDefault] = [rowsOf(Row), rowsOf(struct({ note: optional(struct({ text: string })) }) as never)];
+  const stored = encodeMessage(
+    withoutDefault,
+    "response",
+    Array.from({ length: 5000 }, () => ({})),
+  );
+  const { response } = typesOf(list);
+  assert.throws(() => decodeMessage(response.codec, response, new Reader(stored), "internal", "Reply"), {
+    code: "resource_exhausted",
+  });
+  assert.equal((decodeMessageBytes(list, "response", stored) as unknown[]).length, 5000);
 });

@@ -16,8 +16,6 @@ const files = testFolders()
   .filter((folder) => folder !== "test/repository")
   .flatMap(filesUnder)
   .filter((path) => path.endsWith(".test.ts") && !path.includes(".long."))
-  // All files run in one process, which prints that warning only once.
-  .filter((path) => !path.endsWith("zod3-warning.test.ts"))
   .filter((path) => /^import .* from "(zod|valibot|\.\/5-once-replays)/mu.test(textOf(path)));
 
 describe(`with Valibot ${oldest.valibot}`, { concurrency: true }, () => {
