@@ -5,6 +5,7 @@ import { bufferOwnership } from "./buffer-ownership.ts";
 import { extraFields } from "./extra-fields.ts";
 import { interruptedStreams } from "./interrupted-streams.ts";
 import { lateServices } from "./late-services.ts";
+import { memoryLimits } from "./memory-limits.ts";
 import { messageSize } from "./message-size.ts";
 import { metadataGuarantee } from "./metadata.ts";
 import { silentConnections } from "./silent-connections.ts";
@@ -48,6 +49,7 @@ export const guarantees: readonly Guarantee[] = [
   extraFields,
   interruptedStreams,
   lateServices,
+  memoryLimits,
   messageSize,
   metadataGuarantee,
   silentConnections,

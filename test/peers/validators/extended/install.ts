@@ -1,9 +1,13 @@
 import { installedTool } from "../../../../tooling/tools.ts";
 import { largeRequestZods, oldest, runs } from "./versions.ts";
 
-/** `ZOD` is JSON, with the folder of each version. `VALIBOT` is a folder. */
+/** `ZOD` is JSON, with the folder of each version. `VALIBOT` and `ARKTYPE` are folders. */
 export async function install(): Promise<Record<string, string>> {
   const folders: Record<string, string> = {};
   for (const { zod } of [...runs, ...largeRequestZods]) folders[zod] = await installedTool("zod", zod);
-  return { ZOD: JSON.stringify(folders), VALIBOT: await installedTool("valibot", oldest.valibot) };
+  return {
+    ZOD: JSON.stringify(folders),
+    VALIBOT: await installedTool("valibot", oldest.valibot),
+    ARKTYPE: await installedTool("arktype", "3.0.7"),
+  };
 }

@@ -2,12 +2,11 @@
 // serves a small call. The diagnostics show its CPU time, which should stay below 5 s, and the ratio to a tenth of the size.
 // Linear work has a ratio of 10, or somewhat more when the heap fills. Quadratic work has 100.
 import assert from "node:assert/strict";
-import { fork } from "node:child_process";
-import { once } from "node:events";
 import { after, test, type TestContext } from "node:test";
 import { any, createClient, type RpcError } from "pipit";
 import { bundled } from "../../../../packages/conformance/test/support/bundle.ts";
-import { maxMessageBytes, type Protocol, protocols, storeOf, tableOf } from "./protocols.ts";
+import { type MeasuredServer, type Memory, memories, startMeasured } from "../measured-server.ts";
+import { maxMessageBytes, type Protocol, protocols, storeOf, tableOf, uploadsOf } from "./protocols.ts";
 import { rawRequests } from "./raw-requests.ts";
 import { type Schema, type Shape, shapes } from "./shapes.ts";
 
@@ -20,22 +19,12 @@ const maxBytes = 0.97 * maxMessageBytes;
 /** Sends a request whose size is proportional to `count`. Resolves with the server's refusal, if there is one. */
 type Send = (count: number) => Promise<string | undefined>;
 
-interface Server {
-  readonly port: number;
-  readonly cpuSeconds: () => Promise<number>;
-}
-
-async function startServer(t: TestContext, args: [shape: string, schema: Schema, protocol: string]): Promise<Server> {
-  const child = fork(program.path, args, {
-    execArgv: ["--max-old-space-size=512"],
-    stdio: ["ignore", "ignore", "pipe", "ipc"],
-  });
-  t.after(() => child.kill("SIGKILL"));
-  let output = "";
-  child.stderr?.on("data", (text) => (output += text));
-  const ended = once(child, "close").then(() => assert.fail(`The server ended: ${output.slice(0, 1000)}`));
-  const next = async (): Promise<number> => (await Promise.race([ended, once(child, "message")]))[0];
-  return { port: await next(), cpuSeconds: () => (child.send("cpu", () => {}), next()) };
+function startServer(
+  t: TestContext,
+  args: [shape: string, schema: Schema, protocol: string],
+  memory: Memory = memories["a heap of 512 MB"],
+): Promise<MeasuredServer> {
+  return startMeasured(t, program.path, args, memory);
 }
 
 interface Cost {
@@ -44,14 +33,14 @@ interface Cost {
 }
 
 /** Sends a request of each size in turn, and prints the server's CPU time. The ratio is that of the last two. */
-async function measure(t: TestContext, server: Server, send: Send, counts: readonly number[]): Promise<Cost[]> {
+async function measure(t: TestContext, server: MeasuredServer, send: Send, counts: readonly number[]): Promise<Cost[]> {
   const costs: Cost[] = [];
   for (const count of counts) {
-    const before = await server.cpuSeconds();
+    const before = (await server.report()).cpuSeconds;
     const sent = send(Math.floor(count));
     // If the server has ended, that is the better error.
     await sent.catch(() => {});
-    costs.push({ seconds: (await server.cpuSeconds()) - before, refusal: await sent });
+    costs.push({ seconds: (await server.report()).cpuSeconds - before, refusal: await sent });
   }
   const [full, tenth] = costs.slice(-2) as [Cost, Cost];
   const times = costs.map(({ seconds, refusal }) => `${seconds.toFixed(2)}${refusal ? " (refused)" : ""}`);
@@ -108,6 +97,52 @@ for (const [shapeName, shape] of Object.entries(shapes))
     for (const [name, protocol] of Object.entries(protocols))
       if (canCarry(name, protocol, shape, schema))
         test(`${shapeName}, ${schema}, ${name}`, (t) => checkShape(t, shapeName, schema, name));
+
+/** Searches for the largest request that the limit on the decoded size admits, and then sends a stream of those. */
+async function checkNearLimit(t: TestContext, shapeName: string, memory: Memory): Promise<void> {
+  const shape = shapes[shapeName] as Shape;
+  const request = tableOf((shape.sent ?? shape).codec);
+  const server = await startServer(t, [shapeName, "Pipit", "native"], memory);
+  await using client = createClient({
+    target: `127.0.0.1:${server.port}`,
+    retries: false,
+    defaults: { timeoutMs: 600_000 },
+    limits: { keepaliveMs: 600_000 },
+  });
+  async function isAdmitted(call: Promise<unknown>): Promise<boolean> {
+    const error = await call.then(
+      () => undefined,
+      (thrown: RpcError) => thrown,
+    );
+    await server.report();
+    if (error !== undefined)
+      assert.match(`${error.code} ${error.message}`, /^resource_exhausted .* \d+ MiB .*--max-old-space-size/u);
+    return error === undefined;
+  }
+  const save = (count: number) => isAdmitted(client.service(storeOf(request)).save({ rows: shape.rows(count) }));
+  let above = largestCount((count) => request.encode({ rows: shape.rows(count) }).length);
+  let below = (await save(above)) ? above : 100;
+  while (above > 1.05 * below) {
+    const count = Math.round(Math.sqrt(below * above));
+    if (await save(count)) below = count;
+    else above = count;
+  }
+  const item = { rows: shape.rows(below) };
+  assert.ok(await isAdmitted(client.service(uploadsOf(request)).upload([item, item, item, item])));
+  t.diagnostic(`${t.name}: ${below} admitted${above > below ? `, ${above} refused` : ""}`);
+}
+
+/** The shapes that grow most when they are decoded, and that each differ most from their estimate. */
+const expanding = [
+  "wide rows that each have other fields",
+  "empty rows that get many defaults",
+  "rows with a numeric field name",
+  "small maps",
+];
+
+for (const [name, memory] of Object.entries(memories))
+  for (const shapeName of expanding)
+    test(`near the limit of ${name}: ${shapeName}`, (t) => checkNearLimit(t, shapeName, memory));
 
 for (const [name, { server: args, body, send }] of Object.entries(rawRequests)) {
   test(name, async (t) => {

@@ -1,9 +1,11 @@
-/** A server with default options. Its arguments name a shape, a schema and a protocol or "Connect". It sends its port to its parent. */
+/** A server with default options. Its arguments name a shape, a schema and a protocol or "Connect". */
+import { setTimeout as sleep } from "node:timers/promises";
 import { compileToSource, precompiled } from "@pipit/codec";
 import { array, bool, type Codec, createServer, message, optional } from "pipit";
 import { http } from "pipit/http";
 import * as z from "zod";
-import { protocols, protoOf, storeOf, tableOf } from "./protocols.ts";
+import { reportToParent } from "../report-to-parent.ts";
+import { protocols, protoOf, storeOf, tableOf, uploadsOf } from "./protocols.ts";
 import { type Schema, type Shape, shapes } from "./shapes.ts";
 
 const [shapeName, schema, protocolName] = process.argv.slice(2) as [string, Schema, string];
@@ -23,14 +25,19 @@ const options =
 const server = createServer().handle(storeOf(await requests[schema](), options), {
   save: ({ rows }) => ({ count: rows.length }),
 });
+if (protocolName === "native") {
+  server.handle(uploadsOf(table), {
+    async upload(items) {
+      let count = 0;
+      // The stream's further items arrive while the handler holds one.
+      for await (const { rows } of items as AsyncIterable<{ rows: unknown[] }>)
+        count += await sleep(100).then(() => rows.length);
+      return { count };
+    },
+  });
+}
 const { port } = await server.listen({
   host: "127.0.0.1",
   transport: protocols[protocolName]?.transport(shape) ?? http({ proto: protoOf(shape) }),
 });
-// Each message of the parent asks for the CPU seconds so far.
-process.on("message", () => {
-  const { user, system } = process.cpuUsage();
-  process.send?.((user + system) / 1e6);
-});
-process.on("disconnect", () => process.exit());
-process.send?.(port);
+reportToParent(port);

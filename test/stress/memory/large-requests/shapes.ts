@@ -207,7 +207,7 @@ export const shapes: Readonly<Record<string, Shape>> = {
     schemas: ["Pipit"],
     rows: repeated({}),
   },
-  // These three are costly only after decoding, so one protocol suffices. The first takes over 5 s: Zod's time has no limit.
+  // These three are costly only after decoding, so one protocol suffices.
   "empty rows whose many fields Zod looks for": {
     ...narrow,
     zod: z.object(objectOf(wide, z.boolean().optional())),

@@ -1,22 +1,21 @@
-// Serves each schema of large-requests.ts as a method, with the Zod in the folder `process.argv[2]`.
-// Sends its port to its parent, and answers each message with the CPU seconds that it has used.
-import { createRequire } from "node:module";
-import { join } from "node:path";
-import { createServer, service, unary } from "pipit";
-import type * as Zod from "zod";
-import type * as ZodMini from "zod/mini";
-import { largeRequests } from "../large-requests.ts";
+// Serves each row of a library as a service. Its arguments are those of `rowsOf`.
+import { clientStream, createServer, i32, service, unary } from "pipit";
+import { reportToParent } from "../../../../stress/memory/report-to-parent.ts";
+import { type Library, rowsOf } from "../libraries.ts";
 
-const require = createRequire(join(process.argv[2] as string, "package.json"));
-const z = require("zod") as typeof Zod;
-const rows = Object.values(largeRequests(z, require("zod/mini") as typeof ZodMini));
 // On a busy machine, one validation can outlast the default wait for a ping.
 const server = createServer({ limits: { keepaliveTimeoutMs: 3_600_000 } });
-for (const [index, [schema]] of rows.entries())
-  server.handle(service(`test.Row${index}`, { send: unary(schema() as Zod.ZodType, z.null()) }), { send: () => null });
-process.on("disconnect", () => process.exit());
-process.on("message", () => {
-  const { user, system } = process.cpuUsage();
-  process.send?.((user + system) / 1e6);
-});
-process.send?.((await server.listen({ host: "127.0.0.1" })).port);
+for (const [index, [createSchema]] of Object.values(
+  rowsOf(process.argv[2] as Library, process.argv[3] as string),
+).entries()) {
+  const schema = createSchema() as typeof i32;
+  server.handle(service(`test.Row${index}`, { send: unary(schema, i32), upload: clientStream(schema, i32) }), {
+    send: () => 1,
+    async upload(items) {
+      let count = 0;
+      for await (const _ of items) count++;
+      return count;
+    },
+  });
+}
+reportToParent((await server.listen({ host: "127.0.0.1" })).port);

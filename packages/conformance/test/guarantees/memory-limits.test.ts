@@ -1,0 +1,4 @@
+import { holdsEverywhere } from "../support/suite.ts";
+import { memoryLimits } from "./memory-limits.ts";
+
+holdsEverywhere(memoryLimits);

@@ -1,0 +1,26 @@
+/** What the rows of large-requests.test.ts have in common. */
+
+/** A schema, and a function that makes its request. The request has a size in proportion to `count`. */
+export type Row = readonly [schema: () => object, request: (count: number) => unknown];
+
+export const times = <T>(count: number, make: (index: number) => T): T[] =>
+  Array.from({ length: count }, (_, i) => make(i));
+export const entries = <T>(count: number, value: T): (readonly [string, T])[] =>
+  times(count, (i) => [`_${i.toString(36)}`, value] as const);
+export const fields = <T>(count: number, value: T): Record<string, T> => Object.fromEntries(entries(count, value));
+export const nest = (depth: number, inner: unknown, wrap: (inner: unknown) => unknown): unknown =>
+  depth === 0 ? inner : wrap(nest(depth - 1, inner, wrap));
+
+export const zeros = (count: number): number[] => new Array<number>(count).fill(0);
+export const repeated =
+  (row: unknown) =>
+  (count: number): unknown[] =>
+    new Array<unknown>(count).fill(row);
+export const emptyRows = repeated({});
+export const rows = repeated({ kind: "c", id: 0 });
+export const keys = (count: number): object => fields(count, 0);
+export const tree = (count: number): object => ({
+  n: 0,
+  ...(count > 1 && { l: tree(count >> 1) }),
+  ...(count > 2 && { r: tree((count - 1) >> 1) }),
+});
