@@ -1,0 +1,136 @@
+import assert from "node:assert/strict";
+import { createInterface } from "node:readline";
+import { Readable } from "node:stream";
+import { test } from "node:test";
+import {
+  bidi,
+  clientStream,
+  createClient,
+  createServer,
+  type Interceptor,
+  type InterceptorRequest,
+  type Items,
+  type RpcError,
+  service,
+  string,
+} from "pipit";
+import { memory } from "pipit/testing";
+
+const Files = service("test.Files", { store: clientStream(string, string), echo: bidi(string, string) });
+const used = "This stream of requests has been used. To repeat a call, give it a new stream";
+
+async function collect<T>(items: AsyncIterable<T>): Promise<T[]> {
+  const all: T[] = [];
+  for await (const item of items) all.push(item);
+  return all;
+}
+
+async function* passOn<T>(items: Items<T>): AsyncGenerator<T> {
+  for await (const item of items) yield item;
+}
+
+const messagesOf = (request: InterceptorRequest): AsyncIterable<unknown> =>
+  request.streaming ? request.messages : assert.fail("No stream");
+const replaced = (request: InterceptorRequest, items: Items<unknown>): InterceptorRequest => ({
+  ...request,
+  streaming: true,
+  messages: passOn(items),
+});
+const takeOne = (items: AsyncIterable<unknown>): Promise<unknown> => items[Symbol.asyncIterator]().next();
+
+const wrap: Interceptor = (request, next) => next(replaced(request, messagesOf(request)));
+const buffer: Interceptor = async (request, next) => next(replaced(request, await collect(messagesOf(request))));
+const takeHeader: Interceptor = async (request, next) => {
+  await takeOne(messagesOf(request));
+  return next(request);
+};
+const repeat: Interceptor = async (request, next) => {
+  const reply = await next(request);
+  if (reply.streaming) await collect(reply.messages);
+  return next(request);
+};
+const hedge: Interceptor = async (request, next) => (await Promise.all([next(request), next(request)]))[1];
+/** Makes one interceptor of two, so that the inner one's work is done before each `next` of the same interceptor. */
+const fused =
+  (outer: Interceptor, inner: Interceptor): Interceptor =>
+  (request, next) =>
+    outer(request, async (passed) => inner(passed, next));
+
+interface Setup {
+  readonly client?: readonly Interceptor[];
+  readonly server?: readonly Interceptor[];
+  readonly source?: () => Items<string>;
+  readonly read?: (items: AsyncIterable<string>) => Promise<string[]>;
+}
+
+/** Asserts what the handlers of a client stream and of a two-way stream read, or else the reason of the error. */
+async function assertUploads(expected: string, setup: Setup): Promise<void> {
+  const { source = () => passOn(["head", "a", "b"]), read = collect } = setup;
+  const link = memory();
+  await using server = createServer().handle(Files, {
+    store: async (items) => (await read(items)).join(),
+    async *echo(items) {
+      yield (await read(items)).join();
+    },
+  });
+  for (const interceptor of setup.server ?? []) server.use(interceptor);
+  await server.listen({ transport: link });
+  await using client = createClient({ target: link.address, transport: link });
+  for (const interceptor of setup.client ?? []) client.use(interceptor);
+  const { store, echo } = client.service(Files);
+  const messageOf = (error: RpcError): string => (error.message.includes(used) ? used : error.message);
+  assert.equal(await store(source()).catch(messageOf), expected);
+  assert.equal(await collect(echo(source())).then(String, messageOf), expected);
+}
+
+test("a handler or a server interceptor may take a header from requests that an interceptor has wrapped", async () => {
+  await assertUploads("a,b", { server: [wrap], read: (items) => takeOne(items).then(() => collect(items)) });
+  await assertUploads("a,b", { server: [wrap, takeHeader] });
+});
+
+test("a client interceptor may take a header from a single-use stream, and pass the rest on", async () => {
+  for (const client of [[takeHeader], [wrap, takeHeader], [takeHeader, wrap], [takeHeader, buffer]]) {
+    await assertUploads("a,b", { client });
+  }
+  await assertUploads("a,b", { client: [takeHeader], source: () => Readable.from(["head", "a", "b"]) });
+  await assertUploads("b", { client: [takeHeader, takeHeader] });
+  await assertUploads("", { client: [takeHeader], source: () => passOn([]) });
+});
+
+test("a single-use stream is not repeated, wherever an interceptor wraps or buffers it", async () => {
+  for (const client of [
+    [repeat],
+    [repeat, wrap],
+    [repeat, buffer],
+    [repeat, takeHeader],
+    [takeHeader, repeat],
+    [hedge, buffer],
+    [fused(repeat, wrap)],
+    [fused(repeat, buffer)],
+  ]) {
+    await assertUploads(used, { client });
+  }
+  await assertUploads(used, { client: [wrap, repeat, wrap], source: () => ["a", "b"] });
+  await assertUploads("a,b", { client: [repeat, wrap], source: () => ["a", "b"] });
+});
+
+test("a single-use stream is not sent after an interceptor has drained or closed it", async () => {
+  const drain: Interceptor = (request, next) => collect(messagesOf(request)).then(() => next(request));
+  const close: Interceptor = async (request, next) => {
+    await messagesOf(request)[Symbol.asyncIterator]().return?.();
+    return next(request);
+  };
+  await assertUploads(used, { client: [drain] });
+  await assertUploads(used, { client: [close] });
+});
+
+test("the lines of a readline interface are sent once", async () => {
+  const source = (): Items<string> => {
+    const lines = createInterface({ input: Readable.from(["a\nb\n"]) });
+    // An interface drops the lines that arrive before it is first iterated.
+    lines[Symbol.asyncIterator]();
+    return lines;
+  };
+  await assertUploads("a,b", { client: [wrap], source });
+  await assertUploads(used, { client: [repeat], source });
+});
