@@ -145,6 +145,7 @@ export class LatencyEstimator {
     backend.latencyMs = 0;
     backend.isPenalized = false;
     backend.failureStreak = 0;
+    backend.failureRate = 0;
     backend.boundStreak = 0;
   }
 
