@@ -61,6 +61,16 @@ test("a query that outlives its handler commits with the reply, unless it fails 
   }
 });
 
+test("work that goes on after its handler has failed commits nothing, and the error is still stored", async () => {
+  const writes = Array.from({ length: 8 }, (_, index) => insert(String(index)));
+  for (const statements of [writes, ["SAVEPOINT s", ...writes, "RELEASE s"]]) {
+    const clicks = await clickTwice((connection, soldOut) =>
+      Promise.all([Promise.reject(soldOut), running(...statements)(connection)]),
+    );
+    assert.deepEqual(clicks, { results: ["soldOut", "soldOut"], runs: 1, rows: [], logged: "" });
+  }
+});
+
 test("other SQL that ends the transaction is named", async (t) => {
   const warn = t.mock.method(process, "emitWarning", () => {});
   await clickTwice(running("SAVEPOINT s", a, "RELEASE s"));
