@@ -192,26 +192,27 @@ test("an error is stored without the handler's writes, unless it is a deadlock o
   }
 });
 
-test("a connection is closed if an ORM's transaction may still be running after its call has failed", async () => {
-  for (const [statements, result, isClosed] of [
-    [["BEGIN", "COMMIT"], reply, false],
-    [["BEGIN"], reply, false],
-    [["BEGIN", "ROLLBACK"], notFound, true],
-    [["BEGIN"], notFound, true],
-    [["BEGIN"], "release", true],
-    [[], "release", false],
-  ] as const) {
-    const { connection, commit, release, released } = await running();
-    for (const text of statements) await connection.query({ text });
-    await (result === "release" ? release() : commit(result));
-    assert.deepEqual(released, [isClosed], statements.join());
+test("a query after its handler has failed is rejected and closes the connection, and the error is stored", async () => {
+  const { answers, connection, commit, released, takeSteps } = await running();
+  answers["undo"] = () => assert.rejects(connection.query("SELECT 1"), { message: misuse.late }).then(rows());
+  await commit(notFound);
+  assert.deepEqual([takeSteps(), released], [["undo", "session", "update", "COMMIT"], [true]]);
+});
+
+test("a query after its call was released is rejected and closes the connection", async () => {
+  for (const isLate of [false, true]) {
+    const { connection, release, released } = await running();
+    const releasing = release();
+    if (isLate) await assert.rejects(connection.query("SELECT 1"), { message: misuse.late });
+    await releasing;
+    assert.deepEqual(released, [isLate]);
   }
 });
 
 test("a handler's misuse of its transaction rolls the call back, although the handler has caught the error", async () => {
   const { connection, commit, released, takeSteps } = await running();
   await assert.rejects(connection.query("ROLLBACK"));
-  await assert.rejects(commit(reply), new TypeError(misuse.rolledBack));
+  await assert.rejects(commit(reply), new TypeError(misuse.control));
   assert.deepEqual([takeSteps(), released], [["ROLLBACK"], [true]]);
 });
 
@@ -231,7 +232,7 @@ test("a result is not sent if the handler's own SQL has undone or aborted the ca
 test("a handler's stray ROLLBACK while its reply is being stored prevents the commit", async () => {
   const { answers, connection, commit, takeSteps } = await running();
   answers["update"] = () => assert.rejects(connection.query("ROLLBACK")).then(rows({}));
-  await assert.rejects(commit(reply), { message: misuse.late });
+  await assert.rejects(commit(reply), { message: misuse.control });
   assert.deepEqual(takeSteps(), ["session", "update"]);
 });
 

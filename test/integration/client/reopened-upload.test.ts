@@ -115,7 +115,10 @@ test("a single-use stream is not repeated, wherever an interceptor wraps or buff
 });
 
 test("a single-use stream is not sent after an interceptor has drained or closed it", async () => {
-  const drain: Interceptor = (request, next) => collect(messagesOf(request)).then(() => next(request));
+  const drain: Interceptor = async (request, next) => {
+    await collect(messagesOf(request));
+    return next(request);
+  };
   const close: Interceptor = async (request, next) => {
     await messagesOf(request)[Symbol.asyncIterator]().return?.();
     return next(request);
