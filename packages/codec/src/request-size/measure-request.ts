@@ -5,7 +5,7 @@ import { type Layout, type Position, rootOf } from "./positions.ts";
 
 /** What one walk over a decoded request finds out before its validator runs. */
 export interface RequestSize {
-  /** The count that `limits.maxRequestValues` limits. Counting stops soon after the limit. */
+  /** The count that `limits.maxRequestValues` limits. Beyond the limit, no further object is visited. */
   readonly values: number;
   /** The objects and lists, including the request itself. */
   readonly objects: number;
@@ -71,73 +71,68 @@ class Walk implements RequestSize {
 
   /** Counts a value with everything inside it. The decoders bound the depth. */
   visit(value: unknown, position: Position, depth: number): void {
-    if (typeof value !== "object" || value === null) {
-      this.values += factorAt(position, depth) * position.primitiveValues;
-      return;
-    }
-    const layout = position.layoutOf(value);
-    const inner = depth + 1;
+    if (typeof value === "object" && value !== null) this.#visitObject(value, position, depth);
+    else this.values += factorAt(position, depth) * position.primitiveValues;
+  }
+
+  #visitObject(object: object, position: Position, depth: number): void {
+    const layout = position.layoutOf(object);
     this.values += factorAt(position, depth) * position.values;
     this.objects++;
     this.#issues += layout.maxIssues;
     this.#pathCost += (weightOfObject - 1) * pathCostAt(depth);
-    let omitted = layout.omittedValues;
-    if (Array.isArray(value)) omitted -= this.#visitList(value, layout, inner);
-    else if (value instanceof Map || value instanceof Set) this.#visitCollection(value, layout, inner);
-    else if (!ArrayBuffer.isView(value)) omitted -= this.#visitFields(value as Record<string, unknown>, layout, inner);
-    else if (layout.countsBytes) this.#visitBytes(value, layout, inner);
-    this.values += factorAt(position, inner) * omitted;
+    const inner = depth + 1;
+    // A field that is present takes back what it counts as an omitted one.
+    let direct = layout.omittedValues;
+    if (Array.isArray(object)) direct += this.#visitList(object, layout, inner);
+    else if (object instanceof Map || object instanceof Set) this.#visitCollection(object, layout, inner);
+    else if (!ArrayBuffer.isView(object)) direct += this.#visitFields(object as Record<string, unknown>, layout, inner);
+    else if (layout.countsBytes) this.#visitBytes(object, layout, inner);
+    this.values += factorAt(layout, inner) * direct;
   }
 
-  /** Returns what the fields that are present would count if they were omitted. */
+  /** Returns what the fields count that are no objects, less what all would count if they were omitted. */
   #visitFields(object: Readonly<Record<string, unknown>>, layout: Layout, depth: number): number {
-    const { fields, item } = layout;
-    const isPlain = layout.isPlain && depth < levelsPerValue;
+    const { fields, fieldsByName, item } = layout;
     let count = 0;
-    let present = 0;
-    let mayHaveIndex = true;
-    let highestIndex = 0;
+    let direct = 0;
     // `Object.values` would take longer than Zod's validation.
     for (const key in object) {
       const value = object[key];
-      count++;
-      // Numeric keys come first, in ascending order.
-      if (mayHaveIndex && (mayHaveIndex = mayBeIndex(key)) && isSmallIndex(key))
-        highestIndex = Math.max(highestIndex, Number(key));
-      if (value === undefined) this.hasUndefined = true;
-      if (isPlain && typeof value !== "object") {
-        this.values++;
-        continue;
-      }
-      if (this.values > this.#maxValues) break;
-      const field = fields.get(key);
-      // A validator gets a default for an undefined field too.
-      if (field !== undefined && value === undefined && field.omittedValues >= 1) continue;
-      if (field !== undefined && value !== undefined) present += field.omittedValues;
-      this.visit(value, field?.position ?? item, depth);
+      let field = count < fields.length ? fields[count] : undefined;
+      if (field?.name !== key) field = fields.length === 0 ? undefined : fieldsByName.get(key);
+      // Numeric keys come first.
+      if (count++ === 0 && mayBeIndex(key)) this.values += Math.floor(highestSmallIndexOf(object) / indexesPerValue);
+      if (typeof value === "object" && value !== null) {
+        if (this.values > this.#maxValues) break;
+        this.#visitObject(value, field?.position ?? item, depth);
+        direct -= field?.omittedValues ?? 0;
+      } else if (value === undefined) {
+        this.hasUndefined = true;
+        // The validator treats the field as omitted, and an omitted field may count for less than a value.
+        if (field === undefined || field.omittedValues < 1) direct += field?.primitiveValues ?? item.primitiveValues;
+      } else direct += field === undefined ? item.primitiveValues : field.primitiveValues - field.omittedValues;
     }
-    this.values += Math.floor(highestIndex / indexesPerValue);
-    this.#countMembers(count, fields.size === 0 ? item.width : 0, depth);
-    return present;
+    this.#countMembers(count, fields.length === 0 ? item.width : 0, depth);
+    return direct;
   }
 
-  /** Returns what the fixed items of a tuple that are present would count if they were omitted. */
+  /** Like {@link #visitFields}. The fields of a list are the fixed items of a tuple. */
   #visitList(list: readonly unknown[], layout: Layout, depth: number): number {
-    const { fields, item } = layout;
-    const isPlain = layout.isPlain && depth < levelsPerValue;
-    let present = 0;
-    for (let i = 0; i < list.length && this.values <= this.#maxValues; i++) {
+    const { fields, fieldsByName, item } = layout;
+    const { primitiveValues } = item;
+    let direct = 0;
+    for (let i = 0; i < list.length; i++) {
       const value = list[i];
-      if (isPlain && typeof value !== "object") {
-        this.values++;
-        continue;
-      }
-      const field = i < fields.size ? fields.get(String(i)) : undefined;
-      present += field?.omittedValues ?? 0;
-      this.visit(value, field?.position ?? item, depth);
+      const field = i < fields.length ? fieldsByName.get(String(i)) : undefined;
+      if (typeof value === "object" && value !== null) {
+        if (this.values > this.#maxValues) break;
+        this.#visitObject(value, field?.position ?? item, depth);
+      } else direct += field === undefined ? primitiveValues : field.primitiveValues;
+      if (field !== undefined) direct -= field.omittedValues;
     }
     this.#countMembers(list.length, item.width, depth);
-    return present;
+    return direct;
   }
 
   #visitCollection(collection: Map<unknown, unknown> | Set<unknown>, { item, key }: Layout, depth: number): void {
@@ -164,8 +159,17 @@ class Walk implements RequestSize {
   }
 }
 
-function factorAt({ collects }: Position, depth: number): number {
-  return collects ? 1 + Math.floor(depth / levelsPerValue) : 1;
+function factorAt(place: Position | Layout, depth: number): number {
+  return depth >= levelsPerValue && place.collects ? 1 + Math.floor(depth / levelsPerValue) : 1;
+}
+
+function highestSmallIndexOf(object: object): number {
+  let highest = 0;
+  for (const key in object) {
+    if (!mayBeIndex(key)) break;
+    if (isSmallIndex(key)) highest = Math.max(highest, Number(key));
+  }
+  return highest;
 }
 
 /** In a recursive schema, Zod 4.6 copies each issue with its path at each level, so a few deep values can take gigabytes. */

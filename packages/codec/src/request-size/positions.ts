@@ -21,24 +21,29 @@ const maxPositions = 10_000;
 
 /** A declared field of an object, or a fixed item of a tuple. */
 export interface Field {
+  readonly name: string;
   readonly position: Position;
+  /** What the field counts if it is no object. */
+  readonly primitiveValues: number;
   /** What the field counts if the request omits it. */
   readonly omittedValues: number;
 }
 
 /** What a position expects of an object or list. */
 export interface Layout {
-  readonly fields: ReadonlyMap<string, Field>;
+  /** In the schema's order, which is usually that of the request. */
+  readonly fields: readonly Field[];
+  readonly fieldsByName: ReadonlyMap<string, Field>;
   /** The position of items, and of undeclared fields. */
   readonly item: Position;
   /** The position of a `Map`'s keys. */
   readonly key: Position;
+  /** Whether the validator keeps every issue and promise of the fields and items. */
+  readonly collects: boolean;
   /** What all fields count together if the request omits them. */
   readonly omittedValues: number;
   /** About how many issues the fields can have if the validator is not stopped. */
   readonly maxIssues: number;
-  /** Whether each field and item counts as exactly one value, and an omitted one as none. */
-  readonly isPlain: boolean;
   /** Whether each element of a typed array counts. */
   readonly countsBytes: boolean;
 }
@@ -114,27 +119,26 @@ export class Position {
   #createLayout(): Layout {
     const outline = this.#outline;
     const parts = outline.expand(this.#schemas, this.#decided);
-    const fields = new Map<string, Field>();
+    const fields: Field[] = [];
     for (const name of new Set(parts.flatMap((part) => Object.keys(part.fields ?? {})))) {
       const position = outline.positionOf(
         parts.map((part) => fieldOf(part, name) ?? part.item),
         this.collects,
       );
-      fields.set(name, { position, omittedValues: sum(parts, (part) => this.#omittedValues(part, name)) });
+      const omittedValues = sum(parts, (part) => this.#omittedValues(part, name));
+      fields.push({ name, position, primitiveValues: position.primitiveValues, omittedValues });
     }
     const [items, keys] = [parts.map(({ item }) => item), parts.map(({ key }) => key)];
     const collects = this.collects || outline.search([...items, ...keys]).mayWait;
     const [item, key] = [outline.positionOf(items, collects), outline.positionOf(keys, collects)];
-    const all = [...fields.values()];
-    const omittedValues = sum(all, (field) => field.omittedValues);
     return {
       fields,
+      fieldsByName: new Map(fields.map((field) => [field.name, field])),
       item,
       key,
-      omittedValues,
-      maxIssues: sum(all, ({ position }) => position.width),
-      isPlain:
-        omittedValues === 0 && [item, ...all.map(({ position }) => position)].every((one) => one.primitiveValues === 1),
+      collects,
+      omittedValues: sum(fields, ({ omittedValues }) => omittedValues),
+      maxIssues: sum(fields, ({ position }) => position.width),
       countsBytes: parts.some(({ listsKeys }) => listsKeys) && !parts.some(({ acceptsInstances }) => acceptsInstances),
     };
   }
