@@ -2,7 +2,7 @@ import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
-import { entriesIn, packagesIn } from "./sources.ts";
+import { entriesIn, packagesIn } from "./packages.ts";
 
 const common = { bundle: true, format: "esm", platform: "node", target: "node20", logLevel: "error" } as const;
 

@@ -1,18 +1,15 @@
 import assert from "node:assert/strict";
-import { after, before, describe, test } from "node:test";
+import { after, before, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { run } from "../../tooling/run.ts";
 import type { Addresses } from "./cli-server.ts";
 import { Releases } from "./releases.ts";
-import { peersSince, type Release } from "./sources.ts";
+import { peer, type Release } from "./sources.ts";
 
-/* The commands of earlier releases work with today's servers, and today's commands with their servers. */
+/* The commands of 1.10 work with today's servers, and today's commands with its servers. */
 
-const earlier = peersSince("1.4");
-/** The releases whose reflection describes no validators. */
-const withoutJsonSchemas: readonly string[] = ["1.4", "1.5"];
 const programs = ["cli-server.ts", "cli-contracts.ts"].map((name) => fileURLToPath(new URL(name, import.meta.url)));
-const releases = new Releases(earlier);
+const releases = new Releases([peer]);
 after(() => releases[Symbol.asyncDispose]());
 
 const day = '{"day":"2030-01-31T12:00:00Z"}';
@@ -39,41 +36,44 @@ async function assertCalls(release: Release, address: string): Promise<void> {
 }
 
 let today: Addresses;
+let old: Addresses;
 before(async () => {
-  today = await serve("today");
+  [today, old] = [await serve("today"), await serve(peer)];
 });
 
-for (const release of earlier) {
-  describe(`with ${release}`, () => {
-    let old: Addresses;
-    before(async () => {
-      old = await serve(release);
-    });
+test(`every command and option of ${peer} is still there`, async () => {
+  const helpOf = async (release: Release) => (await run("node", [releases.command(release), "help"])).output;
+  const [earlierHelp, help] = [await helpOf(peer), await helpOf("today")];
+  const words = earlierHelp.match(/--[a-z\d-]+|(?<=^ {2})[a-z]+/gmu) ?? [];
+  assert.ok(words.length > 15, earlierHelp);
+  const missing = words.filter((word) => !new RegExp(`(^| )${word}\\b`, "mu").test(help));
+  // `check` is always strict. exported.test.ts shows that it still accepts the flag.
+  assert.deepEqual(new Set(missing), new Set(["--strict"]));
+});
 
-    test("its commands call today's server", () => assertCalls(release, today.native));
+test(`the commands of ${peer} call today's server, also over HTTP`, async () => {
+  for (const address of [today.native, today.http]) await assertCalls(peer, address);
+});
 
-    test("today's commands call its server, also over HTTP", async () => {
-      for (const address of [old.native, old.http]) await assertCalls("today", address);
-    });
+test(`today's commands call a server of ${peer}, also over HTTP`, async () => {
+  for (const address of [old.native, old.http]) await assertCalls("today", address);
+});
 
-    test("each command prints for today's server what it prints for its own", async () => {
-      for (const command of ["describe", "openapi"]) {
-        assert.equal(await pipit(release, command, today.native), await pipit(release, command, old.native));
-      }
-    });
+test(`each command of ${peer} prints for today's server what it prints for its own`, async () => {
+  for (const command of ["describe", "openapi"]) {
+    assert.equal(await pipit(peer, command, today.native), await pipit(peer, command, old.native));
+  }
+});
 
-    test("today's describe and openapi show its server's methods", async () => {
-      assert.match(await pipit("today", "describe", old.native), /ofCodec: unary\(struct.*ofZod: unary\(\)/s);
-      assert.match(await pipit("today", "openapi", old.http), /"\/test\.Calendar\/ofZod"/);
-    });
+test(`today's describe and openapi show the methods of a server of ${peer}`, async () => {
+  assert.match(await pipit("today", "describe", old.native), /ofCodec: unary\(struct.*ofZod: unary\(\)/s);
+  assert.match(await pipit("today", "openapi", old.http), /"\/test\.Calendar\/ofZod"/);
+});
 
-    test("today's template names --contract if the server describes no validators, and call then sends a date", async () => {
-      const template = await pipit("today", "template", old.native, "Calendar/ofZodDate");
-      assert.match(template, withoutJsonSchemas.includes(release) ? /pass --contract FILE/ : /"day"/);
-      for (const address of [old.native, old.http]) {
-        const args = [address, "Calendar/ofZodDate", day, "--contract", "cli-contracts.js"];
-        assert.equal(await pipit("today", "call", ...args), '"2030"');
-      }
-    });
-  });
-}
+test(`today's template shows a validator's date for a server of ${peer}, and call sends one`, async () => {
+  assert.match(await pipit("today", "template", old.native, "Calendar/ofZodDate"), /"day"/);
+  for (const address of [old.native, old.http]) {
+    const args = [address, "Calendar/ofZodDate", day, "--contract", "cli-contracts.js"];
+    assert.equal(await pipit("today", "call", ...args), '"2030"');
+  }
+});

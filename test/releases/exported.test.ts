@@ -5,7 +5,7 @@ import { after, before, describe, test } from "node:test";
 import { run } from "../../tooling/run.ts";
 import { patches } from "./programs/marked-api.ts";
 import { Releases } from "./releases.ts";
-import { peersSince, type Release, releasesSince } from "./sources.ts";
+import { peer, type Release, releasesSince } from "./sources.ts";
 
 /* Snapshots and `.proto` files that an earlier release exported stay valid after an upgrade. */
 
@@ -28,6 +28,19 @@ async function succeeds(running: ReturnType<typeof run>): Promise<void> {
 function git(...args: readonly string[]): Promise<void> {
   const settings = ["-c", "user.name=Test", "-c", "user.email=test@example.com", "-c", "commit.gpgsign=false"];
   return succeeds(run("git", [...settings, ...args], { cwd: project }));
+}
+
+/**
+ * Serves a `.proto` that a release exported in two processes of a program, and returns what each gets from the other.
+ * One is today's. The other is of that release if its processes meet today's, and otherwise today's too.
+ */
+async function callEachOther(release: Release, program: string, proto: string): Promise<unknown[]> {
+  const other = await releases.start(release === peer ? peer : "today", program, proto);
+  const today = await releases.start("today", program, proto);
+  const [otherAddress, todayAddress] = [String(other.last), String(today.last)];
+  const replies = [await other.ask(todayAddress), await today.ask(otherAddress)];
+  await Promise.all([other.kill(), today.kill()]);
+  return replies;
 }
 
 /**
@@ -76,10 +89,7 @@ for (const release of earlier) {
       assert.equal(ok, false);
     });
 
-    test("processes of both releases call each other over gRPC with the .proto", async () => {
-      const old = await releases.start(release, "exported", original);
-      const today = await releases.start("today", "exported", original);
-      const [oldAddress, todayAddress] = [String(old.last), String(today.last)];
+    test("processes call each other over gRPC with the .proto", async () => {
       const product = {
         id: String(-(2n ** 60n)),
         views: String(2n ** 63n),
@@ -93,7 +103,7 @@ for (const release of earlier) {
         sizes: [{ label: "" }],
         query: { name: "Tee 🐦", limit: 20, sort: "Price", note: null, tags: ["green"] },
       };
-      assert.deepEqual([await old.ask(todayAddress), await today.ask(oldAddress)], [product, product]);
+      assert.deepEqual(await callEachOther(release, "exported", original), [product, product]);
     });
   });
 }
@@ -113,12 +123,9 @@ for (const release of releasesSince("1.4")) {
       );
     });
 
-    test("processes of both releases keep null, absent and empty values apart over gRPC", async () => {
-      const old = await releases.start(release, "marked", original);
-      const today = await releases.start("today", "marked", original);
-      const [oldAddress, todayAddress] = [String(old.last), String(today.last)];
+    test("processes keep null, absent and empty values apart over gRPC", async () => {
       const expected = { requests: patches, replies: patches, titles: [null, [], ["", "Tee 🐦"]], reset: "undefined" };
-      assert.deepEqual([await old.ask(todayAddress), await today.ask(oldAddress)], [expected, expected]);
+      assert.deepEqual(await callEachOther(release, "marked", original), [expected, expected]);
     });
   });
 }
@@ -140,33 +147,38 @@ for (const release of releasesSince("1.5")) {
       assert.equal(readFileSync(join(project, proto), "utf8"), readFileSync(original, "utf8"));
     });
 
-    test("processes of both releases call each service over gRPC with the .proto", async () => {
-      const old = await releases.start(release, "prefixed", original);
-      const today = await releases.start("today", "prefixed", original);
-      const [oldAddress, todayAddress] = [String(old.last), String(today.last)];
+    test("processes call each service over gRPC with the .proto", async () => {
       const replies = [{ orders: [{ item: "Tee 🐦", count: 2 }] }, { total: 6 }, { urls: ["/hooks/paid"] }];
-      assert.deepEqual([await old.ask(todayAddress), await today.ask(oldAddress)], [replies, replies]);
+      assert.deepEqual(await callEachOther(release, "prefixed", original), [replies, replies]);
     });
   });
 }
 
-for (const release of peersSince("1.3")) {
-  test(`${release} and today accept each other's snapshots of numeric enums`, async () => {
-    const pipit = commandFor("numbered-api.js");
-    const snapshot = join(project, `numbered-api-${release}.json`);
-    const check = ["check", snapshot, "--against", "HEAD"] as const;
-    async function publish(exporter: Release): Promise<void> {
-      await succeeds(pipit(exporter, ["export", snapshot]));
-      await git("add", snapshot);
-      await git("commit", "--no-verify", "--allow-empty", "--message", exporter);
-    }
-    await git("init");
-    await publish(release);
-    await succeeds(pipit("today", [...check, "--strict"]));
-    await publish("today");
-    await succeeds(pipit(release, check));
-    const { ok, output } = await pipit("today", [...check, "--strict"], { RENUMBERED: "1" });
+const numbered = commandFor("numbered-api.js");
+
+/** Commits the snapshot of numeric enums that a release exports, and returns the arguments that check against it. */
+async function publishNumbered(exporter: Release) {
+  const snapshot = join(project, `numbered-api-${exporter}.json`);
+  await succeeds(numbered(exporter, ["export", snapshot]));
+  await git("init");
+  await git("add", snapshot);
+  await git("commit", "--no-verify", "--message", exporter);
+  return { snapshot, check: ["check", snapshot, "--against", "HEAD", "--strict"] as const };
+}
+
+for (const release of earlier) {
+  test(`today's check reads the snapshot of numeric enums that ${release} exported`, async () => {
+    const { snapshot, check } = await publishNumbered(release);
+    await succeeds(numbered("today", check));
+    // Older snapshots lack the members' names.
+    if (!releasesSince("1.9").includes(release)) return;
+    assert.match(readFileSync(snapshot, "utf8"), /"numericEnums"/u);
+    const { ok, output } = await numbered("today", check, { RENUMBERED: "1" });
     assert.match(output, /breaking: earlier\.Orders\/find reply\.state: the number of "Paid" changed/u);
     assert.equal(ok, false);
   });
 }
+
+test(`the check of ${peer} accepts today's snapshot of numeric enums`, async () => {
+  await succeeds(numbered(peer, (await publishNumbered("today")).check));
+});

@@ -2,21 +2,20 @@ import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import type { AlbumCommand } from "./programs/album.ts";
 import { Releases, type RunningProgram } from "./releases.ts";
-import { pairsWithToday, peersSince, type Release } from "./sources.ts";
+import { pairs, peer, type Release } from "./sources.ts";
 
 /* A gateway that forwards over fetch works between callers and backends of another release. */
 
-const earlier = peersSince("1.7");
-const releases = new Releases(earlier);
+const releases = new Releases([peer]);
 after(() => releases[Symbol.asyncDispose]());
 const programs = new Map<Release, RunningProgram>();
-for (const release of [...earlier, "today" as const]) programs.set(release, await releases.start(release, "album"));
+for (const release of [peer, "today"] as const) programs.set(release, await releases.start(release, "album"));
 
 async function send(release: Release, command: AlbumCommand): Promise<unknown> {
   return programs.get(release)?.request(command);
 }
 
-for (const [first, second] of pairsWithToday(earlier)) {
+for (const [first, second] of pairs) {
   test(`an upload to a backend of ${first} runs once per user, through gateways of ${second} and ${first}`, async () => {
     const backend = String(await send(first, { role: "backend" }));
     for (const gateway of [second, first]) {

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { Releases, type RunningProgram } from "./releases.ts";
-import { pairsWithToday, peersSince } from "./sources.ts";
+import { pairs, type Release, releasesSince } from "./sources.ts";
 
-/* Backends store the idempotency keys that `forward` sends. During a deployment, a retry can reach another release. */
+/* Backends store the idempotency keys that `forward` sends. After an upgrade, a retry must get the same key. */
 
-const earlier = peersSince("1.6");
+const earlier = releasesSince("1.6");
 const releases = new Releases(earlier);
 after(() => releases[Symbol.asyncDispose]());
 
@@ -47,7 +47,24 @@ async function placeForEachCaller(gateways: RunningProgram): Promise<Order[]> {
   return orders;
 }
 
-for (const [first, second] of pairsWithToday(earlier)) {
+/** The orders that a backend of a release gets through that release's gateways. */
+async function ordersOf(release: Release): Promise<Order[]> {
+  const backend = await releases.start(release, "gateway");
+  const gateways = await releases.start(release, "gateway", String(backend.last));
+  const orders = await placeForEachCaller(gateways);
+  await Promise.all([gateways.kill(), backend.kill()]);
+  return orders;
+}
+
+for (const release of earlier) {
+  test(`today's forward sends the keys that ${release} sent`, async () => {
+    const orders = await ordersOf(release);
+    assert.equal(new Set(orders.map(({ key }) => key)).size, callers.length);
+    assert.deepEqual(await ordersOf("today"), orders);
+  });
+}
+
+for (const [first, second] of pairs) {
   for (const backend of [first, second]) {
     test(`a once call through gateways of ${first} and ${second} runs once per user, on a backend of ${backend}`, async () => {
       const port = String((await releases.start(backend, "gateway")).last);

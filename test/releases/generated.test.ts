@@ -6,10 +6,10 @@ import { after, test } from "node:test";
 import { pathToFileURL } from "node:url";
 import { root } from "../../tooling/repository.ts";
 import { run } from "../../tooling/run.ts";
+import { assertPublishable, compile, writeDeclarations } from "./declarations.ts";
 import type { GeneratedCommand } from "./programs/generated.ts";
 import { Releases } from "./releases.ts";
-import { type Release, releasesSince, sources } from "./sources.ts";
-import { assertCompiles, assertPublishable, writeDeclarations } from "./surface.ts";
+import { peer, type Release, releasesSince, sources } from "./sources.ts";
 
 /* Modules that an earlier release generated compile and run with today's packages, beside regenerated modules. */
 
@@ -23,7 +23,7 @@ after(async () => {
 });
 writeFileSync(join(folder, "package.json"), '{ "type": "module" }');
 symlinkSync(join(root, "node_modules"), join(folder, "node_modules"));
-await writeDeclarations("today", folder);
+await writeDeclarations(folder);
 
 const idlFiles = ["tree.proto", "tree.thrift", "kinds.proto", "kinds-proto2.proto", "kinds-2023.proto"];
 const tree = { name: "oak", children: [{ name: "Zweig 🐦", children: [] }] };
@@ -48,7 +48,7 @@ async function generate(generator: Release, input: string, out: string): Promise
   generatedFiles.set(key, out);
 }
 
-/** Generates the modules with a release and with today's command, and starts a process of each. */
+/** Generates the modules with a release and with today's command, and builds them for the packages that load them. */
 async function prepare(release: Release) {
   const modules = join(folder, "today", `generated-${release}`);
   const sourceOf = (generator: Release, input: string): string => join(modules, generator, `${input}.gen.ts`);
@@ -63,46 +63,45 @@ async function prepare(release: Release) {
     cpSync(join(sources[generator], "packages/dubbo/peers/shop.gen.ts"), sourceOf(generator, "shop.jar"));
     files.push(...[...idlFiles, "shop.jar"].map((input) => sourceOf(generator, input)));
   }
-  for (const packages of generators) await releases.add(packages, files, modules);
-  const programs = {
-    [release]: await releases.start(release, "generated"),
-    today: await releases.start("today", "generated"),
-  };
-  return { release, modules, sourceOf, generators, programs };
+  await releases.add("today", files, modules);
+  if (release === peer) await releases.add(peer, files, modules);
+  return { release, modules, sourceOf, generators };
 }
 
 // Nothing may be awaited after the first test is defined: `after` runs as soon as no test is pending.
+const programs = { [peer]: await releases.start(peer, "generated"), today: await releases.start("today", "generated") };
 const prepared = [];
 for (const release of earlier) prepared.push(await prepare(release));
 
-for (const { release, modules, sourceOf, generators, programs } of prepared) {
-  test(`the modules that ${release} generated compile`, () =>
-    assertCompiles(folder, { include: [join(modules, release, "**/*")] }));
-
-  test(`regenerating the modules of ${release} keeps their exported names`, () => {
-    for (const input of [...idlFiles, "shop.jar"]) {
-      const [before = [], now] = generators.map((generator) =>
-        readFileSync(sourceOf(generator, input), "utf8").match(/(?<=^export \w+ )\w+/gmu),
-      );
-      assert.ok(before !== null && before.length > 0, input);
-      assert.deepEqual({ input, lost: before.filter((name) => now?.includes(name) !== true) }, { input, lost: [] });
-    }
+for (const { release, modules, sourceOf, generators } of prepared) {
+  test(`the modules that ${release} generated compile`, async () => {
+    const { ok, output } = await compile(folder, [join(modules, release, "**/*")]);
+    assert.ok(ok, output);
   });
 
-  // 1.1 corrected the Protobuf modules and the recursive types.
-  const isStale = release === "1.0";
-  test(`--check reports the modules of ${release} as ${isStale ? "stale" : "up to date"}`, async () => {
-    for (const input of ["kinds.proto", "tree.thrift"]) {
-      const args = [releases.command("today"), "generate", input, "--out", sourceOf(release, input), "--check"];
-      const { ok, output } = await run("node", args, { cwd: join(sources[release], "packages/cli/test") });
-      if (isStale) assert.match(output, /is out of date/u);
-      else assert.ok(ok, output);
-    }
-  });
+  if (release === peer) {
+    test(`regenerating the modules of ${release} keeps their exported names`, () => {
+      for (const input of [...idlFiles, "shop.jar"]) {
+        const [before = [], now] = generators.map((generator) =>
+          readFileSync(sourceOf(generator, input), "utf8").match(/(?<=^export \w+ )\w+/gmu),
+        );
+        assert.ok(before !== null && before.length > 0, input);
+        assert.deepEqual({ input, lost: before.filter((name) => now?.includes(name) !== true) }, { input, lost: [] });
+      }
+    });
+
+    test(`--check reports the modules of ${release} as up to date`, async () => {
+      for (const input of ["kinds.proto", "tree.thrift"]) {
+        const args = [releases.command("today"), "generate", input, "--out", sourceOf(release, input), "--check"];
+        const { ok, output } = await run("node", args, { cwd: join(sources[release], "packages/cli/test") });
+        assert.ok(ok, output);
+      }
+    });
+  }
 
   /** Who generated a process's module, and whose packages it has. */
   const versions = [
-    [release, release],
+    ...(release === peer ? [[peer, peer] as const] : []),
     [release, "today"],
     ["today", "today"],
   ] as const;
@@ -111,7 +110,7 @@ for (const { release, modules, sourceOf, generators, programs } of prepared) {
       test(`${protocol}: processes with modules of ${input} from ${release} and today call each other`, async () => {
         const send = ([generator, packages]: (typeof versions)[number], rest: Partial<GeneratedCommand>) => {
           const module = pathToFileURL(join(releases.folder(packages), generator, `${input}.gen.js`)).href;
-          return programs[packages]?.request({ module, protocol, ...method, ...rest });
+          return programs[packages].request({ module, protocol, ...method, ...rest });
         };
         for (const server of versions) {
           const target = String(await send(server, {}));

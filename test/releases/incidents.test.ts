@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { Releases } from "./releases.ts";
-import { isTestedInFull } from "./sources.ts";
 
 /* The search for harm is able to find it: it finds what the safeguards of earlier releases are known to do. */
 
@@ -16,8 +15,6 @@ const knownHarm = {
 } as const;
 
 for (const [name, [earlier, seed, harm]] of Object.entries(knownHarm)) {
-  // CI searches only for the most recent harm.
-  if (earlier !== "1.2" && !isTestedInFull(earlier)) continue;
   test(`the simulation finds in ${earlier}, and not today, that ${name}`, async () => {
     const search = async (release: typeof earlier | "today") =>
       (await releases.start(release, "incidents")).request({ seed });

@@ -35,7 +35,7 @@ async function buildToday(): Promise<Record<string, string>> {
 }
 
 function buildOnce(commit: string, repository: string): Promise<string> {
-  const builder = hashOf(["build.ts", "sources.ts"].map((name) => fileURLToPath(new URL(name, import.meta.url))));
+  const builder = hashOf(["build.ts", "packages.ts"].map((name) => fileURLToPath(new URL(name, import.meta.url))));
   return installOnce(`pipit-build-${commit}-${esbuildVersion}-${builder}`, (to) =>
     buildPackages(repository, to).then(
       () => ({ ok: true, output: "", durationMs: 0 }),

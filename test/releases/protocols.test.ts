@@ -6,18 +6,15 @@ import { run } from "../../tooling/run.ts";
 import type { ClientCommand } from "./programs/shop-client.ts";
 import type { Protocol } from "./programs/shop.ts";
 import { keys, startShops } from "./shops.ts";
-import { pairsWithToday, peersSince, releasesBefore } from "./sources.ts";
+import { pairs, peer } from "./sources.ts";
 
-/* Processes of earlier releases and of today call each other over every protocol. */
+/* Processes of 1.10 and of today call each other over every protocol. */
 
-const earlier = peersSince("0.2");
-const shops = startShops(earlier);
+const shops = startShops([peer]);
 after(() => shops[Symbol.asyncDispose]());
 
 const all: readonly Protocol[] = ["native", "grpc", "thrift", "thrift-compact", "dubbo", "triple"];
 const withMetadata: readonly Protocol[] = ["native", "grpc", "dubbo", "triple"];
-/** The releases that do not mark a stored error. */
-const withoutReplayMark: readonly string[] = [...releasesBefore("1.9"), "1.9"];
 
 /** The result of each scenario, and the protocols that support it. */
 const expectations: readonly (readonly [ClientCommand["scenario"], readonly Protocol[], unknown])[] = [
@@ -74,7 +71,7 @@ async function loseFirstReply(t: TestContext, first: string, later: string): Pro
   return `127.0.0.1:${(proxy.address() as AddressInfo).port}`;
 }
 
-for (const [client, server] of pairsWithToday(earlier)) {
+for (const [client, server] of pairs) {
   const pair = `a client of ${client} and a server of ${server}`;
 
   for (const [scenario, protocols, expected] of expectations) {
@@ -97,19 +94,18 @@ for (const [client, server] of pairsWithToday(earlier)) {
       }
     });
 
-    test(`${protocol}: a stored error is marked between ${pair} as far as each knows the mark`, async () => {
+    test(`${protocol}: a stored error is marked between ${pair}`, async () => {
       const target = [await shops.serve(server, { protocol })];
       const error = { code: "failed_precondition", error: "soldOut", data: { left: 1 }, message: `run 1 at ${server}` };
-      const hasTrailer = !withoutReplayMark.includes(server);
       assert.deepEqual(await shops.call(client, { protocol, target, scenario: "declinedTwice" }), [
         { ...error, hasTrailer: false, hasHint: false },
-        { ...error, hasTrailer, hasHint: hasTrailer && !withoutReplayMark.includes(client) },
+        { ...error, hasTrailer: true, hasHint: true },
       ]);
     });
   }
 
-  const withAgent = client === "today" ? [{ protocol: "grpc", userAgent: "shop/1.0" } as const] : [];
-  for (const how of [...(["native", "grpc", "triple"] as const).map((protocol) => ({ protocol })), ...withAgent]) {
+  const withAgent = { protocol: "grpc", userAgent: "shop/1.0" } as const;
+  for (const how of [...(["native", "grpc", "triple"] as const).map((protocol) => ({ protocol })), withAgent]) {
     const { protocol } = how;
     const name = Object.values(how).join(" as ");
     test(`${name}: a once call whose reply is lost does not run twice between ${pair}`, async (t) => {
@@ -134,47 +130,44 @@ for (const [client, server] of pairsWithToday(earlier)) {
     assert.ok(ok, output);
     assert.match(output, /service\("earlier\.Streams"/u);
   });
-}
 
-test("native: a client and a server of 0.2 get at most 8 KiB of metadata", async () => {
-  const release = "0.2";
-  const raised = { maxMetadataBytes: 32 * 1024 };
-  const command = { protocol: "native", scenario: "largeMetadata" } as const;
-  const expected = ["invalid_argument", "internal", "8000"];
-  const old = await shops.serve(release, { protocol: "native" });
-  assert.deepEqual(await shops.call("today", { ...command, ...raised, target: [old] }), expected);
-  const target = [await shops.serve("today", { protocol: "native", ...raised })];
-  assert.deepEqual(await shops.call(release, { ...command, target }), expected);
-  assert.deepEqual(await shops.call("today", { ...command, ...raised, target }), ["9000", "1", "8000"]);
-});
+  test(`native: metadata above the limit of either side fails one call between ${pair}`, async () => {
+    const raised = { maxMetadataBytes: 32 * 1024 };
+    const command = { protocol: "native", scenario: "largeMetadata" } as const;
+    const expected = ["invalid_argument", "internal", "8000"];
+    const plain = [await shops.serve(server, { protocol: "native" })];
+    assert.deepEqual(await shops.call(client, { ...command, ...raised, target: plain }), expected);
+    const target = [await shops.serve(server, { protocol: "native", ...raised })];
+    assert.deepEqual(await shops.call(client, { ...command, target }), expected);
+    assert.deepEqual(await shops.call(client, { ...command, ...raised, target }), ["9000", "1", "8000"]);
+  });
 
-for (const release of earlier) {
-  test(`grpc: a client with its own user agent streams requests to a server of ${release}`, async () => {
-    const target = [await shops.serve(release, { protocol: "grpc" })];
-    assert.deepEqual(await shops.call("today", { protocol: "grpc", target, scenario: "userAgent" }), [
+  test(`grpc: requests are streamed with a custom user agent between ${pair}`, async () => {
+    const target = [await shops.serve(server, { protocol: "grpc" })];
+    assert.deepEqual(await shops.call(client, { protocol: "grpc", target, scenario: "userAgent" }), [
       { count: 1 },
       { count: 2 },
     ]);
   });
+}
 
-  const combinations = [
-    ["today", release, "today"],
-    [release, release, "today"],
-    [release, "today", release],
-  ] as const;
-  for (const [client, lacking, having] of combinations) {
-    for (const protocol of all) {
-      const servers = `from a server of ${lacking} to one of ${having}`;
-      test(`${protocol}: a client of ${client} fails over ${servers} for a new method or service`, async () => {
-        const target = [
-          await shops.serve(lacking, { protocol }),
-          await shops.serve(having, { protocol, upgraded: true }),
-        ];
-        assert.deepEqual(await shops.call(client, { protocol, target, scenario: "failover" }), {
-          usedBoth: true,
-          runs: [1, 2, 3, 4, 5, 6, 7, 8],
-        });
+const combinations = [
+  ["today", peer, "today"],
+  [peer, peer, "today"],
+  [peer, "today", peer],
+] as const;
+for (const [client, lacking, having] of combinations) {
+  for (const protocol of all) {
+    const servers = `from a server of ${lacking} to one of ${having}`;
+    test(`${protocol}: a client of ${client} fails over ${servers} for a new method or service`, async () => {
+      const target = [
+        await shops.serve(lacking, { protocol }),
+        await shops.serve(having, { protocol, upgraded: true }),
+      ];
+      assert.deepEqual(await shops.call(client, { protocol, target, scenario: "failover" }), {
+        usedBoth: true,
+        runs: [1, 2, 3, 4, 5, 6, 7, 8],
       });
-    }
+    });
   }
 }

@@ -5,12 +5,14 @@ import { startEtcd } from "../../packages/registry/peers/servers/etcd-server.ts"
 import { startZooKeeper } from "../../packages/registry/peers/servers/zookeeper-server.ts";
 import { FakeNacos } from "../../packages/registry/test/remote/fake-nacos.ts";
 import { Releases } from "./releases.ts";
-import { peersSince, releasesSince } from "./sources.ts";
+import { pairs, peer, releasesSince } from "./sources.ts";
 
-/* Processes of earlier releases and of today read each other's entries in etcd, ZooKeeper, Consul and Nacos. */
+/*
+ * Today reads the entries that each release has stored in etcd, ZooKeeper, Consul and Nacos. Processes of 1.10 and of
+ * today find each other there.
+ */
 
-const earlier = releasesSince("0.2");
-const releases = new Releases(earlier);
+const releases = new Releases(releasesSince("0.2"));
 const [etcd, zookeeper, consul] = await Promise.all([startEtcd(), startZooKeeper(), startConsul()]);
 const nacos = new FakeNacos();
 after(async () => {
@@ -35,81 +37,91 @@ interface View {
   readonly instances: readonly { readonly port: number; readonly weight: number; readonly tag?: string }[];
 }
 
-for (const release of earlier) {
-  const supported = registries.filter(({ since }) => peersSince(since).includes(release));
-  for (const { kind, options } of supported) {
-    test(`${kind} registry: servers of ${release} and of today find each other, and notice who pauses or leaves`, async () => {
-      const where = [kind, `${kind}-${release}`, JSON.stringify(options)];
-      const old = await releases.start(release, "registered", "old", ...where);
-      const today = await releases.start("today", "registered", "today", ...where);
-      const ports = [old.last, today.last].map(Number).sort((a, b) => a - b);
+const reader = await releases.start("today", "entry-reader");
 
-      const [oldView, todayView] = (await Promise.all([old.ask("2"), today.ask("2")])) as [View, View];
-      assert.deepEqual(oldView.names, ["old", "today"]);
-      assert.deepEqual(
-        oldView.instances.map((instance) => instance.port),
-        ports,
-      );
-      assert.deepEqual(todayView, oldView);
-
-      assert.deepEqual(await old.ask("calls 2"), ["old", "today"]);
-      await today.ask("false");
-      assert.deepEqual(await old.ask("calls 1"), ["old"], "out of rotation");
-      await today.ask("true");
-      assert.deepEqual(await old.ask("calls 2"), ["old", "today"], "back in rotation");
-
-      if (releasesSince("1.1").includes(release)) {
-        await old.ask("false");
-        assert.deepEqual(await today.ask("calls 1"), ["today"], "the old server is out of rotation");
-      }
-
-      await old.stop();
-      const { names, instances } = (await today.ask("1")) as View;
-      assert.deepEqual([names, instances.length], [["today"], 1]);
-      // ZooKeeper accepts only 60 connections from one address.
-      await today.kill();
-    });
-  }
-
-  // A release without tags sees the weight 0.
-  const oldView = release === "0.2" ? { tag: undefined, weight: 0 } : { tag: "canary", weight: 3 };
-  for (const { kind, options } of supported.filter((registry) => !registry.kind.startsWith("dubbo"))) {
-    test(`${kind} registry: a client of ${release} sees a tagged server, and never calls it without the tag`, async () => {
-      const where = [kind, `${kind}-${release}-tagged`, JSON.stringify(options)];
-      const old = await releases.start(release, "registered", "old", ...where);
-      const canary = await releases.start("today", "registered", "canary", ...where);
-      const canaryPort = canary.last;
-      const seen = ((await Promise.all([old.ask("2"), canary.ask("2")])) as View[]).map(({ names, instances }) => {
-        const { tag, weight } = instances.find((instance) => instance.port === canaryPort) ?? {};
-        return { names, tag, weight };
+for (const { kind, since, options } of registries) {
+  for (const release of releasesSince(since)) {
+    const hasTags = release !== "0.2" && !kind.startsWith("dubbo");
+    for (const name of hasTags ? ["plain", "canary"] : ["plain"]) {
+      test(`${kind} registry: today reads the entry that ${release} stored for a ${name} server`, async () => {
+        const where = [kind, `${kind}-${release}-${name}`, JSON.stringify(options)];
+        const writer = await releases.start(release, "registered", name, ...where);
+        const port = writer.last;
+        const entries = (await reader.request(where)) as View["instances"];
+        assert.deepEqual(
+          entries.map((entry) => [entry.port, entry.weight, entry.tag]),
+          [name === "canary" ? [port, 3, name] : [port, 1, undefined]],
+        );
+        assert.deepEqual(entries, await writer.ask("entries"));
+        await writer.kill();
       });
-      assert.deepEqual(seen, [
-        { names: ["old"], ...oldView },
-        { names: ["old"], tag: "canary", weight: 3 },
-      ]);
-      await Promise.all([old.kill(), canary.kill()]);
-    });
+    }
   }
 }
 
-for (const release of peersSince("1.2")) {
-  test(`nacos registry: ${release} and today read each other's state after the console has saved an older one`, async () => {
-    // The console edits the default namespace.
-    const where = ["nacos", "public", JSON.stringify(inNacos)];
-    const old = await releases.start(release, "registered", "old", ...where);
+for (const { kind, options } of registries) {
+  test(`${kind} registry: servers of ${peer} and of today find each other, and notice who pauses or leaves`, async () => {
+    const where = [kind, `${kind}-${peer}`, JSON.stringify(options)];
+    const old = await releases.start(peer, "registered", "old", ...where);
     const today = await releases.start("today", "registered", "today", ...where);
-    const turns = [
-      { server: old, port: Number(old.last), client: today, remaining: "today" },
-      { server: today, port: Number(today.last), client: old, remaining: "old" },
-    ];
-    for (const { server, port, client, remaining } of turns) {
-      assert.deepEqual(await client.ask("calls 2"), ["old", "today"]);
-      await server.ask("false");
-      assert.deepEqual(await client.ask("calls 1"), [remaining]);
-      nacos.editInConsole("earlier.Names", port, { weight: 1 });
-      await server.ask("true");
-      assert.deepEqual(await client.ask("calls 2"), ["old", "today"], "the saved metadata says draining");
-    }
-    await Promise.all([old.stop(), today.stop()]);
+    const ports = [old.last, today.last].map(Number).sort((a, b) => a - b);
+
+    const [oldView, todayView] = (await Promise.all([old.ask("2"), today.ask("2")])) as [View, View];
+    assert.deepEqual(oldView.names, ["old", "today"]);
+    assert.deepEqual(
+      oldView.instances.map((instance) => instance.port),
+      ports,
+    );
+    assert.deepEqual(todayView, oldView);
+
+    assert.deepEqual(await old.ask("calls 2"), ["old", "today"]);
+    await today.ask("false");
+    assert.deepEqual(await old.ask("calls 1"), ["old"], "out of rotation");
+    await today.ask("true");
+    assert.deepEqual(await old.ask("calls 2"), ["old", "today"], "back in rotation");
+
+    await old.ask("false");
+    assert.deepEqual(await today.ask("calls 1"), ["today"], "the old server is out of rotation");
+
+    await old.stop();
+    const { names, instances } = (await today.ask("1")) as View;
+    assert.deepEqual([names, instances.length], [["today"], 1]);
+    // ZooKeeper accepts only 60 connections from one address.
+    await today.kill();
   });
 }
+
+for (const [client, server] of pairs) {
+  for (const { kind, options } of registries.filter((registry) => !registry.kind.startsWith("dubbo"))) {
+    test(`${kind} registry: a client of ${client} sees a tagged server of ${server}, and never calls it without the tag`, async () => {
+      const where = [kind, `${kind}-${client}-tagged`, JSON.stringify(options)];
+      const plain = await releases.start(client, "registered", "plain", ...where);
+      const canary = await releases.start(server, "registered", "canary", ...where);
+      const canaryPort = canary.last;
+      const { names, instances } = (await plain.ask("2")) as View;
+      const { tag, weight } = instances.find((instance) => instance.port === canaryPort) ?? {};
+      assert.deepEqual({ names, tag, weight }, { names: ["plain"], tag: "canary", weight: 3 });
+      await Promise.all([plain.kill(), canary.kill()]);
+    });
+  }
+}
+
+test(`nacos registry: ${peer} and today read each other's state after the console has saved an older one`, async () => {
+  // The console edits the default namespace.
+  const where = ["nacos", "public", JSON.stringify(inNacos)];
+  const old = await releases.start(peer, "registered", "old", ...where);
+  const today = await releases.start("today", "registered", "today", ...where);
+  const turns = [
+    { server: old, port: Number(old.last), client: today, remaining: "today" },
+    { server: today, port: Number(today.last), client: old, remaining: "old" },
+  ];
+  for (const { server, port, client, remaining } of turns) {
+    assert.deepEqual(await client.ask("calls 2"), ["old", "today"]);
+    await server.ask("false");
+    assert.deepEqual(await client.ask("calls 1"), [remaining]);
+    nacos.editInConsole("earlier.Names", port, { weight: 1 });
+    await server.ask("true");
+    assert.deepEqual(await client.ask("calls 2"), ["old", "today"], "the saved metadata says draining");
+  }
+  await Promise.all([old.stop(), today.stop()]);
+});

@@ -1,25 +1,19 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { mkdtempSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { after, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
-import {
-  type CallOptions,
-  createClient,
-  type GossipRegistry,
-  gossipRegistry,
-  type PipitClient,
-  type Service,
-} from "pipit";
-import { type AppVersion, copyApps, startAppProcess } from "./app-processes.ts";
+import type * as Pipit from "pipit";
+import type { CallOptions, GossipRegistry, PipitClient, Service } from "pipit";
+import { startAppProcess } from "./app-processes.ts";
 import { Releases } from "./releases.ts";
-import { type EarlierRelease, isTestedInFull, type Release, releasesSince, sources } from "./sources.ts";
+import { type EarlierRelease, peer, type Release, releasesSince, sources } from "./sources.ts";
 
 /*
  * Today's apps open the SQLite files that the apps of earlier releases left when they were killed, and lose nothing.
- * So do the earlier apps after an upgrade of their packages. All data is written and read with the earlier contracts.
+ * Each app is called by a client of its own release. All data is written and read with the earlier contracts.
  */
 
 const earlier = releasesSince("0.2");
@@ -40,30 +34,37 @@ const values = new Map([
   ["large", "x".repeat(500_000)],
 ]);
 
-for (const release of earlier) {
-  const copy = copyApps(release);
-  testUpgrade(release, copy, "today");
-  if (isTestedInFull(release)) testUpgrade(release, copy, release);
+for (const release of earlier) testUpgrade(release);
+
+/** Imports a module below the folder of a release. */
+function importFrom(release: Release, path: string): Promise<unknown> {
+  return import(pathToFileURL(join(releases.folder(release), path)).href);
 }
 
-/**
- * @param copy the folder with the apps of `release`
- * @param successor the release whose apps take over the files, with today's packages
- */
-function testUpgrade(release: EarlierRelease, copy: string, successor: Release): void {
-  const original = { app: release, packages: release };
-  const upgraded = { app: successor, packages: "today" } as const;
-  const which = successor === "today" ? "of today" : `of ${successor} with today's packages`;
-  const contractsIn = async (file: string): Promise<Readonly<Record<string, Service>>> =>
-    (await import(pathToFileURL(join(copy, "apps", file)).href)) as Record<string, Service>;
+function pipitOf(release: Release): Promise<typeof Pipit> {
+  return importFrom(release, "node_modules/pipit/src/index.js") as Promise<typeof Pipit>;
+}
+
+function testUpgrade(release: EarlierRelease): void {
+  const newFolder = (app: string): string => mkdtempSync(join(releases.folder(release), `${app}-`));
+
+  /** The contracts of the earlier app, declared with the packages of the release `of`. */
+  const contractsIn = async (of: Release, file: string): Promise<Readonly<Record<string, Service>>> => {
+    const source = sources[release];
+    await releases.add(of, [join(source, "apps", file)], dirname(source));
+    return (await importFrom(of, join(basename(source), "apps", file.replace(/ts$/u, "js")))) as Record<
+      string,
+      Service
+    >;
+  };
 
   /** Starts a node of the store or the cache with its files in `folder`. */
-  const startNode = async (of: AppVersion, app: string, settings: object) => {
+  const startNode = async (of: Release, app: string, settings: object) => {
     const defaults = { id: "a", port: 0, seeds: [], key: randomBytes(32).toString("hex") };
     const node = await startAppProcess(releases, of, `${app}/src/node/main.ts`, { ...defaults, ...settings });
-    const client = createClient({ target: node.address });
+    const client = (await pipitOf(of)).createClient({ target: node.address });
     return {
-      call: callerOf(client, await contractsIn(`${app}/src/contracts.ts`)),
+      call: callerOf(client, await contractsIn(of, `${app}/src/contracts.ts`)),
       async [Symbol.asyncDispose]() {
         await client.close();
         await node.kill();
@@ -71,31 +72,32 @@ function testUpgrade(release: EarlierRelease, copy: string, successor: Release):
     };
   };
 
-  test(`the store ${which} has every row of the files of ${release}, and replicates with it`, async () => {
-    const folder = mkdtempSync(join(copy, "store-"));
+  test(`today's store has every row of the files of ${release}${release === peer ? ", and replicates with it" : ""}`, async () => {
+    const folder = newFolder("store");
     let state: unknown;
     {
-      await using old = await startNode(original, "store", { folder });
+      await using old = await startNode(release, "store", { folder });
       for (const id of ["row 0", "deleted"]) await old.call("Store.put", { id, value: "overwritten" });
       for (const [id, value] of values) await old.call("Store.put", { id, value });
       await old.call("Store.put", { id: "deleted", value: null });
       state = await old.call("Control.state", {});
     }
     const key = randomBytes(32);
-    const registry = gossipRegistry({ keys: [key], onEvent: () => {} });
+    const registry = (await pipitOf("today")).gossipRegistry({ keys: [key], onEvent: () => {} });
     registries.push(registry);
     const { host, port } = await registry.open();
     const cluster = { folder, key: key.toString("hex"), seeds: [`${host}:${port}`] };
 
-    await using today = await startNode(upgraded, "store", cluster);
+    await using today = await startNode("today", "store", cluster);
     assert.deepEqual(await today.call("Control.state", {}), state);
     for (const [id, value] of [...values, ["deleted", null]]) {
       assert.deepEqual(await today.call("Store.get", { id }), { value });
     }
     await today.call("Store.put", { id: "row 1", value: "by today" });
     assert.deepEqual(await today.call("Store.get", { id: "row 1" }), { value: "by today" });
+    if (release !== peer) return;
 
-    await using old = await startNode(original, "store", { ...cluster, id: "b" });
+    await using old = await startNode(release, "store", { ...cluster, id: "b" });
     await old.call("Store.put", { id: "from b", value: "by the earlier release" });
     const summaryOf = async ({ call }: typeof old): Promise<string> => {
       const { rows, digest } = await call<{ rows: number; digest: string }>("Control.state", {}, { timeoutMs: 30_000 });
@@ -107,17 +109,17 @@ function testUpgrade(release: EarlierRelease, copy: string, successor: Release):
     assert.deepEqual(await today.call("Store.get", { id: "from b" }), { value: "by the earlier release" });
   });
 
-  test(`the cache ${which} has every entry of the file of ${release}, and continues its versions`, async () => {
-    const folder = mkdtempSync(join(copy, "cache-"));
+  test(`today's cache has every entry of the file of ${release}, and continues its versions`, async () => {
+    const folder = newFolder("cache");
     const entries = new Map<string, object>();
     {
-      await using old = await startNode(original, "cache", { folder });
+      await using old = await startNode(release, "cache", { folder });
       for (const [key, value] of [["row 0", "overwritten"] as const, ...values]) {
         const { version } = await old.call<{ version: number }>("Cache.put", { key, value });
         entries.set(key, { value, version });
       }
     }
-    await using today = await startNode(upgraded, "cache", { folder });
+    await using today = await startNode("today", "cache", { folder });
     for (const [key, entry] of entries) assert.deepEqual(await today.call("Cache.get", { key }), entry);
     // The file still has the lease of the killed node.
     const version = values.size + 2;
@@ -126,9 +128,9 @@ function testUpgrade(release: EarlierRelease, copy: string, successor: Release):
   });
 
   /** Starts a process of the demo with its files in `dataDir`. It is found by gossip. */
-  const startDemo = async (of: AppVersion, name: string, dataDir: string) => {
-    const contracts = await contractsIn("demo/src/contracts/index.ts");
-    const registry = gossipRegistry({ cluster: "demo", onEvent: () => {} });
+  const startDemo = async (of: Release, name: string, dataDir: string) => {
+    const contracts = await contractsIn(of, "demo/src/contracts/index.ts");
+    const registry = (await pipitOf(of)).gossipRegistry({ cluster: "demo", onEvent: () => {} });
     registries.push(registry);
     const { host, port } = await registry.open();
     const planPath = join(sources[release], "apps/demo/data/line.json");
@@ -136,7 +138,7 @@ function testUpgrade(release: EarlierRelease, copy: string, successor: Release):
     writeFileSync(adminTokenPath, randomBytes(16).toString("hex"));
     const settings = { id: `${name}-1`, kind: name, seeds: [`${host}:${port}`], planPath, dataDir, adminTokenPath };
     const process = await startAppProcess(releases, of, `demo/src/${name}/main.ts`, settings);
-    const client = createClient({ target: { registry } });
+    const client = (await pipitOf(of)).createClient({ target: { registry } });
     return {
       call: callerOf(client, contracts),
       async [Symbol.asyncDispose]() {
@@ -146,8 +148,8 @@ function testUpgrade(release: EarlierRelease, copy: string, successor: Release):
     };
   };
 
-  test(`the demo ${which} has the tickets of the file of ${release}, and replays its stored replies`, async () => {
-    const dataDir = mkdtempSync(join(copy, "tickets-"));
+  test(`today's demo has the tickets of the file of ${release}, and replays its stored replies`, async () => {
+    const dataDir = newFolder("tickets");
     const alarm = { characteristic: "fill volume", chart: "location", rule: 1, point: 7, value: 510, station: "s" };
     const open = (id: string) => ({ alarm: { ...alarm, id, sequence: 7, time: new Date(0), description: "Too high" } });
     const changes = [
@@ -166,16 +168,16 @@ function testUpgrade(release: EarlierRelease, copy: string, successor: Release):
     };
     let before: unknown;
     {
-      await using old = await startDemo(original, "non-conformance", dataDir);
+      await using old = await startDemo(release, "non-conformance", dataDir);
       before = await changeAndList(old.call);
     }
-    await using today = await startDemo(upgraded, "non-conformance", dataDir);
+    await using today = await startDemo("today", "non-conformance", dataDir);
     assert.deepEqual(await changeAndList(today.call), before);
     assert.equal((await today.call<{ number: number }>("NonConformance.open", open("third"))).number, 3);
   });
 
-  test(`the demo ${which} has the charts of the file of ${release}, and continues them`, async () => {
-    const dataDir = mkdtempSync(join(copy, "charts-"));
+  test(`today's demo has the charts of the file of ${release}, and continues them`, async () => {
+    const dataDir = newFolder("charts");
     const characteristic = "fill volume";
     const record = async (call: Call, length: number): Promise<number[]> => {
       const measurements = Array.from({ length }, (_, i) => {
@@ -193,11 +195,11 @@ function testUpgrade(release: EarlierRelease, copy: string, successor: Release):
     ];
     let before: unknown;
     {
-      await using old = await startDemo(original, "charts", dataDir);
+      await using old = await startDemo(release, "charts", dataDir);
       assert.deepEqual(await record(old.call, 100), [100, 0]);
       before = await read(old.call);
     }
-    await using today = await startDemo(upgraded, "charts", dataDir);
+    await using today = await startDemo("today", "charts", dataDir);
     // Capability is computed on each call, and releases sum the readings in different ways.
     assert.deepEqual(toTenDigits(await read(today.call)), toTenDigits(before));
     assert.deepEqual(await record(today.call, 120), [20, 100]);

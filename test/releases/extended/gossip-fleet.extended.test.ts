@@ -3,12 +3,11 @@ import { test } from "node:test";
 import { setTimeout } from "node:timers/promises";
 import type { Command, Started } from "../programs/gossip-nodes.ts";
 import { Releases, type RunningProgram } from "../releases.ts";
-import type { Release } from "../sources.ts";
+import { peer, type Release } from "../sources.ts";
 
-/* 200 members and 500 watchers gossip on real sockets, with keys. A fifth of each run release 1.7. */
+/* 200 members and 500 watchers gossip on real sockets, with keys. A fifth of each run release 1.10. */
 
-const earlier = "1.7";
-const mix = ["today", "today", "today", "today", earlier] as const;
+const mix = ["today", "today", "today", "today", peer] as const;
 /** Each poll waits for all processes, so a slow machine gets more time. */
 const maxPolls = 300;
 
@@ -67,13 +66,13 @@ class Fleet {
 }
 
 test("200 members and 500 watchers join through seeds of both releases, and agree after each change", async () => {
-  await using releases = new Releases([earlier]);
+  await using releases = new Releases([peer]);
   const startHost = async (release: Release): Promise<Host> => ({
     release,
     program: await releases.start(release, "gossip-nodes"),
   });
   // Node accepts one connection per turn of its event loop, so each seed gets its own process.
-  const seeds = await Promise.all([startHost("today"), startHost(earlier)]);
+  const seeds = await Promise.all([startHost("today"), startHost(peer)]);
   const servers = await Promise.all(mix.map(startHost));
   const clients = await Promise.all(mix.map(startHost));
   const fleet = new Fleet([...seeds, ...servers, ...clients]);

@@ -1,5 +1,5 @@
 // Joins the gossip cluster, and serves its name. Arguments: name, gossip addresses of others. A line with a number makes it wait until as many
-// members serve, and answers with their names as it gets them by calls. The lines "false" and "true" call today's `setServing`.
+// members serve, and answers with their names as it gets them by calls. The lines "false" and "true" call `setServing`.
 import { createInterface } from "node:readline";
 import { setTimeout } from "node:timers/promises";
 import { createClient, createServer, gossipRegistry, service, shutdownOnSignals, string, unary } from "pipit";
@@ -10,7 +10,6 @@ const Names = service("earlier.Names", { name: unary(string, string, { idempoten
 const [name = "", ...seeds] = process.argv.slice(2);
 const registry = gossipRegistry({ id: name, seeds });
 const { host, port } = await registry.open();
-// Earlier releases have no option `tag`.
 const server = createServer({ id: name, registry, ...(name === "canary" && { tag: name }) });
 server.handle(Names, { name: () => name });
 await server.listen();

@@ -9,6 +9,8 @@ type Rows = Record<string, Pick<p.ReplyRow, "call" | "digest" | "error"> & { rea
 
 export interface RowsCommand {
   readonly contract: "original" | "reordered" | "renamed" | "with a required field";
+  /** Whether the reply has so many fields that its schema is too large to store as plain text. */
+  readonly isLarge: boolean;
   readonly rows: Rows;
 }
 
@@ -23,12 +25,13 @@ export interface RowsResult {
 type Fields = Readonly<Record<string, readonly [codec: unknown, value: unknown]>>;
 
 /** The codec of a version of the contract, and the value that its handler returns. */
-function receiptOf(contract: RowsCommand["contract"]): readonly [p.Codec<unknown>, unknown] {
+function receiptOf({ contract, isLarge }: RowsCommand): readonly [p.Codec<unknown>, unknown] {
   const ordered = <T>(list: readonly T[]): readonly T[] => (contract === "reordered" ? list.toReversed() : list);
   const members = <T extends object>(of: T): T => Object.fromEntries(ordered(Object.entries(of))) as T;
   const Point = p.struct(members({ x: p.u32, y: p.u32 }));
   const Tree: p.Codec<unknown> = p.struct(members({ name: p.string, children: p.array(p.lazy(() => Tree)) })) as never;
   const point = { x: 1, y: 2 };
+  const counters = Array.from({ length: isLarge ? 200 : 0 }, (_, i) => [`counterWithALongName${i}`, [p.u32, i]]);
   const fields: Fields = members({
     [contract === "renamed" ? "total" : "cents"]: [p.u32, 999],
     ...(contract === "with a required field" && { currency: [p.string, "EUR"] as const }),
@@ -48,6 +51,7 @@ function receiptOf(contract: RowsCommand["contract"]): readonly [p.Codec<unknown
     enumeration: [p.enumeration(ordered(["open", "paid"]) as ["open", "paid"]), "paid"],
     typedArray: [p.typedArray(Float32Array), Float32Array.of(1, 2.5)],
     recursive: [Tree, { name: "a", children: [{ name: "b", children: [] }] }],
+    ...(Object.fromEntries(counters) as Fields),
   });
   const column = (index: 0 | 1) => Object.fromEntries(Object.entries(fields).map(([name, of]) => [name, of[index]]));
   const options = contract === "renamed" ? { aliases: { total: ["cents"] } } : {};
@@ -76,8 +80,9 @@ function storeOf(rows: Rows): p.ReplyStore {
   });
 }
 
-async function buyTwoItems({ contract, rows }: RowsCommand): Promise<RowsResult> {
-  const [Receipt, receipt] = receiptOf(contract);
+async function buyTwoItems(command: RowsCommand): Promise<RowsResult> {
+  const { rows } = command;
+  const [Receipt, receipt] = receiptOf(command);
   const Shop = p.service("rows.Shop", {
     buy: p.unary(p.string, Receipt, { idempotency: "once", errors: { soldOut: Receipt } }),
   });

@@ -31,19 +31,18 @@ import {
 
 export interface ClientCommand extends Arguments {
   readonly protocol: Protocol;
-  /** For gRPC clients of today. */
+  /** For gRPC. */
   readonly userAgent?: string;
   readonly scenario: keyof typeof scenarios;
 }
 
 interface Arguments {
   readonly target: readonly string[];
-  /** For the scenario `largeMetadata`, in today's release. */
+  /** For the scenario `largeMetadata`. */
   readonly maxMetadataBytes?: number;
-  /** These three are for the scenario `place`. */
+  /** These two are for the scenario `place`. */
   readonly key?: string;
   readonly item?: string;
-  readonly metadata?: Readonly<Record<string, string>>;
 }
 
 /** The entries of its maps are not sorted, so a release that sorts them computes another digest of the request. */
@@ -119,7 +118,6 @@ const scenarios = {
         );
     return await Promise.all([read("size", 9000), read("large trailers", 1), read("size", 8000)]);
   },
-  /** Only for today's release. An earlier server does not tell this user agent that it has accepted a stream. */
   async userAgent(_, { target }) {
     await using client = createClient({ target, transport: transportOf("grpc", true, "shop/1.0") });
     const streams = client.service(Streams);
@@ -137,10 +135,10 @@ const scenarios = {
       failed: await listOf(streams.chat([{ text: "fail" }])).catch(describe),
     };
   },
-  place: (client, { key, item = order.item, metadata }) =>
+  place: (client, { key, item = order.item }) =>
     client
       .service(Orders)
-      .place({ ...order, item }, { idempotencyKey: key, metadata })
+      .place({ ...order, item }, { idempotencyKey: key })
       .catch(describe),
   /** Repeats a call that fails with a declared error. */
   async declinedTwice(client) {

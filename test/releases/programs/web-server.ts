@@ -3,8 +3,9 @@ import { once } from "node:events";
 import { createServer as createHttpServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import { channel, createServer } from "pipit";
+import { channel, createServer, type ServerOptions } from "pipit";
 import { http, httpHandler } from "pipit/http";
+import { memoryReplyStore } from "pipit/server";
 import { udp } from "pipit/transport-udp";
 import { Feed, udpKey, Web } from "./web.ts";
 
@@ -13,7 +14,10 @@ export type Ports = Readonly<Record<"http" | "mounted" | "udp" | "encryptedUdp",
 const notes = channel<string>();
 const noted = notes[Symbol.asyncIterator]();
 let runs = 0;
-const server = createServer()
+// A mounted server is exposed. Releases before 1.10 have no option `strict`.
+const waivers: ServerOptions =
+  process.argv[2] === "no waivers" ? {} : { strict: { except: ["authentication", "schemas"] } };
+const server = createServer({ replyStore: memoryReplyStore(), ...waivers })
   .handle(Web, {
     echo: (order) => order,
     signUp: ({ name, day, visits }) => ({ name, day, visits: `${visits}n`, passwordHash: "stripped" }),

@@ -20,7 +20,7 @@ import {
 } from "pipit";
 import { z } from "zod";
 
-/* A contract for the transports that came with 1.0: HTTP, WebSocket and UDP. */
+/* A contract for HTTP, WebSocket and UDP. */
 
 const Order = struct({
   id: i64,

@@ -10,7 +10,7 @@ import { type Codec, createClient, createServer, type Interceptor, tcp } from "p
 import { grpc } from "pipit/grpc";
 import { customOptions, packAny, protobuf, unpackAny } from "pipit/protobuf";
 import { root } from "../../../../tooling/repository.ts";
-import { assertPublishable, writeDeclarations } from "../../../../test/releases/surface.ts";
+import { assertPublishable, writeDeclarations } from "../../../../test/releases/declarations.ts";
 import { importModule } from "../../src/contracts/import-module.ts";
 import { type Generated, pipit } from "../../test/idl/generated.ts";
 import { modulesFolder } from "../modules-folder.ts";
@@ -177,7 +177,7 @@ test("the modules compile as a package whose declarations keep all types", async
     export const cents: bigint | undefined = event.audit?.causes[0]?.causes[0]?.causes[0]?.fine?.cents;
     // @ts-expect-error
     event.audit?.causes[0]?.causes[0]?.causes[0]?.fien;`;
-  await writeDeclarations("today", folder);
+  await writeDeclarations(folder);
   assert.equal(protoc("today/api", ...Object.keys(tree)).stderr, "");
   for (const tsc of ["tsc", OLDEST_TSC]) await assertPublishable(at("today/api"), use, tsc);
 });

@@ -6,7 +6,7 @@ import { build } from "esbuild";
 import { codeBlock, replaced } from "../../../../tooling/manual.ts";
 import { root } from "../../../../tooling/repository.ts";
 import { run } from "../../../../tooling/run.ts";
-import { entriesIn } from "../../../releases/sources.ts";
+import { entriesIn } from "../../../releases/packages.ts";
 
 const example = join(root, "examples/checkout");
 

@@ -1,0 +1,23 @@
+/** A documented program of 1.10 that fails with today's packages on purpose. */
+export interface IntendedBreak {
+  /** The document of 1.10, and the line at which the program's code block begins. */
+  readonly program: string;
+  /** Matches the compiler's errors, followed by the output of the failed run. */
+  readonly failure: RegExp;
+  /** Words of the upgrade step that fixes the program, quoted from "What you must do" in a changeset. */
+  readonly step: string;
+  /** That step, as replacements in the program's files. With them, the program must compile and run. */
+  readonly edits: readonly (readonly [from: string | RegExp, to: string])[];
+}
+
+/** A program that needs several steps has an entry for each. */
+export const intendedBreaks: readonly IntendedBreak[] = [
+  {
+    program: "docs/strict.md:133",
+    failure: /TypeError: .*strict/u,
+    step: "Remove `strict: false`, and the waivers that no longer exist.",
+    edits: [
+      [/"(?:reply-store|fail-closed|once-interceptors|stream-expiry|nested-errors|forward-metadata|timeouts)",/gu, ""],
+    ],
+  },
+];
