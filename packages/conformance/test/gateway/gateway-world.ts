@@ -25,6 +25,13 @@ const userHeader = "x-gateway-user";
 
 type User = string | { readonly id: string | number | bigint };
 
+/** Stands for a list of all names, since the tests choose those of their reply metadata at run time. */
+class EveryName extends Array<string> {
+  override includes(): boolean {
+    return true;
+  }
+}
+
 /** A gateway and its only backend, which a test takes for one server. */
 interface Pair {
   readonly gateway: Server;
@@ -74,8 +81,9 @@ export function gatewayWorld(route: GatewayRoute): World {
     function forwardNewContracts(): void {
       if (client === undefined) return;
       for (const contract of contracts.splice(0)) {
-        const overFetch = route.back === "fetch" && forwardOverFetch(backend, contract, { metadata });
-        gateway.handle(contract, { ...forward(client, contract, { metadata }), ...overFetch });
+        const passing = { metadata, replyMetadata: new EveryName() };
+        const overFetch = route.back === "fetch" && forwardOverFetch(backend, contract, passing);
+        gateway.handle(contract, { ...forward(client, contract, passing), ...overFetch });
       }
     }
 
@@ -145,8 +153,10 @@ export function gatewayWorld(route: GatewayRoute): World {
 
 /** Callers find the gateway, connect to it and log in at it. */
 function gatewayOptions(options: ServerOptions, nestedErrors: Map<string | undefined, RpcError>): ServerOptions {
-  const { id, registry, tag, maxConnections, limits, authenticate, callerKey, identify, publicMethods } = options;
+  const { id, registry, tag, maxConnections, limits, authenticate, callerKey, identify, publicMethods, strict } =
+    options;
   return {
+    strict,
     id,
     registry,
     tag,

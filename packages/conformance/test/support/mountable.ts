@@ -1,5 +1,7 @@
-import type { ServerOptions } from "pipit";
+import type { createServer } from "pipit";
 import { memoryReplyStore } from "pipit/server";
+
+type ServerOptions = NonNullable<Parameters<typeof createServer>[0]>;
 
 /** Options of a test server that is mounted, and so exposed, although it has no users and may have only types. */
 export function mountable(options: ServerOptions = {}): ServerOptions {

@@ -10,7 +10,7 @@ export interface Kind {
    * Set if the place passes a gateway. That can leak a secret, so warn of it in docs/gateway-differences.md, in a row
    * that begins with this text. Default: it never passes.
    */
-  readonly passesAs?: string;
+  readonly passesAs?: string | undefined;
   /** Whether a route's protocol is sure to carry it. A leak counts on every route. Default: true. */
   readonly isCarriedBy?: (route: Route) => boolean;
   /** Whether only a stream lets it pass. */
@@ -31,10 +31,9 @@ interface PageKind extends Kind {
 /** The only name in the option `replyMetadata`, if the gateway has that option. */
 export const listedName = "x-listed";
 
-/** The row of the kinds that pass only if the gateway lacks the option `replyMetadata`. */
-export const unlistedMetadata = "all other reply metadata, if `replyMetadata` is not set";
+/** The row of the kinds that pass only if the gateway has the option `replyMetadata`. */
+export const listedMetadata = "reply metadata that `replyMetadata` lists";
 
-const listedMetadata = "reply metadata that `replyMetadata` lists";
 const declaredFields = "declared fields of replies, stream items and error data";
 const answerText = "text of an answer";
 
@@ -61,7 +60,7 @@ function withDetail(code: Code, type: string, marker: string): RpcError {
 }
 
 /** Over Dubbo, headers and trailers are attachments. */
-function metadataKinds(name: string, passesAs: string): Record<string, HandlerKind> {
+function metadataKinds(name: string, passesAs?: string): Record<string, HandlerKind> {
   const inside = (part: "replyMetadata" | "trailers", code?: Code): HandlerKind => ({
     isCarriedBy: hasMetadata,
     send(marker, context) {
@@ -144,8 +143,8 @@ const handlerKinds: Record<string, HandlerKind> = {
   "detail of a fault": { send: (marker) => withDetail("internal", "leaks.Hint", marker) },
 
   ...metadataKinds(listedName, listedMetadata),
-  ...metadataKinds("x-upstream", unlistedMetadata),
-  ...metadataKinds("x-trace-bin", unlistedMetadata),
+  ...metadataKinds("x-upstream"),
+  ...metadataKinds("x-trace-bin"),
 };
 
 /** A page with the marker in its body, in a cookie, and in a header and a trailer that the gateway lists. */

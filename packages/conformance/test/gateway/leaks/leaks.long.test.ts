@@ -8,7 +8,7 @@ import { type ForwardingRoute, forwardingRoutes, type Route, routeNamed } from "
 import { contains } from "../../same-result/wiretap.ts";
 import { collect, outcome } from "../../support/outcome.ts";
 import { type GatewayRoute, gatewayRoutes } from "../routes.ts";
-import { type Kind, kinds, listedName, unlistedMetadata } from "./kinds.ts";
+import { type Kind, kinds, listedMetadata, listedName } from "./kinds.ts";
 import { type Script, startBackend, startGateway, startProxy } from "./servers.ts";
 
 /** The hops of the guarantee suite, with real sockets and encodings. */
@@ -42,7 +42,7 @@ for (const [name, route] of routes) {
 }
 
 async function search(t: TestContext, route: ForwardingRoute, sender: keyof typeof kinds): Promise<void> {
-  await using _ = await captureWarnings(/a WebSocket cannot set cookies/);
+  await using _ = await captureWarnings(/a WebSocket cannot set cookies|^forward dropped the reply metadata/);
   const { back } = route;
   const script: Script = { kind: "", marker: "" };
   const backend = await (sender === "handler"
@@ -62,7 +62,9 @@ async function search(t: TestContext, route: ForwardingRoute, sender: keyof type
 
         const { passesAs, needsStream, isCarriedBy = () => true } = kind;
         const mayPass =
-          passesAs !== undefined && (isStream || !needsStream) && !(replyMetadata && passesAs === unlistedMetadata);
+          passesAs !== undefined &&
+          (isStream || !needsStream) &&
+          (passesAs !== listedMetadata || replyMetadata !== undefined);
         const mustPass = mayPass && isCarriedBy(back) && isCarriedBy(route);
         const what = `${name}, in a ${isStream ? "stream" : "unary call"}, ${replyMetadata ? "with" : "without"} replyMetadata`;
         if (isCarriedBy(back) && !contains(backend.sent.splice(0), marker)) faults.push(`was never sent: ${what}`);
