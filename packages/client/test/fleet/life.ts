@@ -12,7 +12,7 @@ const Shop = service("Shop", {
   rent: unary<string, string>(),
 });
 
-const phaseSteps = 125;
+export const phaseSteps = 125;
 /** The mean calls of a phase for each server that should get calls, whatever the fleet's size. */
 const callsPerServer = 25;
 const callsPerSubsetMember = 250;
