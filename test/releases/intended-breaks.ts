@@ -14,7 +14,7 @@ export interface IntendedBreak {
 export const intendedBreaks: readonly IntendedBreak[] = [
   {
     program: "docs/strict.md:133",
-    failure: /TypeError: .*strict/u,
+    failure: /TypeError: Option strict\.except: .*"fail-closed"/u,
     step: "Remove `strict: false`, and the waivers that no longer exist.",
     edits: [
       [/"(?:reply-store|fail-closed|once-interceptors|stream-expiry|nested-errors|forward-metadata|timeouts)",/gu, ""],
