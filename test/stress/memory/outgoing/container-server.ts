@@ -41,9 +41,12 @@ async function delay({ delayMs }: Order): Promise<void> {
 }
 
 const { transport, isMounted, lacks } = containerProtocols[protocol] as Protocol;
-const server = createServer({ onError: () => void counts.refused++ }).handle(Files, {
-  read: (order) => (order.delayMs === 0 ? produce(order) : delay(order).then(() => produce(order))),
-});
+const server = createServer({ strict: { except: ["authentication"] }, onError: () => void counts.refused++ }).handle(
+  Files,
+  {
+    read: (order) => (order.delayMs === 0 ? produce(order) : delay(order).then(() => produce(order))),
+  },
+);
 if (!lacks?.includes("streams")) {
   server.handle(Feeds, {
     async *download(order) {

@@ -40,7 +40,11 @@ const commands = {
     isReleased = isFinished = false;
     const { transport, isMounted, lacks } = protocols[protocol] as Protocol;
     const { Files, Feeds } = contractsOf(compress);
-    const server = createServer({ ...options, limits: { keepaliveMs: 600_000, ...options?.limits } });
+    const server = createServer({
+      strict: { except: ["authentication"] },
+      ...options,
+      limits: { keepaliveMs: 600_000, ...options?.limits },
+    });
     server.handle(Files, {
       async read({ bytes }) {
         await waitForRelease();
