@@ -43,7 +43,7 @@ export async function failOver(database: Database, server: Server, item: string)
   }
 }
 
-/** Defines the tests of a failed query in a store that has no guard, as in the manual of 1.4. */
+/** Defines the tests of a failed query in a store that has no guard. */
 export function testWithoutGuard({ shops, first }: Setting): void {
   test("without the guard, a violated constraint is retried, which wins a race to create a row", async () => {
     shops.script("race", ({ run }) => (run === 1 ? duplicateKey : "reply"));

@@ -8,10 +8,6 @@ export interface Library {
   readonly store: string;
   /** Whether the store uses `transactionGuard`. */
   readonly isGuarded: boolean;
-  /** Whether `prune` deletes all expired replies at once, as in earlier manuals. Default false. */
-  readonly prunesAll?: boolean;
-  /** Whether the store shares its pool with `db`, as in earlier manuals. Default false. */
-  readonly hasOnePool?: boolean;
   /** The variable of `install.ts` that names the library's folder. Default `ORMS`. */
   readonly installedIn?: "PRISMA_8" | "DRIZZLE_1";
   /** The variable of `install.ts` that names the Node binary for the servers. Default: the test's own Node. */

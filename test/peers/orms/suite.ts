@@ -221,9 +221,7 @@ export async function testLibrary(library: Library): Promise<void> {
     });
   }
 
-  test("a burst of calls whose handlers also read through db does not deadlock", {
-    skip: needsServer.skip || (library.hasOnePool === true && "This store shares its pool"),
-  }, async () => {
+  test("a burst of calls whose handlers also read through db does not deadlock", needsServer, async () => {
     const size = poolSizeOf(library.store);
     const items = Array.from({ length: 2 * size + 5 }, (_, i) => `spoon ${i}`);
     const isFull = gate();
@@ -281,7 +279,7 @@ export async function testLibrary(library: Library): Promise<void> {
     ["behind", -2],
   ] as const) {
     test(`a server whose clock is two days ${direction} deletes no reply early`, {
-      skip: (isSqlite && "SQLite has the server's clock") || (library.prunesAll === true && "This store has one clock"),
+      skip: isSqlite && "SQLite has the server's clock",
     }, async (t) => {
       const clock = `const trueNow = Date.now; Date.now = () => trueNow() + ${days} * 86_400_000;`;
       const skewed = await shops.start(await project.buildShop((store) => `${clock}\n${patient(store)}`));
@@ -301,9 +299,7 @@ export async function testLibrary(library: Library): Promise<void> {
     });
   }
 
-  test("one prune deletes at most 10,000 replies, and the next one goes on", {
-    skip: library.prunesAll === true && "This store has no limit",
-  }, async () => {
+  test("one prune deletes at most 10,000 replies, and the next one goes on", async () => {
     const rows = Array.from({ length: 10_007 }, (_, id) => `('${id}', '', 'stale', '2001-01-01 00:00:00', NULL, NULL)`);
     await database.query(`INSERT INTO pipit_reply VALUES ${rows.join()}`);
     const countStale = async (): Promise<number> =>
@@ -340,9 +336,9 @@ export async function testLibrary(library: Library): Promise<void> {
   else testWithoutGuard(setting);
   testNetworkFaults(setting, library.isGuarded);
 
-  test("the table is shared with postgresReplyStore of release 1.3", async (t) => {
-    const earlier = await shops.start(await project.buildPostgresShop(process.env["RELEASE_1_3"] as string));
-    // The other tests use the manual's table. This one uses the table that 1.3 creates.
+  test("the table is shared with postgresReplyStore of release 1.10", async (t) => {
+    const earlier = await shops.start(await project.buildPostgresShop(process.env["PEER_RELEASE"] as string));
+    // The other tests use the manual's table. This one uses the table that 1.10 creates.
     await database.query("DROP TABLE pipit_reply");
     await earlier.insist("creates the table");
     const pairs: readonly (readonly [string, Server, Server])[] = [

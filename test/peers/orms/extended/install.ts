@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { installLibraries } from "../../../../tooling/libraries.ts";
 import { installMariaDb } from "../../../../tooling/mariadb.ts";
 import { installedTool } from "../../../../tooling/tools.ts";
-import { drizzleCandidate, installManualOf14, installPostgresAndRelease, installPrisma7 } from "../installers.ts";
+import { drizzleCandidate, installPostgresAndRelease, installPrisma7 } from "../installers.ts";
 
 const pg = ["pg@8.23.1", "@types/pg@8.23.1"];
 const others = ["drizzle-orm@0.45.4", "typeorm@1.1.4", "kysely@0.28.21", "mysql2@3.27.0", ...pg];
@@ -30,7 +30,6 @@ export async function install(): Promise<Readonly<Record<string, string>>> {
     }),
     NODE_24: join(await installedTool("node", "24"), "bin/node"),
     ...(await installPostgresAndRelease()),
-    ...(await installManualOf14()),
     ...(await installMariaDb()),
   };
 }

@@ -1,5 +1,0 @@
-import { drizzleOnPostgres } from "../libraries.ts";
-import { testLibrary } from "../suite.ts";
-import { withStoreOf14 } from "./manual-1-4.ts";
-
-await testLibrary(withStoreOf14(drizzleOnPostgres, "drizzle-store.ts"));

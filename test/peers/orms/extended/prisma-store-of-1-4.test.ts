@@ -1,5 +1,0 @@
-import { prismaOnPostgres } from "../libraries.ts";
-import { testLibrary } from "../suite.ts";
-import { withStoreOf14 } from "./manual-1-4.ts";
-
-await testLibrary(withStoreOf14(prismaOnPostgres, "prisma-store.ts"));
