@@ -67,9 +67,17 @@ export class ThriftServerCall<O extends CallOwner = CallOwner> extends UnaryServ
     return true;
   }
 
-  roundTrip(part: "response" | { readonly error: string }, message: unknown): unknown {
+  #formatOf(part: "response" | { readonly error: string }): MessageFormat | undefined {
     const { response, errors } = this.#format;
-    const format = part === "response" ? response : errors.get(part.error)?.format;
+    return part === "response" ? response : errors.get(part.error)?.format;
+  }
+
+  outlineOf(part: "response" | { readonly error: string }): MessageFormat["outline"] {
+    return this.#formatOf(part)?.outline;
+  }
+
+  roundTrip(part: "response" | { readonly error: string }, message: unknown): unknown {
+    const format = this.#formatOf(part);
     // Error data without a format are not sent.
     return format === undefined ? message : roundTrip(format, message);
   }

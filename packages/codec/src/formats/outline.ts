@@ -1,0 +1,28 @@
+import type { ScalarType } from "./integers.ts";
+
+/**
+ * What a Protobuf or Thrift type declares of a value. A server follows it to read a reply for its validator as the
+ * encoder would. Recursive types form cycles.
+ */
+export interface Outline {
+  /** The fields of an object, by name. */
+  readonly fields?: ReadonlyMap<string, FieldOutline>;
+  /** The items of an array or `Set`, or the values of a record or `Map`. */
+  readonly items?: Outline;
+  /** The `value` of a `{ type, value }` object, for each `type`. */
+  readonly cases?: ReadonlyMap<string, Outline>;
+  /** Whether the receiver decodes a safe integer as a `number`. */
+  readonly isNumber?: boolean;
+}
+
+/** One field of an {@link Outline}. */
+export interface FieldOutline {
+  readonly of: Outline;
+  /** What the receiver gets for `null`: no field, or a zero or empty value. Undefined if it gets `null`, or an error. */
+  readonly nullAs: "absent" | "zero" | undefined;
+}
+
+/** Returns the outline of a scalar whose type is inferred from an IDL. */
+export function scalarOutline(type: ScalarType | "date"): Outline {
+  return { isNumber: ["integer", "i8", "i16", "i32", "u32", "f32", "f64"].includes(type) };
+}
