@@ -26,10 +26,11 @@ export function protocolSuite(protocol: "dubbo" | "triple", port: number, versio
   after(() => java.stop());
   const name = protocol === "triple" ? "tri" : protocol;
 
-  test(`a consumer in Java calls all methods of a Pipit server over ${protocol}`, { timeout }, async () => {
+  test(`a consumer in Java calls all methods of a Pipit server over ${protocol}`, { timeout }, async (t) => {
     const server = createServer({ onError: () => undefined })
       .handle(Users, handlers)
       .handle(Pinger, { ping: () => ({}) });
+    t.after(() => server.close());
     const transport = [tcp(), grpc({ proto }), dubbo({ protocol, overloads, attachments })];
     const { port: ours } = await server.listen({ transport });
     const answers = await java.ask(`call ${name}://${host}:${ours}`);
@@ -56,7 +57,6 @@ export function protocolSuite(protocol: "dubbo" | "triple", port: number, versio
         "$echo: here",
       ],
     );
-    await server.close();
   });
 
   test(`a Pipit client calls all methods of a provider in Java over ${protocol}`, { timeout }, async () => {
