@@ -10,10 +10,26 @@ import { type Type, typesWithValues, type Untyped } from "./random-schemas.ts";
 const seed = Number(process.env["SEED"] ?? 1);
 const count = Number(process.env["RUNS"] ?? 60);
 
+/** The result of a validator that a receiver must get, and the comparison for its value. */
+interface Expectation {
+  readonly value: unknown;
+  readonly issues?: Iterable<{ readonly message: string }>;
+  assertSame(actual: unknown, wanted: unknown): void;
+}
+
+/** `local` is the validator's result for a value, and `absent` for that value without its `undefined` properties. */
+function expectationOf({ local, absent }: Untyped, dropsUndefined: boolean): Expectation {
+  const needsKeys = dropsUndefined && absent.issues !== undefined;
+  const { value, issues } = dropsUndefined && !needsKeys ? absent : local;
+  // The receiver's validator has checked the keys that it needs. Other `undefined` properties may be absent.
+  const comparable = needsKeys ? withoutUndefined : (one: unknown): unknown => one;
+  return { value, issues, assertSame: (actual, wanted) => assert.deepEqual(comparable(actual), comparable(wanted)) };
+}
+
 /**
  * Sends random values of random schemas over every transport, as a request, a reply, a stream item and an error's data.
- * Each must arrive as the validator parses it locally, or be rejected with the validator's issues. Over JSON, that
- * is the value without its `undefined` properties, if the validator accepts it so.
+ * Each must arrive as the validator parses it locally, or be rejected with the validator's issues. For a request, and for
+ * any message in JSON, that is the value without its `undefined` properties, if the validator accepts it so.
  */
 export async function assertSameValues(schemaOf: (type: Type) => Untyped): Promise<void> {
   const samples = fc.sample(typesWithValues, { seed, numRuns: count });
@@ -41,38 +57,35 @@ export async function assertSameValues(schemaOf: (type: Type) => Untyped): Promi
 
   await overEveryTransport({ contract: service("values.Random", methods), handlers }, async (client, transport) => {
     async function check(call: (name: string, request?: unknown) => Untyped, { value, ...parsed }: Untyped) {
-      const needsKeys = isJson(transport) && parsed.absent.issues !== undefined;
-      const local = isJson(transport) && !needsKeys ? parsed.absent : parsed.local;
-      // The receiver's validator has checked the keys that it needs. Other `undefined` properties may be absent.
-      const comparable = needsKeys ? withoutUndefined : (one: unknown): unknown => one;
-      const assertSame = (actual: unknown, wanted: unknown): void =>
-        assert.deepEqual(comparable(actual), comparable(wanted));
+      const [request, reply] = [expectationOf(parsed, true), expectationOf(parsed, isJson(transport))];
       received = [];
-      if (local.issues !== undefined) {
+      if (request.issues !== undefined) {
         const error = await failure(call("send", value));
         assert.equal(error.code, "invalid_argument");
-        const messages = [...local.issues].slice(0, 8).map(({ message }) => message);
+        const messages = [...request.issues].slice(0, 8).map(({ message }) => message);
         assert.deepEqual(
           issuesOf(error)
             .slice(0, 8)
             .map(({ message }) => message),
           messages,
         );
+      } else {
+        await call("send", value);
+        request.assertSame(received, [request.value]);
+      }
+      if (reply.issues !== undefined) {
         const hidden = await failure(call("get"));
         return assert.deepEqual([hidden.code, issuesOf(hidden)], ["internal", []]);
       }
-      const expected: unknown = local.value;
-      await call("send", value);
-      assertSame(received, [expected]);
-      assertSame(await call("get"), expected);
-      assertSame((await failure(call("fail"))).data, expected);
+      reply.assertSame(await call("get"), reply.value);
+      reply.assertSame((await failure(call("fail"))).data, reply.value);
       if (transport === "UDP") return;
-      assertSame(await collect(call("watch", value)), { items: [expected, expected], error: undefined });
-      assertSame(received, [expected, expected]);
+      reply.assertSame(await collect(call("watch", value)), { items: [reply.value, reply.value], error: undefined });
+      request.assertSame(received, [request.value, request.value]);
       // fetch cannot stream requests, and http() may drop an `undefined` property from a streamed request.
       if (transport === "fetch" || (transport === "http()" && /: undefined/.test(show(value)))) return;
       await call("upload", [value]);
-      assertSame(received, [expected, expected, expected]);
+      request.assertSame(received, [request.value, request.value, request.value]);
     }
     for (const [i, one] of cases.entries()) {
       const { type, value } = one;
