@@ -101,6 +101,7 @@ class Walk implements RequestSize {
       const value = object[key];
       let field = count < fields.length ? fields[count] : undefined;
       if (field?.name !== key) field = fields.length === 0 ? undefined : fieldsByName.get(key);
+      if (field === undefined) direct += layout.keyValues;
       // Numeric keys come first.
       if (count++ === 0 && mayBeIndex(key)) this.values += Math.floor(highestSmallIndexOf(object) / indexesPerValue);
       if (typeof value === "object" && value !== null) {

@@ -10,6 +10,8 @@ import { type Part, readerOfSchema, type SchemaReader } from "./read-schema.ts";
 
 /** What a default counts where nothing is collected. It takes about a tenth of the memory of an issue. */
 const valuesPerDefault = 1 / 8;
+/** What a value counts for each refinement. One that waits takes 2 kB, and its function needs room too. */
+const valuesPerRefinement = 1.5;
 /** The built-in checks of one value whose issues count as a further value. */
 const checksPerValue = 4;
 /** How many levels of defaults inside defaults are counted. */
@@ -40,6 +42,8 @@ export interface Layout {
   readonly key: Position;
   /** Whether the validator keeps every issue and promise of the fields and items. */
   readonly collects: boolean;
+  /** What the key of a record, or of another field that is not declared, counts beside its value. */
+  readonly keyValues: number;
   /** What all fields count together if the request omits them. */
   readonly omittedValues: number;
   /** About how many issues the fields can have if the validator is not stopped. */
@@ -137,6 +141,10 @@ export class Position {
       item,
       key,
       collects,
+      keyValues:
+        collects && parts.some((part) => isSchema(part.item) && (part.listsKeys || isSchema(part.key)))
+          ? key.values
+          : 0,
       omittedValues: sum(fields, ({ omittedValues }) => omittedValues),
       maxIssues: sum(fields, ({ position }) => position.width),
       countsBytes: parts.some(({ listsKeys }) => listsKeys) && !parts.some(({ acceptsInstances }) => acceptsInstances),
@@ -226,7 +234,10 @@ class Outline {
     const widths = (part.inner ?? []).map((inner) => this.widthOf(inner, [...outer, part]));
     const triesAll = part.hasBranches === true && part.discriminator === undefined;
     const inner = triesAll ? sum(widths, (width) => width) : Math.max(0, ...widths);
-    return Math.max(1, inner, part.refinements ?? 0) + Math.floor((part.checks ?? 0) / checksPerValue);
+    return (
+      Math.max(1, inner, valuesPerRefinement * (part.refinements ?? 0)) +
+      Math.floor((part.checks ?? 0) / checksPerValue)
+    );
   }
 
   /** Whether nothing runs for a field that is omitted. A refinement around `optional` does. */

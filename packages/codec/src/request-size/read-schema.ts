@@ -32,7 +32,7 @@ export interface Part {
   readonly replacesValue?: boolean;
   /** Whether the part calls a function of the user that may return a promise. */
   readonly mayWait?: boolean;
-  /** What the refinements count that start at once. */
+  /** The refinements, transforms and asynchronous steps that start at once. */
   readonly refinements?: number;
   /** The built-in checks that can fail together. */
   readonly checks?: number;
@@ -75,7 +75,7 @@ function readZod4({ def, innerType, values, bag }: ZodInternals): Part {
   const keyType = def["keyType"] as MaybeZodSchema | undefined;
   // A record whose keys are an enum requires them all.
   const keys = type === "record" ? keyType?._zod?.values : undefined;
-  const isCustom = type === "custom" && bag?.Class === undefined;
+  const callsFunction = (type === "custom" && bag?.Class === undefined) || def["transform"] !== undefined;
   return {
     inner: def.options ?? [innerType ?? def.innerType, def.in, def["out"], def["left"], def["right"]],
     hasBranches: type === "union" || type === "intersection",
@@ -87,8 +87,8 @@ function readZod4({ def, innerType, values, bag }: ZodInternals): Part {
     isOptional: type === "optional",
     hasDefault: type === "default" || type === "prefault" || type === "catch",
     replacesValue: type === "prefault" || type === "pipe",
-    mayWait: refinements > 0 || isCustom || def["transform"] !== undefined,
-    refinements,
+    mayWait: refinements > 0 || callsFunction,
+    refinements: refinements + (callsFunction ? 1 : 0),
     checks: checks.length - refinements,
     listsKeys: def.catchall !== undefined,
     acceptsInstances: type === "custom",
@@ -126,9 +126,9 @@ function readZod3(def: Zod3Definition, isAsync: boolean): Part {
   };
 }
 
-/** Zod 3 wraps a schema once for each refinement or transform, which takes twice as much memory as in Zod 4. */
+/** Zod 3 wraps a schema once for each refinement or transform. */
 function refinementsOfZod3(def: Zod3Definition | undefined): number {
-  return def?.typeName === "ZodEffects" ? 2 + refinementsOfZod3(def.schema?._def) : 0;
+  return def?.typeName === "ZodEffects" ? 1 + refinementsOfZod3(def.schema?._def) : 0;
 }
 
 /** The members of Valibot's schemas and actions: https://valibot.dev/api/ */
@@ -147,7 +147,13 @@ function readValibot(schema: Valibot): Part {
   const hasDefault = schema["default"] !== undefined || schema["fallback"] !== undefined;
   if (pipe !== undefined) {
     const inner = pipe.filter(({ kind }) => kind === "schema");
-    return { inner, hasDefault, replacesValue: inner.length > 1, mayWait: schema.async };
+    return {
+      inner,
+      hasDefault,
+      replacesValue: inner.length > 1,
+      mayWait: schema.async,
+      refinements: schema.async ? 1 : 0,
+    };
   }
   const hasBranches = type === "union" || type === "variant" || type === "intersect";
   const literals = type === "literal" ? [schema["literal"]] : hasBranches ? undefined : (options as unknown[]);
@@ -163,6 +169,7 @@ function readValibot(schema: Valibot): Part {
     hasDefault,
     replacesValue: schema["default"] !== undefined,
     mayWait: schema.async,
+    refinements: type === "custom" && schema.async ? 1 : 0,
     awaitsEveryField: schema.async,
     listsKeys: ["record", "loose_object", "strict_object", "object_with_rest"].includes(type),
     acceptsInstances: type === "instance" || type === "custom",

@@ -135,7 +135,7 @@ async function checkNearLimit(t: TestContext, shapeName: string, memory: Memory)
 /** The shapes that grow most when they are decoded, and that each differ most from their estimate. */
 const expanding = [
   "wide rows that each have other fields",
-  "empty rows that get many defaults",
+  "empty rows of a wide struct",
   "rows with a numeric field name",
   "small maps",
 ];

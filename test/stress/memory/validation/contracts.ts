@@ -20,7 +20,7 @@ const libraries: Readonly<Record<string, readonly [object: Untyped, array: Untyp
   {
     Pipit: [struct, array, string, f64],
     Zod4: [z.object, z.array, z.string().max(100), z.number()],
-    Zod4Async: [z.object, z.array, z.string().refine(async () => true), z.number().refine(async () => true)],
+    Zod4Async: [z.object, z.array, z.string().refine(async () => true), z.number()],
     Zod3: [z3.object, z3.array, z3.string().max(100), z3.number()],
     Valibot: [v.object, v.array, v.string(), v.number()],
   };
