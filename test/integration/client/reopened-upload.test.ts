@@ -39,6 +39,9 @@ const replaced = (request: InterceptorRequest, items: Items<unknown>): Intercept
 const takeOne = (items: AsyncIterable<unknown>): Promise<unknown> => items[Symbol.asyncIterator]().next();
 
 const wrap: Interceptor = (request, next) => next(replaced(request, messagesOf(request)));
+/** Passes a stream that looks repeatable, although its source may not be. */
+const wrapAnew: Interceptor = (request, next) =>
+  next({ ...request, streaming: true, messages: { [Symbol.asyncIterator]: () => passOn(messagesOf(request)) } });
 const buffer: Interceptor = async (request, next) => next(replaced(request, await collect(messagesOf(request))));
 const takeHeader: Interceptor = async (request, next) => {
   await takeOne(messagesOf(request));
@@ -105,13 +108,63 @@ test("a single-use stream is not repeated, wherever an interceptor wraps or buff
     [repeat, takeHeader],
     [takeHeader, repeat],
     [hedge, buffer],
+    [wrapAnew, repeat],
+    [wrapAnew, wrapAnew, repeat],
     [fused(repeat, wrap)],
     [fused(repeat, buffer)],
   ]) {
     await assertUploads(used, { client });
   }
   await assertUploads(used, { client: [wrap, repeat, wrap], source: () => ["a", "b"] });
-  await assertUploads("a,b", { client: [repeat, wrap], source: () => ["a", "b"] });
+  for (const client of [
+    [repeat, wrap],
+    [hedge, wrap],
+    [wrapAnew, repeat],
+  ])
+    await assertUploads("a,b", { client, source: () => ["a", "b"] });
+});
+
+test("a half-read stream is not repeated behind a wrapper that looks repeatable", async () => {
+  // Not a generator, which the first attempt would close.
+  const rest = (items: AsyncIterable<unknown>): AsyncIterable<unknown> => ({
+    [Symbol.asyncIterator]() {
+      const iterator = items[Symbol.asyncIterator]();
+      return { next: () => iterator.next() };
+    },
+  });
+  const keepOpen: Interceptor = (request, next) =>
+    next({ ...request, streaming: true, messages: rest(messagesOf(request)) });
+  async function* stalling(): AsyncGenerator<string> {
+    yield "a";
+    await new Promise(() => undefined);
+  }
+  await assertUploads(used, {
+    client: [keepOpen, repeat],
+    source: stalling,
+    read: (items) => takeOne(items).then(() => []),
+  });
+});
+
+test("a client interceptor may inspect the first items, also of a stream that ends before them", async () => {
+  const inspect: Interceptor = async (request, next) => {
+    const iterator = messagesOf(request)[Symbol.asyncIterator]();
+    const steps = [await iterator.next(), await iterator.next()];
+    async function* all(): AsyncGenerator {
+      yield* steps.filter(({ done }) => done !== true).map(({ value }) => value as unknown);
+      yield* messagesOf(request);
+    }
+    return next(replaced(request, all()));
+  };
+  for (const items of [[], ["a"], ["a", "b"], ["a", "b", "c"]])
+    await assertUploads(items.join(), { client: [inspect], source: () => passOn(items) });
+});
+
+test("an interceptor that passes its request on unchanged gives the next one the same object", async () => {
+  const seen = new Set<InterceptorRequest>();
+  const note: Interceptor = (request, next) => (seen.add(request), next(request));
+  await assertUploads("head,a,b", { client: [note, note] });
+  // One for each of the two calls.
+  assert.equal(seen.size, 2);
 });
 
 test("a single-use stream is not sent after an interceptor has drained or closed it", async () => {

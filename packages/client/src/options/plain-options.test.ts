@@ -3,6 +3,8 @@ import { test } from "node:test";
 import { type CallOptions, service, unary } from "@pipit/core";
 import { scriptedClient } from "../../test/support/scripted-client.ts";
 import { broadcast, type ClientOptions, failback, failfast, failover, failsafe, type PipitClient } from "../index.ts";
+import { createQueries } from "../query/create-queries.ts";
+import { resumeStream } from "../strategies/resume-stream.ts";
 
 const Bank = service("test.Bank", { pay: unary<string, string>({ idempotency: "once" }) });
 const { pay } = Bank.methods;
@@ -69,4 +71,28 @@ test("the getters of a client's defaults apply, with and without the options of 
   );
   for (const _ of replies) transport.last.answer("paid");
   await Promise.all(replies);
+});
+
+test("resumeStream and queries pass on an option that is a getter", async () => {
+  class Tenant implements CallOptions {
+    readonly signal = undefined;
+
+    get metadata(): Record<string, string> {
+      return { tenant: "a" };
+    }
+  }
+  const sent: unknown[] = [];
+  async function* watch(_: string, options?: CallOptions): AsyncGenerator<unknown> {
+    yield options?.metadata;
+  }
+  for await (const metadata of resumeStream(watch, () => "", new Tenant())) sent.push(metadata);
+  const Posts = service("test.Posts", { list: unary<{ after: number }, unknown>() });
+  const { list } = createQueries(Posts, {
+    list: async (_: { after: number }, options?: CallOptions) => options?.metadata,
+  });
+  const { signal } = new AbortController();
+  const paging = { cursor: "after", getNextPageParam: () => undefined } as const;
+  sent.push(await list.queryOptions({ after: 0 }, new Tenant()).queryFn({ signal }));
+  sent.push(await list.infiniteQueryOptions({ after: 0 }, paging, new Tenant()).queryFn({ signal, pageParam: 0 }));
+  assert.deepEqual(sent, Array(3).fill({ tenant: "a" }));
 });

@@ -143,7 +143,7 @@ export function describeAdapters(
 /** A server with {@link Shop} and {@link Greeter}, which may be mounted, and is closed after the test. */
 export function createShop(t: Pick<TestContext, "after">, { server: options, handlers }: Setup = {}): Server {
   // The method `untyped` has no schemas.
-  const strict = { except: options?.identify ? ["schemas"] : ["schemas", "authentication"] } as const;
+  const strict: ServerOptions["strict"] = { except: options?.identify ? ["schemas"] : ["schemas", "authentication"] };
   const server = createServer({ strict, replyStore: memoryReplyStore(), overloadProtection: false, ...options });
   t.after(() => server.close({ graceMs: 0 }));
   return server.handle(Shop, { ...shopHandlers, ...handlers }).handle(Greeter, { sayHello: echo, ping: echo });
