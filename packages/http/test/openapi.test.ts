@@ -37,6 +37,7 @@ test("the document has an operation for each method without streams", () => {
   assert.deepEqual(Object.keys(paths), ["/shop.Shop/pay", "/shop.Shop/a%2F%7Bb%7D", "/shop.Shop/log"]);
   const pay = paths["/shop.Shop/pay"]?.post;
   assert.equal(at(pay, "parameters", 0, "name"), "pipit-key");
+  assert.equal(at(pay, "parameters", 0, "required"), true);
   assert.deepEqual(at(pay, "responses", 200, ...schemaIn), { type: "boolean" });
   assert.deepEqual(at(pay, "responses", "default", ...schemaIn), ref("shop.Shop.pay.error"));
   const details = at(components.schemas, "shop.Shop.pay.error", "properties", "details", "items", "anyOf");

@@ -55,8 +55,7 @@ func main() {
 		At:       time.Date(2030, 1, 31, 13, 0, 0, 0, time.FixedZone("CET", 3600)),
 		Ids:      []string{"7", "18446744073709551615"},
 	}))
-	key := "order-1"
-	reserved := must(client.ShopShopReserveWithResponse(ctx, &ShopShopReserveParams{PipitKey: &key}, item))
+	reserved := must(client.ShopShopReserveWithResponse(ctx, &ShopShopReserveParams{PipitKey: "order-1"}, item))
 	released := must(client.ShopShopReleaseWithResponse(ctx, item))
 	untyped := must(client.ShopShopUntypedWithResponse(ctx, map[string]any{"any": []bool{true}}))
 	must(client.ShopShopRemoveWithResponse(ctx, item))
