@@ -90,11 +90,12 @@ for (const { version, scheme, protocol } of dubboProviders) {
       assert.equal(bridge.takeLog(), "");
     });
 
-    await t.test("attachments pass by default, and one in Chinese does not fail a call that has run", async () => {
+    await t.test("listed attachments pass, and one in Chinese does not fail a call that has run", async () => {
       await using warnings = await captureWarnings();
       // A warning is emitted once per method, so each provider needs a contract of its own.
       const { request, response } = Orders.methods.place;
-      const { page } = await start(service(name, { place: unary(request, response) }, { idl }), { forwarding: {} });
+      const forwarding = { replyMetadata: ["receipt", "shard", "warehouse"] };
+      const { page } = await start(service(name, { place: unary(request, response) }, { idl }), { forwarding });
       const received = await place(page);
       assert.deepEqual([received("receipt"), received("shard")], ["r-1", "PRIVATE-3"]);
       assert.deepEqual(await orders.takeCalls(), ["place(12.30) as ann"]);
