@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { createInterface } from "node:readline";
 import { Readable } from "node:stream";
 import { test } from "node:test";
+import { setImmediate } from "node:timers/promises";
 import {
   bidi,
   clientStream,
@@ -134,13 +135,12 @@ test("a half-read stream is not repeated behind a wrapper that looks repeatable"
   });
   const keepOpen: Interceptor = (request, next) =>
     next({ ...request, streaming: true, messages: rest(messagesOf(request)) });
-  async function* stalling(): AsyncGenerator<string> {
-    yield "a";
-    await new Promise(() => undefined);
+  async function* slow(): AsyncGenerator<string> {
+    for (let count = 0; count < 1000; count++) yield await setImmediate("a");
   }
   await assertUploads(used, {
     client: [keepOpen, repeat],
-    source: stalling,
+    source: slow,
     read: (items) => takeOne(items).then(() => []),
   });
 });
