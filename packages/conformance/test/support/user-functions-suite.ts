@@ -72,7 +72,8 @@ async function checkCall(row: CallRow, hook: FailingHook, { transport, cannot }:
   // With one slot, a leaked slot fails the next call. Without deadlines, the server cannot know that a call has ended.
   const mayKeepSlot = kind === "hangs" && (row.keepsSlot === true || cannot.includes("deadlines"));
   let handled = 0;
-  const serverOptions = { maxConcurrentCalls: mayKeepSlot ? 100 : 1, registry, ...setup.server };
+  const strict = cannot.includes("keys") ? ({ except: ["once-key"] } as const) : undefined;
+  const serverOptions = { maxConcurrentCalls: mayKeepSlot ? 100 : 1, registry, strict, ...setup.server };
   const server = serverOf(world, setup, serverOptions, () => (handled++, message));
   const address = await world.listen(server);
   const client = world.client(registry === undefined ? address : { registry, filter }, setup.client);

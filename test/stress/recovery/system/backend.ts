@@ -1,5 +1,6 @@
 import type { SimulatedHost } from "@pipit/simulation";
 import { createServer, type PipitServer, type Registry, RpcError } from "pipit";
+import { memoryReplyStore } from "pipit/server";
 import { expectZero, type Failure } from "../history.ts";
 import { type Environment, port } from "./environment.ts";
 import { Handlers, knownCaller } from "./handlers.ts";
@@ -103,7 +104,7 @@ export class Backend {
       clock: this.#resources.clock,
       random: this.#environment.newRandom(),
       registry,
-      replyStore: database?.createStore(host),
+      replyStore: database?.createStore(host) ?? memoryReplyStore({ clock: this.#resources.clock }),
       maxConcurrentCalls: options.maxConcurrentCalls,
       maxQueuedCalls: options.maxQueuedCalls,
       maxConnections: options.maxConnections,
