@@ -20,9 +20,11 @@ const proto = parseProto(`syntax = "proto3"; package t; import "google/protobuf/
   message Page { repeated Row rows = 1; map<string, Row> by_name = 2; oneof pick { Row first = 3; } }
   message Taken { optional string note = 1; }
   message Plain { string name = 1; string note = 2; }
+  enum Level { LEVEL_UNSPECIFIED = 0; LEVEL_LOW = 1; }
+  message Stock { int32 count = 1; bool on = 2; repeated Plain rows = 3; map<string, string> tags = 4; Level level = 5; }
   service Shop {
     rpc Get(Empty) returns (Row); rpc Fail(Empty) returns (Empty); rpc GetPlain(Empty) returns (Plain);
-    rpc Clear(Empty) returns (Empty);
+    rpc Clear(Empty) returns (Empty); rpc GetStock(Empty) returns (Stock);
   }`);
 const idl = parseThrift(`namespace * t
   struct Row {
@@ -136,13 +138,47 @@ test("null for an optional Timestamp is absent, and is not coerced to 1970", asy
   assert.deepEqual(await call(t, () => grpc({ proto }), Dated, { at: null }), {});
 });
 
-test("null in a proto3 field without presence arrives as zero if the field is optional or nullable", async (t) => {
-  const plain = (shape: z.ZodRawShape): Promise<unknown> =>
-    call(t, () => grpc({ proto }), z.object(shape), { name: null, note: null }, "getPlain");
-  const note = z.coerce.string().optional();
-  assert.deepEqual(await plain({ name: z.string().nullable(), note }), { name: "", note: "" });
-  assert.match(String(await plain({ name: z.string(), note })), /\$\.name: .*received null/);
+test("null in a proto3 field without presence is zero before the schema can coerce or replace it", async (t) => {
+  const Rows = z.array(z.object({ name: z.string().nullable(), note: z.coerce.string() })).catch([]);
+  const Stock = z.object({
+    count: z.number().optional(),
+    on: z.boolean().nullable().default(true),
+    rows: Rows,
+    tags: z.record(z.string(), z.string()).default({ all: "yes" }),
+    level: z.string().nullable().default("low"),
+  });
+  const stock = { count: null, on: null, rows: [{ name: null, note: null }], tags: null, level: null };
+  const zeros = { count: 0, on: false, rows: [{ name: "", note: "" }], tags: {}, level: "unspecified" };
+  assert.deepEqual(await call(t, () => grpc({ proto }), Stock, stock, "getStock"), zeros);
+  const Listed = z.union([z.object({ rows: Rows.unwrap().nullable() }), Empty]);
+  assert.deepEqual(await call(t, () => grpc({ proto }), Listed, { rows: null }, "getStock"), { rows: [] });
 });
+
+test("a value that the schema turns into null or undefined fails if it would arrive as zero", async (t) => {
+  const stock = (count: z.ZodType, given: unknown): Promise<Untyped> =>
+    call(t, () => grpc({ proto }), z.object({ count }), { count: given }, "getStock");
+  const nullFor = (sentinel: number) =>
+    z
+      .number()
+      .nullable()
+      .transform((count) => (count === sentinel ? null : count));
+  const cause = /\$\.count: the schema turns a value into null or undefined/;
+  assert.match(await stock(nullFor(-1), -1), cause);
+  assert.match(await stock(z.number().nullable().catch(null), "many"), cause);
+  assert.match(await stock(z.number().min(0).optional().catch(undefined), -1), cause);
+  assert.deepEqual(await stock(nullFor(0), 0), { count: null });
+  assert.deepEqual(await stock(z.number().nullable().default(null), undefined), { count: 0 });
+});
+
+test("a field that the handler omits arrives as zero, also in a list that the schema filters", async (t) => {
+  const Plain = z.object({ name: z.string(), note: z.string().optional() });
+  const Stock = z.object({ rows: z.array(Plain).transform((rows) => rows.filter(({ name }) => name !== "a")) });
+  const stock = { rows: [{ name: "a", note: "x" }, { name: "b" }] };
+  assert.deepEqual(await call(t, () => grpc({ proto }), Stock, stock, "getStock"), { rows: [{ name: "b", note: "" }] });
+});
+
+test("Dubbo carries a void handler's row, so the call fails as on the native protocol", async (t) =>
+  assert.match(await call(t, () => dubbo(), z.void(), { rowCount: 1 }, "clear"), /expected void/));
 
 test("Dubbo carries null, so a default does not replace it", async (t) => {
   const Role = z.object({ role: z.string().default("admin") });

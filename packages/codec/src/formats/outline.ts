@@ -18,8 +18,11 @@ export interface Outline {
 /** One field of an {@link Outline}. */
 export interface FieldOutline {
   readonly of: Outline;
-  /** What the receiver gets for `null`: no field, or a zero or empty value. Undefined if it gets `null`, or an error. */
-  readonly nullAs: "absent" | "zero" | undefined;
+  /**
+   * Makes what the receiver gets for `null`: a zero or empty value, or `undefined` for no field. Undefined if the
+   * receiver gets `null`, or an error.
+   */
+  readonly forNull: (() => unknown) | undefined;
 }
 
 /** Returns the outline of a scalar whose type is inferred from an IDL. */

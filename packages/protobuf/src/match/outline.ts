@@ -1,5 +1,7 @@
 // Tested in test/integration/validation/reply-input.test.ts.
 import { type FieldOutline, type Outline, scalarOutline } from "@pipit/codec/internal";
+import { isZeroIfAbsent } from "../codec/nodes/fields.ts";
+import { enumNode, scalarNode } from "../codec/nodes/scalars.ts";
 import type { MemberPlan, ValuePlan } from "./plan.ts";
 
 type Plan = ValuePlan | MemberPlan;
@@ -22,10 +24,19 @@ function partsOf(plan: Plan, known: Map<Plan, Outline>): Outline {
   if (plan.kind === "list" || plan.kind === "map") return { items: outlineOf(plan.value, known) };
   if (plan.kind === "oneof") return { cases: new Map(plan.cases.map((one) => [one.tag, outlineOf(one.value, known)])) };
   if (plan.kind !== "message") return {};
-  return { fields: new Map(plan.members.map((one) => [one.name, { of: outlineOf(one, known), nullAs: nullAs(one) }])) };
+  return {
+    fields: new Map(plan.members.map((one) => [one.name, { of: outlineOf(one, known), forNull: forNull(one) }])),
+  };
 }
 
-function nullAs({ mayBeOmitted, absent }: MemberPlan): FieldOutline["nullAs"] {
-  if (mayBeOmitted !== true) return undefined;
-  return absent === "undefined" ? "absent" : "zero";
+function forNull(member: MemberPlan): FieldOutline["forNull"] {
+  if (member.mayBeOmitted !== true) return undefined;
+  if (member.absent === "undefined") return () => undefined;
+  if (member.kind === "list") return () => [];
+  if (member.kind === "map") return () => (member.container === "map" ? new Map() : {});
+  if (member.kind === "oneof") return undefined;
+  const { value } = member;
+  if (!isZeroIfAbsent(member) || (value.kind !== "scalar" && value.kind !== "enum")) return member.makeDefault;
+  const node = value.kind === "scalar" ? scalarNode(value) : enumNode(value);
+  return () => node.zero();
 }

@@ -23,7 +23,7 @@ function partsOf(plan: ValuePlan, known: Map<ValuePlan, Outline>): Outline {
   if (form === "union") return { cases: new Map(members.map(({ name, value }) => [name, outlineOf(value, known)])) };
   const fields = members.map(({ name, value, absent }): [string, FieldOutline] => [
     name,
-    { of: outlineOf(value, known), nullAs: absent === "undefined" ? "absent" : undefined },
+    { of: outlineOf(value, known), forNull: absent === "undefined" ? () => undefined : undefined },
   ]);
   return { fields: new Map(fields) };
 }
