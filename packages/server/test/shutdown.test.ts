@@ -3,8 +3,7 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { type Listener, RpcError } from "@pipit/core";
 import { processWide } from "@pipit/core/internal";
-import { drainSignal } from "../src/index.ts";
-import { memoryReplyStore } from "../src/index.ts";
+import { drainSignal, memoryReplyStore } from "../src/index.ts";
 import { cancelled, never, scriptedServer } from "./support/scripted-server.ts";
 
 const lost = new RpcError("unavailable", "The connection is lost");

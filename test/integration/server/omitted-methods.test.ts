@@ -3,7 +3,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createClient, createServer, service, string, unary } from "pipit";
 import { createLocalClient, http, httpHandler } from "pipit/http";
-import { webSocket } from "pipit/http/client";
+import { tcpStreams } from "@pipit/transport-tcp";
+import { webSocketOver } from "../../../packages/conformance/test/support/web-socket-client.ts";
 
 const method = unary(string, string);
 const Full = service("test.Orders", { find: method, refund: method });
@@ -28,7 +29,7 @@ test("a port hides the methods that its contract omits, also from WebSockets and
   const { port } = await server.listen({ transport: http({ services: [Smaller], webSocket: true }) });
   for (const [scheme, transport] of [
     ["http", http()],
-    ["ws", webSocket()],
+    ["ws", webSocketOver(tcpStreams())],
   ] as const) {
     await using client = createClient({ target: `${scheme}://127.0.0.1:${port}`, transport });
     assert.equal(await client.service(Full).find(""), "found");

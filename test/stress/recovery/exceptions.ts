@@ -42,16 +42,6 @@ export const exceptions: readonly Exception[] = [
     admits: isOneWayInTransit,
     example: { seed: 1, options: { method: "tell" }, events: [{ kind: "close", variant: 1, callsAfter: 1 }] },
   },
-  {
-    rule: 'a call has run despite handled: "no"',
-    reason: "Nothing tells an outbox, which calls next later, from an interceptor that has refused the call for good.",
-    admits: ({ call }) => call?.isSentFromOutbox === true && call.result?.runCount === 0,
-    example: {
-      seed: 1,
-      options: { layers: ["keeps in an outbox"], method: "plain" },
-      events: [{ kind: "reset", callsAfter: 1 }],
-    },
-  },
 ];
 
 export function exceptionFor(failure: Failure, scenario: Scenario): Exception | undefined {

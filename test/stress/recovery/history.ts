@@ -15,8 +15,6 @@ export interface Call {
   attempts: CallRecord["attempts"];
   /** Whether interceptors or a fallback have delayed or failed the call on purpose. */
   isLayered: boolean;
-  /** Whether an interceptor has called `next` after it had thrown. */
-  isSentFromOutbox: boolean;
   result?: {
     readonly error: RpcError | undefined;
     readonly tookMs: number;
@@ -68,7 +66,6 @@ export class History {
       onEndCount: 0,
       attempts: [],
       isLayered: false,
-      isSentFromOutbox: false,
     };
     this.calls.push(call);
     return call;

@@ -94,5 +94,5 @@ test("resumeStream and queries pass on an option that is a getter", async () => 
   const paging = { cursor: "after", getNextPageParam: () => undefined } as const;
   sent.push(await list.queryOptions({ after: 0 }, new Tenant()).queryFn({ signal }));
   sent.push(await list.infiniteQueryOptions({ after: 0 }, paging, new Tenant()).queryFn({ signal, pageParam: 0 }));
-  assert.deepEqual(sent, Array(3).fill({ tenant: "a" }));
+  assert.deepEqual(sent, [{ tenant: "a" }, { tenant: "a" }, { tenant: "a" }]);
 });

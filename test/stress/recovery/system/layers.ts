@@ -100,11 +100,7 @@ export class Layers {
 
   #keep({ call, send }: Run): Promise<never> {
     this.#kept.add(call);
-    const sendLate = (): Promise<unknown> => {
-      call.isSentFromOutbox = true;
-      return send();
-    };
-    this.#pause().then(sendLate).catch(ignore);
+    this.#pause().then(send).catch(ignore);
     return Promise.reject(new RpcError("unavailable", "Kept for later"));
   }
 
