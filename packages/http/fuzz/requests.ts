@@ -17,7 +17,8 @@ const proto = parseProto(`
   message Text { string text = 1; }`);
 
 const errors: unknown[] = [];
-const server = createServer({ limits: { maxMessageBytes: 5000 }, onError: (error) => errors.push(error) });
+const strict = { except: ["authentication", "schemas"] } as const;
+const server = createServer({ strict, limits: { maxMessageBytes: 5000 }, onError: (error) => errors.push(error) });
 server.handle(Echo, {
   one: (request) => request,
   async many(requests) {
