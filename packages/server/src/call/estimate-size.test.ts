@@ -27,7 +27,7 @@ test("an estimate runs no getter, and survives cycles, depth and a revoked Proxy
   assert.equal(bytesOf(parent), 8008);
   assert.equal(getCount, 0);
 
-  let deep = {};
+  let deep: object = { id: 1 };
   for (let i = 0; i < 100_000; i++) deep = { deep };
   assert.equal(bytesOf(deep), 8);
 
@@ -51,13 +51,30 @@ test("an estimate runs no trap of a Proxy, and no iterator of a subclass", (t) =
   assert.equal(run.mock.callCount(), 0);
 });
 
-test("the first 8 elements stand for a collection, and 128 objects for a value", () => {
-  const texts = (long: number) => Array.from({ length: 16 }, (_, index) => (index === long ? "x".repeat(100) : ""));
-  assert.deepEqual([texts(7), texts(8), new Set(["ab", null]), new ArrayBuffer(9)].map(bytesOf), [200, 0, 10, 9]);
-  const nested = (depth: number): unknown => (depth === 0 ? new Uint8Array(100) : { inner: nested(depth - 1) });
-  assert.deepEqual([nested(128), nested(129)].map(bytesOf), [100, 8]);
+test("every element counts, wherever it is", () => {
+  const texts = (long: number) => Array.from({ length: 1000 }, (_, index) => (index === long ? "x".repeat(100) : ""));
+  for (const position of [0, 8, 501, 999]) {
+    const list = texts(position);
+    const rows = list.map((text) => ({ text }));
+    assert.deepEqual(
+      [list, rows, Object.fromEntries(rows.entries()), new Map(list.entries())].map(bytesOf),
+      [100, 100, 100, 8100],
+    );
+  }
+  const set = new Set([1, 2, 3, 4, 5, 6, 7, 8, "x".repeat(100)]);
+  assert.deepEqual([set, { ["x".repeat(100)]: "" }, new ArrayBuffer(9)].map(bytesOf), [164, 100, 9]);
 });
 
-test("a value that cannot be measured counts as nothing", () => {
-  assert.equal(bytesOf(Object.create(Map.prototype)), 0);
+test("the work follows the memory of a value, and not its paths or its length", () => {
+  let shared: object = { text: "x".repeat(1000) };
+  for (let i = 0; i < 100; i++) shared = { left: shared, right: shared };
+  assert.equal(bytesOf(shared), 1000 + 100 * 8);
+
+  const sparse = ["ab"];
+  sparse[2 ** 32 - 2] = "cde";
+  assert.equal(bytesOf(sparse), 5);
+});
+
+test("an object that cannot be measured does not hide the rest of a value", () => {
+  assert.equal(bytesOf([["ab"], Object.create(Map.prototype), ["cde"]]), 5);
 });

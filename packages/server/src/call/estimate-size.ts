@@ -1,24 +1,21 @@
 import { loadBuiltin } from "@pipit/core/internal";
 
-/** How many elements of a collection are measured. The others are assumed to be like them. */
-const sampleCount = 8;
-
-/** How many objects one estimate visits, which bounds the depth of its recursion. */
-const maxObjects = 128;
-
 const scalarBytes = 8;
 /** The heap of a string or an object without its contents, with the reference to it. */
 const stringBytes = 24;
 const objectBytes = 48;
+
+/** An object of up to this size that holds no other object is measured each time, which is faster than remembering it. */
+const smallHeapBytes = 512;
+
+/** A longer key counts as the data of a dictionary. The field names of structs are shared, and take no memory. */
+const maxNameLength = 32;
 
 /**
  * The objects that any estimate has visited. A broadcast's event takes its memory once, however many streams hold it.
  * So does an index that every entity links to, and listing its keys for each item would block the process.
  */
 const counted = /* @__PURE__ */ new WeakSet<object>();
-
-/** How many more objects the current estimate may visit. */
-let objectsLeft = 0;
 
 let isProxy: ((value: object) => boolean) | undefined;
 
@@ -30,48 +27,82 @@ export interface Size {
   heapBytes: number;
 }
 
-/** A rough estimate of the memory that a value adds to those estimated before. It runs no getter of a field. */
+/** The state of one estimate. */
+interface Walk extends Size {
+  /** The objects that are still to be measured. Recursion would overflow the stack on a linked list. */
+  readonly pending: object[];
+}
+
+/**
+ * Estimates the memory that a value adds to those estimated before. It visits every element, since a sample says nothing
+ * about the others, and takes linear time. It runs no getter of a field, and no trap of a Proxy.
+ */
 export function estimateSize(value: unknown): Size {
-  objectsLeft = maxObjects;
   try {
     isProxy ??= (loadBuiltin("node:util") as { types: { isProxy: (value: object) => boolean } }).types.isProxy;
-    return add({ bytes: 0, heapBytes: 0 }, value);
   } catch {
     // A runtime without Node's modules does not report its memory either, so no reply is refused there.
     return { bytes: 0, heapBytes: 0 };
   }
-}
-
-function add(size: Size, value: unknown): Size {
-  if (typeof value === "string") return grow(size, value.length, stringBytes + value.length);
-  if (typeof value !== "object" || value === null || counted.has(value) || isProxy?.(value))
-    return grow(size, scalarBytes, scalarBytes);
-  const isBytes = ArrayBuffer.isView(value) || value instanceof ArrayBuffer;
-  if (!isBytes && objectsLeft-- <= 0) return grow(size, scalarBytes, scalarBytes);
-  counted.add(value);
-  grow(size, isBytes ? value.byteLength : 0, objectBytes);
-  if (isBytes) return size;
-  // A subclass's own iterator might load or consume its elements.
-  if (Array.isArray(value)) return addAll(size, value.length, Array.prototype.values.call(value));
-  if (value instanceof Map) return addAll(size, value.size, Map.prototype.entries.call(value));
-  if (value instanceof Set) return addAll(size, value.size, Set.prototype.values.call(value));
-  for (const key of Object.keys(value)) add(size, Object.getOwnPropertyDescriptor(value, key)?.value);
-  return size;
-}
-
-function addAll(size: Size, count: number, elements: Iterable<unknown>): Size {
-  const sample = { bytes: 0, heapBytes: 0 };
-  let measured = 0;
-  for (const element of elements) {
-    add(sample, element);
-    if (++measured === sampleCount) break;
+  const walk: Walk = { bytes: 0, heapBytes: 0, pending: [] };
+  add(walk, value);
+  for (let object = walk.pending.pop(); object !== undefined; object = walk.pending.pop()) {
+    if (counted.has(object) || isProxy(object)) grow(walk, scalarBytes, scalarBytes);
+    else measure(walk, object);
   }
-  const factor = count / Math.max(1, measured);
-  return grow(size, Math.round(sample.bytes * factor), Math.round(sample.heapBytes * factor));
+  return { bytes: walk.bytes, heapBytes: walk.heapBytes };
 }
 
-function grow(size: Size, bytes: number, heapBytes: number): Size {
+function add(walk: Walk, value: unknown): void {
+  if (typeof value === "string") grow(walk, value.length, stringBytes + value.length);
+  else if (typeof value === "object" && value !== null) walk.pending.push(value);
+  else grow(walk, scalarBytes, scalarBytes);
+}
+
+function measure(walk: Walk, object: object): void {
+  const { bytes, heapBytes } = walk;
+  const pendingCount = walk.pending.length;
+  grow(walk, 0, objectBytes);
+  try {
+    addContents(walk, object);
+  } catch {
+    // For example, the object only inherits from Map. The rest of the value still counts.
+  }
+  const isSmall = Math.max(walk.bytes - bytes, walk.heapBytes - heapBytes) <= smallHeapBytes;
+  if (!isSmall || walk.pending.length > pendingCount) counted.add(object);
+}
+
+/** Uses no iterator of a subclass, which might load or consume its elements. */
+function addContents(walk: Walk, object: object): void {
+  if (Array.isArray(object)) addElements(walk, object);
+  else if (ArrayBuffer.isView(object) || object instanceof ArrayBuffer) grow(walk, object.byteLength, 0);
+  else if (object instanceof Set) Set.prototype.forEach.call(object, (element) => add(walk, element));
+  else if (object instanceof Map) {
+    Map.prototype.forEach.call(object, (value, key) => {
+      grow(walk, 0, objectBytes);
+      add(walk, key);
+      add(walk, value);
+    });
+  } else addFields(walk, object, Object.keys(object));
+}
+
+function addElements(walk: Walk, list: readonly unknown[]): void {
+  for (let index = 0, { length } = list; index < length; index++) {
+    const element = list[index];
+    // A sparse array, such as an index by id, can be billions of times as long as it has elements.
+    if (element === undefined && !(index in list)) return addFields(walk, list, Object.keys(list).slice(index));
+    add(walk, element);
+  }
+}
+
+function addFields(walk: Walk, object: object, keys: readonly string[]): void {
+  for (const key of keys) {
+    if (key.length > maxNameLength) add(walk, key);
+    add(walk, Object.getOwnPropertyDescriptor(object, key)?.value);
+  }
+}
+
+function grow(size: Size, bytes: number, heapBytes: number): void {
   size.bytes += bytes;
   size.heapBytes += heapBytes;
-  return size;
 }

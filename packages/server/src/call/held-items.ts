@@ -21,10 +21,13 @@ let heapLimit = 0;
  * @returns an error instead if the server cannot afford to keep the item
  */
 export function holdItem(source: CallSource, item: unknown): (() => void) | RpcError {
-  const { bytes, heapBytes } = estimateSize(item);
+  const size = estimateSize(item);
+  const { bytes } = size;
   const replies = unsentRepliesOf(source);
   const own = heapOfConnections.get(source) ?? 0;
   heapLimit ||= Math.floor(heapStatistics().limitBytes / 4);
+  // The first item that links to a large cache is measured with all of it, and must leave room for other items.
+  const heapBytes = Math.min(size.heapBytes, Math.floor(heapLimit / 4));
   if (heapBytes > alwaysKeptHeapBytes && own >= heapLimit - heapOfProcess) {
     return new RpcError(
       "resource_exhausted",
