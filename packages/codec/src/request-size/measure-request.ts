@@ -1,12 +1,14 @@
 // Tested in test/integration/validation/request-values.test.ts.
 import type { StandardSchemaV1 } from "../engine/types.ts";
 import { isSmallIndex, mayBeIndex } from "../support/own-properties.ts";
-import { type Layout, type Position, rootOf } from "./positions.ts";
+import { type Layout, Outline, type Position } from "./positions.ts";
 
 /** What one walk over a decoded request finds out before its validator runs. */
 export interface RequestSize {
   /** The count that `limits.maxRequestValues` limits. Beyond the limit, no further object is visited. */
   readonly values: number;
+  /** The part of {@link values} in lists and recursions whose items may wait. Each can hold a promise meanwhile. */
+  readonly waitingValues: number;
   /** The objects and lists, including the request itself. */
   readonly objects: number;
   /** Whether the request could have so many issues that its validation must stop at the first ones. */
@@ -25,6 +27,8 @@ const maxSmallIssues = 20_000;
 const keysPerCopy = 40;
 /** An issue holds its path. So where issues are collected, a value counts once more for this many levels around it. */
 const levelsPerValue = 16;
+/** The characters of an undeclared key that count as a level, if issues quote it. An escaped one takes up to 12 bytes. */
+const charactersPerLevel = 8;
 /** A validator's copy of `{ 1000: 0 }` takes 12 kB. So an object counts once more for this much of its highest numeric key. */
 const indexesPerValue = 128;
 
@@ -34,11 +38,11 @@ const indexesPerValue = 128;
  * @param maxValues the count at which to stop
  */
 export function measureRequest(schemas: readonly StandardSchemaV1[], request: unknown, maxValues: number): RequestSize {
-  const size = { values: 0, objects: 0, isLarge: false, hasUndefined: false };
+  const size = { values: 0, waitingValues: 0, objects: 0, isLarge: false, hasUndefined: false };
   for (const schema of schemas) {
-    const walk = new Walk(maxValues);
-    walk.visit(request, rootOf(schema), 0);
+    const walk = measureFor(schema, request, maxValues);
     size.values = Math.max(size.values, walk.values);
+    size.waitingValues = Math.max(size.waitingValues, walk.waitingValues);
     size.objects = Math.max(size.objects, walk.objects);
     size.isLarge ||= walk.isLarge;
     size.hasUndefined ||= walk.hasUndefined;
@@ -46,9 +50,26 @@ export function measureRequest(schemas: readonly StandardSchemaV1[], request: un
   return size;
 }
 
+const outlines = /* @__PURE__ */ new WeakMap<StandardSchemaV1, Outline>();
+
+function measureFor(schema: StandardSchemaV1, request: unknown, maxValues: number): RequestSize {
+  const kept = outlines.get(schema);
+  const outline = kept ?? new Outline(schema);
+  const walk = new Walk(maxValues);
+  walk.visit(request, outline.root, 0);
+  if (!outline.isFull) {
+    if (kept === undefined) outlines.set(schema, outline);
+    return walk;
+  }
+  // What earlier requests have read into the outline must not change the count of this one.
+  outlines.delete(schema);
+  return kept === undefined ? walk : measureFor(schema, request, maxValues);
+}
+
 /** Every validated request takes this walk, so it reads each value once, and allocates nothing. */
 class Walk implements RequestSize {
   values = 0;
+  waitingValues = 0;
   objects = 0;
   hasUndefined = false;
   readonly #maxValues: number;
@@ -77,6 +98,7 @@ class Walk implements RequestSize {
 
   #visitObject(object: object, position: Position, depth: number): void {
     const layout = position.layoutOf(object);
+    const { values, waitingValues } = this;
     this.values += factorAt(position, depth) * position.values;
     this.objects++;
     this.#issues += layout.maxIssues;
@@ -87,8 +109,9 @@ class Walk implements RequestSize {
     if (Array.isArray(object)) direct += this.#visitList(object, layout, inner);
     else if (object instanceof Map || object instanceof Set) this.#visitCollection(object, layout, inner);
     else if (!ArrayBuffer.isView(object)) direct += this.#visitFields(object as Record<string, unknown>, layout, inner);
-    else if (layout.countsBytes) this.#visitBytes(object, layout, inner);
+    else if (layout.byteValues > 0) this.#visitBytes(object, layout, inner);
     this.values += factorAt(layout, inner) * direct;
+    if (layout.waits) this.waitingValues = waitingValues + this.values - values;
   }
 
   /** Returns what the fields count that are no objects, less what all would count if they were omitted. */
@@ -106,8 +129,11 @@ class Walk implements RequestSize {
       if (count++ === 0 && mayBeIndex(key)) this.values += Math.floor(highestSmallIndexOf(object) / indexesPerValue);
       if (typeof value === "object" && value !== null) {
         if (this.values > this.#maxValues) break;
-        this.#visitObject(value, field?.position ?? item, depth);
-        direct -= field?.omittedValues ?? 0;
+        if (field === undefined) this.#visitObject(value, item, layout.quotesKeys ? depth + levelsOf(key) : depth);
+        else {
+          this.#visitObject(value, field.position, depth);
+          direct -= field.omittedValues;
+        }
       } else if (value === undefined) {
         this.hasUndefined = true;
         // The validator treats the field as omitted, and an omitted field may count for less than a value.
@@ -148,8 +174,8 @@ class Walk implements RequestSize {
     this.#issues += collection.size * item.width;
   }
 
-  #visitBytes({ byteLength }: ArrayBufferView, { item }: Layout, depth: number): void {
-    this.values += byteLength * item.primitiveValues;
+  #visitBytes({ byteLength }: ArrayBufferView, { item, byteValues }: Layout, depth: number): void {
+    this.values += byteLength * byteValues;
     this.#countMembers(byteLength, item.width, depth);
   }
 
@@ -162,6 +188,10 @@ class Walk implements RequestSize {
 
 function factorAt(place: Position | Layout, depth: number): number {
   return depth >= levelsPerValue && place.collects ? 1 + Math.floor(depth / levelsPerValue) : 1;
+}
+
+function levelsOf(key: string): number {
+  return Math.floor(key.length / charactersPerLevel);
 }
 
 function highestSmallIndexOf(object: object): number {

@@ -6,7 +6,7 @@
  * schema makes of a value: its omitted fields, the members of its union, and its checks.
  */
 import type { StandardSchemaV1 } from "../engine/types.ts";
-import { type Part, readerOfSchema, type SchemaReader } from "./read-schema.ts";
+import { type Mode, type Part, readerOfSchema, type SchemaReader } from "./read-schema.ts";
 
 /** What a default counts where nothing is collected. It takes about a tenth of the memory of an issue. */
 const valuesPerDefault = 1 / 8;
@@ -14,12 +14,25 @@ const valuesPerDefault = 1 / 8;
 const valuesPerRefinement = 1.5;
 /** The built-in checks of one value whose issues count as a further value. */
 const checksPerValue = 4;
+/** The characters in the message of an issue that count as a further value. */
+const charactersPerValue = 1000;
+/** What a value counts whose schema cannot be read, where issues are collected. */
+const valuesIfUnread = 2;
+/** What such a value counts more if it is an object or list. That leaves room for the issues of about 50 omitted fields. */
+const omittedValuesIfUnread = 14;
+/** What a byte counts that a function may decode. If it passes them on instead, each takes the memory of a key. */
+const valuesPerPreprocessedByte = 1 / 8;
 /** How many levels of defaults inside defaults are counted. */
 const maxDefaultDepth = 4;
 /** Ends each search in an endless schema. */
 const maxParts = 1000;
-/** Bounds the memory of an endless schema's positions. Further ones are treated as unknown. */
+/** Bounds the memory of an endless schema's positions. Further ones are unread. */
 const maxPositions = 10_000;
+/** Bounds the parts inside lazy schemas that an outline keeps. Further lazy schemas are unread. One of Zod 3 takes 3 kB. */
+const maxLazyParts = 5000;
+
+/** Stands for the schemas inside an unread part. */
+const unreadSchema = {};
 
 /** A declared field of an object, or a fixed item of a tuple. */
 export interface Field {
@@ -42,14 +55,18 @@ export interface Layout {
   readonly key: Position;
   /** Whether the validator keeps every issue and promise of the fields and items. */
   readonly collects: boolean;
+  /** Whether the validator may hold a promise for each value inside while it waits. */
+  readonly waits: boolean;
   /** What the key of a record, or of another field that is not declared, counts beside its value. */
   readonly keyValues: number;
+  /** Whether the length of such a key adds to each issue below it. */
+  readonly quotesKeys: boolean;
   /** What all fields count together if the request omits them. */
   readonly omittedValues: number;
   /** About how many issues the fields can have if the validator is not stopped. */
   readonly maxIssues: number;
-  /** Whether each element of a typed array counts. */
-  readonly countsBytes: boolean;
+  /** What each byte of a typed array counts. */
+  readonly byteValues: number;
 }
 
 /** The union of a position whose member depends on a field of the value. */
@@ -70,22 +87,24 @@ export class Position {
   readonly values: number;
   readonly #outline: Outline;
   readonly #schemas: readonly unknown[];
+  readonly #mode: Mode;
   /** The discriminated unions whose member has been selected. */
   readonly #decided: readonly Part[];
   #primitiveValues: number | undefined;
   #layout: Layout | undefined;
   #choice: Choice | null | undefined;
 
-  constructor(outline: Outline, schemas: readonly unknown[], collects: boolean, decided: readonly Part[] = []) {
+  constructor(outline: Outline, schemas: readonly unknown[], mode: Mode, decided: readonly Part[] = []) {
     this.#outline = outline;
     this.#schemas = schemas;
     this.#decided = decided;
-    this.collects = collects;
+    this.#mode = mode;
+    this.collects = mode !== "stops";
     this.width = Math.max(
       1,
       sum(schemas, (schema) => outline.widthOf(schema)),
     );
-    this.values = collects ? this.width : 1;
+    this.values = this.collects ? this.width : 1;
   }
 
   /** What a value that is no object counts. The schema may replace it with an object that gets defaults. */
@@ -107,16 +126,19 @@ export class Position {
     const union = parts.find((part) => part.discriminator !== undefined && !this.#decided.includes(part));
     if (union?.discriminator === undefined) return null;
     const { discriminator, inner: members = [] } = union;
-    const tagsOfMembers = members.map((member) => outline.tagsOf(member, discriminator));
-    const positionFor = (tag: unknown): Position => {
-      const selected = members.filter((_, i) => tagsOfMembers[i]?.includes(tag) ?? true);
-      return new Position(outline, [...this.#schemas, ...selected], this.collects, [...this.#decided, union]);
-    };
-    const tags = tagsOfMembers.flatMap((one) => one ?? []);
+    const membersByTag = new Map<unknown, unknown[]>();
+    const untagged: unknown[] = [];
+    for (const member of members) {
+      const tags = outline.tagsOf(member, discriminator);
+      if (tags === undefined) untagged.push(member);
+      for (const tag of new Set(tags)) membersByTag.set(tag, [...(membersByTag.get(tag) ?? []), member]);
+    }
+    const positionWith = (selected: readonly unknown[]): Position =>
+      new Position(outline, [...this.#schemas, ...selected, ...untagged], this.#mode, [...this.#decided, union]);
     return {
       discriminator,
-      byTag: new Map(tags.map((tag) => [tag, positionFor(tag)])),
-      otherwise: positionFor(Symbol()),
+      byTag: new Map(Array.from(membersByTag, ([tag, selected]) => [tag, positionWith(selected)])),
+      otherwise: positionWith([]),
     };
   }
 
@@ -127,27 +149,37 @@ export class Position {
     for (const name of new Set(parts.flatMap((part) => Object.keys(part.fields ?? {})))) {
       const position = outline.positionOf(
         parts.map((part) => fieldOf(part, name) ?? part.item),
-        this.collects,
+        this.#mode,
       );
       const omittedValues = sum(parts, (part) => this.#omittedValues(part, name));
       fields.push({ name, position, primitiveValues: position.primitiveValues, omittedValues });
     }
     const [items, keys] = [parts.map(({ item }) => item), parts.map(({ key }) => key)];
-    const collects = this.collects || outline.search([...items, ...keys]).mayWait;
-    const [item, key] = [outline.positionOf(items, collects), outline.positionOf(keys, collects)];
+    const waits =
+      this.#mode === "waits" ||
+      parts.some(({ awaitsEveryItem }) => awaitsEveryItem) ||
+      outline.search([...items, ...keys]).mayWait;
+    const mode = waits ? "waits" : this.#mode;
+    const collects = mode !== "stops";
+    const [item, key] = [outline.positionOf(items, mode), outline.positionOf(keys, mode)];
+    const isUnread = this.collects && parts.some((part) => part.isUnread);
+    const listsBytes = parts.some((part) => part.listsKeys) && !parts.some((part) => part.acceptsInstances);
+    const mayDecodeBytes = parts.some((part) => part.preprocesses) && !(collects && items.some(isSchema));
     return {
       fields,
       fieldsByName: new Map(fields.map((field) => [field.name, field])),
       item,
       key,
       collects,
+      waits,
       keyValues:
         collects && parts.some((part) => isSchema(part.item) && (part.listsKeys || isSchema(part.key)))
           ? key.values
           : 0,
-      omittedValues: sum(fields, ({ omittedValues }) => omittedValues),
+      quotesKeys: parts.some((part) => part.quotesKeys),
+      omittedValues: sum(fields, ({ omittedValues }) => omittedValues) + (isUnread ? omittedValuesIfUnread : 0),
       maxIssues: sum(fields, ({ position }) => position.width),
-      countsBytes: parts.some(({ listsKeys }) => listsKeys) && !parts.some(({ acceptsInstances }) => acceptsInstances),
+      byteValues: listsBytes ? (mayDecodeBytes ? valuesPerPreprocessedByte : item.primitiveValues) : 0,
     };
   }
 
@@ -176,32 +208,45 @@ export class Position {
 }
 
 /** The parts and positions of one validator. */
-class Outline {
+export class Outline {
+  /** The position of a whole request. */
+  readonly root: Position;
+  /** Whether a part was left unread to bound the outline's memory. */
+  isFull = false;
   readonly #reader: SchemaReader;
   readonly #parts = new WeakMap<object, Part & { readonly id: number }>();
+  readonly #widths = new Map<Part, number>();
   readonly #positions = new Map<string, Position>();
-  readonly #unknown = new Position(this, [], false);
+  /** The schemas inside lazy ones, which only this outline may keep alive. */
+  readonly #lazyParts = new Set<object>();
+  readonly #withoutSchema = new Position(this, [], "stops");
+  #unread: Position | undefined;
   #nextId = 0;
 
-  constructor(reader: SchemaReader) {
-    this.#reader = reader;
+  constructor(schema: StandardSchemaV1) {
+    this.#reader = readerOfSchema(schema);
+    this.root = this.positionOf([this.#reader.root], this.#reader.mode);
   }
 
   /** Returns the position to which these schemas apply. Equal positions are shared, so a recursive schema has few. */
-  positionOf(candidates: readonly unknown[], isCollecting: boolean): Position {
+  positionOf(candidates: readonly unknown[], outerMode: Mode): Position {
     const schemas = [...new Set(candidates.filter(isSchema))];
-    const name = `${isCollecting} ${schemas.map((schema) => this.#read(schema).id).join()}`;
+    if (schemas.length === 0) return this.#withoutSchema;
+    const name = `${outerMode} ${schemas.map((schema) => this.#read(schema).id).join()}`;
     let position = this.#positions.get(name);
     if (position !== undefined) return position;
-    if (schemas.length === 0 || this.#positions.size >= maxPositions) return this.#unknown;
+    if (this.#positions.size >= maxPositions) {
+      this.isFull = true;
+      return (this.#unread ??= new Position(this, [unreadSchema], "waits"));
+    }
     // A recursive object repeats as the item of a list does.
-    const found = isCollecting ? undefined : this.search(schemas);
-    position = new Position(this, schemas, found === undefined || (found.isRecursive && found.mayWait));
+    const waits = outerMode === "waits" || this.search(schemas).waitsInRecursion;
+    position = new Position(this, schemas, waits ? "waits" : outerMode);
     this.#positions.set(name, position);
     return position;
   }
 
-  /** Returns the parts that get the same value as `schemas`, without the members of the unions in `decided`. */
+  /** Returns the parts that get the same value as `schemas`, without those inside the parts in `decided`. */
   expand(schemas: readonly unknown[], decided: readonly Part[] = []): Part[] {
     const parts = new Set(schemas.filter(isSchema).map((schema) => this.#read(schema)));
     for (const part of parts) {
@@ -211,40 +256,47 @@ class Outline {
     return [...parts];
   }
 
-  /** Searches schemas at every depth, for a step that may wait and for themselves. Assumes both of an endless schema. */
-  search(roots: readonly unknown[]): { readonly mayWait: boolean; readonly isRecursive: boolean } {
-    const found = { mayWait: false, isRecursive: false };
+  /** Searches schemas at every depth for a step that may wait. Assumes the worst of an endless schema. */
+  search(roots: readonly unknown[]): { readonly mayWait: boolean; readonly waitsInRecursion: boolean } {
     const ownParts = new Set(this.expand(roots));
     const parts = new Set(ownParts);
+    let [mayWait, childMayWait, isRecursive] = [false, false, false];
     for (const part of parts) {
-      if (parts.size > maxParts) return { mayWait: true, isRecursive: true };
-      found.mayWait ||= part.mayWait === true;
-      for (const child of this.expand([part.item, part.key, ...Object.values(part.fields ?? {})])) {
-        found.isRecursive ||= ownParts.has(child) && (child.fields !== undefined || child.item !== undefined);
+      if (parts.size > maxParts) return { mayWait: true, waitsInRecursion: true };
+      if (part.mayWait === true && part.isUnread === true && ownParts.has(part))
+        return { mayWait: true, waitsInRecursion: true };
+      mayWait ||= part.mayWait === true;
+      for (const child of this.expand(childrenOf(part))) {
+        isRecursive ||= ownParts.has(child) && (child.fields !== undefined || child.item !== undefined);
+        childMayWait ||= child.mayWait === true;
         parts.add(child);
       }
     }
-    return found;
+    return { mayWait, waitsInRecursion: isRecursive && childMayWait };
   }
 
-  /** How many issues or promises one value can cause at once. `outer` has the wrappers and unions around the schema. */
-  widthOf(schema: unknown, outer: readonly Part[] = []): number {
+  /** How many issues or promises one value can cause at once. `depth` counts the wrappers and unions around the schema. */
+  widthOf(schema: unknown, depth = 0): number {
     const part = this.#read(schema as object);
-    if (outer.includes(part) || outer.length > 32) return 1;
-    const widths = (part.inner ?? []).map((inner) => this.widthOf(inner, [...outer, part]));
+    let width = this.#widths.get(part);
+    if (width !== undefined || depth > 32) return width ?? 1;
+    // A union may be its own member.
+    this.#widths.set(part, 1);
+    const widths = (part.inner ?? []).map((inner) => this.widthOf(inner, depth + 1));
     const triesAll = part.hasBranches === true && part.discriminator === undefined;
-    const inner = triesAll ? sum(widths, (width) => width) : Math.max(0, ...widths);
-    return (
-      Math.max(1, inner, valuesPerRefinement * (part.refinements ?? 0)) +
-      Math.floor((part.checks ?? 0) / checksPerValue)
-    );
+    const inner = triesAll ? sum(widths, (one) => one) : Math.max(0, ...widths);
+    width =
+      Math.max(part.isUnread === true ? valuesIfUnread : 1, inner, valuesPerRefinement * (part.refinements ?? 0)) +
+      Math.floor((part.checks ?? 0) / checksPerValue) +
+      Math.floor((part.quotedLength ?? 0) / charactersPerValue);
+    this.#widths.set(part, width);
+    return width;
   }
 
-  /** Whether nothing runs for a field that is omitted. A refinement around `optional` does. */
+  /** Whether nothing runs for a field that is omitted. A refinement around `optional`, or a transform after it, does. */
   isSkippedIfOmitted(schema: unknown): boolean {
-    const parts = this.expand([schema]);
-    const index = parts.findIndex(({ isOptional }) => isOptional);
-    return index >= 0 && !parts.slice(0, index + 1).some(({ mayWait }) => mayWait);
+    const optionals = this.expand([schema]).filter(({ isOptional }) => isOptional);
+    return optionals.length > 0 && !this.expand([schema], optionals).some(({ mayWait }) => mayWait);
   }
 
   /** The values of a field that select this member of a discriminated union. Undefined if they are not known. */
@@ -263,28 +315,27 @@ class Outline {
     if (part === undefined) {
       let read: Part;
       try {
-        read = this.#reader.read(schema);
+        read = schema === unreadSchema ? { isUnread: true } : this.#reader.read(schema);
         read = { ...read, inner: read.inner?.filter(isSchema), fields: read.fields && { ...read.fields } };
       } catch {
         // A getter of the user has thrown. The validator reports that if a value needs it.
         read = {};
       }
+      if (read.isLazy === true && this.#lazyParts.size >= maxLazyParts) {
+        this.isFull = true;
+        read = { ...read, inner: undefined, isUnread: true };
+      }
+      if (read.isLazy === true || this.#lazyParts.has(schema))
+        for (const child of [...(read.inner ?? []), ...childrenOf(read)].filter(isSchema)) this.#lazyParts.add(child);
+      if (read.isUnread === true) read = { ...read, item: unreadSchema };
       this.#parts.set(schema, (part = { ...read, id: this.#nextId++ }));
     }
     return part;
   }
 }
 
-const roots = /* @__PURE__ */ new WeakMap<StandardSchemaV1, Position>();
-
-/** Returns the position of a whole request. */
-export function rootOf(schema: StandardSchemaV1): Position {
-  let root = roots.get(schema);
-  if (root === undefined) {
-    const reader = readerOfSchema(schema);
-    roots.set(schema, (root = new Outline(reader).positionOf([reader.root], !reader.stopsEarly)));
-  }
-  return root;
+function childrenOf({ item, key, fields = {} }: Part): unknown[] {
+  return [item, key, ...Object.values(fields)];
 }
 
 function fieldOf({ fields }: Part, name: string): unknown {

@@ -4,7 +4,7 @@
  * understood has no fields and no members, so its values count once each.
  */
 import type { StandardSchemaV1 } from "../engine/types.ts";
-import { definitionName, inputJsonSchema, libraryOptions } from "../validators/library-options.ts";
+import { type ArkTypeContext, definitionName, inputJsonSchema, libraryOptions } from "../validators/library-options.ts";
 import type { Shape } from "../validators/validator-shape.ts";
 import type { MaybeZodSchema, Zod3Definition, ZodInternals } from "../zod/zod-internals.ts";
 import { isSyncZod } from "../zod/zod-is-sync.ts";
@@ -25,11 +25,19 @@ export interface Part {
   readonly key?: unknown;
   /** All values that a literal or an enum allows. */
   readonly literals?: Iterable<unknown> | undefined;
+  /** The length of the allowed values, if the message of each issue has a copy of them. */
+  readonly quotedLength?: number;
+  /** Whether {@link inner} comes from a function that may make new schemas, which the library does not keep. */
+  readonly isLazy?: boolean;
+  /** Whether the part stands for any schema, since its content cannot be read. */
+  readonly isUnread?: boolean;
   readonly isOptional?: boolean;
   /** Whether an omitted value gets a default or a fallback. */
   readonly hasDefault?: boolean;
   /** Whether {@link inner} may get an object in place of the value, as after `z.preprocess()`. */
   readonly replacesValue?: boolean;
+  /** Whether a function of the user gets the value first, and may decode a typed array or pass it on. */
+  readonly preprocesses?: boolean;
   /** Whether the part calls a function of the user that may return a promise. */
   readonly mayWait?: boolean;
   /** The refinements, transforms and asynchronous steps that start at once. */
@@ -38,17 +46,27 @@ export interface Part {
   readonly checks?: number;
   /** Whether an object holds a promise also for each optional field that is omitted. */
   readonly awaitsEveryField?: boolean;
+  /** Whether the part starts all its items at once, and holds a promise for each, also if they are synchronous. */
+  readonly awaitsEveryItem?: boolean;
   /** Whether the part lists the keys of any object, which for a typed array are all its indexes. */
   readonly listsKeys?: boolean;
+  /** Whether each issue inside the part may have a copy of the text of its path, as in ArkType. */
+  readonly quotesKeys?: boolean;
   /** Whether the part may accept a typed array as it is. */
   readonly acceptsInstances?: boolean;
 }
 
+/**
+ * What a validator does with the values at a position: it `stops` at the first issues, `collects` every issue, or also
+ * holds a promise for each value while it `waits`.
+ */
+export type Mode = "stops" | "collects" | "waits";
+
 /** The parts of one validator. */
 export interface SchemaReader {
   readonly root: unknown;
-  /** Whether Pipit can stop the library at the first issues of a synchronous list. */
-  readonly stopsEarly: boolean;
+  /** The mode of a list in which no part is seen to wait. */
+  readonly mode: Mode;
   /** @throws what a getter or a lazy schema of the user throws */
   read(schema: unknown): Part;
 }
@@ -57,36 +75,39 @@ export interface SchemaReader {
 export function readerOfSchema(schema: StandardSchemaV1): SchemaReader {
   const { _zod, _def } = schema as MaybeZodSchema;
   if (_zod !== undefined)
-    return { root: schema, stopsEarly: true, read: (part) => readZod4((part as Required<MaybeZodSchema>)._zod) };
+    return { root: schema, mode: "stops", read: (part) => readZod4((part as Required<MaybeZodSchema>)._zod) };
   if (_def?.typeName !== undefined) {
     const isAsync = !isSyncZod(schema);
     const read = (part: unknown): Part => readZod3((part as Required<MaybeZodSchema>)._def, isAsync);
-    return { root: schema, stopsEarly: false, read };
+    return { root: schema, mode: "collects", read };
   }
   if (schema["~standard"].vendor === "valibot")
-    return { root: schema, stopsEarly: true, read: (part) => readValibot(part as Valibot) };
+    return { root: schema, mode: "stops", read: (part) => readValibot(part as Valibot) };
   const root = jsonSchemaOf(schema);
-  return { root, stopsEarly: false, read: (part) => readJsonSchema(part as JsonPart, root) };
+  // JSON Schema does not say which parts wait.
+  return { root, mode: "waits", read: (part) => readJsonSchema(part as JsonPart, root) };
 }
 
 function readZod4({ def, innerType, values, bag }: ZodInternals): Part {
   const { type, checks = [] } = def;
   const refinements = checks.filter((check) => check._zod.def.check === "custom").length;
   const keyType = def["keyType"] as MaybeZodSchema | undefined;
-  // A record whose keys are an enum requires them all.
-  const keys = type === "record" ? keyType?._zod?.values : undefined;
+  // A record whose keys are an enum requires them all, unless it is partial.
+  const keys = type === "record" && def["partial"] !== true ? keyType?._zod?.values : undefined;
+  const catchall = def.catchall?._zod.def.type === "never" ? undefined : def.catchall;
   const callsFunction = (type === "custom" && bag?.Class === undefined) || def["transform"] !== undefined;
   return {
     inner: def.options ?? [innerType ?? def.innerType, def.in, def["out"], def["left"], def["right"]],
     hasBranches: type === "union" || type === "intersection",
     discriminator: def["unionFallback"] === true ? undefined : def.discriminator,
     fields: def.shape ?? def.items ?? (keys && Object.fromEntries(Array.from(keys, (key) => [key, def.valueType]))),
-    item: def.element ?? def.valueType ?? def.rest ?? def.catchall,
+    item: def.element ?? def.valueType ?? def.rest ?? catchall,
     key: keyType,
     literals: values,
     isOptional: type === "optional",
     hasDefault: type === "default" || type === "prefault" || type === "catch",
     replacesValue: type === "prefault" || type === "pipe",
+    preprocesses: def.in?._zod.def.type === "transform",
     mayWait: refinements > 0 || callsFunction,
     refinements: refinements + (callsFunction ? 1 : 0),
     checks: checks.length - refinements,
@@ -100,6 +121,8 @@ function readZod3(def: Zod3Definition, isAsync: boolean): Part {
   const catchall =
     (def["catchall"] as MaybeZodSchema | undefined)?._def?.typeName === "ZodNever" ? undefined : def["catchall"];
   const branded = typeName === "ZodBranded" ? type : undefined;
+  const values = def["values"] ? Object.values(def["values"]) : undefined;
+  const tags = (def["optionsMap"] as ReadonlyMap<unknown, unknown> | undefined)?.keys();
   return {
     inner: (def["options"] as unknown[]) ?? [
       innerType ?? schema ?? branded ?? def.getter?.(),
@@ -113,10 +136,13 @@ function readZod3(def: Zod3Definition, isAsync: boolean): Part {
     fields: (def.shape?.() ?? def["items"]) as object | undefined,
     item: typeName === "ZodArray" ? type : (def["valueType"] ?? def["rest"] ?? catchall),
     key: def["keyType"],
-    literals: typeName === "ZodLiteral" ? [def["value"]] : def["values"] ? Object.values(def["values"]) : undefined,
+    literals: typeName === "ZodLiteral" ? [def["value"]] : values,
+    quotedLength: Array.from(values ?? tags ?? [], (value) => `'${String(value)}'`).join(" | ").length,
+    isLazy: typeName === "ZodLazy",
     isOptional: typeName === "ZodOptional",
     hasDefault: typeName === "ZodDefault" || typeName === "ZodCatch",
     replacesValue: typeName === "ZodDefault" || typeName === "ZodPipeline" || typeName === "ZodEffects",
+    preprocesses: (def["effect"] as { readonly type: string } | undefined)?.type === "preprocess",
     mayWait: typeName === "ZodEffects",
     refinements: typeName === "ZodEffects" ? refinementsOfZod3(def) : 0,
     checks: (checks as unknown[] | undefined)?.length ?? 0,
@@ -157,20 +183,25 @@ function readValibot(schema: Valibot): Part {
   }
   const hasBranches = type === "union" || type === "variant" || type === "intersect";
   const literals = type === "literal" ? [schema["literal"]] : hasBranches ? undefined : (options as unknown[]);
+  const content = getter && contentOfLazy(getter);
+  const item = schema["item"] ?? schema["value"] ?? schema["rest"];
   return {
-    inner: hasBranches ? (options as unknown[]) : [wrapped ?? (getter && contentOfLazy(getter))],
+    inner: hasBranches ? (options as unknown[]) : [wrapped ?? content],
     hasBranches,
     discriminator: type === "variant" ? (key as string) : undefined,
     fields: (schema["entries"] ?? schema["items"]) as object | undefined,
-    item: schema["item"] ?? schema["value"] ?? schema["rest"],
+    item,
     key: type === "variant" ? undefined : key,
     literals,
+    isLazy: getter !== undefined,
+    isUnread: getter !== undefined && content === undefined,
     isOptional: type === "optional" || type === "exact_optional" || type === "nullish",
     hasDefault,
     replacesValue: schema["default"] !== undefined,
     mayWait: schema.async,
     refinements: type === "custom" && schema.async ? 1 : 0,
     awaitsEveryField: schema.async,
+    awaitsEveryItem: schema.async && item !== undefined,
     listsKeys: ["record", "loose_object", "strict_object", "object_with_rest"].includes(type),
     acceptsInstances: type === "instance" || type === "custom",
   };
@@ -187,10 +218,15 @@ function contentOfLazy(getter: () => unknown): unknown {
 /** A JSON Schema, or a field that its object does not require. */
 type JsonPart = Shape & { readonly default?: unknown; readonly "~optional"?: Shape };
 
+/** Describes a type that JSON Schema lacks. Only the format of bytes matters here, which every typed array gets. */
+function fallback({ base, proto }: ArkTypeContext): object {
+  return /^Buffer$|\d(?:Clamped)?Array$/.test(proto?.name ?? "") ? { ...base, format: "byte" } : base;
+}
+
 function jsonSchemaOf(schema: StandardSchemaV1): Shape {
   try {
     // Without references, ArkType's description of models that embed each other grows exponentially.
-    return inputJsonSchema(schema, { ...libraryOptions, useRefs: true }) ?? {};
+    return inputJsonSchema(schema, { ...libraryOptions, fallback, useRefs: true }) ?? {};
   } catch {
     // The validator has a part that JSON Schema cannot describe.
     return {};
@@ -221,7 +257,9 @@ function readJsonSchema(part: JsonPart, root: Shape): Part {
     item: typeof part.items === "object" ? part.items : rest,
     literals: literalsOf(part),
     hasDefault: "default" in part,
-    listsKeys: rest !== undefined || additionalProperties === false,
+    // An object that deletes its undeclared keys has the same description as one that ignores them.
+    listsKeys: part.type === "object" || rest !== undefined || additionalProperties === false,
+    quotesKeys: true,
     acceptsInstances: part["x-type"] === "uint8array" || part.format === "byte",
   };
 }

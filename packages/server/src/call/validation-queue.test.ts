@@ -7,7 +7,7 @@ import { ValidationQueue } from "./validation-queue.ts";
 function createRig() {
   const clock = virtualClock();
   const queue = new ValidationQueue(100);
-  function add(values: number, isCounted = true) {
+  function add(values: number, isCounted = true, remainingMs = Infinity) {
     const validation = { state: "waiting", end: (): void => {} };
     function start(): void {
       validation.state = "running";
@@ -16,7 +16,7 @@ function createRig() {
     if (queue.isFreeFor(values)) start();
     else
       validation.end = queue.enqueue(
-        { values, start, refuse: ({ code }) => (validation.state = code) },
+        { values, remainingMs, start, refuse: ({ code }) => (validation.state = code) },
         clock,
         isCounted,
       );
@@ -56,6 +56,32 @@ test("waiting validations are refused if none ends for 30 s, but not in a long q
   assert.deepEqual(statesOf([second, third]), ["running", "waiting"]);
   await clock.advance(1000);
   assert.deepEqual(statesOf([second, third]), ["running", "resource_exhausted"]);
+});
+
+test("a stall refuses a validation after half of its call's time, but not within 5 s", async () => {
+  const { add, clock } = createRig();
+  add(60);
+  const waiting = [add(60, true, 6000), add(60, true, 20_000), add(40, true, 20_001)];
+  await clock.advance(4999);
+  assert.deepEqual(statesOf(waiting), ["waiting", "waiting", "waiting"]);
+  await clock.advance(1);
+  assert.deepEqual(statesOf(waiting), ["resource_exhausted", "waiting", "waiting"]);
+  await clock.advance(5000);
+  assert.deepEqual(statesOf(waiting), ["resource_exhausted", "resource_exhausted", "running"]);
+});
+
+test("a validation that is withdrawn does not end a stall", async () => {
+  const { add, clock } = createRig();
+  const [, waiting, withdrawn] = [add(100), add(100), add(100)];
+  await clock.advance(29_500);
+  withdrawn.end();
+  await clock.advance(500);
+  assert.equal(waiting.state, "resource_exhausted");
+});
+
+test("a validation without values that wait overtakes the queue", () => {
+  const { add } = createRig();
+  assert.deepEqual(statesOf([add(500), add(1), add(0)]), ["running", "waiting", "running"]);
 });
 
 test("the item of a stream is refused once eight times the limit waits", () => {

@@ -1,5 +1,6 @@
 import { createRequire } from "node:module";
 import { join } from "node:path";
+import { arkTypeRows, valibotRows, zod3Rows } from "./library-rows.ts";
 import type { Row } from "./rows.ts";
 import { arkTypeKit, sharedRows, valibotKit, zodKit } from "./shared-rows.ts";
 import { zodRows } from "./zod-rows.ts";
@@ -14,10 +15,10 @@ export function rowsOf(library: Library, folder: string): Record<string, Row> {
     case "Zod 4":
       return { ...sharedRows(zodKit(require("zod"))), ...zodRows(require("zod"), require("zod/mini")) };
     case "Zod 3":
-      return sharedRows(zodKit(require("zod/v3")));
+      return { ...sharedRows(zodKit(require("zod/v3"))), ...zod3Rows(require("zod/v3")) };
     case "Valibot":
-      return sharedRows(valibotKit(require("valibot")));
+      return { ...sharedRows(valibotKit(require("valibot"))), ...valibotRows(require("valibot")) };
     case "ArkType":
-      return sharedRows(arkTypeKit(require("arktype")));
+      return { ...sharedRows(arkTypeKit(require("arktype"))), ...arkTypeRows(require("arktype")) };
   }
 }
