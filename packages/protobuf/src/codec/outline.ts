@@ -1,8 +1,8 @@
 // Tested in test/integration/validation/reply-input.test.ts.
 import { type FieldOutline, type Outline, scalarOutline } from "@pipit/codec/internal";
-import { isZeroIfAbsent } from "../codec/nodes/fields.ts";
-import { enumNode, scalarNode } from "../codec/nodes/scalars.ts";
-import type { MemberPlan, ValuePlan } from "./plan.ts";
+import { isZeroIfAbsent } from "./nodes/fields.ts";
+import { enumNode, scalarNode } from "./nodes/scalars.ts";
+import type { MemberPlan, ValuePlan } from "../match/plan.ts";
 
 type Plan = ValuePlan | MemberPlan;
 
