@@ -28,7 +28,7 @@ test("an estimate runs no getter, and survives cycles, depth and a revoked Proxy
   assert.equal(getCount, 0);
 
   let deep: object = { id: 1 };
-  for (let i = 0; i < 100_000; i++) deep = { deep };
+  for (let i = 0; i < 90_000; i++) deep = { deep };
   assert.equal(bytesOf(deep), 8);
 
   const { proxy, revoke } = Proxy.revocable({}, {});
@@ -43,6 +43,18 @@ test("an object that many items share is measured and counted once", () => {
   assert.equal(bytesOf({ data, index }), 16);
 });
 
+test("small rows that several lists share count once", () => {
+  const rows = Array.from({ length: 1000 }, () => ({ name: "x".repeat(100) }));
+  assert.deepEqual([bytesOf([...rows]), bytesOf([...rows])], [100_000, 8000]);
+});
+
+test("a store with too many objects is measured only in part, and only for the first item that links to it", () => {
+  const store = { rows: Array.from({ length: 300_000 }, () => ({ id: 1 })) };
+  const first = estimateSize({ store });
+  assert.ok(first.bytes <= 100_000 * 8);
+  assert.deepEqual([first.heapBytes, estimateSize({ store }).heapBytes], [Infinity, 56]);
+});
+
 test("an estimate runs no trap of a Proxy, and no iterator of a subclass", (t) => {
   const run = t.mock.fn(() => []);
   const collections = [[], new Map(), new Set()].map((empty) => Object.assign(empty, { [Symbol.iterator]: run }));
@@ -55,9 +67,9 @@ test("every element counts, wherever it is", () => {
   const texts = (long: number) => Array.from({ length: 1000 }, (_, index) => (index === long ? "x".repeat(100) : ""));
   for (const position of [0, 8, 501, 999]) {
     const list = texts(position);
-    const rows = list.map((text) => ({ text }));
+    const rows = () => list.map((text) => ({ text }));
     assert.deepEqual(
-      [list, rows, Object.fromEntries(rows.entries()), new Map(list.entries())].map(bytesOf),
+      [list, rows(), Object.fromEntries(rows().entries()), new Map(list.entries())].map(bytesOf),
       [100, 100, 100, 8100],
     );
   }

@@ -5,8 +5,8 @@ const scalarBytes = 8;
 const stringBytes = 24;
 const objectBytes = 48;
 
-/** An object of up to this size that holds no other object is measured each time, which is faster than remembering it. */
-const smallHeapBytes = 512;
+/** Bounds the time and memory of one estimate. An entity may link to a store with millions of rows. */
+const maxObjects = 100_000;
 
 /** A longer key counts as the data of a dictionary. The field names of structs are shared, and take no memory. */
 const maxNameLength = 32;
@@ -23,7 +23,10 @@ let isProxy: ((value: object) => boolean) | undefined;
 export interface Size {
   /** Its text, bytes and numbers, which is about its encoded size. */
   bytes: number;
-  /** Its part of the heap: with the objects that hold the data, and without byte strings, which are outside the heap. */
+  /**
+   * Its part of the heap: with the objects that hold the data, and without byte strings, which are outside the heap.
+   * Infinity if it has too many objects to measure.
+   */
   heapBytes: number;
 }
 
@@ -31,6 +34,8 @@ export interface Size {
 interface Walk extends Size {
   /** The objects that are still to be measured. Recursion would overflow the stack on a linked list. */
   readonly pending: object[];
+  /** The objects that no earlier estimate has visited. */
+  objectCount: number;
 }
 
 /**
@@ -44,10 +49,10 @@ export function estimateSize(value: unknown): Size {
     // A runtime without Node's modules does not report its memory either, so no reply is refused there.
     return { bytes: 0, heapBytes: 0 };
   }
-  const walk: Walk = { bytes: 0, heapBytes: 0, pending: [] };
+  const walk: Walk = { bytes: 0, heapBytes: 0, pending: [], objectCount: 0 };
   add(walk, value);
   for (let object = walk.pending.pop(); object !== undefined; object = walk.pending.pop()) {
-    if (counted.has(object) || isProxy(object)) grow(walk, scalarBytes, scalarBytes);
+    if (isProxy(object)) grow(walk, scalarBytes, scalarBytes);
     else measure(walk, object);
   }
   return { bytes: walk.bytes, heapBytes: walk.heapBytes };
@@ -55,21 +60,21 @@ export function estimateSize(value: unknown): Size {
 
 function add(walk: Walk, value: unknown): void {
   if (typeof value === "string") grow(walk, value.length, stringBytes + value.length);
-  else if (typeof value === "object" && value !== null) walk.pending.push(value);
-  else grow(walk, scalarBytes, scalarBytes);
+  else if (typeof value !== "object" || value === null || counted.has(value)) grow(walk, scalarBytes, scalarBytes);
+  else if (++walk.objectCount > maxObjects) walk.heapBytes = Number.POSITIVE_INFINITY;
+  else {
+    counted.add(value);
+    walk.pending.push(value);
+  }
 }
 
 function measure(walk: Walk, object: object): void {
-  const { bytes, heapBytes } = walk;
-  const pendingCount = walk.pending.length;
   grow(walk, 0, objectBytes);
   try {
     addContents(walk, object);
   } catch {
     // For example, the object only inherits from Map. The rest of the value still counts.
   }
-  const isSmall = Math.max(walk.bytes - bytes, walk.heapBytes - heapBytes) <= smallHeapBytes;
-  if (!isSmall || walk.pending.length > pendingCount) counted.add(object);
 }
 
 /** Uses no iterator of a subclass, which might load or consume its elements. */

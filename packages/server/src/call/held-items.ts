@@ -26,7 +26,7 @@ export function holdItem(source: CallSource, item: unknown): (() => void) | RpcE
   const replies = unsentRepliesOf(source);
   const own = heapOfConnections.get(source) ?? 0;
   heapLimit ||= Math.floor(heapStatistics().limitBytes / 4);
-  // The first item that links to a large cache is measured with all of it, and must leave room for other items.
+  // The first item that links to a large cache is charged for all of it, and must leave room for other items.
   const heapBytes = Math.min(size.heapBytes, Math.floor(heapLimit / 4));
   if (heapBytes > alwaysKeptHeapBytes && own >= heapLimit - heapOfProcess) {
     return new RpcError(
