@@ -151,7 +151,7 @@ test("a client interceptor may inspect the first items, also of a stream that en
     const steps = [await iterator.next(), await iterator.next()];
     async function* all(): AsyncGenerator {
       yield* steps.filter(({ done }) => done !== true).map(({ value }) => value as unknown);
-      yield* messagesOf(request);
+      yield* { [Symbol.asyncIterator]: () => iterator };
     }
     return next(replaced(request, all()));
   };
@@ -176,7 +176,8 @@ test("a single-use stream is not sent after an interceptor has drained or closed
     await messagesOf(request)[Symbol.asyncIterator]().return?.();
     return next(request);
   };
-  await assertUploads(used, { client: [drain] });
+  for (const client of [[drain], [wrapAnew, drain], [fused(drain, wrap)], [wrapAnew, fused(repeat, buffer)]])
+    await assertUploads(used, { client });
   await assertUploads(used, { client: [close] });
 });
 
