@@ -95,7 +95,7 @@ export class ThriftServerConnection extends UnaryServerConnection<ThriftServerCa
     if (position === undefined || this.#replies.stateOf(position) === "ready")
       return this.#send(type, owner, format, value);
     const body = encodeWhole(format, value, "internal");
-    if (type === MessageType.reply) this.replies.assertRoom(body.length);
+    if (type === MessageType.reply) this.assertRoomForReply(body.length);
     this.#hold(position, { type, owner, body });
   }
 
