@@ -4,7 +4,7 @@ import { any, array, optional, Reader, Simple, string, struct, Tagged } from "@p
 import { cborCopy } from "@pipit/codec/internal";
 import * as fc from "fast-check";
 import { service, unary } from "./contract.ts";
-import { asReceived, decodeMessageBytes, decodeStoredMessage, encodeMessage } from "./message-bytes.ts";
+import { asReceived, decodeMessageBytes, encodeMessage } from "./message-bytes.ts";
 import { decodeMessage, typesOf } from "./message-type.ts";
 
 const { loose, typed } = service("test.Copies", {
@@ -97,7 +97,5 @@ test("a stored message opens although it exceeds the limit on the decoded size o
   assert.throws(() => decodeMessage(response.codec, response, new Reader(stored), "internal", "Reply"), {
     code: "resource_exhausted",
   });
-  assert.equal((decodeStoredMessage(list, "response", stored) as unknown[]).length, 5000);
-  // A custom protocol decodes the messages of its peers with the public function.
-  assert.throws(() => decodeMessageBytes(list, "response", stored), { code: "resource_exhausted" });
+  assert.equal((decodeMessageBytes(list, "response", stored) as unknown[]).length, 5000);
 });

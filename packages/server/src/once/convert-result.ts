@@ -1,8 +1,8 @@
 // Tested in packages/server/src/once/database/stored-schemas.test.ts.
 import { type Codec, codecFromSchema } from "@pipit/codec";
 import { typeGraphOf } from "@pipit/codec/internal";
-import { encodeMessage, type Method, RpcError } from "@pipit/core";
-import { callHasRun, decodeStoredMessage, messageOf } from "@pipit/core/internal";
+import { decodeMessageBytes, encodeMessage, type Method, RpcError } from "@pipit/core";
+import { callHasRun, messageOf } from "@pipit/core/internal";
 import { type CompactSchema, compactSchema, expandSchema } from "./compact-schema.ts";
 import { convertValue } from "./convert-value.ts";
 import { hasMovedNames } from "./moved-names.ts";
@@ -54,9 +54,9 @@ export function convertible(
   };
 }
 
-function canDecode(...message: Parameters<typeof decodeStoredMessage>): boolean {
+function canDecode(...message: Parameters<typeof decodeMessageBytes>): boolean {
   try {
-    decodeStoredMessage(...message);
+    decodeMessageBytes(...message);
     return true;
   } catch {
     return false;
