@@ -18,6 +18,7 @@ export const intendedBreaks: readonly IntendedBreak[] = [
     step: "Remove `strict: false`, and the waivers that no longer exist.",
     edits: [
       [/"(?:reply-store|fail-closed|once-interceptors|stream-expiry|nested-errors|forward-metadata|timeouts)",/gu, ""],
+      ['"gossip-keys",', ""],
     ],
   },
 ];

@@ -5,7 +5,8 @@ import { grpc } from "pipit/grpc";
 import { parseProto } from "pipit/protobuf";
 import { nacosRegistry } from "pipit/registry/nacos";
 import { FakeNacos } from "../../registry/test/remote/fake-nacos.ts";
-import { isRegistry } from "../src/shell/registries.ts";
+import { isRegistry, openRegistry, type RegistryOptions } from "../src/shell/registries.ts";
+import type { Terminal } from "../src/shell/terminal.ts";
 import { pipit } from "./pipit.ts";
 import { checkCommands, serveName } from "./registry-commands.ts";
 
@@ -74,4 +75,34 @@ test("mistakes in a registry's address or secrets are explained without printing
     assert.match(errors, expected);
     assert.doesNotMatch(errors, /secret/);
   }
+});
+
+test("every registry needs encryption for other machines, and the error names --allow-plaintext", async () => {
+  const login = { PIPIT_REGISTRY_USER: "ada", PIPIT_REGISTRY_PASSWORD: "secret" };
+  const token = { PIPIT_REGISTRY_TOKEN: "secret" };
+  for (const [args, environment] of [
+    [["etcd:registry.invalid:1"], login],
+    [["zookeeper:registry.invalid:1"], login],
+    [["nacos:registry.invalid:1", "--login-url", "https://registry.invalid"], login],
+    [["kubernetes:a", "--api-server", "http://registry.invalid:1"], token],
+    [["gossip:127.0.0.1:1", "--host", "192.0.2.1"], {}],
+  ] as const) {
+    const { code, errors } = await pipit(["instances", ...args], "", environment);
+    assert.equal(code, 2, errors);
+    assert.match(errors, /(GOSSIP_KEY|PIPIT_REGISTRY_).* --allow-plaintext/);
+    assert.doesNotMatch(errors, /option/i);
+  }
+});
+
+test("--allow-plaintext reaches every registry", async () => {
+  const options = { allowPlaintext: true, apiServer: "http://registry.invalid:1" } as RegistryOptions;
+  const environment = { PIPIT_REGISTRY_USER: "ada", PIPIT_REGISTRY_PASSWORD: "secret", PIPIT_REGISTRY_TOKEN: "secret" };
+  const terminal = { environment } as unknown as Terminal;
+  // These registries connect only when they are used.
+  for (const scheme of ["etcd", "zookeeper", "consul", "nacos", "kubernetes"]) {
+    await (await openRegistry(`${scheme}:registry.invalid:1`, options, terminal)).registry.close();
+  }
+  // Gossip gets as far as binding the address, which this machine does not have.
+  const gossip = openRegistry("gossip:127.0.0.1:1", { ...options, host: "192.0.2.1" }, terminal);
+  await assert.rejects(gossip, { code: "EADDRNOTAVAIL" });
 });

@@ -1,9 +1,26 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { gossipRegistry } from "../src/index.ts";
 import { greeter, read, sees, withCluster } from "./gossip-nodes.ts";
 
 const timeout = 30_000;
 const key = (fill: number): Uint8Array => new Uint8Array(32).fill(fill);
+
+test("gossip beyond loopback needs keys or allowPlaintext, also in an observer", async () => {
+  // The sockets open only when a registry is used.
+  for (const role of [{}, { member: false, seeds: ["127.0.0.1:1"] }]) {
+    for (const host of ["192.0.2.1", "2001:db8::1", "0.0.0.0", "::"]) {
+      const options = { ...role, host, advertise: "127.0.0.1" };
+      const refusal = { name: "TypeError", message: /needs the option keys.*allowPlaintext: true/ };
+      assert.throws(() => gossipRegistry(options), refusal);
+      assert.throws(() => gossipRegistry({ ...options, allowPlaintext: false }), refusal);
+      assert.throws(() => gossipRegistry({ ...options, allowPlaintext: "false" as never }), /Option allowPlaintext/);
+      await gossipRegistry({ ...options, keys: [key(1)] }).close();
+      await gossipRegistry({ ...options, allowPlaintext: true }).close();
+    }
+    for (const host of [undefined, "127.0.0.2", "::1"]) await gossipRegistry({ ...role, host }).close();
+  }
+});
 
 test("with keys, members talk, and one with another key hears and tells nothing but the mismatch", { timeout }, (t) =>
   withCluster(t, async (cluster) => {

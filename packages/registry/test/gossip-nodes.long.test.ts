@@ -214,7 +214,7 @@ test("without onEvent, a seed where nobody listens is a process warning", { time
 });
 
 test("an address that this machine does not have is an error that says so", { timeout }, async () => {
-  const registry = gossipRegistry({ host: "192.0.2.1", port: 7_946 });
+  const registry = gossipRegistry({ host: "192.0.2.1", port: 7_946, allowPlaintext: true });
   const message = /^Cannot open gossip on 192\.0\.2\.1:7946: the address is not local/;
   await assert.rejects(registry.open(), { code: "EADDRNOTAVAIL", message });
   await registry.close();
@@ -342,7 +342,7 @@ test("close before, during and after open is fine, and ends what waits", { timeo
 });
 
 test("an instance at all addresses is refused, before any socket opens, where the cluster is more than this machine", async () => {
-  const registry = gossipRegistry({ host: "0.0.0.0", advertise: "192.0.2.1" });
+  const registry = gossipRegistry({ host: "0.0.0.0", advertise: "192.0.2.1", allowPlaintext: true });
   for (const host of ["0.0.0.0", "::"]) {
     const message = `Cannot register "a" for "greeter" at ${host}: pass a reachable address as \`advertise\` to listen`;
     await assert.rejects(registry.register(greeter("a", { host })), { name: "TypeError", message });
@@ -356,7 +356,7 @@ test("an instance at all addresses is refused, before any socket opens, where th
 test("an instance that only this machine can reach is announced, unless others reach the service elsewhere", {
   timeout,
 }, async () => {
-  const registry = gossipRegistry({ host: "0.0.0.0", advertise: "192.0.2.1" });
+  const registry = gossipRegistry({ host: "0.0.0.0", advertise: "192.0.2.1", allowPlaintext: true });
   const lease = await registry.register(greeter("a"));
   assert.equal(read(await registry.list("greeter")), "a up", "all members may be on this machine");
   await lease.release();

@@ -8,7 +8,12 @@ import type { MemberReport } from "./process-cluster.ts";
 
 const [id, service, watched, seeds, address] = process.argv.slice(2) as [string, string, string, string, string];
 
-const registry = gossipRegistry({ id, seeds: seeds === "" ? [] : seeds.split(","), host: address });
+const registry = gossipRegistry({
+  id,
+  seeds: seeds === "" ? [] : seeds.split(","),
+  host: address,
+  allowPlaintext: true,
+});
 const { host, port } = await registry.open();
 await registry.register({ id, service, host, port });
 say({ type: "open", address: `${host}:${port}` });

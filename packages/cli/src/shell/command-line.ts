@@ -58,7 +58,8 @@ Options
   --timeout-ms N        call timeout (default 10000; 3000 for status; none for streams)
   --watch               for health: keep polling, and print each change
   --json                for status: print each row as a line of JSON
-  --allow-plaintext     send PIPIT_ADMIN_TOKEN, and Consul's or Nacos's credentials, to other machines without TLS
+  --allow-plaintext     send PIPIT_ADMIN_TOKEN and a registry's credentials to other machines without TLS, and
+                        gossip with other machines without GOSSIP_KEY
   --verbose             print response metadata, trailers and the call record as JSON on standard error
   --tls                 use TLS with Node's default CA certificates; implied by --ca, --cert, --key, --server-name
   --ca FILE             CA certificates to trust instead of the defaults

@@ -11,6 +11,8 @@ const flagHints: readonly (readonly [advice: string, flags: string])[] = [
   ["(options tls.cert and tls.key)", "(pass --cert FILE and --key FILE)"],
   ["option tls.serverName", "--server-name"],
   ["use TLS or allowPlaintext", "use TLS or --allow-plaintext"],
+  ["needs the option keys", "needs GOSSIP_KEY"],
+  ["pass allowPlaintext: true", "pass --allow-plaintext"],
   ["see the option loginUrls", "pass --login-url URL"],
   ["set option server", "pass --api-server URL"],
   ["option advertise or host", "--host"],

@@ -20,7 +20,7 @@ export interface RegistryOptions {
   readonly loginUrl: string | undefined;
   readonly apiServer: string | undefined;
   readonly serviceLabel: string | undefined;
-  /** Whether the admin token, and credentials for Consul and Nacos, may be sent to other machines without TLS. */
+  /** Whether gossip, the admin token and a registry's credentials may be sent to other machines unencrypted. */
   readonly allowPlaintext: boolean;
 }
 
@@ -52,14 +52,15 @@ const schemes: Readonly<Record<string, (settings: Settings) => Promise<OpenRegis
     const registry = await joinGossip(settings.parts, settings, settings.environment);
     return { registry, services: async () => registry.services() };
   },
-  async etcd({ parts, user, password, tls, prefix, onEvent }) {
+  async etcd({ parts, user, password, tls, allowPlaintext, prefix, onEvent }) {
     const { etcdRegistry } = await import("@pipit/registry/etcd");
     const endpoints = parts.map((part) => toUrl(part, tls));
-    return remote(parts, () => etcdRegistry({ endpoints, user, password, tls, prefix, onEvent }));
+    return remote(parts, () => etcdRegistry({ endpoints, user, password, tls, allowPlaintext, prefix, onEvent }));
   },
-  async zookeeper({ parts, user, password, tls, prefix, onEvent }) {
+  async zookeeper({ parts, user, password, tls, allowPlaintext, prefix, onEvent }) {
     const { zookeeperRegistry } = await import("@pipit/registry/zookeeper");
-    return remote(parts, () => zookeeperRegistry({ servers: parts, user, password, tls, root: prefix, onEvent }));
+    const options = { servers: parts, user, password, tls, allowPlaintext, root: prefix, onEvent };
+    return remote(parts, () => zookeeperRegistry(options));
   },
   async consul({ parts, token, tls, allowPlaintext, onEvent }) {
     const { consulRegistry } = await import("@pipit/registry/consul");
@@ -74,10 +75,10 @@ const schemes: Readonly<Record<string, (settings: Settings) => Promise<OpenRegis
     const options = { servers: parts, namespace, nacosGroup, user, password, tls, allowPlaintext, onEvent };
     return renaming(parts, () => nacosRegistry({ ...options, loginUrls: loginUrl?.split(",") }));
   },
-  async kubernetes({ parts, apiServer: server, serviceLabel, token, tls, onEvent }) {
+  async kubernetes({ parts, apiServer: server, serviceLabel, token, tls, allowPlaintext, onEvent }) {
     const { kubernetesRegistry } = await import("@pipit/registry/kubernetes");
-    const options = { server, namespace: server && "default", serviceLabel, token, tls, onEvent, listsUnready: true };
-    const registry = withUsageErrors(() => kubernetesRegistry(options));
+    const options = { server, namespace: server && "default", serviceLabel, token, tls, allowPlaintext, onEvent };
+    const registry = withUsageErrors(() => kubernetesRegistry({ ...options, listsUnready: true }));
     return { registry, services: async () => parts, hasOwnNames: true };
   },
 };
@@ -137,14 +138,14 @@ function toUrl(address: string, tls: RegistryTlsOptions | undefined): string {
 /** Observes a gossip cluster without becoming a member. Resolves once its state has arrived. */
 export async function joinGossip(
   seeds: readonly string[],
-  { cluster, host }: RegistryOptions,
+  { cluster, host, allowPlaintext }: RegistryOptions,
   environment: Terminal["environment"],
 ): Promise<GossipRegistry> {
   const key = readSecret("GOSSIP_KEY", environment);
   const keys = key === undefined ? undefined : [Buffer.from(key, "base64")];
   let onEvent: (event: GossipRegistryEvent) => void = () => {};
   const registry = withUsageErrors(() =>
-    gossipRegistry({ seeds, member: false, host, cluster, keys, onEvent: (event) => onEvent(event) }),
+    gossipRegistry({ seeds, member: false, host, cluster, keys, allowPlaintext, onEvent: (event) => onEvent(event) }),
   );
   const joined = new Promise<void>((resolve, reject) => {
     onEvent = (event) => {

@@ -1,4 +1,4 @@
-import { checkKeys } from "@pipit/core/internal";
+import { checkKeys, isLoopback } from "@pipit/core/internal";
 import { resolveTiming } from "../gossip/interface/config.ts";
 import { resolveEmptyProtection } from "../instances/empty-protection.ts";
 import { ipVersion } from "../support/address.ts";
@@ -29,6 +29,13 @@ export function checkGossipOptions(
     );
   if (keys !== undefined) checkKeys(keys, "gossip");
   resolveTiming({ ...self, cluster, timing });
+  if (keys === undefined && options.allowPlaintext !== true && !isLoopback(host)) {
+    throw new TypeError(
+      `Gossip on ${host} needs the option keys, or anyone who reaches its port can register a server, and receive ` +
+        "your calls. Give every process the same 32 secret random bytes. If the cluster already runs without keys, " +
+        "and a firewall limits the port to your own processes, pass allowPlaintext: true",
+    );
+  }
 }
 
 /**

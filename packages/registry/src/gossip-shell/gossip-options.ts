@@ -46,10 +46,17 @@ export interface GossipRegistryOptions {
   /** Cluster name. Packets from other clusters are ignored and emit `clusterMismatch`. Default `pipit`. */
   readonly cluster?: string | undefined;
   /**
-   * Encryption keys (AES-256-GCM), 32 random bytes each. The first key encrypts; all keys decrypt. Default: no
-   * encryption, so anyone who reaches the gossip port can register a server, and receive your calls.
+   * Encryption keys (AES-256-GCM), 32 random bytes each. The first key encrypts; all keys decrypt. Required if `host`
+   * is not a loopback address. Default: no encryption.
    */
   readonly keys?: readonly Uint8Array[] | undefined;
+  /**
+   * Allows a `host` beyond loopback without `keys`, if a firewall limits the port to your own processes. Default false.
+   *
+   * @remarks Anyone who reaches the port can then register a server, and receive your calls. They can also cost much CPU
+   * time, because one short message can make a member send all its state.
+   */
+  readonly allowPlaintext?: boolean | undefined;
   /** If false, this process only watches: it needs `seeds`, cannot register, and is not probed. Default true. */
   readonly member?: boolean | undefined;
   /** How long `register` waits for a seed, and the first list for the seed's instances, in ms. Default 3,000. */
@@ -85,6 +92,7 @@ export const gossipOptionNames: OptionNames<GossipRegistryOptions> = {
   generation: 1,
   cluster: 1,
   keys: "object",
+  allowPlaintext: "boolean",
   member: "boolean",
   joinTimeoutMs: 1,
   leaveTimeoutMs: 1,

@@ -39,7 +39,7 @@ export interface NacosServerOptions {
   readonly loginUrls?: readonly string[] | undefined;
   /** TLS settings for the gRPC port and an HTTPS login. `{}` trusts Node's bundled CAs. Default: no TLS. */
   readonly tls?: RegistryTlsOptions | undefined;
-  /** Sends `password` to other machines without TLS. Default false. */
+  /** Sends `password`, and the access token, to other machines without TLS. Default false. */
   readonly allowPlaintext?: boolean | undefined;
 }
 
@@ -91,7 +91,12 @@ export function openNacos(options: NacosServerOptions & Pick<RemoteRegistryOptio
     parseLoginUrls(options.loginUrls) ??
     addresses.map(({ host, port }) => new URL(`${scheme}://${formatAddress(host, port)}`));
   const credentials = credentialsOf(options, clock);
-  if (credentials !== undefined) assertProtected("password", endpoints, options.allowPlaintext);
+  if (credentials !== undefined) {
+    assertProtected("password", endpoints, options.allowPlaintext);
+    // Each request on the gRPC port has the access token.
+    const recipients = grpcAddresses.map(({ host }) => ({ host, hasTls: tls !== undefined }));
+    assertProtected("password's access token", recipients, options.allowPlaintext);
+  }
   const client = new NacosClient({
     servers: grpcAddresses,
     tls: tls && tlsSettings(tls, clock),

@@ -39,5 +39,6 @@ export function ipVersion(host: string): number {
 
 /** Whether only processes of the same machine can connect to the host. */
 export function isLocal(host: string): boolean {
-  return isLoopback(host) || host === "localhost" || host.startsWith("unix:");
+  // A host name may also start with "127.".
+  return (isLoopback(host) && ipVersion(host) !== 0) || host === "localhost" || host.startsWith("unix:");
 }

@@ -1,7 +1,7 @@
 // Tested in test/integration/server/strict-setup.test.ts.
 import { checkOptions, describeValue } from "@pipit/core/internal";
 
-const ruleNames = ["authentication", "tls", "listed-services", "gossip-keys", "schemas", "once-key"] as const;
+const ruleNames = ["authentication", "tls", "listed-services", "schemas", "once-key"] as const;
 
 /** The name of a safety rule that the server option `strict` can waive. */
 export type RuleName = (typeof ruleNames)[number];
@@ -9,6 +9,7 @@ export type RuleName = (typeof ruleNames)[number];
 /** What to do instead of waiving a rule that always applies. */
 const replacements: ReadonlyMap<unknown, string> = new Map([
   ["reply-store", "To keep replies in memory, pass replyStore: memoryReplyStore()"],
+  ["gossip-keys", "If a firewall protects gossip without keys, pass allowPlaintext: true to gossipRegistry"],
   ["fail-closed", "Return an identity from authenticate to admit a client"],
   ["once-interceptors", "Skip once methods in an interceptor that retries, or that returns a fallback"],
   ["stream-expiry", "Open an expired stream again, or omit expiresAtMs"],
