@@ -22,9 +22,9 @@ function namesIn(heading: string): (string | undefined)[] {
   return Array.from(section.matchAll(/^\| `([\w-]+)`/gm), ([, name]) => name);
 }
 
-test("the page describes each rule that has a waiver, and reply-store, which has none", () => {
+test("the page describes each rule that has a waiver", () => {
   const rules = new Set([...namesIn("Rules of the setup"), "once-key"]);
-  assert.deepEqual(rules, new Set([...namesIn("Waive a rule"), "reply-store"]));
+  assert.deepEqual(rules, new Set(namesIn("Waive a rule")));
 });
 
 test("the page describes every waiver that `except` accepts, and no other", () => {

@@ -13,6 +13,15 @@ export interface IntendedBreak {
 /** A program that needs several steps has an entry for each. */
 export const intendedBreaks: readonly IntendedBreak[] = [
   {
+    program: "docs/exactly-once.md:27",
+    failure: /TypeError: The once method example\.Shop\/buy needs the server option replyStore/u,
+    step: "Give every server that handles a `once` method a `replyStore`",
+    edits: [
+      ["createServer }", "createServer, memoryReplyStore }"],
+      ["createServer()", "createServer({ replyStore: memoryReplyStore() })"],
+    ],
+  },
+  {
     program: "docs/strict.md:133",
     failure: /TypeError: Option strict\.except: .*"fail-closed"/u,
     step: "Remove `strict: false`, and the waivers that no longer exist.",

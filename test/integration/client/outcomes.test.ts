@@ -9,6 +9,7 @@ import {
   createServer,
   type Lease,
   memoryRegistry,
+  memoryReplyStore,
   type RpcError,
   serverStream,
   service,
@@ -105,7 +106,7 @@ test("closing a server ends a once call whose connection was lost", async () => 
   const { clock, network, near, far } = scene();
   const Once = service("test.Once", { pay: unary(struct({}), struct({}), { idempotency: "once" }) });
   const [begun, aborted] = [deferred(), deferred<unknown>()];
-  const server = createServer({ clock }).handle(Once, {
+  const server = createServer({ replyStore: memoryReplyStore({ clock }), clock }).handle(Once, {
     pay: (_, { signal }) =>
       new Promise<never>((_resolve, reject) => {
         signal.addEventListener("abort", () => (aborted.resolve(signal.reason), reject(signal.reason)));
@@ -177,7 +178,7 @@ for (const sharedReplyStore of [true, false]) {
     const begun = deferred();
     let ran = 0;
     const once = (request: object): Promise<object> => (ran++, begun.resolve(), gate.promise.then(() => request));
-    const server = createServer({ clock }).handle(Probe, { once } as never);
+    const server = createServer({ replyStore: memoryReplyStore({ clock }), clock }).handle(Probe, { once } as never);
     const { port } = await clock.runUntil(server.listen({ transport: far }));
     const retry = { sharedReplyStore };
     const client = createClient({ target: `far:${port}`, transport: near, clock, retry });
@@ -251,7 +252,13 @@ test("a once call that waits in the server's queue does not run after the server
   const { clock, network, near, far } = scene();
   const begun = deferred();
   let ran = 0;
-  const server = createServer({ clock, maxConcurrentCalls: 1, maxQueuedCalls: 2, maxQueueWaitMs: 10_000 });
+  const server = createServer({
+    replyStore: memoryReplyStore({ clock }),
+    clock,
+    maxConcurrentCalls: 1,
+    maxQueuedCalls: 2,
+    maxQueueWaitMs: 10_000,
+  });
   server.handle(Probe, {
     once: (_: object, { signal }: Context) =>
       new Promise((_resolve, reject) => {
@@ -281,7 +288,7 @@ test("66 calls with the same idempotency key all get the same reply", async () =
   const gate = deferred();
   let ran = 0;
   const once = (request: object): Promise<object> => (ran++, gate.promise.then(() => request));
-  const server = createServer({ clock }).handle(Probe, { once } as never);
+  const server = createServer({ replyStore: memoryReplyStore({ clock }), clock }).handle(Probe, { once } as never);
   const { port } = await clock.runUntil(server.listen({ transport: far }));
   const client = createClient({ target: `far:${port}`, transport: near, clock });
   const options = { idempotencyKey: "k", timeoutMs: 60_000 };

@@ -7,6 +7,7 @@ import {
   createClient,
   createServer,
   forward,
+  memoryReplyStore,
   RpcError,
   type Server,
   serverStream,
@@ -110,7 +111,11 @@ test("a name that could never pass is refused at the start", async (t) => {
 
 test("a failure of the option metadata is not a once call's reply", async (t) => {
   const Orders = service("test.Orders", { place: unary(string, string, { idempotency: "once" }) });
-  const backend = await connect(t, createServer().handle(Orders, { place: () => "placed" }), tcp());
+  const backend = await connect(
+    t,
+    createServer({ replyStore: memoryReplyStore() }).handle(Orders, { place: () => "placed" }),
+    tcp(),
+  );
   let outages = 1;
   function metadata() {
     if (outages-- > 0) throw new RpcError("aborted", "No token yet");

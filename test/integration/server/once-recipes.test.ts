@@ -11,6 +11,7 @@ import {
   createServer,
   databaseReplyStore,
   isRpcError,
+  memoryReplyStore,
   type Metadata,
   type Server,
   type ServerOptions,
@@ -98,7 +99,7 @@ async function connect<S extends Service>(t: TestContext, server: Server, contra
 async function setUpAccounts(t: TestContext) {
   const database = new Database();
   const state = { customers: 0, calls: 0, beforeReply: async (_signal: AbortSignal): Promise<unknown> => undefined };
-  const billingServer = createServer().handle(Billing, {
+  const billingServer = createServer({ replyStore: memoryReplyStore() }).handle(Billing, {
     async createCustomer({ country }, context) {
       if (country === "Atlantis") throw context.error("unsupported", { reason: "sunk" });
       const customerId = ++state.customers;
@@ -205,7 +206,7 @@ const Checkout = service("shop.Checkout", {
 /** Returns a function that runs the guide's `checkOut` for one cart, and the keys that it has saved. */
 async function setUpCheckout(t: TestContext, options: ServerOptions, afterOrder = (): void => {}) {
   const account = { funds: 0, orders: 0 };
-  const server = createServer({ ...options, onError() {} }).handle(Checkout, {
+  const server = createServer({ replyStore: memoryReplyStore(), ...options, onError() {} }).handle(Checkout, {
     buy(_, context) {
       if (account.funds === 0) throw context.error("declined", { reason: "no funds" });
       account.orders++;

@@ -1,7 +1,7 @@
 // `z.void()` with a handwritten `.proto`, whose empty messages lack the marks that `pipit export` adds.
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { createClient, createServer, type Service, service, type Transport, unary } from "pipit";
+import { createClient, createServer, memoryReplyStore, type Service, service, type Transport, unary } from "pipit";
 import { grpc } from "pipit/grpc";
 import { http } from "pipit/http";
 import { parseProto } from "pipit/protobuf";
@@ -11,7 +11,7 @@ const proto = parseProto(`syntax = "proto3"; package test; import "google/protob
   service Carts { rpc Clear(google.protobuf.Empty) returns (google.protobuf.Empty); } message Locked {}`);
 
 async function connect<S extends Service>(t: TestContext, transport: Transport, contract: S, handlers: object) {
-  const server = createServer({ onError() {} }).handle(contract, handlers as never);
+  const server = createServer({ replyStore: memoryReplyStore(), onError() {} }).handle(contract, handlers as never);
   const client = createClient({ target: `127.0.0.1:${(await server.listen({ transport })).port}`, transport });
   t.after(() => Promise.all([client.close({ graceMs: 0 }), server.close({ graceMs: 0 })]));
   return client.service(contract);

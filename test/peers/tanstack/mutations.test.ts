@@ -3,7 +3,7 @@ import { randomUUID } from "node:crypto";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { createServer, RpcError, service, string, struct, unary } from "pipit";
+import { createServer, memoryReplyStore, RpcError, service, string, struct, unary } from "pipit";
 import { createQueries } from "pipit/client/query";
 import { http } from "pipit/http";
 import { createFetchClient } from "pipit/http/client";
@@ -30,7 +30,10 @@ const gatewayError: Fault = () =>
 /** Starts a shop whose handler first fails `outages` times. `orders` lists the user of each order. */
 async function serve(t: TestContext, outages = 0) {
   const orders: string[] = [];
-  const server = createServer({ identify: ({ metadata }) => metadata.text("user") }).handle(Shop, {
+  const server = createServer({
+    replyStore: memoryReplyStore(),
+    identify: ({ metadata }) => metadata.text("user"),
+  }).handle(Shop, {
     buy(_, { user }) {
       if (outages-- > 0) throw new RpcError("unavailable", "The database is down");
       return `order ${orders.push(user)}`;

@@ -1,6 +1,17 @@
 // The whole program around an excerpt in docs/calling-services.md.
 import { setTimeout } from "node:timers/promises";
-import { afterCall, createClient, createServer, serverStream, service, string, struct, u32, unary } from "pipit";
+import {
+  afterCall,
+  createClient,
+  createServer,
+  memoryReplyStore,
+  serverStream,
+  service,
+  string,
+  struct,
+  u32,
+  unary,
+} from "pipit";
 
 const Usage = struct({ user: string, words: u32 });
 const Billing = service("example.Billing", {
@@ -8,7 +19,7 @@ const Billing = service("example.Billing", {
 });
 const Chat = service("example.Chat", { answer: serverStream(string, string) });
 
-const billingServer = createServer().handle(Billing, {
+const billingServer = createServer({ replyStore: memoryReplyStore() }).handle(Billing, {
   record(usage) {
     console.log(usage); // { user: 'Ada', words: 1 }
     return {};

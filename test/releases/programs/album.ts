@@ -1,6 +1,16 @@
 // A backend, a gateway that forwards over fetch, and their caller. Each line of input is an `AlbumCommand`.
 import { createInterface } from "node:readline";
-import { channel, createServer, forward, resumeStream, type RpcError, serverStream, service, unary } from "pipit";
+import {
+  channel,
+  createServer,
+  forward,
+  memoryReplyStore,
+  resumeStream,
+  type RpcError,
+  serverStream,
+  service,
+  unary,
+} from "pipit";
 import { http } from "pipit/http";
 import { createFetchClient } from "pipit/http/client";
 import * as z from "zod";
@@ -21,7 +31,7 @@ const graceMs = 3_600_000;
 /** The backend identifies nobody, so only the keys that gateways send keep two users apart. */
 async function startBackend(port = 0): Promise<string> {
   let runs = 0;
-  const backend = createServer().handle(Album, {
+  const backend = createServer({ replyStore: memoryReplyStore() }).handle(Album, {
     add: async ({ photo }) => `run ${++runs}: ${photo.name}, ${photo.type}, ${await photo.text()}`,
     async *watch(last, { signal }) {
       yield last + 1;

@@ -1,6 +1,17 @@
 // Without an argument, a backend that prints its port. With that port as its argument, two gateways to the backend,
 // of which one identifies its callers. It prints their ports.
-import { createClient, createServer, forward, message, type Server, service, string, u32, unary } from "pipit";
+import {
+  createClient,
+  createServer,
+  forward,
+  memoryReplyStore,
+  message,
+  type Server,
+  service,
+  string,
+  u32,
+  unary,
+} from "pipit";
 import { http } from "pipit/http";
 
 const Orders = service("gateway.Orders", {
@@ -11,7 +22,7 @@ const [backendPort] = process.argv.slice(2);
 if (backendPort === undefined) {
   let runs = 0;
   // The backend identifies nobody, so only the keys that gateways send keep two users apart.
-  const backend = createServer().handle(Orders, {
+  const backend = createServer({ replyStore: memoryReplyStore() }).handle(Orders, {
     place: (_, { idempotencyKey = "" }) => ({ run: ++runs, key: idempotencyKey }),
   });
   console.log(JSON.stringify((await backend.listen()).port));

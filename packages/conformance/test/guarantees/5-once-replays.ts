@@ -1,15 +1,5 @@
 import assert from "node:assert/strict";
-import {
-  checked,
-  type Interceptor,
-  memoryReplyStore,
-  RpcError,
-  type Server,
-  service,
-  string,
-  struct,
-  unary,
-} from "pipit";
+import { checked, type Interceptor, RpcError, type Server, service, string, struct, unary } from "pipit";
 import * as v from "valibot";
 import { z } from "zod";
 import { Probe } from "../support/contracts.ts";
@@ -200,37 +190,43 @@ export const onceReplayGuarantee: Guarantee = (it) => {
     }
   });
 
-  it("a replay is validated once if interceptors read its message, and else not at all", needs, async (world) => {
-    for (const reads of [0, 2]) {
-      let runs = 0;
-      const { send } = await serveChecked(world, z.object({ text: z.string().refine(() => ++runs) }), { reads });
-      assert.deepEqual([await send("a"), await send("a"), runs], ["a", "a", reads === 0 ? 1 : 2]);
+  it("interceptors get a replay validated, also by an asynchronous schema", needs, async (world) => {
+    const isFine = (): Promise<boolean> => Promise.resolve(true);
+    const schemas = [
+      z.object({ text: z.string().toUpperCase().refine(isFine) }),
+      v.objectAsync({ text: v.pipeAsync(v.string(), v.toUpperCase(), v.checkAsync(isFine)) }),
+    ];
+    for (const schema of schemas) {
+      const { send, seen } = await serveChecked(world, schema);
+      assert.deepEqual([await send("a"), await send("a"), seen], ["A", "A", [{ text: "A" }, { text: "A" }]]);
     }
   });
 
-  it("a replay runs no async refinement, and survives a schema that throws", needs, async (world) => {
+  it("a replay survives a schema that now rejects it, or throws", needs, async (world) => {
     let runs = 0;
-    const count = (): Promise<boolean> => Promise.resolve(++runs > 0);
     const schemas = [
-      z.object({ text: z.string().toUpperCase().refine(count) }),
-      v.objectAsync({ text: v.pipeAsync(v.string(), v.toUpperCase(), v.checkAsync(count)) }),
-      z.object({ text: z.string().transform(() => (runs > 0 ? assert.fail("Used up") : (runs++, "A"))) }),
+      z.object({
+        text: z
+          .string()
+          .toUpperCase()
+          .refine(async () => ++runs === 1),
+      }),
+      z.object({ text: z.string().transform(() => (++runs === 1 ? "A" : assert.fail("Used up"))) }),
     ];
     for (const schema of schemas) {
       runs = 0;
       const { send, seen } = await serveChecked(world, schema);
-      assert.deepEqual([await send("a"), await send("a"), seen[1], runs], ["A", "A", { text: "a" }, 1]);
+      assert.deepEqual([await send("a"), await send("a"), seen[1]], ["A", "A", { text: "a" }]);
     }
   });
 
-  it("a replay on another server runs no async refinement that its calls have skipped", needs, async (world) => {
+  it("a replay whose validation meets an outage does not reach the interceptors", needs, async (world) => {
     let runs = 0;
-    const schema = z.object({ text: z.literal("skip").or(z.string().refine(async () => ++runs)) });
-    const replyStore = memoryReplyStore();
-    const first = await serveChecked(world, schema, { replyStore });
-    const second = await serveChecked(world, schema, { replyStore });
-    await second.send("skip");
-    assert.deepEqual([await first.send("a"), await second.send("a"), runs], ["a", "a", 1]);
+    const check = async (): Promise<boolean> => ++runs === 1 || Promise.reject(new RpcError("unavailable", "Down"));
+    const { send, seen } = await serveChecked(world, z.object({ text: z.string().toUpperCase().refine(check) }));
+    assert.equal(await send("a"), "A");
+    await assert.rejects(send("a"), { code: "unavailable" });
+    assert.deepEqual(seen, [{ text: "A" }]);
   });
 
   it("a replay carries the trailers that an interceptor sets", { needs: ["once", "metadata"] }, async (world) => {
@@ -277,16 +273,14 @@ const requireKey: Interceptor = (request, next) => {
 async function serveChecked(
   world: World,
   schema: Parameters<typeof checked>[1],
-  { reads = 1, replyStore = memoryReplyStore() } = {},
 ): Promise<{ readonly send: (text: string) => Promise<string>; readonly seen: unknown[] }> {
   const seen: unknown[] = [];
   const Text = struct({ text: string });
   const Echo = service(Probe.name, { once: unary(checked(Text, schema), Text, { idempotency: "once" }) });
-  const server = world.server({ replyStore }).handle(Echo, { once: (request) => request as { text: string } });
+  const server = world.server().handle(Echo, { once: (request) => request as { text: string } });
   server.use((request, next) => next(request));
-  for (let i = 0; i < reads; i++)
-    server.use((request, next) => (seen.push(!request.streaming && request.message), next({ ...request })));
-  const client = world.client(await world.listen(server));
+  server.use((request, next) => (seen.push(!request.streaming && request.message), next({ ...request })));
+  const client = world.client(await world.listen(server), { retries: false });
   const send = async (text: string): Promise<string> =>
     (await world.run(client.call(Probe.methods.once, { text }, { idempotencyKey: text }))).text;
   return { send, seen };

@@ -42,7 +42,8 @@ export const afterCallGuarantee: Guarantee = (it) => {
     it(`afterCall runs once after ${title} that a shutdown cancels, and close() waits`, { needs }, async (world) => {
       const calls = await startCalls(world, names);
       const closed = calls.server.close({ graceMs: 1 }).then(() => calls.ran.length);
-      await calls.endHandlersAfterAbort();
+      // A once handler that returns has succeeded, whatever became of its call.
+      await calls.endHandlersAfterAbort(names.includes("once") ? "throw" : "return");
       assert.equal(await world.run(closed), 2 * names.length);
       await calls.assertRanOnce("unavailable");
     });
@@ -74,6 +75,14 @@ export const afterCallGuarantee: Guarantee = (it) => {
     });
   }
 
+  it("afterCall gets the code of a once call's stored result", { needs: ["keys"] }, async (world) => {
+    const calls = await startCalls(world, ["once"]);
+    const closed = calls.server.close({ graceMs: 1 });
+    await calls.endHandlersAfterAbort();
+    await world.run(closed);
+    await calls.assertRanOnce(undefined);
+  });
+
   it("afterCall waits for a once handler that outlives its connection", {
     needs: ["keys", "connections"],
   }, async (world) => {
@@ -85,7 +94,7 @@ export const afterCallGuarantee: Guarantee = (it) => {
     await world.pass(20);
     assert.deepEqual(calls.ran, []);
     calls.gate.resolve();
-    await calls.assertRanOnce(undefined, "cancelled");
+    await calls.assertRanOnce(undefined);
   });
 
   it("afterCall runs once after a call that an interceptor rejects, and its error reaches onError", async (world) => {
@@ -138,11 +147,12 @@ async function startCalls(world: World, names: readonly Name[], options: CallOpt
     server,
     gate,
     ran,
-    async endHandlersAfterAbort(): Promise<void> {
+    async endHandlersAfterAbort(how: "return" | "throw" = "return"): Promise<void> {
       await world.until(() => signals.every((signal) => signal.aborted));
       await world.pass(5);
       assert.deepEqual(ran, [], "A function ran before its handler had ended");
-      gate.resolve();
+      if (how === "throw") gate.reject(signals[0]?.reason);
+      else gate.resolve();
     },
     async assertRanOnce(...codes: (Code | undefined)[]): Promise<void> {
       await world.until(() => ran.length >= 2 * names.length);

@@ -9,6 +9,7 @@ import {
   type Context,
   createClient,
   createServer,
+  memoryReplyStore,
   oneway,
   RpcError,
   serverStream,
@@ -47,7 +48,7 @@ async function setUp(t: TestContext, transport: Transport = createTransport(memo
   const contract = newContract();
   const noted = deferred();
   const echo = (request: typeof tea) => request;
-  const server = createServer().handle(contract, {
+  const server = createServer({ replyStore: memoryReplyStore() }).handle(contract, {
     charge: echo,
     refund: async (request) => request,
     async deduplicate({ text }, context: Context) {

@@ -1,5 +1,13 @@
 import { tcpStreams } from "@pipit/transport-tcp";
-import { createClient, createServer, type PipitClient, type ServerOptions, type Service, tcp } from "pipit";
+import {
+  createClient,
+  createServer,
+  memoryReplyStore,
+  type PipitClient,
+  type ServerOptions,
+  type Service,
+  tcp,
+} from "pipit";
 import { http } from "pipit/http";
 import { createFetchClient } from "pipit/http/client";
 import { udp } from "pipit/transport-udp";
@@ -43,7 +51,10 @@ export async function overEveryTransport(
   { contract, clientContract = contract, handlers, options }: Setup,
   use: (client: Caller, transport: string, url: string) => Promise<void>,
 ): Promise<void> {
-  const server = createServer({ onError() {}, ...options }).handle(contract, handlers as never);
+  const server = createServer({ replyStore: memoryReplyStore(), onError() {}, ...options }).handle(
+    contract,
+    handlers as never,
+  );
   const target = `${host}:${(await server.listen({ host, transport: [tcp(), http({ webSocket: true })] })).port}`;
   const url = `http://${target}`;
   const clients: Record<string, PipitClient> = { native: createClient({ target }) };

@@ -8,7 +8,7 @@ import { fileURLToPath } from "node:url";
 import * as c from "@pipit/codec";
 import { jsonCodec } from "@pipit/codec/internal";
 import { oneway, type Service, service, unary } from "@pipit/core";
-import { createServer } from "@pipit/server";
+import { createServer, memoryReplyStore } from "@pipit/server";
 import { seededRandom } from "@pipit/simulation";
 import * as z from "zod";
 import { run } from "../../../../tooling/run.ts";
@@ -123,7 +123,7 @@ test("openapi-spec-validator accepts a document with every kind of type", async 
 test("schemathesis finds no server error, and no response that departs from the document", async () => {
   const calls = new Set<string>();
   const echo = <T>(request: T): T => request;
-  await using server = createServer().handle(Shop, {
+  await using server = createServer({ replyStore: memoryReplyStore() }).handle(Shop, {
     scalars: echo,
     containers: echo,
     pairs: ({ size }) => size,

@@ -50,17 +50,23 @@ function callWith({ identity, certificate: own, ...rest }: Readonly<Record<strin
 }
 
 // Reply stores persist these names.
-test("a caller is named by its user, or else by callerKey, its identity or its certificate", () => {
+test("a caller is named by its user, or else by callerKey or its identity", () => {
   const [plain, keyed] = [callerScope(undefined, false), callerScope(() => "tenant", false)];
   assert.equal(plain(callWith({ userId: "ada", identity: "gateway" })), '{"user":"ada"}');
   assert.equal(keyed(callWith({ userId: "ada" })), '{"user":"ada","key":"tenant"}');
   assert.equal(keyed(callWith({ identity: "billing" })), "tenant");
   assert.equal(plain(callWith({ identity: "billing", certificate })), "billing");
-  for (const identity of [undefined, "", { name: "billing" }]) {
-    assert.equal(plain(callWith({ identity, certificate })), "AB:CD");
-  }
-  for (const identity of [undefined, ""]) assert.equal(plain(callWith({ identity })), "");
-  assert.throws(() => plain(callWith({ identity: {} })), { code: "failed_precondition", message: /callerKey/ });
+  assert.equal(plain(callWith({})), "");
+  for (const caller of [{ certificate }, { identity: true, certificate }, { identity: {} }])
+    assert.throws(() => plain(callWith(caller)), { code: "failed_precondition", handled: "no", message: /callerKey/ });
+});
+
+test("the certificate of an anonymous caller keeps it apart from others", () => {
+  const scope = callerScope(undefined, true);
+  for (const identity of [undefined, true])
+    assert.equal(scope(callWith({ identity, certificate })), '{"anonymous":"AB:CD"}');
+  assert.equal(scope(callWith({ identity: "billing", certificate })), '{"anonymous":"billing"}');
+  assert.equal(scope(callWith({})), '{"anonymous":""}');
 });
 
 test("an anonymous caller's key, if it sends one, needs 20 characters", () => {

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { Metadata, service, unary } from "@pipit/core";
 import { ListeningTransport } from "../../test/support/listening-transport.ts";
 import { createServer } from "../create-server.ts";
+import { memoryReplyStore } from "./memory-reply-store.ts";
 
 const once = { idempotency: "once" } as const;
 const Payments = service("header.Payments", {
@@ -16,7 +17,11 @@ test("Idempotency-Key is no idempotency key, and a once method warns once of a c
   const emitWarning = t.mock.method(process, "emitWarning", () => {});
   let runs = 0;
   const run = (): number => ++runs;
-  const server = createServer({ overloadProtection: false, strict: { except: ["once-key"] } });
+  const server = createServer({
+    replyStore: memoryReplyStore(),
+    overloadProtection: false,
+    strict: { except: ["once-key"] },
+  });
   const transport = new ListeningTransport();
   await server.handle(Payments, { charge: run, refund: run, keyed: run, quote: run }).listen({ transport });
   t.after(() => server.close());

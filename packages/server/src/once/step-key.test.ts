@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { type Context, service, unary } from "@pipit/core";
 import { ListeningTransport, type ScriptedCall } from "../../test/support/listening-transport.ts";
 import { createServer } from "../create-server.ts";
+import { memoryReplyStore } from "./memory-reply-store.ts";
 import type { ServerOptions } from "../options.ts";
 import { stepKey } from "./step-key.ts";
 
@@ -22,7 +23,12 @@ interface Call extends Partial<Omit<ScriptedCall, "method">> {
 async function keyOf({ method = "place", step = "charge", identify, ...incoming }: Call): Promise<unknown> {
   let logged: unknown;
   const handler = (name: string, context: Pick<Context, "idempotencyKey">): string => stepKey(context, name);
-  const server = createServer({ overloadProtection: false, identify, onError: (error) => (logged = error) });
+  const server = createServer({
+    replyStore: memoryReplyStore(),
+    overloadProtection: false,
+    identify,
+    onError: (error) => (logged = error),
+  });
   const transport = new ListeningTransport();
   await server.handle(Orders, { place: handler, cancel: handler, find: handler }).listen({ transport });
   const call = transport.call(Orders.methods[method], step, { idempotencyKey: "cart-7", ...incoming });

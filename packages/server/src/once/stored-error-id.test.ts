@@ -4,6 +4,7 @@ import { runInNewContext } from "node:vm";
 import { RpcError, service, unary } from "@pipit/core";
 import { ListeningTransport } from "../../test/support/listening-transport.ts";
 import { createServer } from "../create-server.ts";
+import { memoryReplyStore } from "./memory-reply-store.ts";
 
 const Orders = service("once.Orders", { place: unary<string, string>({ idempotency: "once" }) });
 
@@ -14,7 +15,11 @@ test("the stored error of a cancelled handler names an id only if onError has go
     abortUnderJest: Object.assign(runInNewContext("new Error()") as Error, { name: "AbortError" }),
   };
   const ids: string[] = [];
-  const server = createServer({ overloadProtection: false, onError: (_, { id }) => ids.push(id) }).handle(Orders, {
+  const server = createServer({
+    replyStore: memoryReplyStore(),
+    overloadProtection: false,
+    onError: (_, { id }) => ids.push(id),
+  }).handle(Orders, {
     place: (kind, { signal }) =>
       new Promise<never>((_, reject) => {
         signal.addEventListener("abort", () => reject(errors[kind] ?? assert.fail(kind)));

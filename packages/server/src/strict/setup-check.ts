@@ -9,15 +9,14 @@ const maxNames = 5;
 /** Checks the setup of one server. It does so when the server opens, so that one error can list all violations. */
 export class SetupCheck {
   readonly #rules: readonly (readonly [string, Rule])[];
-  readonly #readOptions: () => Setup["options"];
+  readonly #options: Setup["options"];
   /** Undefined until the server has opened. */
   #entrances: readonly Entrance[] | undefined;
 
   constructor(waived: ReadonlySet<string>, options: Setup["options"]) {
     this.#rules = Object.entries(rules).filter(([name]) => !waived.has(name));
-    // The server reads these options only now, but the registry at each `listen`.
-    const { identify, authenticate, replyStore } = options;
-    this.#readOptions = () => ({ identify, authenticate, replyStore, registry: options.registry });
+    // The server reads these options only now.
+    this.#options = { identify: options.identify, authenticate: options.authenticate };
   }
 
   /** Call it when a port is bound, or before a mount. @throws TypeError that lists the violated rules */
@@ -39,7 +38,7 @@ export class SetupCheck {
   check(services: readonly Service[], entrance?: Entrance): readonly Entrance[] {
     const entrances = [...new Set([this.#entrances ?? [], entrance ?? []].flat())];
     const violations = this.#rules.flatMap(([name, { find, explain }]) => {
-      const found = find({ options: this.#readOptions(), services, entrances });
+      const found = find({ options: this.#options, services, entrances });
       return found.length === 0 ? [] : `- ${name}: ${explain(listOf(found))}.`.replaceAll("\n", ".\n    ");
     });
     if (violations.length === 0) return entrances;

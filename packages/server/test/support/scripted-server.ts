@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
 import { clientStream, type Context, oneway, RpcError, serverStream, service, unary } from "@pipit/core";
 import { type VirtualClock, virtualClock } from "@pipit/simulation";
-import { createServer, type HandleOptions, type ServerOptions } from "../../src/index.ts";
+import { createServer, type HandleOptions, memoryReplyStore, type ServerOptions } from "../../src/index.ts";
 import { type CallScript, ListeningTransport, type ScriptedCall } from "./listening-transport.ts";
 
 /** The request of a method of {@link Scripts} is the function that handles it. */
@@ -31,7 +31,12 @@ export async function scriptedServer(t: TestContext, options: ServerOptions = {}
   const reported: unknown[] = [];
   const run = (script: Script, context: Context): never => script(context) as never;
   const handlers = { unary: run, other: run, once: run, oneway: run, stream: run, subscription: run };
-  const server = createServer({ clock, onError: (error) => void reported.push(error), ...options });
+  const server = createServer({
+    replyStore: memoryReplyStore({ clock }),
+    clock,
+    onError: (error) => void reported.push(error),
+    ...options,
+  });
   server.handle(Scripts, { ...handlers, upload: (requests) => requests[Symbol.asyncIterator]().next() }, handleOptions);
   const transport = new ListeningTransport();
   await server.listen({ transport });

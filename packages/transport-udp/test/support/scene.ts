@@ -2,7 +2,7 @@ import { type ClientOptions, createClient } from "@pipit/client";
 import { string, struct, u32 } from "@pipit/codec";
 import { type Context, oneway, type RpcError, service, unary } from "@pipit/core";
 import { nodeAead } from "@pipit/core/internal";
-import { createServer, type ServerOptions } from "@pipit/server";
+import { createServer, memoryReplyStore, type ServerOptions } from "@pipit/server";
 import { type DatagramConditions, seededRandom, virtualClock } from "@pipit/simulation";
 import { createUdpTransport } from "../../src/create-udp-transport.ts";
 import { Keyring } from "../../src/format/envelope.ts";
@@ -57,7 +57,13 @@ export function scene(seed = 1, conditions: Partial<DatagramConditions> = {}, sh
       ),
     /** Starts a server at {@link serverAddress}, and lets `uptimeMs` pass. */
     async serve(options: ServerOptions = {}, settings?: Partial<Settings>, uptimeMs = 3000) {
-      const server = createServer({ clock, random: seededRandom(seeds++), onError: () => undefined, ...options });
+      const server = createServer({
+        replyStore: memoryReplyStore({ clock }),
+        clock,
+        random: seededRandom(seeds++),
+        onError: () => undefined,
+        ...options,
+      });
       server.handle(Meter, { read: handler, write: handler, report: handler } as never);
       await run(server.listen({ port: serverAddress.port, transport: transport(serverAddress.address, settings) }));
       await clock.advance(uptimeMs);

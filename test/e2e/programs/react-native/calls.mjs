@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
-import { createServer } from "pipit";
+import { createServer, memoryReplyStore } from "pipit";
 import { http } from "pipit/http";
 import { Album } from "./contract.mjs";
 import { launchApp } from "./device.mjs";
@@ -82,7 +82,7 @@ test("a stream that ends delivers all its items", async (t) => {
 /** Starts a server with these handlers, and an app that calls it. */
 async function start(t, handlers) {
   const unexpected = Object.keys(Album.methods).map((name) => [name, () => assert.fail(`${name} was called`)]);
-  const server = createServer({ identify: () => "ada" });
+  const server = createServer({ replyStore: memoryReplyStore(), identify: () => "ada" });
   server.handle(Album, { ...Object.fromEntries(unexpected), ...handlers });
   t.after(() => server.close());
   const { port } = await server.listen({ host: "127.0.0.1", transport: http() });

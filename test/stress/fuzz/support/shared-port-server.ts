@@ -10,6 +10,7 @@ import {
   createServer,
   i32,
   map,
+  memoryReplyStore,
   oneway,
   type Server,
   type ServerOptions,
@@ -95,7 +96,13 @@ const handlers = {
 
 /** A server with every protocol and every built-in service on one port. */
 export async function serveEverything(options: ServerOptions): Promise<{ server: Server; port: number }> {
-  const server = createServer({ reflection: true, limits: { maxMessageBytes }, onError: () => undefined, ...options })
+  const server = createServer({
+    replyStore: memoryReplyStore(),
+    reflection: true,
+    limits: { maxMessageBytes },
+    onError: () => undefined,
+    ...options,
+  })
     .handle(Shop, handlers)
     .handle(Java, handlers)
     .handle(Stock, singleHandlers);

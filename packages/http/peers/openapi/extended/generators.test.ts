@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import type { Context } from "@pipit/core";
 import { http, toOpenApi } from "@pipit/http";
-import { createServer } from "@pipit/server";
+import { createServer, memoryReplyStore } from "@pipit/server";
 import { run } from "../../../../../tooling/run.ts";
 import { Shop } from "./shop.ts";
 import { goTools, pythonTools, typeScriptTools } from "./tools.ts";
@@ -75,7 +75,7 @@ async function createProject(t: TestContext, source: string, name = source) {
 
   const requests: Record<string, unknown> = {};
   const echo = (request: unknown, { method }: Context): unknown => (requests[method.name] = request);
-  const server = createServer().handle(Shop, {
+  const server = createServer({ replyStore: memoryReplyStore() }).handle(Shop, {
     scalars: echo,
     containers: echo,
     zod: echo,

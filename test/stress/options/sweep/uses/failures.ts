@@ -6,6 +6,7 @@ import {
   failback,
   failsafe,
   forking,
+  memoryReplyStore,
   resumeStream,
   RpcError,
   service,
@@ -28,20 +29,22 @@ async function cluster(options: object, trial: Trial) {
   const runs = { down: 0, slow: 0, pay: 0 };
   const target: string[] = [];
   while (target.length < 2) {
-    const server = trial.own(createServer({ ...trial.system, onError: trial.log })).handle(Flaky, {
-      down() {
-        runs.down++;
-        throw new RpcError("unavailable", "down");
-      },
-      slow(request) {
-        runs.slow++;
-        return trial.sleep(Number(request.text)).then(() => request);
-      },
-      pay(request) {
-        if (++runs.pay === 1) for (const socket of trial.sockets) socket.destroy();
-        return request;
-      },
-    });
+    const server = trial
+      .own(createServer({ replyStore: memoryReplyStore(), ...trial.system, onError: trial.log }))
+      .handle(Flaky, {
+        down() {
+          runs.down++;
+          throw new RpcError("unavailable", "down");
+        },
+        slow(request) {
+          runs.slow++;
+          return trial.sleep(Number(request.text)).then(() => request);
+        },
+        pay(request) {
+          if (++runs.pay === 1) for (const socket of trial.sockets) socket.destroy();
+          return request;
+        },
+      });
     target.push(`127.0.0.1:${(await server.listen()).port}`);
   }
   return { runs, client: trial.own(createClient({ target, balancer: roundRobin, ...trial.system, ...options })) };

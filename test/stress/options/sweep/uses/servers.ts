@@ -4,6 +4,7 @@ import {
   createServer,
   forward,
   memoryRegistry,
+  memoryReplyStore,
   serverStream,
   service,
   shutdownOnSignals,
@@ -19,7 +20,7 @@ import type { Trial, Use } from "../trial.ts";
 import { count, echo, empty, Events, idl, Text, Unary } from "./fixtures.ts";
 
 function serverOf(trial: Trial, options?: object) {
-  return trial.own(createServer({ ...trial.system, onError: trial.log, ...options }));
+  return trial.own(createServer({ replyStore: memoryReplyStore(), ...trial.system, onError: trial.log, ...options }));
 }
 
 function echoServer(trial: Trial, options?: object) {

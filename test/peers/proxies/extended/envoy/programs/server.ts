@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { appendFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { createServer, RpcError, tcp } from "pipit";
+import { createServer, memoryReplyStore, RpcError, tcp } from "pipit";
 import { grpc } from "pipit/grpc";
 import { http } from "pipit/http";
 import { maxConcurrentCalls, proto, Shop } from "../shop.ts";
@@ -17,7 +17,12 @@ async function run({ id, action }: { id: string; action: string }, { signal }: {
   return receipt;
 }
 
-const server = createServer({ maxConcurrentCalls, maxQueuedCalls: 0, overloadProtection: false }).handle(Shop, {
+const server = createServer({
+  replyStore: memoryReplyStore(),
+  maxConcurrentCalls,
+  maxQueuedCalls: 0,
+  overloadProtection: false,
+}).handle(Shop, {
   once: run,
   none: run,
   safe: run,
