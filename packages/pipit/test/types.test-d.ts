@@ -6,6 +6,7 @@ import {
   bidi,
   type Client,
   clientStream,
+  type Context,
   createClient,
   createServer,
   type Handler,
@@ -167,6 +168,12 @@ declare const accountHandlers: Implementation<typeof Vault, { user: Account }>;
 guarded.handle(Vault, accountHandlers);
 // @ts-expect-error a server without `identify` has no user
 server.handle(Vault, { open: (_, { user }) => user.id });
+// @ts-expect-error a spread does not copy the getter of the user
+guarded.handle(Vault, { open: (_, context) => ({ ...context }).user.roles.join() });
+// @ts-expect-error nor the other getters of a context
+server.handle(Vault, { open: (_, context) => String({ ...context }.signal.aborted) });
+declare function audit(context: Context & { user: Account }): string;
+guarded.handle(Vault, { open: (_, context) => audit(context) });
 // @ts-expect-error a flag is not a user
 createServer({ identify: () => accounts.get("")?.roles.includes("admin") });
 // @ts-expect-error a user needs an id
