@@ -32,11 +32,11 @@ export async function buildPrograms(folder: string): Promise<Record<"backend" | 
   return { backend: file("backend"), gateway: file("gateway"), vite: file("vite") };
 }
 
-/** The manual's subscription, which here reads only the user's own orders, and the manual's lock. */
+/** The manual's subscription, whose user here comes from the gateway, and the manual's lock. */
 function backendSource(): string {
   const watch = replaced(
     codeBlock("docs/subscriptions.md", "ordersAfter("),
-    "ordersAfter(after)",
+    "ordersAfter(after, user)",
     'ordersAfter(after, context.metadata.text("x-user"))',
   );
   const lock = /^SELECT pg_advisory.*/m.exec(codeBlock("docs/subscriptions.md", "pg_advisory_xact_lock"))?.[0];
