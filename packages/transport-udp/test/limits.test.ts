@@ -1,8 +1,11 @@
 // What does not fit, and contracts that differ.
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { createClient } from "@pipit/client";
 import { string, struct, u32 } from "@pipit/codec";
 import { type Method, oneway, serverStream, service, unary } from "@pipit/core";
+import { createServer } from "@pipit/server";
+import { udp } from "../src/udp.ts";
 import { keyring, Request, request, scene } from "./support/scene.ts";
 import { captureWarnings } from "../../../tooling/warnings.ts";
 
@@ -29,15 +32,32 @@ test("streams, and requests or replies beyond one datagram, are refused with the
   }
 });
 
-test("a declared error that does not fit keeps its code, and says that it was truncated", async () => {
+test("a declared error that does not fit fails like a large reply, and its message names it", async () => {
   const { serve, connect, failure } = scene(1, {}, { maxDatagramBytes: 512, keyring: keyring(1) });
   await serve();
   const { write } = connect();
   const whole = await failure(write(request("full")));
   assert.deepEqual([whole.error, whole.data], ["full", { text: "full" }]);
   const cut = await failure(write(request("full", 600)));
-  assert.deepEqual([cut.code, cut.error, cut.handled], [whole.code, undefined, "yes"]);
-  assert.match(cut.message, /truncated; use TCP/);
+  assert.deepEqual([cut.code, cut.error, cut.handled], ["resource_exhausted", undefined, "yes"]);
+  assert.match(cut.message, /declared error "full" does not fit.*use TCP/);
+});
+
+test("a declared error that does not fit is not retried, whatever its code", async () => {
+  const errors = { closed: string };
+  const Shop = service("test.Shop", { buy: unary(u32, u32, { idempotency: "idempotent", errors }) });
+  let runs = 0;
+  await using server = createServer().handle(Shop, {
+    buy(size, { error }) {
+      runs++;
+      throw error("closed", "x".repeat(size), { code: "unavailable" });
+    },
+  });
+  const { port } = await server.listen({ transport: udp() });
+  await using client = createClient({ target: `127.0.0.1:${port}`, transport: udp() });
+  await assert.rejects(client.service(Shop).buy(5), { code: "unavailable", error: "closed" });
+  await assert.rejects(client.service(Shop).buy(5000), { code: "resource_exhausted", handled: "yes" });
+  assert.equal(runs, 2);
 });
 
 test("the message limits and maxStreams apply", async () => {

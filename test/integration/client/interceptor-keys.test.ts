@@ -51,7 +51,13 @@ async function failingShop(
   }).listen(0, "127.0.0.1");
   await once(server, "listening");
   const target = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const client = createClient({ target, transport: http(), retries: false, ...options });
+  const client = createClient({
+    target,
+    transport: http(),
+    retries: false,
+    retry: { sharedReplyStore: true },
+    ...options,
+  });
   t.after(() => client.close().then(() => server.close()));
   /** For each attempt, the index of the first attempt that had its key. */
   const firstUses = (): number[] => keys.map((key) => keys.indexOf(key));
@@ -64,30 +70,23 @@ const retryOnce: Interceptor = async (request, next) => {
   return next(request);
 };
 
-test("each request of an interceptor keeps its own key until it is answered", async (t) => {
-  const { shop, firstUses } = await failingShop(t, ["lost", "lost"], async (request, next) => {
-    for (const message of ["a", "b", "b", "a"]) await outcome(next({ ...request, streaming: false, message }));
+for (const fate of ["lost", "answered", "failed", "failed at a gateway", "refused"] as const) {
+  test(`an interceptor's retry keeps the key of an attempt that was ${fate}`, async (t) => {
+    const { shop, firstUses } = await failingShop(t, [fate], retryOnce);
+    for (const item of ["a", "a"]) await assert.rejects(shop.buy(item), { code: "aborted" });
+    assert.deepEqual(firstUses(), [0, 0, 2, 2]);
+  });
+}
+
+test("an interceptor's retry keeps the key if the request or the metadata has changed", async (t) => {
+  const { shop, firstUses } = await failingShop(t, ["lost"], async (request, next) => {
+    await outcome(next({ ...request, streaming: false, message: "b" }));
+    request.metadata.set("region", "eu");
     return next(request);
   });
   await assert.rejects(shop.buy("a"), { code: "aborted" });
-  assert.deepEqual(firstUses(), [0, 1, 1, 0, 4]);
+  assert.deepEqual(firstUses(), [0, 0]);
 });
-
-for (const [fates, keepsKey] of [
-  [["failed", "lost"], true],
-  [["lost", "refused"], true],
-  [["failed", "lost", "refused"], true],
-  [["lost", "failed"], false],
-  [["lost", "failed at a gateway"], false],
-  [["lost", "failed", "refused"], false],
-] as const) {
-  test(`an interceptor's retry ${keepsKey ? "keeps" : "replaces"} the key of these attempts: ${fates.join(", ")}`, async (t) => {
-    const retry = { sharedReplyStore: true, maxAttempts: fates.length, baseMs: 1 };
-    const { shop, firstUses } = await failingShop(t, fates, retryOnce, { retries: true, retry });
-    await assert.rejects(shop.buy("a"), { code: "aborted" });
-    assert.deepEqual(firstUses(), [...fates.map(() => 0), keepsKey ? 0 : fates.length]);
-  });
-}
 
 test("a mutation keeps a key that was lost between a handler's error and a refusal", async (t) => {
   const options = { retries: true, retry: { sharedReplyStore: true, maxAttempts: 3, baseMs: 1 } };
@@ -107,30 +106,6 @@ test("an interceptor's retry keeps a lost key if the client's own retry had no c
   const { shop, firstUses } = await failingShop(t, ["lost"], retryOnce, options);
   await assert.rejects(shop.buy("a"), { code: "aborted" });
   assert.deepEqual(firstUses(), [0, 0]);
-});
-
-test("a mutation's retry repeats a write if an interceptor splits it into two, as the manual warns", async (t) => {
-  const { shop, firstUses } = await failingShop(t, Array(4).fill("lost"), async (request, next) => {
-    await outcome(next({ ...request, streaming: false, message: "first half" }));
-    return next({ ...request, streaming: false, message: "second half" });
-  });
-  const { mutationFn } = createQueries(Shop, shop).buy.mutationOptions();
-  const context = { client: {} };
-  for (let i = 0; i < 2; i++) await outcome(Reflect.apply(mutationFn, undefined, ["a", context]) as Promise<string>);
-  assert.deepEqual(firstUses(), [0, 1, 0, 3]);
-});
-
-test("an attempt with other metadata gets another key, also if the metadata was changed in place", async (t) => {
-  const { shop, firstUses } = await failingShop(t, ["lost"], async (request, next) => {
-    for (const region of ["eu", "us"]) {
-      request.metadata.set("region", region);
-      await outcome(next(request));
-    }
-    request.metadata.set("region", "eu");
-    return next(request);
-  });
-  await assert.rejects(shop.buy("a"), { code: "aborted" });
-  assert.deepEqual(firstUses(), [0, 1, 0]);
 });
 
 test("an interceptor's retry keeps the caller's own key after an answer", async (t) => {
@@ -164,15 +139,6 @@ test("a mutation's retry keeps its key through callLog, but not through the prog
     for (let i = 0; i < 2; i++) await outcome(Reflect.apply(mutationFn, undefined, ["a", context]) as Promise<string>);
   }
   assert.deepEqual(firstUses(), [0, 0, 2, 3]);
-});
-
-test("a mutation's retry takes the key of an interceptor's lost retry", async (t) => {
-  const { shop, firstUses } = await failingShop(t, ["answered", "lost", "lost"], retryOnce);
-  const { mutationFn } = createQueries(Shop, shop).buy.mutationOptions();
-  const context = { client: {} };
-  for (let attempt = 0; attempt < 3; attempt++)
-    await assert.rejects(Reflect.apply(mutationFn, undefined, ["a", context]) as Promise<string>);
-  assert.deepEqual(firstUses(), [0, 1, 1, 1, 4, 5]);
 });
 
 test("a mutation's retry gets a new key only if an interceptor changes its request", async (t) => {
@@ -221,15 +187,6 @@ test("a mutation's retry gets a new key if its request was changed while it wait
   await Promise.all(calls);
   await mutate();
   assert.deepEqual(firstUses(), [0, 1, 2]);
-});
-
-test("an interceptor's retry gets a new key if the caller has changed the request meanwhile", async (t) => {
-  const { shop, firstUses } = await failingShop(t, ["lost"], retryOnce);
-  const request = { count: 1 };
-  const call = outcome(shop.restock(request));
-  request.count++;
-  await call;
-  assert.deepEqual(firstUses(), [0, 1]);
 });
 
 test("choosing a key does not encode the request again", async (t) => {

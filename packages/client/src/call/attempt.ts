@@ -21,6 +21,7 @@ import type { ClientCall } from "./client-call.ts";
  * have run is logged first.
  */
 export class Attempt {
+  readonly route: Route;
   readonly pick: RoutePick;
   connection: ClientConnection | undefined = undefined;
   stream: OutgoingStream | undefined = undefined;
@@ -28,7 +29,6 @@ export class Attempt {
   replyMetadata: Metadata | undefined = undefined;
 
   readonly #call: ClientCall;
-  readonly #route: Route;
   readonly #reason: string | undefined;
   /** The event loop's total stall time at sending. Undefined if the attempt's duration is no meaningful latency. */
   #stalledMs: number | undefined = undefined;
@@ -37,13 +37,18 @@ export class Attempt {
   /** @param reason why the attempt goes to its endpoint, for the call's record. Undefined for a normal pick */
   constructor(call: ClientCall, route: Route, pick: RoutePick, reason: string | undefined) {
     this.#call = call;
-    this.#route = route;
+    this.route = route;
     this.pick = pick;
     this.#reason = reason;
   }
 
   get channel(): EndpointChannel {
     return this.pick.endpoint.channel;
+  }
+
+  /** Whether the balancer has got the attempt's outcome. */
+  get hasEnded(): boolean {
+    return this.#isReported;
   }
 
   /** Notes that the request is sent now. */
@@ -95,12 +100,12 @@ export class Attempt {
     const elapsedMs = stalledMs === undefined ? 0 : nowMs - sentAtMs - (stalls.end(nowMs) - stalledMs);
     if (result === "ok") channel.answerCount++;
     const outcome = { result, nowMs, elapsedMs, untimed: stalledMs === undefined, load: channel.takeLoad(), error };
-    pick.done(call.plan.streams && this.#route.countsStreams ? { isStream: true, ...outcome } : outcome);
+    pick.done(call.plan.streams && this.route.countsStreams ? { isStream: true, ...outcome } : outcome);
     // An error may concern only the data of one key, which is no reason to move a whole shard.
     const isSticky = call.options?.hashKey !== undefined || call.plan.endpointId !== undefined;
     const isFault = result === "failed" || (error === "fault" && !isSticky);
     const deadlineMs = stalledMs === undefined ? Infinity : call.deadlineMs;
-    if (this.#route.record({ id, result, isFault, sentAtMs, nowMs, deadlineMs }))
+    if (this.route.record({ id, result, isFault, sentAtMs, nowMs, deadlineMs }))
       call.log.decided({ type: "breaker opened", atMs: call.elapsedMs, endpoint: address });
     channel.released();
   }

@@ -2,6 +2,7 @@ import type { ClientConnection, RpcError, ServerIdentity } from "@pipit/core";
 import type { EndpointChannel } from "../endpoints/endpoint-channel.ts";
 import type { Route, RoutePick } from "../endpoints/route.ts";
 import type { ClientCall } from "./client-call.ts";
+import { isSameProcess } from "./once-attempts.ts";
 
 /**
  * The group of endpoints for a call's next attempt. Retries and hedges of a tagged call stay in the group of its first
@@ -48,7 +49,7 @@ export function processAt(
   if (connection === undefined) return channel.isRefused ? "exited" : "unknown";
   const { server } = connection;
   if (server === undefined) return "unknown";
-  return server.id === instance.id && server.generation === instance.generation ? "same" : "exited";
+  return isSameProcess(server, instance) ? "same" : "exited";
 }
 
 /** Whether a call that got no first pick waits whatever the reason: for name resolution, or since it asked to. */

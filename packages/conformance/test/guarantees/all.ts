@@ -20,6 +20,7 @@ import { retryGuarantee } from "./4-retries.ts";
 import { clientPolicy } from "./4-client-policy.ts";
 import { onceGuarantee } from "./5-once.ts";
 import { onceReplayGuarantee } from "./5-once-replays.ts";
+import { onceRetryGuarantee } from "./5-once-retries.ts";
 import { backpressureGuarantee } from "./6-backpressure.ts";
 import { progressGuarantee } from "./6-progress.ts";
 import { closingGuarantee } from "./7-closing.ts";
@@ -37,6 +38,7 @@ export const guarantees: readonly Guarantee[] = [
   clientPolicy,
   onceGuarantee,
   onceReplayGuarantee,
+  onceRetryGuarantee,
   backpressureGuarantee,
   progressGuarantee,
   drainGuarantee,

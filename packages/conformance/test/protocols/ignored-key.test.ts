@@ -1,4 +1,5 @@
-// An idempotency key has no effect on a method that is not `once`. The server warns of that, and of nothing else.
+// An idempotency key has no effect on a method that may not repeat. Pipit's clients refuse it. The server accepts it from
+// callers with another policy, and warns.
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { createTransport } from "@pipit/protocol";
@@ -69,7 +70,8 @@ async function setUp(t: TestContext, transport: Transport = createTransport(memo
   const client = createClient({ target: `${host}:${port}`, transport });
   t.after(() => Promise.all([client.close(), server.close()]));
   const warnings = () => emitWarning.mock.calls.map(({ arguments: [text] }) => String(text));
-  return { contract, server, port, shop: client.service(contract), noted: noted.promise, warnings };
+  const shop = client.service(contract, { idempotency: "idempotent" });
+  return { contract, server, port, client, shop, noted: noted.promise, warnings };
 }
 
 function warningOf(method: string, remedy: string): string {
@@ -123,14 +125,28 @@ test("the warning for a stream or a one-way method does not advise once", async 
   assert.deepEqual(warnings(), expected);
 });
 
-test("the fetch client sends no key to a plain method, so only a caller that sets pipit-key is warned of", async (t) => {
-  const { contract, port, warnings } = await setUp(t, http());
-  const url = `http://127.0.0.1:${port}`;
-  const shop = createFetchClient(contract, { url });
-  assert.deepEqual(await shop.deduplicate(tea, keyed), { text: "" });
-  await shop.charge(tea, keyed);
-  assert.deepEqual(warnings(), []);
+test("both clients refuse a key if their contract says none, and send nothing", async (t) => {
+  const { contract, client, server, port } = await setUp(t, http());
+  const refusal = { name: "TypeError", message: /^Option idempotencyKey: \w+ would run again for the same key/ };
+  const full = client.service(contract);
+  const shops = [full, createFetchClient(contract, { url: `http://127.0.0.1:${port}` })];
+  await assert.rejects(async () => full.upload([tea], keyed), refusal);
+  await assert.rejects(async () => client.service(contract, keyed).charge(tea), refusal);
+  for (const shop of shops) {
+    await assert.rejects(async () => shop.charge(tea, keyed), refusal);
+    await assert.rejects(async () => shop.note(tea, keyed), refusal);
+    await assert.rejects(async () => shop.download(tea, keyed).next(), refusal);
+  }
+  assert.equal(server.stats().calls.started, 0);
+  for (const shop of shops) {
+    for (const call of [shop.buy, shop.get, shop.put]) await call(tea, keyed);
+    for (const idempotencyKey of [undefined, null as never]) await shop.charge(tea, { idempotencyKey });
+  }
+});
 
+test("a caller that sets pipit-key for a plain method is warned of", async (t) => {
+  const { port, warnings } = await setUp(t, http());
+  const url = `http://127.0.0.1:${port}`;
   const headers = { "content-type": "application/json", "pipit-key": keyed.idempotencyKey };
   const response = await fetch(`${url}/keys.Shop/charge`, { method: "POST", headers, body: JSON.stringify(tea) });
   assert.deepEqual(await response.json(), tea);

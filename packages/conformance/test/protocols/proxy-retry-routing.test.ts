@@ -7,6 +7,7 @@ import { tcpStreams } from "@pipit/transport-tcp";
 import { createClient, createServer, serverStream, service, string, unary } from "pipit";
 import { httpHandler } from "pipit/http";
 import { createFetchClient } from "pipit/http/client";
+import { memoryReplyStore } from "pipit/server";
 import { protocols } from "../support/protocols.ts";
 import { mountable } from "../support/mountable.ts";
 
@@ -14,7 +15,9 @@ const Shop = service("test.Shop", {
   send: unary(string, string),
   find: unary(string, string, { idempotency: "safe" }),
   watch: serverStream(string, string),
+  pay: unary(string, string, { idempotency: "once" }),
 });
+const handlers = { send: () => "", find: () => "", async *watch() {}, pay: () => "" };
 const retried = { metadata: { "x-envoy-attempt-count": "2" } };
 
 for (const name of ["grpc", "triple", "http1", "http2"] as const) {
@@ -40,8 +43,8 @@ test("grpc: the rejection of a proxy's retry is marked, even if the proxy has re
   assert.deepEqual([response["pipit-proxy-retried"], response["pipit-handled"]], ["1", undefined]);
 });
 
-test("after a proxy's retry, the fetch client does not resend a none call that a closed server refused", async () => {
-  const server = createServer(mountable()).handle(Shop, { send: () => "", find: () => "", async *watch() {} });
+test("after a proxy's retry, the fetch client does not resend a write that a closed server refused", async () => {
+  const server = createServer(mountable({ replyStore: memoryReplyStore() })).handle(Shop, handlers);
   const handler = httpHandler(server);
   await server.close();
   let requests = 0;
@@ -54,4 +57,24 @@ test("after a proxy's retry, the fetch client does not resend a none call that a
   assert.equal(requests, 2);
   await assert.rejects(shop.find("", retried), { code: "unavailable", handled: "no" });
   assert.equal(requests, 5);
+  await assert.rejects(shop.pay("", retried), { code: "unavailable", handled: "maybe" });
+  assert.equal(requests, 6);
+});
+
+test("with a shared store, the fetch client resends and marks a once call that a proxy had retried", async () => {
+  const server = createServer(mountable({ replyStore: memoryReplyStore() })).handle(Shop, handlers);
+  const handler = httpHandler(server);
+  await server.close();
+  const marks: unknown[] = [];
+  const shop = createFetchClient(Shop, {
+    url: "http://localhost",
+    retry: { sharedReplyStore: true },
+    fetch(url, init) {
+      const request = new Request(url, init);
+      if (marks.push(request.headers.get("pipit-retry-mark")) === 2) request.headers.set("x-envoy-attempt-count", "2");
+      return handler.fetch(request);
+    },
+  });
+  await assert.rejects(shop.pay(""), { code: "unavailable", handled: "maybe" });
+  assert.deepEqual(marks, [null, null, "any-process"]);
 });

@@ -37,11 +37,11 @@ export function parseFailureHeaders(fields: readonly string[]): FailureHeaders {
 }
 
 /**
- * Extends a server's report to all attempts of a proxy. A refusal speaks only for the last, so a call that must not be
- * repeated may have run. The client decides this, since it may override the idempotency, or the server lack the method.
+ * Extends a server's report to all attempts of a proxy. A refusal speaks only for the last, so a call that must not run
+ * twice may have run. The client decides this, since it may override the idempotency, or the server lack the method.
  */
 export function acrossProxyAttempts<T extends FailureHeaders>(headers: T, { idempotency }: Method): T {
-  const mayHaveRun = headers.isProxyRetry === true && idempotency === "none";
+  const mayHaveRun = headers.isProxyRetry === true && (idempotency === "none" || idempotency === "once");
   return mayHaveRun ? { ...headers, handled: "maybe", isRefused: false } : headers;
 }
 

@@ -1,10 +1,19 @@
-import { type Handled, type IncomingCall, maxMetadataBytes, type Metadata, RpcError } from "@pipit/core";
+import {
+  type Handled,
+  type IncomingCall,
+  maxMetadataBytes,
+  type Metadata,
+  type RetryMark,
+  RpcError,
+} from "@pipit/core";
 import { callRetryBudget } from "@pipit/core/internal";
 import { isTraceparent } from "./traceparent.ts";
 
 /** Headers that carry Pipit's call fields over gRPC and Dubbo. Third-party peers ignore them. */
 export const PipitHeader = {
   idempotencyKey: "pipit-key",
+  /** Header with the {@link RetryMark} of an attempt that repeats a `once` call. */
+  retryMark: "pipit-retry-mark",
   /** Header for the retry budget: how many retries the server's handler may spend on its own outgoing calls. */
   retryBudget: "pipit-retries",
   retriesUsed: "pipit-retries-used",
@@ -21,7 +30,7 @@ export const PipitHeader = {
 /** The fields of an incoming call that are read from request headers. */
 export type CallHeaders = Pick<
   IncomingCall,
-  "metadata" | "attempt" | "traceparent" | "idempotencyKey" | "retriesLent" | "criticality" | "tag"
+  "metadata" | "attempt" | "traceparent" | "idempotencyKey" | "retryMark" | "retriesLent" | "criticality" | "tag"
 >;
 
 /** The cap on a retry budget received in a header. It is higher than any budget that a Pipit client sends. */
@@ -44,6 +53,11 @@ export function parseRetryBudget(text: string | undefined): number {
 export function parseCriticality(text: string | undefined): CallHeaders["criticality"] {
   const level = parseCount(text, 1);
   return level === 0 || level === 2 ? level : 1;
+}
+
+/** Parses the `pipit-retry-mark` header. An unknown value counts as the stricter mark. */
+export function parseRetryMark(text: string | undefined): RetryMark | undefined {
+  return text === undefined || text === "same-process" ? text : "any-process";
 }
 
 /** Returns a well-formed `traceparent`. A malformed value counts as absent. */

@@ -19,15 +19,14 @@ export interface FetchClientOptions {
   readonly fetch?: ((url: string, init: RequestInit) => Promise<Response>) | undefined;
   /**
    * Declares that all servers behind `url` keep the replies of `once` calls in one database, so that `forward` may pass
-   * its caller's retries on. The fetch client itself retries no more than without it. Default: not declared.
+   * its caller's retries on, and the client may repeat a refused call that a proxy had retried. Default: not declared.
    */
   readonly retry?:
     | {
         /**
          * Whether all servers share one reply store. Default false.
          *
-         * Do not set it while any server keeps its replies in memory, even a single server, because a call could
-         * then run twice.
+         * A server that keeps its replies in memory rejects a retry whose key it lacks.
          */
         readonly sharedReplyStore?: boolean | undefined;
       }
@@ -47,4 +46,6 @@ export type FetchSettings = FetchClientOptions & {
   readonly maxMessageBytes: number;
   /** Whether `onMetadata` must not get the headers of a proxy's error page, since a gateway would pass them on. */
   readonly hidesErrorPages?: boolean;
+  /** Whether a gateway passes on retries of `once` calls, which may have run on any server. */
+  readonly passesOnRetries?: boolean;
 };

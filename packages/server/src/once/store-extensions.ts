@@ -9,6 +9,9 @@ import type { ReplyClaimRequest, StoredReply } from "./reply-store.ts";
 /** The key of the called method in a claim request. */
 export const calledMethod: unique symbol = /* @__PURE__ */ Symbol.for("pipit.calledMethod.1");
 
+/** The key of the flag, in a claim request, that another process may have run the call. */
+export const mayHaveRunElsewhere: unique symbol = /* @__PURE__ */ Symbol.for("pipit.mayHaveRunElsewhere.1");
+
 /** The key of the function that converts a stored result. */
 export const convertBytes: unique symbol = /* @__PURE__ */ Symbol.for("pipit.convertBytes.1");
 
@@ -16,6 +19,8 @@ export const convertBytes: unique symbol = /* @__PURE__ */ Symbol.for("pipit.con
 export interface MethodClaimRequest extends ReplyClaimRequest {
   /** Returns the method without its validators. A function, so that logging a request does not print the contract. */
   readonly [calledMethod]?: () => Method;
+  /** If true, a store that only this process uses cannot take a key that it lacks for a new call. */
+  readonly [mayHaveRunElsewhere]?: boolean;
 }
 
 /** A stored result that another version of the contract may have written. */
