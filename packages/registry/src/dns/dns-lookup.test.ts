@@ -2,13 +2,14 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fakeClock } from "../../test/fake-clock.ts";
 import { fakeResolver } from "../../test/fake-resolver.ts";
-import { DnsLookup } from "./dns-lookup.ts";
-import { fullNames, isShortName } from "./search-domains.ts";
+import { DnsLookup, type DnsResolver, parseDnsQuery } from "./dns-lookup.ts";
+import { ResolvedNames } from "./resolved-names.ts";
+import { fullNames } from "./search-domains.ts";
 
 test("SRV targets above the limit give one warning, and the best priority is kept", async (t) => {
   const warn = t.mock.method(process, "emitWarning", () => undefined);
   const resolver = fakeResolver();
-  const lookup = new DnsLookup({ type: "srv", name: "_a" }, { resolver, clock: fakeClock(), timeoutMs: 1000 });
+  const lookup = lookupOf("_a", resolver);
   const backups = Array.from({ length: 128 }, (_, i) => ({ name: "h", port: i + 1, priority: 1, weight: 1 }));
   resolver.v4.set("h", ["127.0.0.1"]);
   resolver.srv.set("_a", backups);
@@ -21,24 +22,51 @@ test("SRV targets above the limit give one warning, and the best priority is kep
   assert.match(String(warn.mock.calls[0]?.arguments[0]), /"_a" has 129 SRV targets/);
 });
 
-test("a failed bare name ends the search, unless it is an SRV name that the system would have tried last", async () => {
-  for (const [type, ndots, expected] of [
-    ["srv", 5, ["127.0.0.1:1"]],
-    ["srv", 2, undefined],
-    ["host", 5, undefined],
-  ] as const) {
-    const search = { domains: ["cluster.local"], ndots };
-    const resolver = fakeResolver();
-    resolver.fullNames = (name) => fullNames(name, search);
-    resolver.isShortName = (name) => isShortName(name, search);
-    resolver.v4.set("orders.shop.svc", "ESERVFAIL").set("orders.shop.svc.cluster.local", ["127.0.0.1"]);
-    const target = { name: "127.0.0.1", port: 1, priority: 0, weight: 1 };
-    resolver.srv.set("_rpc._tcp.orders", "ESERVFAIL").set("_rpc._tcp.orders.cluster.local", [target]);
-    const query = { type, name: type === "srv" ? "_rpc._tcp.orders" : "orders.shop.svc", port: 1 };
-    const { endpoints } = await new DnsLookup(query, { resolver, clock: fakeClock(), timeoutMs: 1000 }).run();
+test("in a pod whose upstream DNS server fails, short and full names resolve", async () => {
+  const search = { domains: ["shop.svc.cluster.local", "cluster.local", "node.test"], ndots: 5 };
+  const resolver = fakeResolver();
+  resolver.fullNames = (name) => fullNames(name, search);
+  const host = "orders.shop.svc.cluster.local";
+  for (const name of ["orders.shop.svc", `${host}.node.test`, "db.example.com.node.test"]) {
+    resolver.v4.set(name, "ESERVFAIL");
+  }
+  resolver.v4.set(host, ["127.0.0.1"]).set("db.example.com", ["127.0.0.1"]);
+  resolver.srv.set("_rpc._tcp.orders", "ESERVFAIL");
+  resolver.srv.set(`_rpc._tcp.${host}`, [{ name: host, port: 1, priority: 0, weight: 1 }]);
+  for (const name of ["orders:1", "orders.shop.svc:1", "_rpc._tcp.orders", `${host}:1`, "db.example.com:1"]) {
+    const { endpoints } = await lookupOf(name, resolver).run();
     assert.deepEqual(
       endpoints?.map(({ id }) => id),
-      expected,
+      ["127.0.0.1:1"],
+      name,
     );
   }
 });
+
+test("after a failed query, a short name is not taken for a public name", async () => {
+  const resolver = fakeResolver();
+  resolver.fullNames = (name) => fullNames(name, { domains: ["svc.cluster.local"], ndots: 5 });
+  resolver.v4.set("orders.shop.svc.cluster.local", "ESERVFAIL").set("orders.shop", ["127.0.0.9"]);
+  assert.equal((await lookupOf("orders.shop:1", resolver).run()).endpoints, undefined);
+});
+
+test("the addresses of an SRV target share its weight", async () => {
+  const resolver = fakeResolver();
+  const lookup = lookupOf("_a", resolver);
+  const weights = async (): Promise<number[] | undefined> =>
+    (await lookup.run()).endpoints?.map(({ weight }) => weight);
+  resolver.srv.set("_a", [
+    { name: "big", port: 1, priority: 0, weight: 90 },
+    { name: "small", port: 2, priority: 0, weight: 10 },
+  ]);
+  resolver.v4.set("big", ["127.0.0.1"]).set("small", ["127.0.0.2", "127.0.0.3", "127.0.0.4"]);
+  resolver.v6.set("small", ["::1"]);
+  assert.deepEqual(await weights(), [90, 2.5, 2.5, 2.5, 2.5]);
+  resolver.v4.set("big", ["127.0.0.0", "127.0.0.1"]).set("small", ["127.0.0.2"]);
+  assert.deepEqual(await weights(), [90, 90, 10, 10], "targets with as many addresses keep their weights");
+});
+
+function lookupOf(name: string, resolver: DnsResolver): DnsLookup {
+  const options = { resolver, clock: fakeClock(), timeoutMs: 1000, resolvedNames: new ResolvedNames() };
+  return new DnsLookup(parseDnsQuery(name), options);
+}

@@ -9,13 +9,6 @@ export interface SearchDomains {
 /** Maximum number of DNS search domains used, which is the limit that Kubernetes allows. */
 const maxDomains = 32;
 
-/**
- * Upper bound on the `ndots` setting of `resolv.conf`, since a name with two or more dots is usually fully qualified.
- * Kubernetes sets `ndots:5`, which tries `db.example.com` in every search domain first: four wasted queries, and a
- * wrong answer from any wildcard domain.
- */
-const maxNdots = 2;
-
 /** Parses the search domains and `ndots` from the text of a `resolv.conf`. The last `search` or `domain` line wins. */
 export function parseSearchDomains(text: string): SearchDomains {
   let domains: string[] = [];
@@ -34,16 +27,20 @@ export function parseSearchDomains(text: string): SearchDomains {
   return { domains: domains.slice(0, maxDomains), ndots };
 }
 
-/** Expands `name` with the search domains, in query order. A trailing dot marks a fully qualified name. */
+/**
+ * Expands `name` with the search domains, in the query order of resolv.conf(5). A trailing dot marks a fully qualified
+ * name. A name that already ends in a search domain, such as `orders.shop.svc.cluster.local`, is first queried as it is.
+ */
 export function fullNames(name: string, { domains, ndots }: SearchDomains): string[] {
   if (name.endsWith(".")) return [name];
   const searched = domains.map((domain) => `${name}.${domain}`);
-  return name.split(".").length > Math.min(ndots, maxNdots) ? [name, ...searched] : [...searched, name];
+  const isFull = dotsIn(name) >= ndots || domains.some((domain) => name.endsWith(`.${domain}`));
+  return isFull ? [name, ...searched] : [...searched, name];
 }
 
-/** Whether the system's own resolver, which has no bound on `ndots`, would try the search domains before `name` itself. */
-export function isShortName(name: string, { ndots }: SearchDomains): boolean {
-  return name.split(".").length <= ndots;
+/** The number of dots in a name. */
+export function dotsIn(name: string): number {
+  return name.split(".").length - 1;
 }
 
 /** Removes the trailing dot of a fully qualified name. */

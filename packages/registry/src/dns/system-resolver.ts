@@ -1,6 +1,6 @@
 import { builtin } from "../system/builtin.ts";
 import type { DnsResolver } from "./dns-lookup.ts";
-import { fullNames, isShortName, parseSearchDomains, type SearchDomains } from "./search-domains.ts";
+import { fullNames, parseSearchDomains, type SearchDomains } from "./search-domains.ts";
 
 /** DNS timeout per attempt and server, doubled for the second attempt. A local name server answers in milliseconds. */
 const timeoutMs = 1_000;
@@ -20,7 +20,6 @@ export function systemResolver(): DnsResolver {
     resolve6: (name, options) => resolver.resolve6(name, options),
     resolveSrv: (name) => resolver.resolveSrv(name),
     fullNames: (name) => fullNames(name, searchDomains()),
-    isShortName: (name) => isShortName(name, searchDomains()),
   };
 }
 
