@@ -5,6 +5,10 @@ export interface Proxy {
   readonly port: number;
   /** While it is cut, nothing gets through in either direction, and nobody is told. */
   setCut(isCut: boolean): void;
+  /** Counts the chunks from the server that have contained `text`. */
+  countAnswered(text: string): number;
+  /** Passes nothing more on the connections whose server has sent `text`, as if that server were frozen. */
+  freezeAnswered(text: string): void;
   /** Closes all connections, and goes on accepting new ones. */
   reset(): void;
   close(): Promise<void>;
@@ -13,6 +17,8 @@ export interface Proxy {
 /** Opens a free port on loopback that leads to `port`. */
 export async function openProxy(port: number): Promise<Proxy> {
   const sockets = new Set<Socket>();
+  const answers: { readonly socket: Socket; readonly bytes: Buffer }[] = [];
+  const answersWith = (text: string) => answers.filter(({ bytes }) => bytes.includes(text));
   let isCut = false;
   const join = (from: Socket, to: Socket): void => {
     sockets.add(from);
@@ -28,6 +34,7 @@ export async function openProxy(port: number): Promise<Proxy> {
     const far = connect(port, "127.0.0.1");
     join(near, far);
     join(far, near);
+    far.on("data", (bytes: Buffer) => answers.push({ socket: far, bytes }));
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   return {
@@ -39,6 +46,8 @@ export async function openProxy(port: number): Promise<Proxy> {
         else socket.resume();
       }
     },
+    countAnswered: (text) => answersWith(text).length,
+    freezeAnswered: (text) => answersWith(text).forEach(({ socket }) => socket.pause()),
     reset: () => sockets.forEach((socket) => socket.destroy()),
     async close() {
       for (const socket of sockets) socket.destroy();

@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { once } from "node:events";
 import { type TestContext, test } from "node:test";
 import type { Registry } from "@pipit/core";
 import { fakeClock, settled } from "../../test/fake-clock.ts";
@@ -27,46 +26,6 @@ test("the names of services are read in pages", async (t) => {
   const { registry, requests } = open(t);
   assert.deepEqual(await listServices(registry), ["quotes"]);
   assert.equal(requests.length, 3);
-});
-
-test("a quiet watch stays while etcd reports its progress, and starts anew once its member is silent", async (t) => {
-  const clock = fakeClock();
-  const registered = ["a"];
-  let watches = 0;
-  let isFrozen = false;
-  const client = {
-    call: async () => ({ header: { revision: "1" }, kvs: registered.map(kvOf) }),
-    async *stream(_path: string, { create_request }: { create_request: object }, signal: AbortSignal) {
-      watches++;
-      const aborted = once(signal, "abort");
-      while (!signal.aborted) {
-        await Promise.race([aborted, new Promise<void>((resolve) => clock.after(22 * 60_000, resolve))]);
-        if ("progress_notify" in create_request && !isFrozen) yield {};
-      }
-    },
-    close() {},
-  } as unknown as EtcdClient;
-  const events: unknown[] = [];
-  const driver = etcdDriver({ client, server: "etcd", prefix: "", ttlMs: 10_000, clock });
-  const registry = remoteRegistry(driver, { clock, onEvent: (event) => void events.push(event) });
-  t.after(() => registry.close());
-  let seen: string[] = [];
-  void (async () => {
-    for await (const { instances } of registry.watch("quotes")) seen = instances.map(({ id }) => id);
-  })();
-  const pass = async (minutes: number): Promise<void> => {
-    for (let i = 0; i < minutes; i++) {
-      await settled();
-      await clock.advance(60_000);
-    }
-  };
-
-  await pass(120);
-  assert.equal(watches, 1);
-  isFrozen = true;
-  registered.push("b");
-  await pass(28);
-  assert.deepEqual({ watches, seen, events }, { watches: 2, seen: ["a", "b"], events: [] });
 });
 
 function kvOf(id: string) {

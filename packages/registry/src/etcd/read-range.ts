@@ -14,6 +14,8 @@ export interface RangeResponse {
   readonly header: { readonly revision: string };
   readonly kvs?: readonly KeyValue[];
   readonly more?: boolean;
+  /** The number of keys in the range, whatever the limit and the filters. */
+  readonly count?: string;
 }
 
 /** Reads a whole range of keys in pages, all at the revision of the first. */
@@ -40,4 +42,14 @@ export async function readRange(client: EtcdClient, range: object, signal?: Abor
 
 function keyAfter({ key }: KeyValue): string {
   return btoa(`${atob(key)}\0`);
+}
+
+/** Encodes a key or value for etcd's JSON gateway. */
+export function base64(value: string): string {
+  return Buffer.from(value).toString("base64");
+}
+
+/** Decodes a key or value from etcd's JSON gateway. */
+export function text(value: string): string {
+  return Buffer.from(value, "base64").toString();
 }
