@@ -18,6 +18,7 @@ for (const [name, driverOf] of Object.entries(scriptedDrivers)) {
     const reported: string[] = [];
     const registry = remoteRegistry(driverOf({ pods, events, ending }), {
       clock: fakeClock(),
+      emptyProtection: { share: 0.5 },
       maxInstances,
       onEvent: ({ type }) => reported.push(type),
     });

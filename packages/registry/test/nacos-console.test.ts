@@ -48,6 +48,23 @@ removalSuite(
   consoleScene(offline, { emptyProtection: { share: 1 } }),
 );
 
+test("a process obeys the console for its own instance", { timeout }, async (t) => {
+  const { nacos, open } = await start(t);
+  const registry = open();
+  await registry.register(at("a"));
+  await open().register(at("b", 2));
+  await registry.watch(suiteService)[Symbol.asyncIterator]().next();
+  for (const [edit, ports] of [
+    [{ weight: 0 }, [2]],
+    [{ weight: 1 }, [1, 2]],
+    [{ enabled: false }, [2]],
+    [{ enabled: true }, [1, 2]],
+  ] as const) {
+    nacos.editInConsole(suiteService, 1, edit);
+    await untilCalled(registry, ports);
+  }
+});
+
 test("an empty list from Nacos removes no instance, and the next list that has one does", { timeout }, async (t) => {
   const { nacos, open } = await start(t);
   const reader = open({ clock: stoppedClock });

@@ -14,6 +14,7 @@ import { type KubernetesRegistryOptions, kubernetesRegistry } from "../../src/ku
 import { fakeClock } from "../../test/fake-clock.ts";
 import { firstOf, registrySuite, suiteService } from "../../test/registry-suite.ts";
 import { removalSuite, stoppedClock } from "../../test/removal-suite.ts";
+import { untilListed } from "../../test/remote/reader-suite.ts";
 import { type EtcdServer, startEtcd } from "../servers/etcd-server.ts";
 import { openProxy } from "../servers/proxy.ts";
 import type { ServerProcess } from "../servers/server-process.ts";
@@ -160,11 +161,43 @@ removalSuite(
   { portOf: ({ id }) => Number.parseInt(id, 10) },
 );
 
-test("readers keep the last known pods while the API server is away, cut off or forgetful", { timeout }, async () => {
+test("pods that a Service no longer selects are dropped at once, also across a broken watch", {
+  timeout,
+}, async (t) => {
+  const service = new Service();
+  const proxy = await openProxy(port);
+  await service.write(["a", "b", "c"].map(ready));
+  const registry = service.connect(proxy.port, { clock: stoppedClock });
+  t.after(() => registry.close().then(() => proxy.close()));
+  await registry.watch(suiteService)[Symbol.asyncIterator]().next();
+  await service.write(["d", "e", "f"].map(ready));
+  await untilListed(registry, "d up, e up, f up");
+  proxy.setCut(true);
+  await service.write(["d", "e"].map(ready));
+  proxy.reset();
+  proxy.setCut(false);
+  await untilListed(registry, "d up, e up");
+});
+
+test("the token goes to a host that is not local only with TLS", { timeout }, async (t) => {
+  const service = new Service();
+  await service.serve(["a"]);
+  // This address leads to the same server, but does not count as local.
+  const address = `0.0.0.0:${port}`;
+  assert.throws(() => service.connect(port, { server: `http://${address}`, tls: undefined }), /token is not sent over/);
+  const tls = { ca: authorityOf(folder), serverName: "kubernetes.default" };
+  const registry = service.connect(port, { server: `https://${address}`, tls });
+  t.after(() => registry.close());
+  assert.equal(await show(registry), "a");
+});
+
+test("protected readers keep the last known pods while the API server is away, cut off or forgetful", {
+  timeout,
+}, async () => {
   const service = new Service();
   const proxy = await openProxy(port);
   await service.serve(["a", "b"]);
-  const registry = service.connect(proxy.port);
+  const registry = service.connect(proxy.port, { emptyProtection: { share: 0.5 } });
   const seen: string[] = [];
   const watching = (async () => {
     for await (const { instances } of registry.watch(suiteService)) seen.push(instances.map(({ id }) => id).join());
@@ -194,9 +227,9 @@ test("readers keep the last known pods while the API server is away, cut off or 
   await proxy.close();
 });
 
-test("readers go on where the API server has lost its data, or has a backup of it", { timeout }, async () => {
+test("protected readers go on where the API server has lost its data, or has a backup of it", { timeout }, async () => {
   const service = new Service();
-  const registry = service.connect();
+  const registry = service.connect(port, { emptyProtection: { share: 0.5 } });
   const seen: string[] = [];
   for (let i = 0; i < 100; i += 1) await service.write([]); // so that its versions start far below the one that the reader knows
   await service.serve(["a", "b"]);

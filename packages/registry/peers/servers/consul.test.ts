@@ -10,6 +10,7 @@ import { openWritable, registration, registrySuite, suiteService } from "../../t
 import { leaseScene, removalSuite, stoppedClock } from "../../test/removal-suite.ts";
 import { assertExits } from "../../test/remote/exits.ts";
 import { assertSharedName, readerSuite, untilListed } from "../../test/remote/reader-suite.ts";
+import { refusalSuite } from "../../test/remote/refusal-suite.ts";
 import { clientTls } from "./certificates.ts";
 import { type ConsulServer, startConsul } from "./consul-server.ts";
 
@@ -56,6 +57,8 @@ readerSuite("Consul", () => {
   const prefix = `reader${++count}-`;
   return () => connect(prefix);
 });
+
+refusalSuite("Consul", () => connect("refusal-"), { "a.b": "c" });
 
 removalSuite("setServing through Consul", (t) => {
   const prefix = `removal${++count}-`;
@@ -192,6 +195,19 @@ test("maintenance mode of a service or node drains it, and only the operator end
     await consul.call("PUT", `${path}?enable=false`);
     await untilListed(reader, "a up");
   }
+});
+
+test("a process obeys the maintenance mode and the tags of its own instance", { timeout }, async (t) => {
+  const registry = open(t, "own");
+  await registry.register(registration("a"));
+  const [{ ID } = {}] = await untilPassing("own", 1);
+  for (const isEnabled of [true, false]) {
+    await consul.call("PUT", `/v1/agent/service/maintenance/${String(ID)}?enable=${isEnabled}`);
+    await untilListed(registry, isEnabled ? "a draining" : "a up");
+  }
+  const standby = open(t, "own", { requiredTags: ["active"] });
+  await standby.register(registration("b"));
+  await untilListed(standby, "");
 });
 
 test("an instance stays healthy by heartbeats, returns if deregistered, and fails without them", {

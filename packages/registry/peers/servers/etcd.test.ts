@@ -4,10 +4,14 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { type Registry, systemRandom } from "@pipit/core";
 import { createClient, createServer, service, string, unary } from "pipit";
 import { freePort } from "../../../../tooling/free-port.ts";
+import { until } from "../../../../tooling/until.ts";
 import { etcdRegistry } from "../../src/etcd/index.ts";
+import { systemClock } from "../../src/system/system-clock.ts";
 import { openWritable, registration, registrySuite, suiteService } from "../../test/registry-suite.ts";
-import { leaseScene, removalSuite } from "../../test/removal-suite.ts";
+import { leaseScene, removalSuite, stoppedClock } from "../../test/removal-suite.ts";
 import { outageSuite } from "../../test/remote/outage-suite.ts";
+import { untilListed } from "../../test/remote/reader-suite.ts";
+import { refusalSuite } from "../../test/remote/refusal-suite.ts";
 import { assertAllAnswer } from "./count-answers.ts";
 import { type EtcdServer, startEtcd } from "./etcd-server.ts";
 import { openProxy } from "./proxy.ts";
@@ -31,6 +35,8 @@ removalSuite("setServing through etcd", (t) => {
   const prefix = `removal-${++count}/`;
   return leaseScene(t, (options) => connect(etcd.port, prefix, { ...options, ttlMs: 30_000 }));
 });
+
+refusalSuite("etcdRegistry", () => connect(etcd.port, "refusal/"), { note: "x".repeat(70_000) });
 
 outageSuite("etcdRegistry", async () => {
   const proxy = await openProxy(etcd.port);
@@ -120,3 +126,52 @@ test("a learner among the endpoints fails no request", { timeout: 60_000 }, asyn
   }
   assert.deepEqual(events, []);
 });
+
+for (const cause of ["five minutes", "a report"]) {
+  test(`after ${cause}, a watch that a balancer has dropped is renewed without an outage`, {
+    timeout: 60_000,
+  }, async (t) => {
+    const prefix = `silent-${++count}/`;
+    const proxy = await openProxy(etcd.port);
+    const writer = connect(etcd.port, prefix, { ttlMs: 60_000 });
+    // The time stands still, so an instance that is kept after an outage would stay.
+    const silenceTimers = new Set<() => void>();
+    const after = (ms: number, run: () => void): (() => void) => {
+      if (ms !== 300_000) return systemClock.after(ms, run);
+      const timer = (): void => run();
+      silenceTimers.add(timer);
+      return () => void silenceTimers.delete(timer);
+    };
+    const events: unknown[] = [];
+    const reader = connect(proxy.port, prefix, {
+      clock: { ...stoppedClock, after },
+      onEvent: (event: unknown) => events.push(event),
+    });
+    t.after(() => Promise.all([reader.close(), writer.close()]).then(() => proxy.close()));
+    const [, b] = await Promise.all(["a", "b", "c"].map((id) => writer.register(registration(id))));
+    await reader.watch(suiteService)[Symbol.asyncIterator]().next();
+    const renew = (): void => {
+      if (cause === "a report") reader.report?.("a", "timeout");
+      else for (const timer of silenceTimers) timer();
+    };
+    let watches = 0;
+    for (const [change, expected] of [
+      [() => writer.register(registration("d")), "a up, b up, c up, d up"],
+      [() => b?.release(), "a up, c up, d up"],
+      [() => etcd.call("/v3/kv/put", { key: btoa("elsewhere") }), "a up, c up, d up"],
+    ] as const) {
+      watches++;
+      await until(() => proxy.countAnswered('"created":true') === watches);
+      proxy.freezeAnswered('"created":true');
+      await change();
+      // Repeated, because the start of the watch may still be on its way, and counts as an event.
+      await until(() => (renew(), proxy.countAnswered('"created":true') > watches), {
+        intervalMs: 200,
+        timeoutMs: 30_000,
+      });
+      await untilListed(reader, expected);
+    }
+    assert.equal(proxy.countAnswered('"value":'), 3, "only a renewal that finds a change reads the entries");
+    assert.deepEqual(events, []);
+  });
+}

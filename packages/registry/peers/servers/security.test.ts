@@ -36,6 +36,27 @@ test("certificates of both sides are checked, and secrets stay out of errors", {
   }
 });
 
+test("a password goes to a host that is not local only with TLS or allowPlaintext", { timeout }, async () => {
+  // This address leads to the same servers, but does not count as local.
+  const host = "0.0.0.0";
+  const login = { user: "ada", password, onEvent: assertNoSecret };
+  const registries: ((options: { tls?: RegistryTlsOptions; allowPlaintext?: boolean }) => Registry)[] = [
+    (options) => {
+      const endpoint = options.tls ? `https://${host}:${etcd.securePort}` : `http://${host}:${etcd.port}`;
+      return etcdRegistry({ endpoints: [endpoint], prefix: "remote/", ...login, ...options });
+    },
+    (options) => {
+      const server = `${host}:${options.tls ? zooKeeper.securePort : zooKeeper.port}`;
+      return zookeeperRegistry({ servers: [server], root: "/remote", ...login, ...options });
+    },
+  ];
+  for (const open of registries) {
+    assert.throws(() => open({}), /Option password is not sent over plaintext to 0\.0\.0\.0/);
+    await checkRoundTrip(() => open({ allowPlaintext: true }));
+    await checkRoundTrip(() => open({ tls: { ...clientTls, serverName: "localhost" } }));
+  }
+});
+
 test("etcd asks for a password, which may change", { timeout }, async () => {
   let current = `${password}\n`; // as a file has it
   const open = (options: Partial<EtcdRegistryOptions> = {}): Registry =>

@@ -8,6 +8,7 @@ import { openZooKeeper } from "../../src/zookeeper/open-client.ts";
 import { openWritable, registrySuite, suiteService } from "../../test/registry-suite.ts";
 import { leaseScene, removalSuite } from "../../test/removal-suite.ts";
 import { outageSuite } from "../../test/remote/outage-suite.ts";
+import { refusalSuite } from "../../test/remote/refusal-suite.ts";
 import { openProxy } from "./proxy.ts";
 import { startZooKeeper, type ZooKeeperServer } from "./zookeeper-server.ts";
 
@@ -30,6 +31,8 @@ removalSuite("setServing through ZooKeeper", (t) => {
   const root = `/removal-${++count}`;
   return leaseScene(t, (options) => connect(zooKeeper.port, root, { ...options, ttlMs: 30_000 }));
 });
+
+refusalSuite("zookeeperRegistry", () => connect(zooKeeper.port, "/refusal"), { note: "x".repeat(70_000) });
 
 outageSuite("zookeeperRegistry", async () => {
   const proxy = await openProxy(zooKeeper.port);

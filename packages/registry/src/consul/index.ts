@@ -92,9 +92,6 @@ const ownOptionNames: OptionNames<Omit<ConsulRegistryOptions, keyof RemoteRegist
  * Maintenance mode of a service lasts until it is disabled or the server restarts, which changes the service's ID. A
  * whole node, after `consul maint -enable`, gets no calls until `consul maint -disable`.
  *
- * A client that shares its registry object with a server follows that server's own state, and ignores its maintenance
- * mode and tags. Give the client its own object if that matters.
- *
  * New clients and the command line work while Consul has no leader, because any Consul server may answer their first
  * read.
  *

@@ -24,8 +24,8 @@ export interface NacosRegistryOptions extends RemoteRegistryOptions, NacosServer
  *
  * During an outage, calls continue with the last known instances. Local instances are re-registered afterwards.
  *
- * @remarks A server that is not serving has weight 0 in Nacos. A client that shares its registry object with a server
- * follows that server's own state, and ignores the console.
+ * @remarks A server that is not serving has weight 0 in Nacos. Nacos hides an offline instance, so a client in that
+ * instance's process learns of the console's Offline button only if it has seen the instance listed.
  *
  * A connected client trusts every list that is not empty. So if a Nacos node loses some instances, the others get all
  * calls until those have registered again. An instance that vanishes while a client is disconnected stays for 15 s
