@@ -1,5 +1,6 @@
 // Joins the gossip cluster, and serves its name. Arguments: name, gossip addresses of others. A line with a number makes it wait until as many
 // members serve, and answers with their names as it gets them by calls. The lines "false" and "true" call `setServing`.
+// A name that starts with "keyed" encrypts the gossip.
 import { createInterface } from "node:readline";
 import { setTimeout } from "node:timers/promises";
 import { createClient, createServer, gossipRegistry, service, shutdownOnSignals, string, unary } from "pipit";
@@ -8,7 +9,8 @@ import { roundRobin } from "pipit/balancer";
 const Names = service("earlier.Names", { name: unary(string, string, { idempotency: "safe" }) });
 
 const [name = "", ...seeds] = process.argv.slice(2);
-const registry = gossipRegistry({ id: name, seeds });
+const keys = name.startsWith("keyed") ? [new Uint8Array(32).fill(1)] : undefined;
+const registry = gossipRegistry({ id: name, seeds, keys });
 const { host, port } = await registry.open();
 const server = createServer({ id: name, registry, ...(name === "canary" && { tag: name }) });
 server.handle(Names, { name: () => name });
