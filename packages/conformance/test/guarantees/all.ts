@@ -3,6 +3,7 @@ import { afterCallGuarantee } from "./after-call.ts";
 import { authentication } from "./authentication.ts";
 import { bufferOwnership } from "./buffer-ownership.ts";
 import { extraFields } from "./extra-fields.ts";
+import { interceptorMetadata } from "./interceptor-metadata.ts";
 import { interruptedStreams } from "./interrupted-streams.ts";
 import { lateServices } from "./late-services.ts";
 import { memoryLimits } from "./memory-limits.ts";
@@ -49,6 +50,7 @@ export const guarantees: readonly Guarantee[] = [
   authentication,
   bufferOwnership,
   extraFields,
+  interceptorMetadata,
   interruptedStreams,
   lateServices,
   memoryLimits,

@@ -1,0 +1,97 @@
+import assert from "node:assert/strict";
+import { type CallEnd, type Context, type Interceptor, type InterceptorReply, Metadata } from "pipit";
+import { Probe } from "../support/contracts.ts";
+import { collect } from "../support/outcome.ts";
+import type { Guarantee } from "../support/suite.ts";
+import type { World } from "../support/world.ts";
+
+const message = { text: "" };
+
+/** Starts a server whose handlers set `x-internal`. Returns a function that gives the metadata of one call's end. */
+async function serve(world: World, ...interceptors: Interceptor[]) {
+  function plain(_: unknown, { replyMetadata, trailers }: Context): typeof message {
+    replyMetadata.set("x-internal", "1");
+    trailers.set("x-internal-end", "1");
+    return message;
+  }
+  const server = world
+    .server()
+    .handle(Probe, { plain, items: (_: unknown, call: Context) => [plain(_, call)] } as never);
+  for (const interceptor of interceptors) server.use(interceptor);
+  const probe = world.client(await world.listen(server)).service(Probe);
+  return async (user = "ada", name: "plain" | "items" = "plain"): Promise<string[]> => {
+    let end: CallEnd | undefined;
+    const options = { metadata: { "x-user": user }, onEnd: (given: CallEnd) => (end = given) };
+    await world.run<unknown>(name === "plain" ? probe.plain(message, options) : collect(probe.items(message, options)));
+    assert.equal(end?.error, undefined);
+    return [...(end?.metadata ?? []), ...(end?.trailers ?? [])].map((entry) => entry.join("=")).sort();
+  };
+}
+
+const renewSession: Interceptor = (request, next) => {
+  request.replyMetadata?.set("x-session", request.metadata.text("x-user") ?? "");
+  return next(request);
+};
+
+const renewSessionAfterwards: Interceptor = async (request, next) => {
+  const reply = await next(request);
+  reply.metadata.set("x-session", request.metadata.text("x-user") ?? "");
+  return reply;
+};
+
+function cache(): Interceptor {
+  let cached: Promise<InterceptorReply> | undefined;
+  return (request, next) => (cached ??= next(request));
+}
+
+function replacing(metadata: Metadata): Interceptor {
+  return async (request, next) => ({ ...(await next(request)), metadata, trailers: new Metadata() });
+}
+
+/** The headers and trailers that a server's interceptor returns belong to one call, and are all that it sends. */
+export const interceptorMetadata: Guarantee = (it) => {
+  for (const [when, renew] of Object.entries({ before: renewSession, after: renewSessionAfterwards })) {
+    it(`a cached reply does not carry a header that another call has set ${when} it`, {
+      needs: ["metadata"],
+    }, async (world) => {
+      const call = await serve(world, renew, cache());
+      assert.deepEqual(await call("ada"), ["x-internal-end=1", "x-internal=1", "x-session=ada"]);
+      assert.deepEqual(await call("bob"), ["x-session=bob"]);
+    });
+  }
+
+  it("a cached reply does not carry another call's headers that an interceptor has copied", {
+    needs: ["metadata"],
+  }, async (world) => {
+    const copy: Interceptor = async (request, next) => {
+      const reply = await next(request);
+      return { ...reply, metadata: new Metadata(reply.metadata) };
+    };
+    const call = await serve(world, renewSession, cache(), copy);
+    await call("ada");
+    assert.deepEqual(await call("bob"), ["x-session=bob"]);
+  });
+
+  for (const name of ["plain", "items"] as const) {
+    it(`the headers and trailers that an interceptor returns replace those of ${name}`, {
+      needs: name === "items" ? ["metadata", "streams"] : ["metadata"],
+    }, async (world) => {
+      const call = await serve(world, renewSessionAfterwards, replacing(new Metadata({ "x-public": "1" })));
+      for (const user of ["ada", "bob"]) assert.deepEqual(await call(user, name), ["x-public=1", `x-session=${user}`]);
+      const alone = await serve(world, replacing(new Metadata({ "x-public": "1" })));
+      assert.deepEqual(await alone("ada", name), ["x-public=1"]);
+      assert.deepEqual(await (await serve(world, replacing(new Metadata())))("ada", name), []);
+    });
+  }
+
+  it("a reply that an interceptor makes without next only adds headers", { needs: ["metadata"] }, async (world) => {
+    const reply = {
+      streaming: false,
+      message,
+      metadata: new Metadata({ "x-cache": "hit" }),
+      trailers: new Metadata(),
+    } as const;
+    const call = await serve(world, renewSession, async () => reply);
+    for (const user of ["ada", "bob"]) assert.deepEqual(await call(user), ["x-cache=hit", `x-session=${user}`]);
+  });
+};

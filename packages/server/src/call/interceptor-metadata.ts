@@ -1,0 +1,57 @@
+// Tested in packages/conformance/test/guarantees/interceptor-metadata.test.ts.
+import { type Interceptor, type InterceptorReply, Metadata } from "@pipit/core";
+import { isSealed } from "@pipit/core/internal";
+import { addMetadata, CallMetadata } from "./response-metadata.ts";
+import type { ServerCall } from "./server-call.ts";
+
+/**
+ * Moves the headers and trailers of an interceptor's reply into those of the call. They replace the call's if the
+ * interceptor has called `next`, and are added otherwise. Those of another call, as in a cached reply, are ignored,
+ * because they may hold another user's cookie.
+ */
+export function adoptMetadata(call: ServerCall, reply: InterceptorReply, hasCalledNext: boolean): void {
+  if (!call.open) return;
+  const merge = hasCalledNext ? replaceMetadata : addMetadata;
+  if (isNew(reply.metadata)) merge(call.replyMetadata, new Metadata(reply.metadata));
+  if (isNew(reply.trailers)) merge(call.trailers, new Metadata(reply.trailers));
+}
+
+/**
+ * The server's interceptors, wrapped so that each returns the call's own headers and trailers. An outer interceptor then
+ * never reads, changes or caches any others.
+ */
+export function interceptorsOf(call: ServerCall): readonly Interceptor[] {
+  return call.core.interceptors.map(
+    (interceptor): Interceptor =>
+      (request, next) => {
+        let fromNext: Promise<InterceptorReply> | undefined;
+        const result = interceptor(request, (passed) => (fromNext = next(passed)));
+        if (fromNext !== undefined && result === fromNext) return fromNext;
+        return Promise.resolve(result).then((reply) => withOwnMetadata(call, reply, fromNext !== undefined));
+      },
+  );
+}
+
+function withOwnMetadata(call: ServerCall, reply: InterceptorReply, hasCalledNext: boolean): InterceptorReply {
+  // An untyped interceptor may return anything. The end of the chain rejects it.
+  if (typeof reply !== "object" || reply === null) return reply;
+  const { replyMetadata: metadata, trailers } = call;
+  if (reply.metadata === metadata && reply.trailers === trailers) return reply;
+  adoptMetadata(call, reply, hasCalledNext);
+  // The reply may be shared, and its stream may be a getter.
+  return Object.create(Object.getPrototypeOf(reply) as object | null, {
+    ...Object.getOwnPropertyDescriptors(reply),
+    metadata: { value: metadata, enumerable: true, writable: true },
+    trailers: { value: trailers, enumerable: true, writable: true },
+  }) as InterceptorReply;
+}
+
+function isNew(given: Metadata | undefined): boolean {
+  return given !== undefined && !(given instanceof CallMetadata);
+}
+
+function replaceMetadata(own: Metadata, given: Metadata): void {
+  // Headers that were sent cannot be taken back.
+  if (!isSealed(own)) for (const [name] of new Metadata(own)) own.delete(name);
+  own.setAll(given);
+}
