@@ -8,7 +8,7 @@ import {
   createServer,
   enumeration,
   forward,
-  type RpcError,
+  RpcError,
   type Server,
   serverStream,
   service,
@@ -21,6 +21,7 @@ import {
 import { dubbo } from "pipit/dubbo";
 import { http } from "pipit/http";
 import { collect, failure } from "../../../packages/conformance/test/support/outcome.ts";
+import { warningsOf } from "../../../tooling/warnings.ts";
 
 async function connect(t: TestContext, server: Pick<Server, "listen" | "close">, transport: Transport) {
   const client = createClient({ target: `127.0.0.1:${(await server.listen({ transport })).port}`, transport });
@@ -30,62 +31,53 @@ async function connect(t: TestContext, server: Pick<Server, "listen" | "close">,
 
 for (const [name, text, isHidden] of [
   ["java.io.IOException", "/srv/key.pem", true],
-  ["java.sql.SQLException", "jdbc:mysql://db", true],
-  ["java.lang.Exception", "Failed: java.sql.SQLException: jdbc:mysql://db", true],
-  ["java.lang.RuntimeException", "org.springframework.jdbc.BadSqlGrammarException: SELECT", true],
-  ["java.lang.RuntimeException", "org.postgresql.util.PSQLException: db.internal refused", true],
-  ["java.lang.RuntimeException", "org.hibernate.exception.SQLGrammarException: SELECT", true],
-  ["java.lang.RuntimeException", "io.netty.channel.ChannelException: db.internal is closed", true],
-  ["java.lang.Exception", "Not saved.java.net.UnknownHostException: db.internal", true],
   ["javax.net.ssl.SSLException", "No name matching db.internal", true],
-  ["java.rmi.RemoteException", "Connection refused to host: 10.0.0.7", true],
-  ["java.lang.RuntimeException", "java.lang.Exception: java.nio.file.NoSuchFileException: /srv/key.pem", true],
-  ["java.lang.RuntimeException", "java.lang.Exception: Sold out", false],
-  ["java.lang.RuntimeException", "java.lang.IllegalStateException: Already paid", false],
-  ["java.lang.Exception", "io.shop.Orders$SoldOutException: No tea", false],
-  ["java.lang.Exception", "net.shop.RatioException: Too high", false],
-  ["java.lang.Exception", "Not paid.Error 7", false],
-  ["java.lang.Exception", "Sold out", false],
-  ["java.lang.IllegalArgumentException", "The price must be positive", false],
+  ["java.lang.RuntimeException", "Access denied for user shop", true],
+  ["java.lang.IllegalArgumentException", "Invalid URL jdbc:mysql://db", true],
   ["shop.BizException", "See shop.OtherException", false],
+  ["javalin.shop.SoldOutException", "No tea", false],
 ] as const) {
   test(`the text "${text}" of ${name} ${isHidden ? "is only logged" : "passes"}`, async (t) => {
     const Java = service("test.Java", { run: unary(string, string, { errors: { failed: struct({}, { name }) } }) });
     const provider = createServer().handle(Java, {
       run: (message, { error }) => Promise.reject(error("failed", {}, { message })),
     });
-    const logged: unknown[] = [];
-    const gateway = createServer({ onError: (error) => logged.push(error) });
-    gateway.handle(Java, forward(await connect(t, provider, dubbo()), Java));
-    const { error, code, message } = await failure((await connect(t, gateway, tcp())).service(Java).run(text));
-    assert.deepEqual([error, code], ["failed", "failed_precondition"]);
-    assert.deepEqual([message.includes(text), String(logged).includes(text)], [!isHidden, isHidden]);
+    const backend = await connect(t, provider, dubbo());
+    const run = (message: string) =>
+      backend
+        .service(Java)
+        .run(message)
+        .catch((error) => Promise.reject(RpcError.forward(error)));
+    for (const handlers of [forward(backend, Java), { run }]) {
+      const logged: unknown[] = [];
+      const gateway = createServer({ onError: (error) => logged.push(error) }).handle(Java, handlers);
+      const { error, code, message } = await failure((await connect(t, gateway, tcp())).service(Java).run(text));
+      assert.deepEqual([error, code], ["failed", "failed_precondition"]);
+      assert.deepEqual([message.includes(text), String(logged).includes(text)], [!isHidden, isHidden]);
+    }
   });
 }
 
-test("the text of a plain Exception is only logged if it repeats that of an I/O, network or SQL cause", async (t) => {
-  const errors = { failed: struct({}, { name: "java.lang.Exception" }) };
-  const Java = service("test.Java", { run: unary(string, string, { errors }) });
+test("a JDK exception's text reaches the caller in its data if the contract declares detailMessage", async (t) => {
+  const failed = struct({ detailMessage: string }, { name: "java.lang.IllegalStateException" });
+  const Java = service("test.Java", { run: unary(string, string, { errors: { failed } }) });
   const provider = createServer().handle(Java, {
-    run: (message, { error }) => Promise.reject(error("failed", {}, { message })),
+    run: (message, { error }) => Promise.reject(error("failed", { detailMessage: message }, { message })),
   });
-  const backend = await connect(t, provider, dubbo());
-  // Pipit's providers send no cause, so this adds it as the transport does for Java's.
-  const withoutText = new Error("shop.StoreException", { cause: new Error("java.io.EOFException") });
-  const root = new Error("java.net.UnknownHostException: db.internal", { cause: withoutText });
-  const cause = new Error("shop.SoldOutException: No tea", {
-    cause: new Error("java.sql.SQLException: jdbc:mysql://db", { cause: root }),
-  });
-  backend.use((request, next) =>
-    next(request).catch((error: RpcError) => Promise.reject(Object.assign(error, { cause }))),
-  );
-  const gateway = createServer({ onError() {} }).handle(Java, forward(backend, Java));
+  const gateway = createServer({ onError() {} }).handle(Java, forward(await connect(t, provider, dubbo()), Java));
+  const { data } = await failure((await connect(t, gateway, tcp())).service(Java).run("Already paid"));
+  assert.deepEqual(data, { detailMessage: "Already paid" });
+});
+
+test("Triple's mark of an exception is no metadata of the backend", async (t) => {
+  const errors = { failed: struct({}, { name: "shop.BizException" }) };
+  const Java = service("test.Java", { run: unary(string, string, { errors }) });
+  const provider = createServer().handle(Java, { run: (_, { error }) => Promise.reject(error("failed", {})) });
+  // A provider marks its exceptions for Java's consumers, which send this header.
+  const metadata = () => ({ "tri-consumer-appname": "gateway" });
+  const gateway = createServer().handle(Java, forward(await connect(t, provider, dubbo()), Java, { metadata }));
   const { run } = (await connect(t, gateway, tcp())).service(Java);
-  assert.doesNotMatch((await failure(run("Failed: jdbc:mysql://db"))).message, /jdbc/);
-  assert.doesNotMatch((await failure(run("Failed: db.internal"))).message, /db\.internal/);
-  assert.doesNotMatch((await failure(run("shop.SoldOutException: SELECT"))).message, /SELECT/);
-  assert.doesNotMatch((await failure(run("shop.StoreException: SELECT"))).message, /SELECT/);
-  for (const text of ["Could not save", "Failed: No tea"]) assert.equal((await failure(run(text))).serverMessage, text);
+  assert.deepEqual(await warningsOf(() => assert.rejects(run(""), { error: "failed" })), []);
 });
 
 for (const [origin, idl, front] of [

@@ -127,7 +127,7 @@ test("a class instance with a field that the schema drops is not forwarded", asy
   assert.match(String(errors[0]), /drops the field "tenant"/);
 });
 
-const otherDetail = { typeUrl: "type.googleapis.com/test.Other", value: Uint8Array.of(1) };
+const otherDetail = { typeUrl: "type.googleapis.com/google.rpc.Help", value: Uint8Array.of(1) };
 const Why = message({ why: implicit(string) });
 const WhyAndSecret = message({ why: implicit(string), secret: implicit(string) });
 const errorsProto = (field: string) =>
@@ -174,6 +174,22 @@ for (const [name, ofBackend, ofGateway] of [
     assert.deepEqual([error, data, details], [undefined, undefined, [otherDetail]]);
   });
 }
+
+test("of the details that no contract declares, only gRPC's standard ones pass", async (t) => {
+  const types = [
+    "test.RiskReport",
+    "test.google.rpc.Help",
+    "google.rpc.DebugInfo",
+    "google.rpc.Status",
+    "google.rpc.Help",
+  ];
+  const details = types.map((type) => ({ ...otherDetail, typeUrl: `type.googleapis.com/${type}` }));
+  const get = () => Promise.reject(new RpcError("failed_precondition", "Declined", { details }));
+  const backend = await connect(t, createServer().handle(Public, { get }), grpc({ proto: proto("") }));
+  const gateway = await connect(t, createServer().handle(Public, forward(backend, Public)), http());
+  const error = await failure(gateway.service(Public).get({}));
+  assert.deepEqual([error.serverMessage, error.details], ["Declined", [otherDetail]]);
+});
 
 test("a page does not learn the name of an error that the method does not declare", async (t) => {
   const server = createServer().handle(Public, {

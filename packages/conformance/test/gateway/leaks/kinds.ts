@@ -110,11 +110,6 @@ const handlerKinds: Record<string, HandlerKind> = {
   },
   "text of a plain Java exception": {
     send: (marker) => declared("plainFailure", {}, marker),
-    passesAs: answerText,
-    isCarriedBy: hasDeclaredText,
-  },
-  "text of a Java exception that quotes its cause": {
-    send: (marker) => declared("plainFailure", {}, `java.net.ConnectException: ${marker}`),
     isCarriedBy: hasDeclaredText,
   },
   "text of an SQLException": { send: (marker) => declared("sqlFailure", {}, marker), isCarriedBy: hasDeclaredText },
@@ -131,13 +126,10 @@ const handlerKinds: Record<string, HandlerKind> = {
     isCarriedBy: () => false,
   },
 
-  "custom detail of an answer": {
-    send: (marker) => withDetail("not_found", "leaks.Hint", marker),
-    passesAs: "details of an answer",
-  },
+  "custom detail of an answer": { send: (marker) => withDetail("not_found", "leaks.Hint", marker) },
   "standard detail of an answer": {
     send: (marker) => withDetail("not_found", "google.rpc.ErrorInfo", marker),
-    passesAs: "details of an answer",
+    passesAs: "standard details of an answer, `google.rpc.*`",
   },
   "DebugInfo of an answer": { send: (marker) => withDetail("not_found", "google.rpc.DebugInfo", marker) },
   "detail of a fault": { send: (marker) => withDetail("internal", "leaks.Hint", marker) },
