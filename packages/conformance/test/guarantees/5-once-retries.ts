@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { databaseReplyStore, forward, type PipitClient, RpcError, service, string, struct, unary } from "pipit";
+import { type Context, databaseReplyStore, forward, type PipitClient, RpcError, service, string, struct, unary } from "pipit";
 import { memoryReplyStore, type ReplyStore } from "pipit/server";
 import { memoryDatabase } from "../support/memory-database.ts";
 import { deferred, failure, outcome } from "../support/outcome.ts";
@@ -88,6 +88,25 @@ export const onceRetryGuarantee: Guarantee = (it) => {
       });
     });
   }
+
+  it("a gateway whose own handler wraps that of forward passes on a retry for any process", {
+    needs: ["keys", "connections"],
+  }, async (world) => {
+    const orders = new Orders(world);
+    const forwarders = forward(world.client(await orders.serve(databaseReplyStore(memoryDatabase())), shared), Shop);
+    const buy = (request: typeof tea, context: Context): Promise<typeof tea> => forwarders.buy(request, context);
+    const gateway = world.server({ replyStore: memoryReplyStore({ clock: world.clock }) });
+    const passing = await world.listen(gateway.handle(Shop, { ...forwarders, buy }));
+    await world.run(world.client(passing).service(Shop).buy(tea));
+
+    const failing = world.server({ replyStore: databaseReplyStore(memoryDatabase()) }).handle(Shop, {
+      ...forwarders,
+      buy: () => Promise.reject(new RpcError("unavailable", "The backend is down")),
+    });
+    const shop = world.client([await world.listen(failing), passing], shared).service(Shop);
+    for (let call = 0; call < 4; call++) await world.run(shop.buy(tea));
+    assert.equal(orders.count, 5);
+  });
 
   it("a store in memory runs the retry of a request that was lost on its way to this process", {
     needs: ["once", "server identity"],
