@@ -32,6 +32,8 @@ export interface RequestHead {
 
 /** Receives the body of a request. */
 export interface BodyHandler {
+  /** Whether the body is a stream of requests. */
+  readonly isStream: boolean;
   /** Receives `bytes[start … end)`, which is valid only during the call. `isLast`: whether the body is known to end. */
   onData(bytes: Uint8Array, start: number, end: number, isLast: boolean): void;
   onEnd(): void;
