@@ -1,4 +1,5 @@
 // Request streams are not taken for lossy where every item arrives.
+import assert from "node:assert/strict";
 import { test } from "node:test";
 import { startEnvoy } from "../../../../tooling/envoy.ts";
 import { freePort } from "../../../../tooling/free-port.ts";
@@ -18,6 +19,12 @@ for (const [name, section] of [
   test(`all items arrive through ${name}`, async (t) => {
     await using proxy = await ReverseProxy.start(section, [await serveRows(t), await serveRows(t)]);
     await assertIntact(callRows(t, `127.0.0.1:${proxy.ports.plain}/rpc`, "1.1"));
+  });
+
+  test(`an early error reaches the sender of a long upload through ${name}`, async (t) => {
+    await using proxy = await ReverseProxy.start(section, [await serveRows(t), await serveRows(t)]);
+    const { deny } = callRows(t, `127.0.0.1:${proxy.ports.plain}/rpc`, "1.1");
+    for (let round = 0; round < 30; round++) await assert.rejects(deny(), { code: "permission_denied" });
   });
 }
 

@@ -3,34 +3,43 @@ import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { RpcError } from "@pipit/core";
 import { startPeer } from "../../../grpc/peers/peer-process.ts";
+import { ReverseProxy } from "../../../grpc/peers/proxies/proxies.ts";
 import { allRows, assertIntact, callRows, serveRows } from "./rows.ts";
 
-/** Starts a server behind the proxy, and returns the proxy's address. */
-async function deploy(t: TestContext, ...flags: string[]): Promise<string> {
-  const proxy = await startPeer(process.env["GO_PROXY"] as string, [`-backend=${await serveRows(t)}`, ...flags]);
+/** Starts the proxy in front of a port, and returns its own. */
+async function startGo(t: TestContext, backend: number, ...flags: string[]): Promise<number> {
+  const proxy = await startPeer(process.env["GO_PROXY"] as string, [`-backend=${backend}`, ...flags]);
   t.after(() => proxy.stop());
-  return proxy.address;
+  return Number(proxy.address.split(":").at(-1));
 }
 
+for (const httpVersion of ["1.1", "2"] as const) {
+  test(`all items arrive over HTTP/${httpVersion}`, async (t) => {
+    const calls = callRows(t, `127.0.0.1:${await startGo(t, await serveRows(t))}`, httpVersion);
+    for (let round = 0; round < 5; round++) await assertIntact(calls);
+  });
+}
+
+test("over HTTP/1.1, all items arrive if the proxy enables full duplex", async (t) => {
+  await assertIntact(callRows(t, `127.0.0.1:${await startGo(t, await serveRows(t), "-full-duplex")}`, "1.1"));
+});
+
+// nginx does not pass `Connection: close` on, so Go's proxy drops items.
 for (const method of ["echo", "save"] as const) {
-  test(`${method}: over HTTP/1.1, a call that loses items fails with data_loss`, async (t) => {
-    const call = callRows(t, await deploy(t), "1.1")[method];
+  test(`${method}: behind nginx, a call that loses items fails with data_loss, and its handler does not complete`, async (t) => {
+    const completed: (readonly number[])[] = [];
+    const go = await startGo(t, await serveRows(t, (rows) => completed.push(rows)));
+    await using nginx = await ReverseProxy.start("HTTP/1.1 load balancer", [go, go]);
+    const call = callRows(t, `127.0.0.1:${nginx.ports.plain}/rpc`, "1.1")[method];
     // Two of the proxy's goroutines race for each chunk, so it may also break the call off, or lose nothing.
     const outcomes: unknown[] = [];
     while (outcomes.length < 100) {
       const outcome = await call().catch((error: unknown) => error);
+      for (const rows of completed) assert.deepEqual(rows, allRows);
       if (!(outcome instanceof RpcError)) assert.deepEqual(outcome, allRows);
-      else if (outcome.code === "data_loss") return assert.match(outcome.message, /only \d+ of 20 .*httpVersion: "2"/);
+      else if (outcome.code === "data_loss") return assert.match(outcome.message, /request stream is incomplete/);
       outcomes.push(outcome);
     }
     assert.fail(`No call reported lost items: ${[...new Set(outcomes.map(String))].join("\n")}`);
   });
 }
-
-test('with httpVersion: "2", all items arrive', async (t) => {
-  await assertIntact(callRows(t, await deploy(t), "2"));
-});
-
-test("over HTTP/1.1, all items arrive if the proxy enables full duplex", async (t) => {
-  await assertIntact(callRows(t, await deploy(t, "-full-duplex"), "1.1"));
-});

@@ -4,7 +4,7 @@ export const envelopePrefixBytes = 5;
 /** The flags of an envelope. */
 export const EnvelopeFlag = {
   compressed: 1,
-  /** Connect: the last envelope of a response, which holds the error and the trailers as JSON. */
+  /** Connect: the last envelope of a response, with the error and the trailers as JSON, or of a counted request. */
   endStream: 2,
   /** Pipit's extension of Connect, for clients that ask for it. Empty, or late response metadata as JSON. */
   heartbeat: 4,

@@ -131,6 +131,7 @@ export class Http1Socket extends BaseClientConnection {
     try {
       const agent = (this.#agent ??= this.#createAgent(target));
       const fields = [...length, ...template.fields, ...handler.fields()];
+      if (handler.closesConnection === true) fields.push("connection", "close");
       sending = exchange.scope.runInAsyncScope(() => agent.request(template.path, fields));
     } catch (cause) {
       const error = new RpcError("internal", `Cannot send the request: ${(cause as Error).message}`, { handled: "no" });
@@ -238,7 +239,7 @@ export class Http1Socket extends BaseClientConnection {
     response.on("end", () => {
       const handler = exchange.finish();
       this.reusableUntilMs = this.options.clock.now() + idleMsOf(fields);
-      if (!sending.shouldKeepAlive || !sending.writableFinished) this.discard();
+      if (!sending.shouldKeepAlive || !sending.writableFinished || handler?.closesConnection === true) this.discard();
       handler?.onEnd();
     });
     exchange.handler?.onResponse(response.statusCode as number, fields);

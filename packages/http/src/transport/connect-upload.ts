@@ -1,0 +1,174 @@
+// Tested in packages/http/test/lost-items.test.ts.
+import { parseCount } from "@pipit/connection/internal";
+import { type OutgoingCall, RpcError } from "@pipit/core";
+import { streamsOutput } from "@pipit/core/internal";
+import { encodeForLater, fieldOf, ReplayBuffer } from "@pipit/grpc/internal";
+import { countEnvelope } from "../rules/counted-streams.ts";
+import { receivedItemsField } from "../rules/headers.ts";
+import { typedParameter } from "../rules/typed-json.ts";
+import type { ConnectMethod } from "./connect-call.ts";
+import { ConnectStream } from "./connect-stream.ts";
+import { CountProbe, plainUpload, type UploadMode } from "./count-probe.ts";
+import type { ExchangeFailure, RequestTemplate } from "./exchange.ts";
+import type { CallOwner } from "./http-call.ts";
+
+/** How the calls of a method with a stream of requests are encoded. */
+export interface UploadMethod extends ConnectMethod {
+  /** The media type of a counted request. */
+  readonly countedType: string;
+  readonly probe: RequestTemplate;
+}
+
+/**
+ * A Connect call with a stream of requests. The stream ends with the count of its items if the server takes that, so that
+ * no handler completes an upload of which a proxy has dropped a part.
+ *
+ * It makes up to three exchanges: a probe if the connection does not know its server yet, the call, and the call as a plain
+ * stream if a proxy has passed the counted one to a server of another kind.
+ */
+export class ConnectUpload extends ConnectStream {
+  lastItemBytes = 0;
+  declare protected readonly method: UploadMethod;
+  /** Undefined during the probe. */
+  #mode: UploadMode | undefined;
+  /** Whether the current exchange takes requests. */
+  #isOpen = false;
+  /** The requests that an earlier exchange or attempt has sent, until the current exchange opens. */
+  #toResend: readonly Uint8Array[];
+  /** The requests of the current exchange. HTTP has no acceptance of a stream, so the server may still refuse it. */
+  #replay: ReplayBuffer | undefined;
+  #sentCount = 0;
+  #hasInputEnded = false;
+
+  constructor(owner: CallOwner, call: OutgoingCall, method: UploadMethod) {
+    super(owner, call, method);
+    this.#toResend = call.sentRequests ?? [];
+  }
+
+  override get writable(): boolean {
+    return this.isReading && this.#isOpen && this.compression?.isReady !== false && this.exchange.writable;
+  }
+
+  get closesConnection(): boolean {
+    return this.#mode?.closesConnection === true;
+  }
+
+  override begin(minCompressedBytes: number): this {
+    const { countSupport } = this.owner;
+    this.prepareCompression(minCompressedBytes);
+    this.#mode = countSupport.mode;
+    if (this.#mode !== undefined) return this.start(undefined);
+    const probe = new CountProbe(this.method.probe, this, countSupport, (mode, error) => this.#open(mode, error));
+    return this.start(undefined, probe);
+  }
+
+  override fields(): readonly string[] {
+    const { countedType, mediaType, format } = this.method;
+    const type = this.#mode?.isCounted === false ? mediaType : countedType;
+    return ["content-type", format.typedResponse === undefined ? type : type + typedParameter, ...super.fields()];
+  }
+
+  override onOpen(): void {
+    this.#isOpen = true;
+    this.#replay = new ReplayBuffer(this.owner);
+    this.#sentCount = 0;
+    for (const message of this.#toResend) this.#write(message);
+    this.#toResend = [];
+    if (this.#hasInputEnded) return this.endInput();
+    this.call.onAccepted();
+    this.onWritable();
+  }
+
+  override onWritable(): void {
+    if (this.isReading) this.call.onWritable();
+  }
+
+  override send(item: unknown): void {
+    const message = encodeForLater(this.context, this.method.format.request, item, "invalid_argument");
+    this.#write(message);
+    this.lastItemBytes = message.length;
+  }
+
+  override endInput(): void {
+    this.#hasInputEnded = true;
+    if (this.#isOpen) this.endBody(this.#mode?.isCounted === true ? countEnvelope(this.#sentCount) : undefined);
+  }
+
+  override onResponse(status: number, fields: readonly string[]): void {
+    if (status !== 415 || this.#mode?.isCounted !== true) return super.onResponse(status, fields);
+    this.owner.countSupport.remember(plainUpload);
+    const sent = this.#isOpen ? this.#replay?.messages : this.#toResend;
+    if (sent === undefined) return this.fail(cannotResend(), "no");
+    this.exchange.abort();
+    this.#toResend = sent;
+    this.#replay?.drop();
+    this.#open(plainUpload);
+  }
+
+  override deliver(bytes: Uint8Array, start: number, end: number, charge: number): void {
+    // A reply item proves that a handler runs.
+    if (streamsOutput(this.call.method) && !this.intake.isAtEnd) this.#replay?.drop();
+    super.deliver(bytes, start, end, charge);
+  }
+
+  protected override lossIn(trailers: readonly string[]): RpcError | undefined {
+    const receivedCount = parseCount(fieldOf(trailers, receivedItemsField), this.#sentCount);
+    return receivedCount < this.#sentCount ? lostItems(receivedCount, this.#sentCount) : undefined;
+  }
+
+  protected override report(failure: ExchangeFailure, retriesUsed: number): void {
+    // A handler may report `handled: "no"` after it has taken requests.
+    const isUntouched = failure.refused || (failure.handled === "no" && this.response.status === 0);
+    const held = this.#isOpen ? this.#replay?.messages : this.#toResend;
+    // Before its first exchange opens, the call has read nothing from its source.
+    const sentRequests = isUntouched && this.#replay !== undefined ? held : undefined;
+    super.report({ ...failure, sentRequests }, retriesUsed);
+  }
+
+  protected override finish(): boolean {
+    this.#replay?.drop();
+    return super.finish();
+  }
+
+  /** Starts the call's exchange after one that has run no handler, and may have failed with `cause`. */
+  #open(mode: UploadMode, cause?: RpcError): void {
+    const { state, address } = this.owner.connection;
+    this.#mode = mode;
+    this.#isOpen = false;
+    if (state !== "ready") {
+      const error = cause ?? new RpcError("unavailable", `The connection to ${address} was closed`);
+      return this.report(
+        { error, handled: "no", refused: state === "draining", isConnectionLost: state === "closed" },
+        0,
+      );
+    }
+    try {
+      this.start(undefined);
+    } catch (error) {
+      this.fail(RpcError.from(error), "no");
+    }
+  }
+
+  #write(message: Uint8Array): void {
+    if (!this.isReading) return;
+    this.#sentCount++;
+    this.#replay?.add(message);
+    this.writeMessage(message);
+  }
+}
+
+function cannotResend(): RpcError {
+  return new RpcError(
+    "unavailable",
+    "The server takes no counted request stream, and too much was sent to resend it. Repeat the call: this " +
+      "connection now sends plain streams",
+  );
+}
+
+function lostItems(receivedCount: number, sentCount: number): RpcError {
+  return new RpcError(
+    "data_loss",
+    `The handler received only ${receivedCount} of ${sentCount} request items, and has completed. Proxies such as ` +
+      'Traefik and Caddy drop items over HTTP/1.1: use http({ httpVersion: "2" })',
+  );
+}
