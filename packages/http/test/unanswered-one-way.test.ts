@@ -11,7 +11,7 @@ import { createHttpTransport } from "../src/http.ts";
 const Log = service("late.Log", { append: oneway(string, { timeoutMs: 10_000 }) });
 
 /** Connects a client. The handler takes 9 s, and then records its request's length, unless it was cancelled. */
-async function connect(options: { readonly windowBytes?: number } = {}) {
+async function connect(options: { readonly windowBytes?: number } = {}, maxStreams = 100) {
   const clock = virtualClock();
   const network = simulatedNetwork({ clock, latencyMs: 1, ...options });
   const serverHost = network.host("server");
@@ -26,6 +26,7 @@ async function connect(options: { readonly windowBytes?: number } = {}) {
   const client = createClient({
     target: "server:1",
     clock,
+    limits: { maxStreams },
     transport: createHttpTransport(network.host("client"), {}),
   });
   const append = (text: string): Promise<unknown> => clock.runUntil(client.service(Log).append(text));
@@ -37,7 +38,7 @@ async function connect(options: { readonly windowBytes?: number } = {}) {
   await append("");
   await pass(1);
   lengths.length = 0;
-  return { network, serverHost, lengths, append, pass, openCalls };
+  return { network, serverHost, lengths, append, pass, openCalls, log: client.service(Log) };
 }
 
 test("an unanswered one-way call frees its socket five minutes after its deadline", async () => {
@@ -51,6 +52,36 @@ test("an unanswered one-way call frees its socket five minutes after its deadlin
   await append("next");
   await pass(10);
   assert.deepEqual(lengths, [4]);
+});
+
+test("at its deadline, an unanswered one-way call gives its socket to a call that waits for it", async () => {
+  const { network, lengths, append, pass, openCalls, log } = await connect({}, 1);
+  network.links[0]?.silence();
+  await append("lost");
+  const next = log.append("waiting", { timeoutMs: 60_000 });
+  await pass(9);
+  assert.equal(network.links.length, 1);
+  await pass(2);
+  assert.equal(openCalls(), 1);
+  await pass(10);
+  assert.deepEqual(lengths, [7]);
+  await next;
+});
+
+test("a one-way handler runs to its end after another call has taken its socket", async () => {
+  const { serverHost, lengths, append, pass, log } = await connect({}, 1);
+  serverHost.freeze();
+  await append("late");
+  await pass(11);
+  const next = log.append("later");
+  await pass(1);
+  serverHost.thaw();
+  await pass(10);
+  assert.deepEqual(
+    lengths.sort((a, b) => a - b),
+    [4, 5],
+  );
+  await next;
 });
 
 test("a one-way call does not leave a proxy that holds it for a minute", async () => {

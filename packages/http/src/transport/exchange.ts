@@ -18,8 +18,8 @@ export interface ClientExchangeHandler {
   readonly template: RequestTemplate;
   /** Whether the response is a stream of messages. */
   readonly isStream?: boolean;
-  /** Whether the call succeeds once it is sent, and its protocol has the server end it at its deadline. */
-  readonly expiresAtServer?: boolean;
+  /** Whether the call succeeds once it is sent, so that no caller is left to cancel its exchange. */
+  readonly isOneway?: boolean;
   /** Whether the request has `Connection: close`, if it goes over HTTP/1.1. Default false. */
   readonly closesConnection?: boolean;
   /** The request's own headers. Called when they are sent, so that a timeout excludes the wait for a socket. */

@@ -2,7 +2,7 @@ import { type ByteTransport, type ClientConnection, type ConnectOptions, RpcErro
 import { keepScope } from "@pipit/core/internal";
 import type { RequestTarget } from "@pipit/grpc/internal";
 import type { ClientExchange, ClientExchangeHandler, HttpClientConnection, StartCall } from "./exchange.ts";
-import { Http1ClientExchange, Http1Socket } from "./http1-socket.ts";
+import { type ExchangeOwner, Http1ClientExchange, Http1Socket } from "./http1-socket.ts";
 
 /** Most sockets that connect at once. A burst of short calls then reuses sockets, and overflows no listen backlog. */
 const maxConnecting = 64;
@@ -24,7 +24,7 @@ const sweepMs = 4000;
  * The HTTP/1.1 sockets to one server, which the client sees as one connection. It is ready once its first socket is,
  * opens up to `limits.maxStreams` more on demand, and ends when a socket cannot be opened or the last one is lost.
  */
-export class Http1Pool implements HttpClientConnection {
+export class Http1Pool implements HttpClientConnection, ExchangeOwner {
   readonly address: string;
   /** Always undefined: behind a load balancer, each request may reach another process. */
   readonly server = undefined;
@@ -38,6 +38,8 @@ export class Http1Pool implements HttpClientConnection {
   readonly #home = keepScope();
   readonly #connecting = new Set<Http1Socket>();
   readonly #busy = new Set<Http1Socket>();
+  /** The busy sockets whose one-way call is past its deadline, oldest first. A full pool closes one for each new call. */
+  readonly #overdue = new Set<Http1Socket>();
   /** The most recently used socket is last, and is used first so that spare ones expire. */
   #idle: Http1Socket[] = [];
   readonly #waiting = new Set<Http1ClientExchange>();
@@ -66,7 +68,11 @@ export class Http1Pool implements HttpClientConnection {
   }
 
   get available(): boolean {
-    return this.state === "ready" && this.openCalls < this.#options.limits.maxStreams;
+    return this.state === "ready" && this.freeStreams > 0;
+  }
+
+  get freeStreams(): number {
+    return this.#options.limits.maxStreams - this.openCalls + this.#overdue.size;
   }
 
   get receivedAtMs(): number {
@@ -79,8 +85,12 @@ export class Http1Pool implements HttpClientConnection {
   }
 
   exchange(handler: ClientExchangeHandler): ClientExchange {
-    const exchange = new Http1ClientExchange(handler, this.#onAbort);
+    const exchange = new Http1ClientExchange(handler, this);
     this.#waiting.add(exchange);
+    if (this.openCalls > this.#options.limits.maxStreams) {
+      const [oldest] = this.#overdue;
+      oldest?.abandon();
+    }
     this.#home.runInAsyncScope(this.#dispatch);
     return exchange;
   }
@@ -103,10 +113,15 @@ export class Http1Pool implements HttpClientConnection {
     this.#options.handler.onClosed(error);
   }
 
-  readonly #onAbort = (exchange: Http1ClientExchange): void => {
+  onAbort(exchange: Http1ClientExchange): void {
     this.#waiting.delete(exchange);
     this.#onCapacity();
-  };
+  }
+
+  onOverdue(socket: Http1Socket): void {
+    this.#overdue.add(socket);
+    if (this.state === "ready") this.#onCapacity();
+  }
 
   /** Gives idle sockets to waiting requests in order, and opens sockets for the other requests. */
   readonly #dispatch = (): void => {
@@ -205,14 +220,15 @@ export class Http1Pool implements HttpClientConnection {
 
   #remove(socket: Http1Socket): boolean {
     this.#receivedAtMs = Math.max(this.#receivedAtMs, socket.receivedAtMs);
+    this.#overdue.delete(socket);
     return this.#busy.delete(socket);
   }
 
   /** Reports that a request has ended. Deferred, because its caller may be in the middle of cancelling it. */
   #onCapacity(): void {
-    const { clock, limits, handler } = this.#options;
+    const { clock, handler } = this.#options;
     if (this.state === "draining") clock.soon(() => this.close());
-    else if (this.openCalls === limits.maxStreams - 1) clock.soon(() => handler.onRoom?.());
+    else if (this.freeStreams === 1) clock.soon(() => handler.onRoom?.());
   }
 
   #sweepLater(): void {

@@ -12,10 +12,21 @@ import { SocketAgent } from "./socket-agent.ts";
 const defaultIdleMs = 4000;
 
 /**
- * How long after its deadline a one-way call waits for its response, in ms. A proxy may still hold the request, or a
- * third-party handler may still run, and both may give up if the client leaves. Node's `fetch` waits as long.
+ * How long after its deadline a one-way call keeps a socket that no other call needs, in ms. A proxy may still hold the
+ * request, or a third-party handler may still run, and both may give up if the client leaves. Node's `fetch` waits as long.
  */
 const onewayGraceMs = 300_000;
+
+/** How often an overdue one-way call checks whether the operating system has accepted the rest of its request, in ms. */
+const unsentCheckMs = 1000;
+
+/** The pool's view of its exchanges. */
+export interface ExchangeOwner {
+  /** The exchange was cancelled while it waited for a socket. */
+  onAbort(exchange: Http1ClientExchange): void;
+  /** The one-way call on this socket has no response at its deadline. */
+  onOverdue(socket: Http1Socket): void;
+}
 
 /** The bytes of a request stream that are written in one event loop turn, at most. */
 const maxBatchBytes = 64 * 1024;
@@ -34,13 +45,13 @@ export class Http1ClientExchange implements ClientExchange {
   stopExpiry: (() => void) | undefined;
   /** The caller's async context, in which a tracer looks for the parent of the request's span. */
   readonly scope: AsyncScope = keepScope();
+  readonly owner: ExchangeOwner;
   readonly #batch: Uint8Array[] = [];
   #batchBytes = 0;
-  readonly #onAbort: (exchange: Http1ClientExchange) => void;
 
-  constructor(handler: ClientExchangeHandler, onAbort: (exchange: Http1ClientExchange) => void) {
+  constructor(handler: ClientExchangeHandler, owner: ExchangeOwner) {
     this.handler = handler;
-    this.#onAbort = onAbort;
+    this.owner = owner;
   }
 
   get writable(): boolean {
@@ -65,7 +76,7 @@ export class Http1ClientExchange implements ClientExchange {
     const { socket } = this;
     if (this.finish() === undefined) return;
     // HTTP/1.1 has no other way to cancel a request.
-    if (socket === undefined) this.#onAbort(this);
+    if (socket === undefined) this.owner.onAbort(this);
     else socket.discard();
   }
 
@@ -151,6 +162,12 @@ export class Http1Socket extends BaseClientConnection {
     this.options.clock.soon(() => exchange.handler?.onOpen());
   }
 
+  /** Ends the current exchange without an event, and closes the socket. */
+  abandon(): void {
+    this.#exchange?.finish();
+    this.discard();
+  }
+
   setPaused(isPaused: boolean): void {
     if (isPaused) this.stream?.pause();
     else this.stream?.resume();
@@ -215,17 +232,19 @@ export class Http1Socket extends BaseClientConnection {
 
   #onSent(exchange: Http1ClientExchange): void {
     const { handler } = exchange;
-    if (handler?.expiresAtServer === true) this.#expireAfter(exchange, Math.max(0, handler.leftMs));
+    if (handler?.isOneway === true) this.#expireAfter(exchange, Math.max(0, handler.leftMs));
     handler?.onSent();
   }
 
-  /** Closes the socket of a one-way call whose response is overdue, since no caller is left to cancel it. */
+  /** At its deadline, offers the socket of an unanswered one-way call to other calls. Closes it after the grace period. */
   #expireAfter(exchange: Http1ClientExchange, leftMs: number): void {
     if (leftMs === Number.POSITIVE_INFINITY) return;
-    exchange.stopExpiry = startPeerTimeout(this.options.clock, leftMs + onewayGraceMs, () => {
+    const { clock } = this.options;
+    exchange.stopExpiry = startPeerTimeout(clock, leftMs, () => {
       // Closing would drop the bytes that the operating system has not accepted yet.
-      if (this.traffic.unsentBytes > 0) this.#expireAfter(exchange, 0);
-      else exchange.abort();
+      if (this.traffic.unsentBytes > 0) return this.#expireAfter(exchange, unsentCheckMs);
+      exchange.stopExpiry = startPeerTimeout(clock, onewayGraceMs, () => exchange.abort());
+      exchange.owner.onOverdue(this);
     });
   }
 
