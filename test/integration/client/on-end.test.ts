@@ -291,7 +291,8 @@ holdsEverywhere((it) => {
       const { ends, options } = watched();
       let metadataCount = 0;
       const own = { ...options, onMetadata: () => void metadataCount++ };
-      if (strategy === "broadcast") await world.run(broadcast(client, Probe.methods.plain, { text: "" }, own));
+      if (strategy === "broadcast")
+        await world.run(broadcast(client, Probe.methods.plain, { text: "" }, { ...own, quorum: 0 }));
       else await world.run(forking(client, Probe.methods.safe, { text: "" }, own));
       const other = strategy === "broadcast" ? "not_found" : "cancelled";
       assert.deepEqual(attemptsOf(ends).sort(), ["ok", other].sort());

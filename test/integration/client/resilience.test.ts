@@ -357,7 +357,7 @@ holdsEverywhere((it) => {
         open--;
       }
     });
-    const { values, results } = await world.run(broadcast(client, Probe.methods.plain, { text: "" }));
+    const { values, results } = await world.run(broadcast(client, Probe.methods.plain, { text: "" }, { quorum: 0 }));
     assert.deepEqual([seen.length, mostOpen, values.length], [4, 2, 3]);
     assert.equal(results.filter(({ ok }) => !ok).length, 1, "what one endpoint says is not made up");
     const { text } = await world.run(forking(client, Probe.methods.safe, { text: "" }, { forks: 2 }));
@@ -366,7 +366,7 @@ holdsEverywhere((it) => {
     assert.deepEqual(await world.run(failover(alone, Probe.methods.plain, { text: "" })), { text: "instead" });
     assert.deepEqual(await world.run(failsafe(alone, Probe.methods.plain, { text: "" })), { text: "instead" });
     assert.equal((await world.run(failure(failfast(alone, Probe.methods.plain, { text: "" })))).code, "unavailable");
-    const kept = failback(alone, Probe.methods.safe);
+    const kept = failback(alone, Probe.methods.safe, { onGiveUp() {} });
     assert.equal(await world.run(kept.call({ text: "" })), undefined);
     assert.equal(kept.pending, 1);
     kept.close();
