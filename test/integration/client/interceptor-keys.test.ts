@@ -22,7 +22,6 @@ import { outcome } from "../../../packages/conformance/test/support/outcome.ts";
 
 const Shop = service("test.Shop", {
   buy: unary(string, string, { idempotency: "once" }),
-  attach: unary<{ photo: Blob }, string>({ idempotency: "once" }),
   restock: unary(struct({ count: u32 }), string, { idempotency: "once" }),
 });
 
@@ -129,7 +128,7 @@ test("a mutation keeps the key that its options inherit", async (t) => {
   assert.deepEqual(keys, ["order-1"]);
 });
 
-test("a mutation's retry keeps its key through callLog, but not through the program's own wrapper", async (t) => {
+test("a mutation's retry keeps its key through callLog and the program's own wrapper", async (t) => {
   t.mock.method(console, "log", () => undefined);
   const { shop, firstUses } = await failingShop(t, ["lost", "lost", "lost", "lost"]);
   const wrapper: typeof shop = { ...shop, buy: (item, options) => shop.buy(item, options) };
@@ -138,10 +137,10 @@ test("a mutation's retry keeps its key through callLog, but not through the prog
     const context = { client: {} };
     for (let i = 0; i < 2; i++) await outcome(Reflect.apply(mutationFn, undefined, ["a", context]) as Promise<string>);
   }
-  assert.deepEqual(firstUses(), [0, 0, 2, 3]);
+  assert.deepEqual(firstUses(), [0, 0, 2, 2]);
 });
 
-test("a mutation's retry gets a new key only if an interceptor changes its request", async (t) => {
+test("a mutation's retry keeps its key if an interceptor changes its request", async (t) => {
   const stamps = ["a", "b", "b", undefined, "b", undefined, "c"];
   const { shop, firstUses } = await failingShop(t, Array(5).fill("lost"), async (request, next) => {
     const message = stamps.shift();
@@ -153,51 +152,16 @@ test("a mutation's retry gets a new key only if an interceptor changes its reque
   const context = { client: {} };
   while (stamps.length > 0)
     await assert.rejects(Reflect.apply(mutationFn, undefined, ["", context]) as Promise<string>);
-  assert.deepEqual(firstUses(), [0, 1, 1, 1, 4]);
+  assert.deepEqual(firstUses(), [0, 0, 0, 0, 0]);
 });
 
 for (const client of ["shop", "fetchShop"] as const) {
-  test(`a mutation's retry gets a new key if its request was changed in place [${client}]`, async (t) => {
+  test(`a mutation's retry keeps its key if its request was changed in place [${client}]`, async (t) => {
     const failing = await failingShop(t, Array(4).fill("lost"));
     const { mutationFn } = createQueries(Shop, failing[client]).restock.mutationOptions();
     const [request, context] = [{ count: 0 }, { client: {} }];
     for (request.count of [1, 1, 2, 2])
       await outcome(Reflect.apply(mutationFn, undefined, [request, context]) as Promise<string>);
-    assert.deepEqual(failing.firstUses(), [0, 0, 2, 2]);
+    assert.deepEqual(failing.firstUses(), [0, 0, 0, 0]);
   });
 }
-
-test("a mutation's retry gets a new key if a file was replaced", async (t) => {
-  const { fetchShop, firstUses } = await failingShop(t, Array(4).fill("lost"));
-  const { mutationFn } = createQueries(Shop, fetchShop).attach.mutationOptions();
-  const [first, second] = [new Blob(["a"]), new Blob(["b"])];
-  const [request, context] = [{ photo: first }, { client: {} }];
-  for (request.photo of [first, first, second, second])
-    await outcome(Reflect.apply(mutationFn, undefined, [request, context]) as Promise<string>);
-  assert.deepEqual(firstUses(), [0, 0, 2, 2]);
-});
-
-test("a mutation's retry gets a new key if its request was changed while it waited for a slot", async (t) => {
-  const { shop, firstUses } = await failingShop(t, Array(3).fill("lost"), undefined, { concurrency: { max: 1 } });
-  const { mutationFn } = createQueries(Shop, shop).restock.mutationOptions();
-  const [request, context] = [{ count: 1 }, { client: {} }];
-  const mutate = () => outcome(Reflect.apply(mutationFn, undefined, [request, context]) as Promise<string>);
-  const calls = [outcome(shop.buy("a")), mutate()];
-  request.count++;
-  await Promise.all(calls);
-  await mutate();
-  assert.deepEqual(firstUses(), [0, 1, 2]);
-});
-
-test("choosing a key does not encode the request again", async (t) => {
-  for (const interceptor of [undefined, ((request, next) => next(request)) satisfies Interceptor]) {
-    const { shop } = await failingShop(t, ["lost"], interceptor);
-    const count = t.mock.fn(() => 1);
-    const request = Object.defineProperty({}, "count", { get: count, enumerable: true });
-    await outcome(shop.restock(request as { count: number }, { idempotencyKey: "own" }));
-    const readsPerCall = count.mock.callCount();
-    const { mutationFn } = createQueries(Shop, shop).restock.mutationOptions();
-    await outcome(Reflect.apply(mutationFn, undefined, [request, { client: {} }]) as Promise<string>);
-    assert.equal(count.mock.callCount(), 2 * readsPerCall);
-  }
-});

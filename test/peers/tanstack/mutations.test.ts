@@ -99,8 +99,16 @@ for (const [version, tanstack] of Object.entries({ newest, "5.89": firstWithCont
     assert.deepEqual([await buy.mutate(cart), await buy.mutate(cart)], expected);
   });
 
-  test(`the automatic key is replaced after the server's error [${version}]`, async (t) => {
+  test(`the automatic key survives the error of a gateway, since 5.89 [${version}]`, async (t) => {
+    const queries = (await serve(t)).queriesOf("ada", lostReply, gatewayError);
+    const reply = await observe({ ...queries.buy.mutationOptions(), retry: 2 }).mutate(cart);
+    assert.equal(reply, tanstack === lastWithoutContext ? "order 3" : "order 1");
+  });
+
+  test(`a retry gets the stored error since 5.89, and the next mutation runs again [${version}]`, async (t) => {
     const queries = (await serve(t, 1)).queriesOf("ada");
-    assert.equal(await observe({ ...queries.buy.mutationOptions(), retry: 1 }).mutate(cart), "order 1");
+    const buy = observe({ ...queries.buy.mutationOptions(), retry: 1 });
+    if (tanstack !== lastWithoutContext) await assert.rejects(buy.mutate(cart), /The database is down/);
+    assert.equal(await buy.mutate(cart), "order 1");
   });
 }

@@ -28,7 +28,7 @@ async function serve(t: TestContext) {
       if (id === 0n) await Promise.all([once(context.signal, "abort"), hanging.send(context.signal)]);
       return { id, placedAt: since };
     },
-    find: ({ stock }, { metadata }) => (stock.size === 0 ? undefined : `${metadata.text("user")}: ${stock.get("tea")}`),
+    find: ({ stock }) => (stock.size === 0 ? undefined : `${stock.get("tea")}`),
     list({ limit, after = 0n }) {
       const ids = [1n, 2n, 3n, 4n, 5n].filter((id) => id > after).slice(0, limit);
       return { ids, next: ids.includes(5n) ? undefined : ids.at(-1) };
@@ -44,19 +44,28 @@ async function serve(t: TestContext) {
   const target = `127.0.0.1:${(await server.listen({ host: "127.0.0.1", transport: [tcp(), http()] })).port}`;
   const client = createClient({ target });
   t.after(() => client.close().then(() => server.close()));
-  const native = createQueries(Shop, client.service(Shop));
+  const logout = new AbortController();
+  const native = createQueries(Shop, client.service(Shop, { signal: logout.signal }));
   const fetch = createQueries(Shop, createFetchClient(Shop, { url: `http://${target}` }));
-  return { native, fetch, hanging: hanging[Symbol.asyncIterator]() };
+  return { native, fetch, logout, hanging: hanging[Symbol.asyncIterator]() };
 }
+
+test("a default signal cancels a query's call at the server", async (t) => {
+  const { native, logout, hanging } = await serve(t);
+  const reply = newCache().fetchQuery(native.get.queryOptions({ id: 0n }));
+  const aborted = once((await hanging.next()).value as AbortSignal, "abort");
+  logout.abort();
+  await Promise.all([assert.rejects(reply, { code: "cancelled" }), aborted]);
+});
 
 for (const kind of ["fetch", "native"] as const) {
   test(`${kind}: a query gets the reply, with the call options, and null for no reply`, async (t) => {
     const [cache, { find }] = [newCache(), (await serve(t))[kind]];
+    const onEnd = t.mock.fn();
     const ask = (...stock: [string, number][]): unknown =>
-      cache.fetchQuery(
-        find.queryOptions({ stock: new Map(stock), tag: Uint8Array.of(1) }, { metadata: { user: "a" } }),
-      );
-    assert.deepEqual([await ask(["tea", 1]), await ask(["tea", 2]), await ask()], ["a: 1", "a: 2", null]);
+      cache.fetchQuery(find.queryOptions({ stock: new Map(stock), tag: Uint8Array.of(1) }, { onEnd }));
+    assert.deepEqual([await ask(["tea", 1]), await ask(["tea", 2]), await ask()], ["1", "2", null]);
+    assert.equal(onEnd.mock.callCount(), 3);
   });
 
   test(`${kind}: an infinite query pages to the end, and refetches from the start`, async (t) => {

@@ -33,12 +33,6 @@ export const exceptions: readonly Exception[] = [
       first.send !== second.send,
   },
   {
-    name: "without an own key, a mutation's changed request takes a new key",
-    page: "react-query.md",
-    admits: (repetition) =>
-      hasNewAutomaticKey(repetition) && repetition.first.call.quantity !== repetition.second.call.quantity,
-  },
-  {
     name: "without an own key, an interceptor's hedge takes a new key",
     page: "middleware.md",
     admits: (repetition) =>
@@ -48,14 +42,6 @@ export const exceptions: readonly Exception[] = [
     name: "without an own key, an interceptor's retry after a server's error takes a new key",
     page: "middleware.md",
     admits: (repetition) => hasNewAutomaticKey(repetition) && retriedByInterceptor(repetition).some(isAnswered),
-  },
-  {
-    name: "without an own key, a mutation's retry after a server's error takes a new key",
-    page: "react-query.md",
-    admits: (repetition) =>
-      hasNewAutomaticKey(repetition) &&
-      repetition.first.call.order.caller === "mutation" &&
-      sendsBetween(repetition).some((send) => send.error?.handled === "yes" && isAnswered(send)),
   },
 ];
 

@@ -77,22 +77,22 @@ test("resumeStream and queries pass on an option that is a getter", async () => 
   class Tenant implements CallOptions {
     readonly signal = undefined;
 
-    get metadata(): Record<string, string> {
-      return { tenant: "a" };
+    get hashKey(): string {
+      return "a";
     }
   }
   const sent: unknown[] = [];
   async function* watch(_: string, options?: CallOptions): AsyncGenerator<unknown> {
-    yield options?.metadata;
+    yield options?.hashKey;
   }
-  for await (const metadata of resumeStream(watch, () => "", new Tenant())) sent.push(metadata);
+  for await (const hashKey of resumeStream(watch, () => "", new Tenant())) sent.push(hashKey);
   const Posts = service("test.Posts", { list: unary<{ after: number }, unknown>() });
   const { list } = createQueries(Posts, {
-    list: async (_: { after: number }, options?: CallOptions) => options?.metadata,
+    list: async (_: { after: number }, options?: CallOptions) => options?.hashKey,
   });
   const { signal } = new AbortController();
   const paging = { cursor: "after", getNextPageParam: () => undefined } as const;
   sent.push(await list.queryOptions({ after: 0 }, new Tenant()).queryFn({ signal }));
   sent.push(await list.infiniteQueryOptions({ after: 0 }, paging, new Tenant()).queryFn({ signal, pageParam: 0 }));
-  assert.deepEqual(sent, [{ tenant: "a" }, { tenant: "a" }, { tenant: "a" }]);
+  assert.deepEqual(sent, ["a", "a", "a"]);
 });

@@ -7,10 +7,14 @@ type Page = { readonly topic: string; readonly after?: number | undefined };
 
 const Posts = service("test.Posts", { list: unary<Page, unknown>(), like: oneway<Page>(), watch: serverStream() });
 const client = {
-  list: async (page: Page, options?: CallOptions): Promise<unknown> => [page, options],
+  list: async (page: Page, options?: CallOptions): Promise<unknown> => [
+    page,
+    options?.timeoutMs,
+    options?.signal?.reason,
+  ],
   like: async (): Promise<void> => undefined,
 };
-const { signal } = new AbortController();
+const signal = AbortSignal.abort("unmounted");
 
 test("keys go from the prefix to the service, the method and the request, so that each is a filter", () => {
   const queries = createQueries(Posts, client, { keyPrefix: "eu" });
@@ -27,14 +31,11 @@ test("keys go from the prefix to the service, the method and the request, so tha
 test("a query passes its options and signal to the call, and gives null for no reply", async () => {
   const { list, like } = createQueries(Posts, client);
   const [page, options] = [{ topic: "a", after: 1 }, { timeoutMs: 5 }];
-  assert.deepEqual(await list.queryOptions(page, options).queryFn({ signal }), [page, { ...options, signal }]);
+  assert.deepEqual(await list.queryOptions(page, options).queryFn({ signal }), [page, 5, "unmounted"]);
   assert.equal(await like.queryOptions(page).queryFn({ signal }), null);
   const pages = list.infiniteQueryOptions(page, { cursor: "after", getNextPageParam: () => null }, options);
   assert.equal(pages.initialPageParam, 1);
-  assert.deepEqual(await pages.queryFn({ signal, pageParam: 2 }), [
-    { topic: "a", after: 2 },
-    { ...options, signal },
-  ]);
+  assert.deepEqual(await pages.queryFn({ signal, pageParam: 2 }), [{ topic: "a", after: 2 }, 5, "unmounted"]);
 });
 
 test("a method that is named queryKey does not hide the service's key", () => {

@@ -1,5 +1,5 @@
 import type { CallOptions, Client, DeclaredError, RpcError, Service } from "@pipit/core";
-import { acceptsKeyOffers, assertContract, assertHas, checkOptions, type OptionNames } from "@pipit/core/internal";
+import { assertContract, assertHas, checkOptions, type OptionNames } from "@pipit/core/internal";
 import { type MethodQueries, methodQueries, type QueryKey } from "./method-queries.ts";
 
 /** Options of {@link createQueries}. */
@@ -58,12 +58,7 @@ export function createQueries<S extends Service, C extends UnaryClient<S>>(
     if (method.kind !== "unary" && method.kind !== "oneway") continue;
     assertHas(name, "client", `a client of ${contract.name} with the method ${name}`, client);
     // The method is looked up for each call, since a test may replace it.
-    const ofMethod = methodQueries(
-      method,
-      [...serviceKey, name],
-      async (...args) => calls[name]?.(...args),
-      () => acceptsKeyOffers(calls[name]),
-    );
+    const ofMethod = methodQueries(method, [...serviceKey, name], async (...args) => calls[name]?.(...args));
     queries[name] = name === "queryKey" ? Object.assign(queryKey, ofMethod) : ofMethod;
   }
   return queries as Queries<S, C>;

@@ -1,63 +1,37 @@
-import type { MetadataInit, Method } from "@pipit/core";
-import { describeValue, fallbackKey, syncResult } from "@pipit/core/internal";
-import { metadataText } from "../support/metadata-text.ts";
-import { MutationKey } from "./mutation-key.ts";
+import { type CallOptions, type Method, systemRandom } from "@pipit/core";
+import { describeValue, getOrInsert, syncResult, toHex } from "@pipit/core/internal";
+import { withAutomaticKey } from "../options/automatic-key.ts";
+import { plainOptions } from "../options/plain-options.ts";
 
 type Call = (request: unknown, options?: object) => Promise<unknown>;
 
-/** An attempt that may have run, and whose result the caller has not seen. */
-interface OpenAttempt {
-  readonly method: Method;
-  readonly request: unknown;
-  readonly metadata: string;
-  readonly offer: MutationKey;
-}
+/** By mutation context and method. Not per `mutationFn`, since each render replaces the function of a running mutation. */
+const automaticKeys = new WeakMap<object, Map<Method, string>>();
 
-/** By mutation context. Not per `mutationFn`, since each render replaces the function of a running mutation. */
-const openAttempts = new WeakMap<object, OpenAttempt>();
-
-/**
- * Returns the function of a mutation. For a `once` method, a retry keeps its key until the server has answered.
- *
- * @param acceptsKeyOffers whether `call` now reaches a Pipit client's own function of a `once` method
- */
+/** Returns the function of a mutation. For a `once` method, all attempts of a mutation send the same key. */
 export function mutationFn(
   method: Method,
   call: Call,
-  acceptsKeyOffers: () => boolean,
-  options: { readonly idempotencyKey?: unknown; readonly metadata?: MetadataInit } | undefined,
+  options: CallOptions | undefined,
 ): (request: unknown) => Promise<unknown> {
-  async function callWithAutomaticKey(request: unknown, context: object): Promise<unknown> {
-    const metadata = metadataText(options?.metadata);
-    const last = openAttempts.get(context);
-    openAttempts.delete(context);
-    const isRetry = last?.method === method && Object.is(last.request, request) && last.metadata === metadata;
-    const offer = new MutationKey(isRetry ? last.offer : undefined);
-    try {
-      return await call(request, { ...options, [fallbackKey]: offer });
-    } catch (error) {
-      if (!offer.hasFailed) offer.onFailed(error);
-      if (offer.isOpen) openAttempts.set(context, { method, request, metadata, offer });
-      throw error;
-    }
-  }
-
   return async (request, context?: unknown) => {
-    const own = options?.idempotencyKey;
-    if (typeof own === "function") return call(request, { ...options, idempotencyKey: checkedKey(own(request)) });
-    const isAutomatic = acceptsKeyOffers() && isMutationContext(context) && canCopy(options);
-    return isAutomatic ? callWithAutomaticKey(request, context) : call(request, options);
+    const copy = plainOptions(options ?? {});
+    const own: unknown = copy.idempotencyKey;
+    if (typeof own === "function") return call(request, { ...copy, idempotencyKey: checkedKey(own(request)) });
+    const isAutomatic = method.idempotency === "once" && (own ?? undefined) === undefined && isMutationContext(context);
+    return call(request, isAutomatic ? withAutomaticKey(copy, automaticKey(context, method)) : options);
   };
+}
+
+/** The key is never replaced: no error proves that an earlier attempt has not run. */
+function automaticKey(context: object, method: Method): string {
+  const keys = getOrInsert(automaticKeys, context, () => new Map<Method, string>());
+  return getOrInsert(keys, method, () => toHex(systemRandom.bytes(16)));
 }
 
 /** Since 5.89, TanStack Query passes the same context object to all attempts of a mutation. */
 function isMutationContext(context: unknown): context is object {
   return typeof context === "object" && context !== null && "client" in context;
-}
-
-/** A copy would lose what the options inherit, which may be the program's own key. */
-function canCopy(options: object | undefined): boolean {
-  return Object.getPrototypeOf(options ?? {}) === Object.prototype;
 }
 
 /** Without this check, a request that lacks its key would silently lose its protection. */

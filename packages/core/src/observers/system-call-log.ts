@@ -1,6 +1,5 @@
 // Tested in test/integration/client-and-server/call-log.test.ts.
 import type { CallEnd, CallOptions } from "../contract/call-options.ts";
-import { acceptingKeyOffers, acceptsKeyOffers } from "../contract/idempotency-key.ts";
 import { checkOptions, type OptionNames } from "../support/check-options.ts";
 import { callLine, type LineStyle, type LoggedCall, unknownMethodLine } from "./call-log-line.ts";
 import type { Observer } from "./observer.ts";
@@ -73,7 +72,7 @@ export function callLog(options: CallLogOptions = {}): Observer & {
 
 /** Logs through the option `onEnd`, so that the caller gets the method's own promise or stream. */
 function withLog(call: ClientMethod, print: (call: LoggedCall) => void): ClientMethod {
-  const logged: ClientMethod = (request, options) => {
+  return (request, options) => {
     function onEnd(end: CallEnd): void {
       const { record, error } = end;
       const { service, method, elapsedMs, attempts } = record;
@@ -84,7 +83,6 @@ function withLog(call: ClientMethod, print: (call: LoggedCall) => void): ClientM
     // A `Request` may serve as the options. Its signal is inherited, so spreading omits it.
     return call(request, { ...options, signal: options?.signal, onEnd });
   };
-  return acceptsKeyOffers(call) ? acceptingKeyOffers(logged) : logged;
 }
 
 /** Whether the standard output is a terminal with colors. Node's answer respects `NO_COLOR` and `TERM`. */
