@@ -3,9 +3,9 @@ import { test } from "node:test";
 import { resolveRetry } from "./retry-options.ts";
 
 test("retry options have their documented defaults", () => {
-  const unlimited = { maxAttempts: Infinity, maxBusyServers: Infinity, codes: undefined };
+  const limits = { maxAttempts: Infinity, maxBusyServers: 32, codes: undefined };
   for (const options of [undefined, {}])
-    assert.deepEqual(resolveRetry(options), { ...unlimited, callBudget: 3, baseMs: 25, maxMs: 1000, onSilence: true });
+    assert.deepEqual(resolveRetry(options), { ...limits, callBudget: 3, baseMs: 25, maxMs: 1000, onSilence: true });
 });
 
 test("maxAttempts raises a call's retry budget, but does not lower that of its nested calls", () => {
