@@ -26,12 +26,15 @@ for (const [name, open] of Object.entries(orms)) {
 
   test(`${name}: a transaction fails the call and commits nothing, even if the handler catches the error`, async () => {
     for (const modes of [{}, { isolationLevel: "serializable" }, { accessMode: "read only" }] as const) {
-      const { results, rows, logged } = await run(async (db) => {
-        await db.insert("a");
-        await db.transaction((tx) => tx.insert("b"), modes).catch(() => {});
-      });
+      const { results, rows, logged } = await run(
+        async (db) => {
+          await db.insert("a");
+          await db.transaction((tx) => tx.insert("b"), modes).catch(() => {});
+        },
+        { waits: true },
+      );
       assert.deepEqual([results, rows], [["internal", "internal"], []]);
-      assert.match(logged, /A handler sent BEGIN, COMMIT or ROLLBACK/);
+      assert.match(logged, /BEGIN within a transaction|SET TRANSACTION ISOLATION LEVEL must be/);
     }
   });
 

@@ -6,13 +6,17 @@ import { until } from "../../../tooling/until.ts";
 import { afterCommit, beforeCommit, ignoringErrors, reply } from "./contract.ts";
 import type { Database } from "./databases.ts";
 import { type Deployment, gate, polling, type Server } from "./deployment.ts";
+import type { Library } from "./libraries.ts";
 import { type Project, withPoolsOfTwo } from "./project.ts";
 import { Relay } from "./relay.ts";
 
 /** What `suite.ts` has started. */
 export interface Setting {
   readonly project: Project;
+  readonly library: Library;
   readonly database: Database;
+  /** Whether the shops reach the database through PgBouncer. */
+  readonly pgBouncer: boolean;
   readonly shops: Deployment;
   /** A server with the manual's store. */
   readonly first: Server;
@@ -22,6 +26,12 @@ export interface Setting {
 const idleMs = 1100;
 
 const duplicateKey = "INSERT INTO counters VALUES (1, 0)";
+const silentSteps = {
+  BEGIN: /BEGIN|START TRANSACTION/i,
+  "the claim": /INSERT INTO public\.pipit_reply/,
+  "the reply": /UPDATE public\.pipit_reply/,
+  COMMIT: /\bCOMMIT\0|\bcommit\0/,
+};
 /** An insert that can be repeated after a timeout. */
 const addOrder = (item: string): string =>
   `INSERT INTO orders (item) SELECT '${item}' WHERE NOT EXISTS (SELECT FROM orders WHERE item = '${item}')`;
@@ -53,7 +63,21 @@ export function testWithoutGuard({ shops, first }: Setting): void {
 }
 
 /** Defines the tests of what `transactionGuard` adds to a store, while the network is healthy. */
-export function testGuard({ database, shops, first }: Setting): void {
+export function testGuard({ library, database, pgBouncer, shops, first }: Setting): void {
+  const isBuiltIn = library.kind === "postgres";
+  const needsOwnQueries = { skip: isBuiltIn && "It adds a query to the functions of a databaseReplyStore" };
+  const needsHook = library.queries.includes("onCommit") ? {} : needsOwnQueries;
+
+  for (const sql of isBuiltIn ? ["BEGIN", "COMMIT", "COMMIT AND CHAIN", "ROLLBACK", "ROLLBACK AND CHAIN"] : []) {
+    test(`a handler's ${sql} commits nothing, gives internal, and frees the key`, async () => {
+      shops.script(sql, ({ run, step }) => (run === 1 && step === 0 ? ignoringErrors + sql : "reply"));
+      assert.equal(await first.insist(sql), "internal");
+      assert.deepEqual([shops.runsOf(sql), await shops.ordersOf(sql)], [1, 0]);
+      assert.match(await first.insist(sql), reply);
+      assert.equal(await shops.ordersOf(sql), 1);
+    });
+  }
+
   for (const [fault, sql] of [
     ["a unique violation", duplicateKey],
     ["a CHECK violation", "UPDATE counters SET n = -1"],
@@ -70,7 +94,9 @@ export function testGuard({ database, shops, first }: Setting): void {
     });
   }
 
-  test("calls resume after the database was read-only", async () => {
+  test("calls resume after the database was read-only", {
+    skip: pgBouncer && "Only PgBouncer can close its connections to the database",
+  }, async () => {
     await failOver(database, first, "pears");
     assert.match(await first.insist("pears"), reply);
     assert.deepEqual([shops.runsOf("pears"), await shops.ordersOf("pears")], [1, 1]);
@@ -87,14 +113,18 @@ export function testGuard({ database, shops, first }: Setting): void {
     assert.deepEqual([shops.runsOf("dates"), await shops.ordersOf("dates")], [2, 1]);
   });
 
-  test("a call whose COMMIT is answered with ROLLBACK gets no reply, and its retry places the order", async () => {
-    const cancelled = "DO $$ BEGIN RAISE query_canceled; END $$";
-    shops.script("figs", ({ run, step }) => (run === 1 && step === 0 ? beforeCommit + cancelled : "reply"));
-    assert.match(await first.insist("figs"), reply);
-    assert.deepEqual([shops.runsOf("figs"), await shops.ordersOf("figs")], [2, 1]);
-  });
+  test(
+    "a call whose COMMIT is answered with ROLLBACK gets no reply, and its retry places the order",
+    needsOwnQueries,
+    async () => {
+      const cancelled = "DO $$ BEGIN RAISE query_canceled; END $$";
+      shops.script("figs", ({ run, step }) => (run === 1 && step === 0 ? beforeCommit + cancelled : "reply"));
+      assert.match(await first.insist("figs"), reply);
+      assert.deepEqual([shops.runsOf("figs"), await shops.ordersOf("figs")], [2, 1]);
+    },
+  );
 
-  test("a call that has committed gets its reply, although a hook then violates a constraint", async () => {
+  test("a call that has committed gets its reply, although a hook then violates a constraint", needsHook, async () => {
     await first.takeErrors();
     shops.script("plums", ({ step }) => (step === 0 ? afterCommit + duplicateKey : "reply"));
     assert.match(await shops.buyWithRetries([first], "plums"), reply);
@@ -118,13 +148,15 @@ export function testGuard({ database, shops, first }: Setting): void {
 }
 
 /** Defines the tests in which the network fails. Most wait for a timeout, so they run together, each with its own shop. */
-export function testNetworkFaults({ project, database, shops, first }: Setting, isGuarded: boolean): void {
+export function testNetworkFaults({ project, library, database, shops, first }: Setting): void {
   let program = "";
+  /** For `postgresReplyStore`: a shop whose pool has no `query_timeout`. */
+  let withOwnTimeouts = "";
 
-  async function startBehindRelay(t: TestContext): Promise<{ relay: Relay; shop: Server }> {
+  async function startBehindRelay(t: TestContext, file = program): Promise<{ relay: Relay; shop: Server }> {
     const relay = await Relay.start(database.url);
     t.after(() => relay.stop());
-    const shop = await shops.start(program, relay.url);
+    const shop = await shops.start(file, relay.url);
     t.after(() => shop.kill());
     return { relay, shop };
   }
@@ -136,10 +168,21 @@ export function testNetworkFaults({ project, database, shops, first }: Setting, 
 
   void describe("faults of the network", { concurrency: true }, () => {
     before(async () => {
+      if (library.kind === "postgres") {
+        program = await project.buildShop((store) =>
+          withPoolsOfTwo(replaced(store, "connectionTimeoutMillis", "query_timeout: 2_000, $&")),
+        );
+        withOwnTimeouts = await project.buildShop((store) =>
+          replaced(store, /(postgresReplyStore\(\w+)(?:, \{ (.*) \})?\)/, "$1, { timeoutMs: 2_000, $2 })"),
+        );
+        return;
+      }
       program = await project.buildShop((store) => {
         const small = withPoolsOfTwo(replaced(store, "35_000", "2_000"));
         // As in earlier manuals, the pool has other users, whose connections the store then gets.
-        return isGuarded ? replaced(small, /(const \{ db.* = )(await )?connect\(\)/, "$1forStore") : small;
+        return library.kind === "guarded"
+          ? replaced(small, /(const \{ db.* = )(await )?connect\(\)/, "$1forStore")
+          : small;
       });
     });
 
@@ -163,7 +206,19 @@ export function testNetworkFaults({ project, database, shops, first }: Setting, 
       await assertBuys(shop, "blocked");
     });
 
-    if (!isGuarded) return;
+    if (library.kind === "unguarded") return;
+
+    for (const [step, query] of library.kind === "postgres" ? Object.entries(silentSteps) : []) {
+      test(`the store closes a connection that goes silent at ${step}, and the order is placed once`, async (t) => {
+        const { relay, shop } = await startBehindRelay(t, withOwnTimeouts);
+        const item = `silent at ${step}`;
+        await assertBuys(shop, `before ${item}`);
+        relay.stallAt(query);
+        await until(async () => (await shop.buy(item, { timeoutMs: 3_000 }), relay.hasStalled), polling);
+        // The connection never answers again, and holds the key until the store closes it.
+        await assertBuys(shop, item);
+      });
+    }
 
     test("after an unguarded transaction's ROLLBACK has timed out, a plain write commits, and only that", async (t) => {
       const { relay, shop } = await startBehindRelay(t);

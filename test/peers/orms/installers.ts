@@ -16,9 +16,13 @@ export function installPrisma7(name: string, adapters: readonly string[], others
   return installLibraries(name, [...prisma.map((one) => `${one}@${prisma7Version}`), ...others], { latest });
 }
 
-/** Installs PostgreSQL. `PEER_RELEASE` is a folder with the sources of 1.10's packages. */
+/** Installs PostgreSQL. `PEER_RELEASE` is a folder with the sources of 1.10's packages, and `PEER_DOCS` one with its manual. */
 export async function installPostgresAndRelease(): Promise<Record<string, string>> {
-  return { ...(await installPostgres()), PEER_RELEASE: await extract(commits[peer], "packages") };
+  return {
+    ...(await installPostgres()),
+    PEER_RELEASE: await extract(commits[peer], "packages"),
+    PEER_DOCS: await extract(commits[peer], "docs"),
+  };
 }
 
 /** Returns a folder that contains one of the repository's folders, as it was in a commit. */

@@ -6,8 +6,8 @@ export interface Library {
   readonly database: DatabaseName;
   /** The manual's module, which exports `db` and `store`. */
   readonly store: string;
-  /** Whether the store uses `transactionGuard`. */
-  readonly isGuarded: boolean;
+  /** Whether the store is `postgresReplyStore`, or a `databaseReplyStore` with or without `transactionGuard`. */
+  readonly kind: "postgres" | "guarded" | "unguarded";
   /** The variable of `install.ts` that names the library's folder. Default `ORMS`. */
   readonly installedIn?: "PRISMA_8" | "DRIZZLE_1";
   /** The variable of `install.ts` that names the Node binary for the servers. Default: the test's own Node. */
@@ -22,7 +22,6 @@ export interface Library {
   readonly queries: string;
 }
 
-const prismaStore = codeBlock("docs/reply-stores.md", "// prisma-store.ts");
 const prismaSchema = `${codeBlock("docs/reply-stores.md", "// schema.prisma")}
 model Order {
   id   Int    @id @default(autoincrement())
@@ -31,10 +30,32 @@ model Order {
 }
 `;
 
+export const pgOnPostgres: Library = {
+  database: "PostgreSQL",
+  kind: "postgres",
+  store: codeBlock("docs/reply-stores.md", "// pg-store.ts"),
+  queries: `
+    export const outside = db;
+    export const execute = (tx: Tx, sql: string) => tx.query(sql);
+    export async function unguarded(run: (tx: Tx) => Promise<void>) {
+      const tx = await db.connect();
+      try {
+        await tx.query("BEGIN");
+        await run(tx);
+        await tx.query("COMMIT");
+      } catch (error) {
+        await tx.query("ROLLBACK");
+        throw error;
+      } finally {
+        tx.release();
+      }
+    }`,
+};
+
 export const prismaOnPostgres: Library = {
   database: "PostgreSQL",
-  isGuarded: true,
-  store: prismaStore,
+  kind: "postgres",
+  store: codeBlock("docs/reply-stores.md", "// prisma-store.ts"),
   prismaSchema,
   queries: `
     export const outside = db;
@@ -44,24 +65,10 @@ export const prismaOnPostgres: Library = {
     export const upsert = (tx: Tx, row: ReplyRow) => tx.reply.upsert({ where: { id: row.id }, create: row, update: row });`,
 };
 
-const withSqlitePrune = replaced(
-  prismaStore,
-  /prune: [^]*`,/,
-  codeBlock("docs/reply-stores.md", "// The prune for SQLite"),
-);
-
 export const prismaOnSqlite: Library = {
   database: "SQLite",
-  isGuarded: false,
-  store: replaced(
-    replaced(
-      replaced(withSqlitePrune, /^import \{ (PrismaPg|Pool|transactionGuard) .*\n/gm, ""),
-      /forStore\.guard\(\(\) =>\s+forStore\.(.*),\s+\),/,
-      "$1,",
-    ),
-    /^function connect[^]*?^export const \{ db \} = .*\n/m,
-    codeBlock("docs/reply-stores.md", "// The adapter for SQLite"),
-  ),
+  kind: "unguarded",
+  store: codeBlock("docs/reply-stores.md", "// libsql-store.ts"),
   setUp: codeBlock("docs/reply-stores.md", "-- Write-ahead logging"),
   prismaSchema: replaced(replaced(prismaSchema, '"postgresql"', '"sqlite"'), "@db.Timestamptz", ""),
   queries: prismaOnPostgres.queries,
@@ -69,7 +76,7 @@ export const prismaOnSqlite: Library = {
 
 export const prisma8OnPostgres: Library = {
   database: "PostgreSQL",
-  isGuarded: true,
+  kind: "postgres",
   installedIn: "PRISMA_8",
   store: codeBlock("docs/reply-stores.md", "// prisma8-store.ts"),
   prismaContract: codeBlock("docs/reply-stores.md", "// contract.ts"),
@@ -86,7 +93,7 @@ export const prisma8OnPostgres: Library = {
 
 export const drizzleOnPostgres: Library = {
   database: "PostgreSQL",
-  isGuarded: true,
+  kind: "postgres",
   store: codeBlock("docs/reply-stores.md", "// drizzle-store.ts"),
   queries: `
     import { sql } from "drizzle-orm";
@@ -101,22 +108,21 @@ export const drizzle1OnPostgres: Library = { ...drizzleOnPostgres, installedIn: 
 
 export const typeOrmOnPostgres: Library = {
   database: "PostgreSQL",
-  isGuarded: true,
+  kind: "postgres",
   store: codeBlock("docs/reply-stores.md", "// typeorm-store.ts"),
   queries: `
-    import { forStore } from "./store.ts";
     export const outside = db.manager;
     export const execute = (tx: Tx, sql: string) => tx.query(sql);
     export const unguarded = (run: (tx: Tx) => Promise<void>) => db.transaction(run);
     export const onCommit = (hook: (tx: Tx) => Promise<void>) =>
-      forStore.db.subscribers.push({ afterTransactionCommit: ({ manager }) => hook(manager) });
+      db.subscribers.push({ afterTransactionCommit: ({ manager }) => hook(manager) });
     export const upsert = (tx: Tx, row: ReplyRow) => tx.save("pipit_reply", row);`,
 };
 
 export const kyselyOnMariaDb: Library = {
   database: "MariaDB",
-  isGuarded: false,
-  store: codeBlock("docs/reply-stores.md", "// kysely-store.ts"),
+  kind: "unguarded",
+  store: codeBlock("docs/reply-stores.md", "// mariadb-store.ts"),
   queries: `
     import { sql } from "kysely";
     export const outside = db;
@@ -125,31 +131,16 @@ export const kyselyOnMariaDb: Library = {
     export const upsert = (tx: Tx, row: ReplyRow) => tx.replaceInto("pipit_reply").values(row).execute();`,
 };
 
-/** The changes that the manual lists for Kysely on PostgreSQL, with the pool of its store for Prisma. */
-const kyselyChanges: readonly (readonly [string | RegExp, string])[] = [
-  [/MysqlDialect/g, "PostgresDialect"],
-  [/^import .* "mysql2";/m, 'import { Pool } from "pg";\nimport { transactionGuard } from "pipit/server/postgres";'],
-  [/createPool\([^;]*;/, /new Pool\([^;]*;/.exec(prismaStore)?.[0] as string],
-  [/return (new Kysely[^;]*);/, "return { db: $1, guard: transactionGuard(pool) };"],
-  ["const db = connect()", "const { db } = connect()"],
-  ["forStore.transaction().execute(run)", "forStore.guard(() => forStore.db.transaction().execute(run))"],
-  [/prune: [^]*\.execute\(\),/, `prune: (tx, now) => sql${/`\s*DELETE[^`]*`/.exec(prismaStore)?.[0]}.execute(tx),`],
-];
-
 export const kyselyOnPostgres: Library = {
   database: "PostgreSQL",
-  isGuarded: true,
-  store: kyselyChanges.reduce((store, [from, to]) => replaced(store, from, to), kyselyOnMariaDb.store),
-  queries: replaced(
-    kyselyOnMariaDb.queries,
-    'replaceInto("pipit_reply").values(row)',
-    'insertInto("pipit_reply").values(row).onConflict((conflict) => conflict.doNothing())',
-  ),
+  kind: "postgres",
+  store: codeBlock("docs/reply-stores.md", "// kysely-store.ts"),
+  queries: replaced(kyselyOnMariaDb.queries, /export const upsert.*/, ""),
 };
 
 export const nodeSqlite: Library = {
   database: "SQLite",
-  isGuarded: false,
+  kind: "unguarded",
   runsOn: "NODE_24",
   store: codeBlock("docs/reply-stores.md", "// sqlite-store.ts"),
   queries: `

@@ -2,26 +2,27 @@ import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { RpcError } from "pipit";
-import { root } from "../../../tooling/repository.ts";
 import { until } from "../../../tooling/until.ts";
 import { largeReply, reply, throughDb } from "./contract.ts";
 import { openDatabase } from "./databases.ts";
 import { Deployment, gate, polling, type Server } from "./deployment.ts";
 import { testGuard, testNetworkFaults, testWithoutGuard } from "./guard-suite.ts";
 import type { Library } from "./libraries.ts";
-import { poolSizeOf, Project, withPoolsOfTwo } from "./project.ts";
+import { behindPgBouncer } from "./pgbouncer.ts";
+import { Project, transactionsOf, withPoolsOfTwo } from "./project.ts";
 
 /** Gives duplicates time to arrive while a handler runs. The results must be the same if they arrive later. */
 const overlapMs = 150;
 
 const increment = (id: number): string => `UPDATE counters SET n = n + 1 WHERE id = ${id}`;
 
-/** Defines the tests of `databaseReplyStore` with the manual's code for one library, on two server processes. */
-export async function testLibrary(library: Library): Promise<void> {
+/** Defines the tests of the manual's store for one library, on two server processes. */
+export async function testLibrary(library: Library, { pgBouncer = false } = {}): Promise<void> {
   const isSqlite = library.database === "SQLite";
   const needsServer = { skip: isSqlite && "SQLite has neither row locks nor connections" };
   const project = await Project.create(library);
-  const database = await openDatabase(library.database);
+  const direct = await openDatabase(library.database);
+  const database = pgBouncer ? await behindPgBouncer(direct) : direct;
   if (library.setUp !== undefined) await database.query(library.setUp);
   const shops = new Deployment(database, library.runsOn && process.env[library.runsOn]);
   const cleanUp = async (): Promise<void> => {
@@ -222,7 +223,7 @@ export async function testLibrary(library: Library): Promise<void> {
   }
 
   test("a burst of calls whose handlers also read through db does not deadlock", needsServer, async () => {
-    const size = poolSizeOf(library.store);
+    const size = transactionsOf(library);
     const items = Array.from({ length: 2 * size + 5 }, (_, i) => `spoon ${i}`);
     const isFull = gate();
     let started = 0;
@@ -254,7 +255,7 @@ export async function testLibrary(library: Library): Promise<void> {
     ["an insert outside the transaction", /option insert must use that transaction/],
     ["a find outside the transaction", /Option find must use its transaction/],
   ] as const;
-  for (const [mistake, message] of mistakes) {
+  for (const [mistake, message] of library.kind === "postgres" ? [] : mistakes) {
     const skip = isSqlite && mistake.includes("outside") && "The query waits for the only connection";
     test(`with ${mistake}, no handler runs, and onError names the option`, { skip }, async () => {
       const server = await first.open(mistake);
@@ -312,7 +313,9 @@ export async function testLibrary(library: Library): Promise<void> {
     }
   });
 
-  test("calls fail while the database is down, and every store recovers with it", async () => {
+  test("calls fail while the database is down, and every store recovers with it", {
+    skip: pgBouncer && "PgBouncer holds queries back until the database returns",
+  }, async () => {
     const stored = await first.insist("oil");
     const servers = [first, poolOfTwo, await poolOfTwo.open("correct")];
     await first.takeErrors();
@@ -331,10 +334,10 @@ export async function testLibrary(library: Library): Promise<void> {
 
   if (library.database !== "PostgreSQL") return;
 
-  const setting = { project, database, shops, first };
-  if (library.isGuarded) testGuard(setting);
-  else testWithoutGuard(setting);
-  testNetworkFaults(setting, library.isGuarded);
+  const setting = { project, library, database, shops, first, pgBouncer };
+  if (library.kind === "unguarded") testWithoutGuard(setting);
+  else testGuard(setting);
+  testNetworkFaults(setting);
 
   test("the table is shared with postgresReplyStore of release 1.10", async (t) => {
     const earlier = await shops.start(await project.buildPostgresShop(process.env["PEER_RELEASE"] as string));
@@ -359,19 +362,6 @@ export async function testLibrary(library: Library): Promise<void> {
         assert.equal(await writer.buy(direction), await waiting);
         assert.deepEqual(await countsOf(direction), { runs: 1, orders: 1 });
       });
-    }
-  });
-
-  test("postgresReplyStore stores a nested timeout, unless the manual's wrapper frees the key", async () => {
-    const plain = await shops.start(await project.buildPostgresShop(root));
-    for (const [item, server, retried] of [
-      ["plain", plain, /^deadline_exceeded$/],
-      ["wrapped", await plain.open("wrapped"), reply],
-    ] as const) {
-      shops.script(item, ({ run }) => (run > 1 ? "reply" : Promise.reject(new RpcError("deadline_exceeded", "Late"))));
-      assert.equal(await server.buy(item), "deadline_exceeded");
-      assert.match(await server.buy(item), retried);
-      assert.equal(await shops.ordersOf(item), item === "plain" ? 0 : 1);
     }
   });
 }

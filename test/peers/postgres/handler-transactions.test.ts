@@ -23,37 +23,48 @@ for (const [rows, ...statements] of [
   [["b"], "SAVEPOINT s", a, "SELECT 1 / 0", "rollback work to savepoint s;", b],
   [["a"], `DO $$ BEGIN ${a}; END $$`],
   [["COMMIT"], insert("COMMIT")],
-  [["a"], a, "SET TRANSACTION READ ONLY"],
+  [["a"], "SET LOCAL TIME ZONE 'Asia/Tokyo'", "SET LOCAL DateStyle = German", a],
+  [["a"], a, "DECLARE own CURSOR FOR SELECT * FROM paid", "FETCH 1 FROM own"],
 ] as [string[], ...string[]][]) {
   test(`a handler may run: ${statements.join(" | ")}`, async () => {
     assert.deepEqual(await clickTwice(running(...statements)), succeeded(...rows));
   });
 }
 
-for (const statement of [
-  "BEGIN",
-  "begin work;",
-  " START TRANSACTION ",
-  "BEGIN ISOLATION LEVEL READ COMMITTED, READ WRITE",
-  "COMMIT",
-  "END;",
-  "ROLLBACK",
-  "ABORT",
-]) {
-  test(`a call fails and commits nothing, although its handler catches the error of ${statement.trim()}`, async () => {
-    const { results, rows, logged } = await clickTwice(running(a, statement, b));
+const [begun, committed, rolledBack] = [/BEGIN within a transaction/, /must not commit/, /A handler rolled back/];
+
+for (const [statement, cause] of [
+  ["BEGIN", begun],
+  [" START TRANSACTION ", begun],
+  ["BEGIN ISOLATION LEVEL READ COMMITTED, READ WRITE", begun],
+  ["/* a comment */ SELECT 1; begin work;", begun],
+  ["COMMIT", committed],
+  ["END;", committed],
+  ["SELECT 1; COMMIT", committed],
+  ["COMMIT AND CHAIN", committed],
+  [`COMMIT; BEGIN; ${insert("c")}; COMMIT`, committed],
+  ["ROLLBACK", rolledBack],
+  ["SELECT 1; ABORT", rolledBack],
+  ["ROLLBACK AND CHAIN", rolledBack],
+  ["SET TRANSACTION READ ONLY", /made its call's transaction read-only/],
+] as const) {
+  test(`a call fails and commits nothing, although its handler catches any error of ${statement.trim()}`, async () => {
+    const statements = statement.includes("READ ONLY") ? [a, statement] : [a, statement, b];
+    const { results, rows, logged } = await clickTwice(running(...statements), { key: statement, waits: true });
     assert.deepEqual([results, rows], [["internal", "internal"], []]);
-    assert.match(logged, /A handler sent BEGIN, COMMIT or ROLLBACK/);
+    assert.match(logged, cause);
+    assert.deepEqual(await clickTwice(running(a), { key: statement }), succeeded("a"), "the key is free");
   });
 }
 
 test("a query that outlives its handler commits with the reply, unless it fails or ends the transaction", async () => {
-  const leaving = (...late: string[]) => clickTwice(async (connection) => void running(a, ...late)(connection));
+  const leaving = (...late: string[]) =>
+    clickTwice(async (connection) => void running(a, ...late)(connection), { waits: true });
   assert.deepEqual(await leaving(), succeeded("a"));
   for (const [cause, ...late] of [
-    [/A handler sent BEGIN, COMMIT or ROLLBACK/, "COMMIT"],
-    [/A handler sent BEGIN, COMMIT or ROLLBACK/, b, "ROLLBACK"],
-    [/Await every query/, b, "SELECT 1 / 0"],
+    [committed, "COMMIT"],
+    [rolledBack, b, "ROLLBACK"],
+    [/division by zero/, b, "SELECT 1 / 0"],
   ] as [RegExp, ...string[]][]) {
     const { results, rows, logged } = await leaving(...late);
     assert.deepEqual([results, rows], [["internal", "internal"], []]);
@@ -71,19 +82,11 @@ test("work that goes on after its handler has failed commits nothing, and the er
   }
 });
 
-test("other SQL that ends the transaction is named", async (t) => {
-  const warn = t.mock.method(process, "emitWarning", () => {});
-  await clickTwice(running("SAVEPOINT s", a, "RELEASE s"));
-  await clickTwice(running("SET LOCAL TIME ZONE 'Asia/Tokyo'", "SET LOCAL DateStyle = German", a));
-  assert.equal(warn.mock.callCount(), 0);
-  await clickTwice(running(a, "COMMIT AND CHAIN"));
-  assert.equal(warn.mock.callCount(), 1);
-  await clickTwice(running(`${a}; COMMIT`));
-  assert.match(String(warn.mock.calls[0]?.arguments[0]), /Shop\/buy: A handler ended context.transaction/);
-  const failed = await clickTwice((connection, soldOut) =>
-    connection.query("COMMIT AND CHAIN").then(() => Promise.reject(soldOut)),
+test("a declared error after a refused COMMIT is stored, without the handler's writes", async () => {
+  const clicks = await clickTwice((connection, soldOut) =>
+    running(a, "COMMIT AND CHAIN", b)(connection).then(() => Promise.reject(soldOut)),
   );
-  assert.match(failed.logged, /A handler ended context.transaction/);
+  assert.deepEqual(clicks, { results: ["soldOut", "soldOut"], runs: 1, rows: [], logged: "" });
 });
 
 test("the connection is a Client whose query and release can be wrapped, and which is not released", async () => {
@@ -99,29 +102,31 @@ test("the connection is a Client whose query and release can be wrapped, and whi
     await running("SAVEPOINT s", a, "ROLLBACK TO s", b)(connection);
   });
   assert.deepEqual(clicks, succeeded("b"));
-  assert.deepEqual([seen.includes(b), seen.at(-1)], [true, "COMMIT"]);
+  assert.equal(seen.at(-1), b);
 });
 
-test("state can be kept per connection, and the leftover work of a refused transaction reaches no other call", async (t) => {
+test("a query that arrives after its connection is back in the pool runs neither alone nor in another call", async (t) => {
   const pool = new Pool({ ...database.connection, max: 1 });
   t.after(() => pool.end());
-  const connections: PoolClient[] = [];
-  pool.on("connect", (connection) => connections.push(connection));
-  await using server = createServer({ replyStore: postgresReplyStore(pool), onError() {} }).handle(Shop, {
+  const store = postgresReplyStore(pool);
+  const earlier: PoolClient[] = [];
+  const writeLate = async (): Promise<void> => {
+    for (const connection of earlier) await assert.rejects(connection.query(a), /The transaction has ended/);
+  };
+  await using server = createServer({ replyStore: store, onError() {} }).handle(Shop, {
     async buy(item, context) {
-      const index = connections.indexOf(context.transaction as PoolClient);
-      if (item === "begin") await connections[index]?.query({ text: "BEGIN" });
-      if (item === "conflict") throw Object.assign(new Error("Conflict"), { code: "40001" });
+      await writeLate();
+      const connection = store.transactionOf(context);
+      earlier.push(connection);
       if (item === "none") throw context.error("soldOut", { item });
-      return `connection ${index}`;
+      return String((await connection.query("SELECT pg_backend_pid() AS pid")).rows[0].pid);
     },
   });
   await using client = createClient({ target: `127.0.0.1:${(await server.listen()).port}` });
   const buy = (item: string) => client.service(Shop).buy(item, { timeoutMs: 60_000 });
+  const pid = await buy("a");
   await assert.rejects(buy("none"), { error: "soldOut" });
-  await assert.rejects(buy("conflict"), { code: "unavailable" });
-  assert.deepEqual([await buy("a"), await buy("b")], ["connection 0", "connection 0"]);
-  await assert.rejects(buy("begin"), { code: "internal" });
-  await assert.rejects(async () => connections[0]?.query(a), /not queryable/);
-  assert.equal(await buy("c"), "connection 1");
+  assert.equal(await buy("b"), pid, "all calls have had the same connection");
+  await writeLate();
+  assert.equal((await pool.query("SELECT FROM paid")).rowCount, 0);
 });

@@ -1,13 +1,12 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { after, test, type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Pool, type PoolClient, type PoolConfig } from "pg";
 import { createClient, createServer, isRpcError, RpcError, type Server } from "pipit";
-import { postgresReplyStore } from "pipit/server/postgres";
-import { captureWarnings } from "../../../tooling/warnings.ts";
+import { postgresReplyStore, transactionGuard } from "pipit/server/postgres";
+import { until } from "../../../tooling/until.ts";
 import { deferred } from "../../../packages/conformance/test/support/outcome.ts";
 import { startDatabase } from "./database.ts";
 import { Shop } from "./shop.ts";
@@ -106,6 +105,8 @@ test("a replay passes through interceptors, as stored and outside any transactio
   const pool = pools.at(-1) as Pool;
   server.use(async (request, next) => {
     const key = request.metadata.text("x-key");
+    // The store's first call prunes in the background.
+    await until(() => pool.totalCount - pool.idleCount < 2);
     seen.push([request.replay, pool.totalCount - pool.idleCount]);
     if (key === undefined) throw new RpcError("permission_denied", "No key");
     const reply = await next(request);
@@ -119,7 +120,7 @@ test("a replay passes through interceptors, as stored and outside any transactio
     );
   const denied = "permission_denied, handled yes";
   const replies = [await buy("jam"), await buy("jam", "right"), await buy("jam"), await buy("jam", "right")];
-  assert.deepEqual(replies, [denied, "jam from e!", denied, "jam from e!"]);
+  assert.deepEqual(replies, ["permission_denied, handled no", "jam from e!", denied, "jam from e!"]);
   assert.deepEqual(seen, [
     [undefined, 1],
     [undefined, 1],
@@ -143,18 +144,42 @@ test("a call that loses its connection to the database has not happened, and is 
   assert.deepEqual([runs, await paidFor("milk"), logged.length], [2, 1, 1]);
 });
 
-test("a call whose commit was done, but not answered, does not run again", async () => {
-  letThem(async (inCall) => {
-    const query = inCall.query.bind(inCall) as (...query: unknown[]) => Promise<unknown>;
+test("a call whose commit was done, but not answered, does not run again", async (t) => {
+  const { shop, pool } = await openShopWith(t, { max: 1 });
+  let losesAnswer = false;
+  pool.on("connect", (connection) => {
+    const query = connection.query.bind(connection) as (...query: unknown[]) => Promise<unknown>;
     const unanswered = async (...sent: unknown[]) => {
       const result = await query(...sent);
-      if (sent[0] === "COMMIT") throw new Error("Connection terminated unexpectedly");
-      return result;
+      if (sent[0] !== "COMMIT" || !losesAnswer) return result;
+      losesAnswer = false;
+      throw new Error("Connection terminated unexpectedly");
     };
-    Object.assign(inCall, { query: unanswered });
+    Object.assign(connection, { query: unanswered });
   });
-  assert.equal(await atA.buy("rice"), "rice from a");
+  letThem(async () => (losesAnswer = true));
+  assert.equal(await shop.buy("rice"), "rice from small");
   assert.deepEqual([runs, await paidFor("rice")], [1, 1]);
+  assert.match(logged.join(), /terminated unexpectedly/);
+});
+
+test("an outage in a handler frees the key, and its writes are rolled back", async () => {
+  letThem(async () => runs === 1 && Promise.reject(new RpcError("deadline_exceeded", "The price list is slow")));
+  const buy = () => outcome(atA.buy("oat", { idempotencyKey: "oat" }));
+  assert.match(await buy(), /^deadline_exceeded/);
+  assert.deepEqual([await buy(), runs, await paidFor("oat")], ["oat from a", 2, 1]);
+});
+
+test("a handler has its session's lock_timeout and statement_timeout, and leaves no setting behind", async (t) => {
+  const { shop, pool } = await openShopWith(t, { max: 1 });
+  const settings = `SELECT current_setting('lock_timeout') AS lock, current_setting('statement_timeout') AS statement,
+    (SELECT count(*)::int FROM pg_cursors WHERE is_holdable) AS cursors`;
+  await pool.query("SET lock_timeout = '7s'; SET statement_timeout = '50s'");
+  let seen: unknown;
+  letThem(async (inCall) => (seen = (await inCall.query(settings)).rows));
+  await shop.buy("clock");
+  assert.deepEqual(seen, [{ lock: "7s", statement: "50s", cursors: 1 }]);
+  assert.deepEqual((await pool.query(settings)).rows, [{ lock: "7s", statement: "50s", cursors: 0 }]);
 });
 
 test("calls that the database undoes for one another run again", async () => {
@@ -174,7 +199,7 @@ test("a handler that goes on after an error of the database has written nothing,
   });
   const buy = () => outcome(atA.buy("nut", { idempotencyKey: "nut" }));
   assert.deepEqual([await buy(), await paidFor("nut")], ["internal, handled yes", 0]);
-  assert.match(logged.join(), /caught a database error.*savepoint/);
+  assert.match(logged.join(), /division by zero.*ON CONFLICT or a nested transaction/);
   assert.deepEqual([await buy(), await buy(), runs, await paidFor("nut")], ["nut from a", "nut from a", 2, 1]);
 });
 
@@ -205,9 +230,7 @@ test("a handler may switch to a role with row-level security, which also applies
   assert.equal(await outcome(atA.buy("cup")), "soldOut");
 });
 
-test("a handler may make its transaction read-only, and name only the isolation level of the pool", async () => {
-  letThem((inCall) => inCall.query("SET TRANSACTION READ ONLY"));
-  assert.deepEqual([await atA.buy("map"), runs, await paidFor("map")], ["map from a", 1, 1]);
+test("a handler may name only the isolation level of the pool", async () => {
   letThem((inCall) => inCall.query("SET TRANSACTION ISOLATION LEVEL SERIALIZABLE"));
   assert.equal(await atC.buy("pen"), "pen from c");
   assert.equal(await outcome(atA.buy("pen")), "internal, handled yes");
@@ -228,19 +251,6 @@ test("a call on a connection that no longer answers is logged, and runs on a new
   letThem(async () => {});
   assert.equal(await client.service(Shop).buy("jam", { timeoutMs: 20_000 }), "jam");
   assert.match(logged.join(), /No answer from PostgreSQL within 1000 ms/);
-});
-
-test("a handler that ends the transaction itself makes no false reply", async () => {
-  const buy = (item: string) => outcome(atA.buy(item, { idempotencyKey: item }));
-  await using _ = await captureWarnings(/A handler ended context.transaction/);
-  // The store refuses a lone COMMIT or ROLLBACK, but not a query of several statements.
-  letThem((inCall) => inCall.query("SELECT 1; COMMIT"));
-  assert.deepEqual([await buy("oil"), await buy("oil"), runs], ["oil from a", "oil from a", 1]);
-  letThem((inCall) => inCall.query("COMMIT; SELECT pg_terminate_backend(pg_backend_pid())").catch(() => {}));
-  assert.deepEqual([await buy("salt"), runs, await paidFor("salt")], ["data_loss, handled maybe", 1, 1]);
-  letThem((inCall) => inCall.query("SELECT 1; ROLLBACK"));
-  assert.deepEqual([await buy("leek"), await paidFor("leek")], ["internal, handled yes", 0]);
-  assert.match(logged.join(), /rolled back context.transaction/);
 });
 
 test("a handler may change the search path, and go on after its caller has left", async () => {
@@ -297,7 +307,7 @@ test("the table is made by the first of several servers, and takes any text and 
     stores.map(async (store, index) => {
       const claim = await store.claim({ ...request, key: `\0${index}` });
       assert.ok(claim.type === "claimed");
-      await claim.commit({ type: "error", code: "not_found", message: "No \0", error: undefined, data: undefined });
+      await claim.commit({ type: "error", code: "not_found", message: "No \0" }, new RpcError("not_found", "No"));
       const reply = { type: "error", code: "not_found", message: "No \0", data: undefined };
       assert.deepEqual(await store.claim({ ...request, key: `\0${index}` }), { type: "replied", reply });
     }),
@@ -332,8 +342,8 @@ test("what has expired is deleted", async () => {
   await owner.query("UPDATE pipit_reply SET expires = now()");
   const claim = await store.claim(request);
   assert.ok(claim.type === "claimed");
-  assert.equal((await owner.query("SELECT FROM pipit_reply")).rowCount, 0);
   await claim.release?.();
+  await until(async () => (await owner.query("SELECT FROM pipit_reply")).rowCount === 0);
 });
 
 test("expired replies are deleted without reading the whole table", async () => {
@@ -367,35 +377,47 @@ function letThemTogether(count: number, act: typeof then): void {
   });
 }
 
-async function openShopWithPoolOfThree(t: TestContext) {
-  const server = openShop("small", { max: 3 });
+async function openShopWith(t: TestContext, options: PoolConfig) {
+  const server = openShop("small", options);
   const { host, port } = await server.listen();
-  const client = createClient({ target: `${host}:${port}`, defaults: { timeoutMs: 60_000 } });
+  const client = createClient({
+    target: `${host}:${port}`,
+    retry: { sharedReplyStore: true },
+    defaults: { timeoutMs: 60_000 },
+  });
   t.after(() => client.close().then(() => server.close()));
   return { shop: client.service(Shop), pool: pools.at(-1) as Pool };
 }
 
-test("a burst of calls whose handlers read through another pool succeeds", async (t) => {
-  const { shop } = await openShopWithPoolOfThree(t);
-  letThemTogether(3, () => owner.query("SELECT FROM stock"));
+test("a burst of calls whose handlers read through the store's pool succeeds", async (t) => {
+  const { shop, pool } = await openShopWith(t, { max: 3 });
+  letThem(async () => {
+    await until(() => runs >= 2);
+    await pool.query("SELECT FROM stock");
+  });
   await Promise.all(Array.from({ length: 20 }, () => shop.buy("spoon")));
-  assert.equal(await paidFor("spoon"), 20);
+  assert.deepEqual([runs, await paidFor("spoon")], [20, 20]);
 });
 
-test("a nested call gets the last connection of the store's pool", async (t) => {
-  const { shop } = await openShopWithPoolOfThree(t);
+test("a burst of calls whose handlers run a guarded transaction on the store's pool succeeds", async (t) => {
+  const { shop, pool } = await openShopWith(t, { max: 3 });
+  const guard = transactionGuard(pool);
+  letThemTogether(2, () =>
+    guard(async () => {
+      const connection = await pool.connect();
+      for (const sql of ["BEGIN", "INSERT INTO paid VALUES ('audit')", "COMMIT"]) await connection.query(sql);
+      connection.release();
+    }),
+  );
+  await Promise.all(Array.from({ length: 6 }, () => shop.buy("fork")));
+  assert.deepEqual([await paidFor("fork"), await paidFor("audit")], [6, 2]);
+});
+
+test("nested calls share the connections that their callers leave", async (t) => {
+  const { shop } = await openShopWith(t, { max: 4 });
   letThemTogether(2, async () => {
     for (let i = 0; i < 3; i++) await shop.buy("saucer");
   });
   await Promise.all([shop.buy("set"), shop.buy("set")]);
   assert.deepEqual([await paidFor("set"), await paidFor("saucer")], [2, 6]);
-});
-
-test("a warning names the deadlock of handlers that read through the store's pool", async (t) => {
-  const { shop, pool } = await openShopWithPoolOfThree(t);
-  await using warnings = await captureWarnings();
-  const warned = once(process, "warning");
-  letThemTogether(3, () => Promise.race([pool.query("SELECT FROM stock"), warned]));
-  await Promise.all([shop.buy("fork"), shop.buy("fork"), shop.buy("fork")]);
-  assert.match((await warnings.messages()).join(), /^A pg pool is exhausted: .* all 3 connections/);
 });

@@ -21,10 +21,13 @@ export interface Clicks {
 
 interface Fixture {
   readonly database: Database;
-  /** Sends a call twice at once, and then empties the table `paid`. `key` is also the request. */
+  /**
+   * Sends a call twice at once, and then empties the table `paid`. `key` is also the request. With `waits`, the second
+   * call follows the first.
+   */
   readonly clickTwice: (
     work: Work,
-    options?: { readonly key?: string; readonly isolation?: string },
+    options?: { readonly key?: string; readonly isolation?: string; readonly waits?: boolean },
   ) => Promise<Clicks>;
 }
 
@@ -40,7 +43,7 @@ export async function startShop(): Promise<Fixture> {
   await owner.query("CREATE TABLE paid (item text UNIQUE)");
   after(() => owner.end().then(() => database.stop()));
   let keys = 0;
-  const clickTwice: Fixture["clickTwice"] = async (work, { key = `key ${keys++}`, isolation } = {}) => {
+  const clickTwice: Fixture["clickTwice"] = async (work, { key = `key ${keys++}`, isolation, waits = false } = {}) => {
     const options = isolation && `-c default_transaction_isolation=${isolation}`;
     const pool = new Pool({ ...database.connection, options });
     let [runs, logged] = [0, ""];
@@ -61,7 +64,7 @@ export async function startShop(): Promise<Fixture> {
         .service(Shop)
         .buy(key, { idempotencyKey: key, timeoutMs: 60_000 })
         .catch((error: RpcError) => error.error ?? error.code);
-    const results = await Promise.all([click(), click()]);
+    const results = waits ? [await click(), await click()] : await Promise.all([click(), click()]);
     await pool.end();
     const { rows } = await owner.query<{ item: string }>("DELETE FROM paid RETURNING item");
     return { results, runs, rows: rows.map(({ item }) => item).sort(), logged };

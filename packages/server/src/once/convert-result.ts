@@ -46,12 +46,26 @@ export function convertible(
           return bytes;
         }
       } catch (cause) {
-        const text = `${callHasRun}, but its result was stored with another version of the contract`;
-        // Not `internal`, after which callers try again with a new key.
-        throw new RpcError("data_loss", `${text}: ${messageOf(cause)}`, { cause });
+        throw otherVersionError(cause);
       }
     },
   };
+}
+
+/** Makes the replay of a result fail with `data_loss`, because it cannot be converted. */
+export function incompatible(result: StoredReply, reason: string): ConvertibleReply {
+  return {
+    ...result,
+    [convertBytes]() {
+      throw otherVersionError(new Error(reason));
+    },
+  };
+}
+
+function otherVersionError(cause: unknown): RpcError {
+  const text = `${callHasRun}, but its result was stored with another version of the contract`;
+  // Not `internal`, after which callers try again with a new key.
+  return new RpcError("data_loss", `${text}: ${messageOf(cause)}`, { cause });
 }
 
 function canDecode(...message: Parameters<typeof decodeMessageBytes>): boolean {

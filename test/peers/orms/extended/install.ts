@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { installDebianPackages } from "../../../../tooling/debian-packages.ts";
 import { installLibraries } from "../../../../tooling/libraries.ts";
 import { installMariaDb } from "../../../../tooling/mariadb.ts";
 import { installedTool } from "../../../../tooling/tools.ts";
@@ -20,7 +21,9 @@ export async function install(): Promise<Readonly<Record<string, string>>> {
     }),
     installLibraries("pg-cursor", ["pg-cursor@2.22.1", ...pg]),
   ]);
+  await installDebianPackages({ "/usr/sbin/pgbouncer": "pgbouncer" });
   return {
+    PGBOUNCER: "/usr/sbin/pgbouncer",
     ORMS,
     PRISMA_8,
     DRIZZLE_1,

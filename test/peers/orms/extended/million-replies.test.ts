@@ -4,7 +4,6 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { replaced } from "../../../../tooling/manual.ts";
-import { root } from "../../../../tooling/repository.ts";
 import { until } from "../../../../tooling/until.ts";
 import { reply } from "../contract.ts";
 import { type Database, openDatabase } from "../databases.ts";
@@ -45,10 +44,6 @@ test("a million replies in PostgreSQL", async (t) => {
     assert.match(await server.insist(`${t.name} after a failover`), reply);
   }
 
-  await t.test("postgresReplyStore", async (t) => {
-    const project = await createProject(t, libraries.drizzleOnPostgres);
-    await testStore(t, await project.buildPostgresShop(root));
-  });
   for (const [name, library] of Object.entries(libraries)) {
     if (library.database !== "PostgreSQL") continue;
     await t.test(name, async (t) => testStore(t, await (await createProject(t, library)).buildShop(patient)));

@@ -4,13 +4,15 @@ import { test } from "node:test";
 import { codeBlock, replaced } from "../../../../tooling/manual.ts";
 import { root } from "../../../../tooling/repository.ts";
 import { run } from "../../../../tooling/run.ts";
+import * as copied from "../copied-stores.ts";
 import * as libraries from "../libraries.ts";
 import { Project } from "../project.ts";
 
 /** An unknown member is an error only if the transaction's type was inferred, and is not `any`. */
 const inferred = `import { store } from "./store.ts";
   // @ts-expect-error
-  store.transactionOf({ transaction: undefined }).noSuchMember;`;
+  store.transactionOf({ transaction: undefined }).noSuchMember;
+  const isNever: [ReturnType<typeof store.transactionOf>] extends [never] ? true : false = false;`;
 
 const prismaHandler = replaced(codeBlock("docs/exactly-once.md", "// server.ts"), "prisma-store", "store");
 const shopContract = `import { service, string, struct, u32, unary } from "pipit";
@@ -20,7 +22,7 @@ const shopContract = `import { service, string, struct, u32, unary } from "pipit
 test("the manual's stores compile without a cast, and transactionOf has each library's type", async (t) => {
   const projects: Project[] = [];
   t.after(() => projects.forEach((project) => project.remove()));
-  for (const library of Object.values(libraries)) {
+  for (const library of Object.values({ ...libraries, ...copied })) {
     const project = await Project.create(library);
     projects.push(project);
     project.write("inferred.ts", inferred);

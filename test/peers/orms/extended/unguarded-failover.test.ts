@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { replaced } from "../../../../tooling/manual.ts";
 import { reply } from "../contract.ts";
+import { copiedDrizzle } from "../copied-stores.ts";
 import { openDatabase } from "../databases.ts";
 import { Deployment } from "../deployment.ts";
 import { failOver } from "../guard-suite.ts";
-import { drizzleOnPostgres } from "../libraries.ts";
 import { Project } from "../project.ts";
 
 function withoutGuard(store: string): string {
@@ -19,7 +19,7 @@ function withoutGuard(store: string): string {
 }
 
 test("without the guard, calls fail after a failover until the read-only connections are closed", async (t) => {
-  const project = await Project.create(drizzleOnPostgres);
+  const project = await Project.create(copiedDrizzle);
   const database = await openDatabase("PostgreSQL");
   const shops = new Deployment(database);
   t.after(async () => {

@@ -1,7 +1,7 @@
 import { databaseReplyStore, type DatabaseReplyStoreOptions, type ReplyRow } from "pipit";
 import { afterCommit, beforeCommit, ignoringErrors, throughDb } from "../contract.ts";
 import { recorded } from "./recording-pipit.ts";
-import { commitHooks, runCommitHook } from "./recording-postgres.ts";
+import { commitHooks, recordedStores, runCommitHook } from "./recording-postgres.ts";
 import { runShop } from "./shop.ts";
 
 /** The exports of a library's `queries` in `libraries.ts`. */
@@ -9,6 +9,7 @@ interface Queries {
   /** Takes the same queries as a transaction, but runs them on the pool. */
   readonly outside: object;
   readonly execute: (transaction: object, sql: string) => PromiseLike<unknown>;
+  /** Only for `databaseReplyStore`. */
   readonly upsert: (transaction: object, row: ReplyRow) => PromiseLike<unknown>;
   readonly addOrder?: (transaction: object, item: string) => PromiseLike<unknown>;
   /** The library's ordinary transaction call. */
@@ -58,7 +59,7 @@ export function runOrmShop({ outside, execute, upsert, addOrder, unguarded, onCo
   }
 
   return runShop((kind) => {
-    const store = databaseReplyStore({ ...manual, update, ...mistakes[kind] });
+    const store = recordedStores[0]?.() ?? databaseReplyStore({ ...manual, update, ...mistakes[kind] });
     return {
       store,
       execute: (context, step) => executeStep(store.transactionOf(context), step),

@@ -6,7 +6,6 @@ import { setImmediate as turn } from "node:timers/promises";
 import { inflateRawSync } from "node:zlib";
 import * as c from "@pipit/codec";
 import { type Method, RpcError, service, unary } from "@pipit/core";
-import { warningsOf } from "../../../../../tooling/warnings.ts";
 import { ListeningTransport } from "../../../test/support/listening-transport.ts";
 import { ModelDatabase } from "../../../test/support/model-database.ts";
 import { createServer } from "../../create-server.ts";
@@ -279,17 +278,30 @@ test("the data of an error with hundreds of fields is read by name, beside such 
   await assert.rejects(buy(store, large(150), undefined, { soldOut: wide(reordered) }), soldOut);
 });
 
-test("a schema that is too large even when deflated is not stored, with a warning", async () => {
+test("a schema that is too large even when deflated is replayed only with the same schema", async () => {
   const names = Array.from({ length: 600 }, (_, i) => `f${createHash("sha256").update(`${i}`).digest("hex")}`);
   const incompressible = (count: number): c.AnyCodec =>
     c.message({ id: c.u32, ...Object.fromEntries(names.slice(0, count).map((n) => [n, c.optional(c.u32)])) });
   for (const Reply of [incompressible(220), incompressible(600), large(2000)]) {
     const database = new ModelDatabase();
-    const warnings = await warningsOf(() => buy(openStore(database), Reply, { id: 7 }));
-    assert.match(warnings.join(), /^test.Shop\/buy: the reply store cannot keep the schema of the reply,/);
-    assert.deepEqual(schemasIn(database), [undefined]);
-    await warningsOf(async () => assert.deepEqual(await buy(openStore(database), Reply), { id: 7 }));
+    assert.deepEqual(await replay(Reply, Reply, { id: 7 }, openStore(database)), { id: 7 });
+    assert.match(JSON.stringify(schemasIn(database)), /^\[\{"hashes":\{"reply":"[\da-f]{16}"\}\}\]$/);
+    for (const Other of [incompressible(221), c.any])
+      await assert.rejects(buy(openStore(database), Other), { code: "data_loss", message: /too large to store/ });
   }
+});
+
+test("only the result whose schema was too large to store fails after a change", async () => {
+  const soldOut = { error: "soldOut", data: { id: 7 } };
+  const thrown = new RpcError("failed_precondition", "Sold out", soldOut);
+  const store = openStore();
+  await assert.rejects(buy(store, Order, thrown, { soldOut: large(2000) }), soldOut);
+  await assert.rejects(buy(store, Reordered, undefined, { soldOut: large(2000) }), soldOut);
+  await assert.rejects(buy(store, Order, undefined, { soldOut: large(2001) }), { code: "data_loss" });
+
+  const other = openStore();
+  await buy(other, Order, order, { soldOut: large(2000) });
+  assert.deepEqual(await buy(other, Reordered, undefined, { soldOut: large(2001) }), order);
 });
 
 test("the data of an error is read by name, even beside a schema that is too large", async () => {
@@ -316,17 +328,22 @@ test("a reply is read by name through a wrapper that copies requests and encrypt
 });
 
 for (const behavior of ["rejects", "truncates"]) {
-  test(`a column that ${behavior} long text gets rows without schemas`, async () => {
+  test(`a column that ${behavior} long text refuses calls with schemas, until it is changed`, async () => {
     const database = new ModelDatabase();
+    let width = 255;
     const store = databaseReplyStore({
       ...database.options,
       insert(transaction, row) {
-        if (behavior === "rejects" && row.call.length > 128) throw new Error("Value too long");
-        return database.options.insert(transaction, { ...row, call: row.call.slice(0, 128) });
+        if (behavior === "rejects" && row.call.length > width) throw new Error("Value too long");
+        return database.options.insert(transaction, { ...row, call: row.call.slice(0, width) });
       },
     });
-    assert.deepEqual(await replay(Order, Order, order, store), order);
-    assert.deepEqual(schemasIn(database), [undefined]);
+    await assert.rejects(buy(store, Order, order), { code: "internal" });
+    assert.equal(database.rows.size, 0);
+    assert.deepEqual(await replay(c.any, c.any, order, store), order, "CBOR needs no schema");
+    database.rows.clear();
+    width = Infinity;
+    assert.deepEqual(await replay(Order, Reordered, order, store), order);
   });
 }
 
@@ -374,25 +391,18 @@ test("schemas are deflated beyond 4,096 characters", () => {
   assert.deepEqual([withName(fitting).text.length, withName(fitting + 1).reply], [4096, undefined]);
 });
 
-test("deflated schemas may take 8,192 characters, and one warning names an error whose schema needs more", async () => {
+test("deflated schemas may take 8,192 characters, and a larger one gets a hash", () => {
   const noise = createHash("shake256", { outputLength: 9000 }).update("").digest("base64");
   const withName = (length: number) => methodWith(c.any, { soldOut: c.enumeration([noise.slice(0, length)]) });
   let [fitting, tooLong] = [5000, noise.length];
-  await warningsOf(() => {
-    while (tooLong - fitting > 1) {
-      const middle = (fitting + tooLong) >> 1;
-      if (storedFor(withName(middle)).deflated === undefined) tooLong = middle;
-      else fitting = middle;
-    }
-  });
+  while (tooLong - fitting > 1) {
+    const middle = (fitting + tooLong) >> 1;
+    if (storedFor(withName(middle)).deflated === undefined) tooLong = middle;
+    else fitting = middle;
+  }
   const { length } = storedFor(withName(fitting)).deflated ?? "";
   assert.ok(length > 8180 && length <= 8192, `${length} characters`);
-  const method = withName(tooLong);
-  const warnings = await warningsOf(() => [storedFor(method), storedFor(method)]);
-  assert.deepEqual(
-    warnings.map((warning) => /the schema of (.*), which/.exec(warning)?.[1]),
-    ['the error "soldOut"'],
-  );
+  assert.deepEqual(Object.keys(storedFor(withName(tooLong)).hashes?.errors ?? {}), ["soldOut"]);
 });
 
 test("the width of the column is tested once, and only for a method with schemas", async () => {

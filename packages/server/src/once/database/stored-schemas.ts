@@ -1,8 +1,8 @@
 import { codecFromSchema } from "@pipit/codec";
 import type { Method } from "@pipit/core";
-import { emitWarning, methodPath } from "@pipit/core/internal";
 import { type CompactSchema, expandSchema } from "../compact-schema.ts";
-import { convertible, schemaOf, select } from "../convert-result.ts";
+import { convertible, incompatible, schemaOf, select } from "../convert-result.ts";
+import { sha256Hex } from "../digest.ts";
 import type { StoredReply } from "../reply-store.ts";
 import { calledMethod, type ConvertibleReply, type MethodClaimRequest } from "../store-extensions.ts";
 import { deflateJson, inflateJson } from "./deflated-json.ts";
@@ -11,18 +11,23 @@ import { deflateJson, inflateJson } from "./deflated-json.ts";
 export interface StoredSchemas extends Schemas {
   /** Further {@link Schemas}, which are too large as plain text. */
   readonly deflated?: string | undefined;
+  /** The hashes of the schemas that are too large even then. */
+  readonly hashes?: ByResult<string> | undefined;
 }
 
-interface Schemas {
-  readonly reply?: CompactSchema | undefined;
-  readonly errors?: Readonly<Record<string, CompactSchema | undefined>>;
+/** A value for the reply, and for each declared error. */
+interface ByResult<T> {
+  readonly reply?: T | undefined;
+  readonly errors?: Readonly<Record<string, T | undefined>>;
 }
+
+type Schemas = ByResult<CompactSchema>;
 
 /** The most characters that plain schemas add to a row. Every row repeats them, since the stores have only one table. */
 const maxSchemasLength = 4096;
 /** The most characters that deflated schemas add to a row. */
 const maxDeflatedLength = 8192;
-/** The characters that the column `call` must hold to get schemas. It also has the caller, the method and the key. */
+/** The characters that the column `call` must hold for schemas. It also has the caller, the method and the key. */
 export const minCallLength = 16_384;
 
 const schemasByMethod = /* @__PURE__ */ new WeakMap<Method, string | undefined>();
@@ -35,34 +40,33 @@ export function schemasToStore(request: MethodClaimRequest): string | undefined 
   return schemasByMethod.get(method);
 }
 
-/** Deflates the schemas that exceed the limit, and warns of those that still do. */
+/** Deflates the schemas that exceed the limit, and hashes those that still do. */
 function describeResults(method: Method): string | undefined {
   let plain: Schemas | undefined;
   let large: Schemas | undefined;
   let deflated: string | undefined;
-  const omitted: string[] = [];
+  let hashes: ByResult<string> | undefined;
   const add = (type: unknown, error?: string): void => {
     const schema = schemaOf(type);
     if (schema === undefined) return;
-    const addTo = (schemas: Schemas | undefined): Schemas =>
-      error === undefined ? { reply: schema } : { ...schemas, errors: { ...schemas?.errors, [error]: schema } };
+    const withEntry = <T>(others: ByResult<T> | undefined, entry: T): ByResult<T> =>
+      error === undefined ? { reply: entry } : { ...others, errors: { ...others?.errors, [error]: entry } };
+    const addTo = (schemas: Schemas | undefined): Schemas => withEntry(schemas, schema);
     if (asciiJson(addTo(plain)).length <= maxSchemasLength) {
       plain = addTo(plain);
       return;
     }
     const text = isReadable(schema) ? deflateJson(asciiJson(addTo(large))) : undefined;
     if (text !== undefined && text.length <= maxDeflatedLength) [large, deflated] = [addTo(large), text];
-    else omitted.push(error === undefined ? "the reply" : `the error "${error}"`);
+    else hashes = withEntry(hashes, hashOf(schema));
   };
   add(method.response);
   for (const [name, type] of Object.entries(method.errors)) add(type, name);
-  if (omitted.length > 0) {
-    emitWarning(
-      `${methodPath(method)}: the reply store cannot keep the schema of ${omitted.join(" or ")}, which is too large. ` +
-        "After a deployment that reorders its fields, a retry would get swapped values. Keep their order, or use a smaller message",
-    );
-  }
-  return plain === undefined && deflated === undefined ? undefined : asciiJson({ ...plain, deflated });
+  return (plain ?? deflated ?? hashes) === undefined ? undefined : asciiJson({ ...plain, deflated, hashes });
+}
+
+function hashOf(schema: CompactSchema): string {
+  return sha256Hex(asciiJson(schema)).slice(0, 16);
 }
 
 /** Whether a schema is within the limits of `codecFromSchema`, which a replay needs. */
@@ -89,6 +93,12 @@ export function withConverter(
 ): ConvertibleReply {
   const method = request[calledMethod]?.();
   if (method === undefined) return result;
+  const hash = select(result, schemas?.hashes?.reply, schemas?.hashes?.errors);
+  if (hash !== undefined) {
+    const own = schemaOf(select<unknown>(result, method.response, { ...method.errors }));
+    if (own !== undefined && hashOf(own) === hash) return result;
+    return incompatible(result, "its schema has changed, and was too large to store");
+  }
   const plain = select(result, schemas?.reply, schemas?.errors);
   if (plain !== undefined || schemas?.deflated === undefined) return convertible(result, plain, method);
   const large = inflateJson(schemas.deflated) as Schemas | undefined;

@@ -219,6 +219,20 @@ test("the last of several statements in one query decides", async () => {
   await assert.rejects(script("BEGIN", "COMMIT; BEGIN; ROLLBACK"), /has not committed/);
 });
 
+test("a BEGIN within a transaction fails it, before its COMMIT can commit the outer one", async () => {
+  for (const nested of ["BEGIN", "SELECT; BEGIN"]) {
+    const { own, script } = await setUp();
+    await assert.rejects(script("BEGIN", "INSERT", nested, "COMMIT"), /BEGIN within a transaction/);
+    assert.deepEqual([own.sent.includes("COMMIT"), own.isClosed], [false, true]);
+  }
+});
+
+test("a wrapper of a proxy's query does not outlast its transaction", async () => {
+  const { guarded } = await setUp({ refuseLateQueries: true });
+  await guarded((tx) => void (tx.query = tx.query.bind(tx)));
+  assert.deepEqual(await guarded((tx) => tx.query("SELECT")), { command: "SELECT" });
+});
+
 test("a connection that is released while a query runs is closed, and its queued queries are refused", async () => {
   const { own, connect, guard } = await setUp();
   const abandoned = guard(async () => {
@@ -358,7 +372,7 @@ test("only the error that has aborted the transaction decides whether it is perm
   const { script } = await setUp();
   const abortedBy = (code: string) =>
     script("BEGIN", "fail 23514", "ROLLBACK TO a", `fail ${code}`, "fail 25P02", "COMMIT");
-  for (const code of ["22012", "23505", "42703", "P0001"]) {
+  for (const code of ["0A000", "21000", "22012", "23505", "25001", "3B001", "42703", "P0001"]) {
     await assert.rejects(abortedBy(code), (error) => error instanceof FailedQuery && hasCause(code)(error));
   }
   for (const code of ["40001", "40P01", "55P03", "57014", "25006", "XX223"]) {

@@ -1,7 +1,8 @@
 // Reply stores that answer a repeated call, or whose mock database shows how long they keep a reply.
 import { databaseReplyStore, memoryReplyStore, type ReplyStore } from "pipit/server";
-import { type PostgresPool, postgresReplyStore, transactionGuard } from "pipit/server/postgres";
+import { postgresReplyStore, transactionGuard } from "pipit/server/postgres";
 import { ModelDatabase } from "../../../../../packages/server/test/support/model-database.ts";
+import { scriptedPool } from "../../../../../packages/server/test/support/scripted-pool.ts";
 import type { Trial, Use } from "../trial.ts";
 import { calls } from "./calls.ts";
 
@@ -13,21 +14,17 @@ async function storeReply(store: ReplyStore): Promise<void> {
   if (claim.type === "claimed") await claim.commit({ type: "reply", bytes: Uint8Array.of(1) });
 }
 
-function mockPool(trial: Trial): PostgresPool {
-  async function query(text: string, values?: readonly unknown[]) {
-    const keepMs = values?.at(-1);
-    if (text.startsWith("INSERT")) trial.observe("kept for hours", Number.isFinite(keepMs) && Number(keepMs) > hourMs);
-    return { rowCount: 1, rows: [{ name: "pipit_reply", role: "none", read_only: "off" }] };
-  }
-  return { connect: async () => ({ query, release() {}, on() {}, removeListener() {} }), on() {} };
-}
-
 export const memory: Use = (options, trial) =>
   calls({ server: { replyStore: memoryReplyStore({ clock: trial.clock, ...options }) } }, trial);
 
-export const postgres: Use = (options, trial) => storeReply(postgresReplyStore(mockPool(trial), options));
+export async function postgres(options: object, trial: Trial): Promise<void> {
+  const { pool, last } = scriptedPool();
+  trial.clock.idleTurns += 100; // the pool waits for turns of the event loop
+  await storeReply(postgresReplyStore(pool, options));
+  trial.observe("kept for hours", Number(last("insert").values?.[3]) > hourMs);
+}
 
-export const guard: Use = (options, trial) => void transactionGuard(mockPool(trial), options);
+export const guard: Use = (options) => void transactionGuard(scriptedPool().pool, options);
 
 export async function database(options: object, trial: Trial): Promise<void> {
   const model = new ModelDatabase();

@@ -1,0 +1,4 @@
+import { drizzleOnPostgres } from "../libraries.ts";
+import { testLibrary } from "../suite.ts";
+
+await testLibrary(drizzleOnPostgres, { pgBouncer: true });
