@@ -8,6 +8,7 @@ import {
   channel,
   type Context,
   createClient,
+  type IdentifyRequest,
   Metadata,
   RpcError,
   type ServerOptions,
@@ -90,6 +91,40 @@ for (const place of ["shared port", "mounted"]) {
       { metadata: { cookie: "session=ada" } },
     );
     await assert.rejects(forged, { code: "unauthenticated" });
+  });
+
+  test(`a call fails if identify reads a header that only the call has set [${place}]`, async (t) => {
+    const rolesOf = ({ metadata }: IdentifyRequest) => metadata.text("X-Roles") ?? "guest";
+    for (const identify of [rolesOf, async (call: IdentifyRequest) => rolesOf(call)]) {
+      const { connect } = await start(t, {}, { identify });
+      const options = { metadata: { "x-roles": "admin" } };
+      await assert.rejects(connect().lab.echo({ text: "a" }, options), {
+        code: "invalid_argument",
+        message: /"X-Roles"/,
+      });
+      await connect().lab.echo({ text: "a" }, { metadata: { "file-size": "3" } });
+      await connect({ "x-roles": "member" }).lab.echo({ text: "a" }, options);
+    }
+  });
+
+  test(`identify gets the handshake's headers and the call's credentials, and the handler gets all [${place}]`, async (t) => {
+    let seen: Record<string, unknown> = {};
+    function identify({ metadata }: IdentifyRequest): string {
+      seen = Object.fromEntries(metadata);
+      metadata.set("x-checked", "yes").append("x-notes", "checked").delete("x-secret");
+      return "ada";
+    }
+    const { lab } = (await start(t, {}, { identify })).connect({ "x-user": "ada", baggage: "proxy" });
+    const own = { baggage: "call", "file-size": "3", "x-checked": "forged", "x-notes": "forged", "x-secret": "1" };
+    const metadata = { ...own, authorization: "Bearer a", cookie: "session=1" };
+    const ofHandler = await Promise.all(
+      Object.keys(own).map(async (text) => (await lab.header({ text }, { metadata })).text),
+    );
+    assert.deepEqual(ofHandler, ["call", "3", "yes", "checked", "absent"]);
+    assert.deepEqual(
+      ["x-user", "authorization", "cookie", "baggage", "file-size"].map((name) => seen[name]),
+      ["ada", "Bearer a", "session=1", "proxy", undefined],
+    );
   });
 
   test(`a call cannot supply a header of the handshake that is not valid metadata [${place}]`, async (t) => {

@@ -6,9 +6,11 @@ import {
   bidi,
   channel,
   checked,
+  type Code,
   type Context,
   createServer,
   forward,
+  type IdentifyRequest,
   type ResumeOptions,
   resumeStream,
   RpcError,
@@ -95,12 +97,12 @@ test("a cancelled subscription stops checking its expiry", async (t) => {
   assert.deepEqual([before, checks()], [2, 2]);
 });
 
-test("an expiresAtMs that is not a time is reported, and fails only subscriptions", async (t) => {
+test("an expiresAtMs that is not a time is reported, and fails every call", async (t) => {
   for (const expiresAtMs of [Date.now() / 1000, 60_000, 0, Number.NaN, new Date(), String(Date.now())]) {
     const errors: unknown[] = [];
     const onError = (error: unknown) => errors.push(error);
     const { world, feed, probe } = await start(t, { identify: () => ({ id: "ada", expiresAtMs }), onError });
-    await world.run(probe.plain(empty));
+    assert.equal((await world.run(failure(probe.plain(empty)))).code, "internal");
     assert.deepEqual([(await world.run(failure(probe.items(empty).next()))).code, feed.started], ["unavailable", 0]);
     assert.match(String(errors), /expected expiresAtMs to be a number of milliseconds/);
   }
@@ -112,6 +114,78 @@ test("a user without an expiry stays subscribed", async (t) => {
     subscribe(probe.items);
     await world.pass(minuteMs);
     assert.equal(feed.open, 1);
+  }
+});
+
+const denial = (code: Code) => () => Promise.reject(new RpcError(code, "No"));
+
+/** What a repeated `identify` does, and whether that ends the subscription. */
+const rechecks: Record<string, [later: () => unknown, isEnded: boolean]> = {
+  "returns the same user": [() => ({ id: "ada" }), false],
+  "returns no user": [() => undefined, true],
+  "returns another user": [() => "bob", true],
+  "returns an expired user": [() => ({ id: "ada", expiresAtMs: Date.now() - 1000 }), true],
+  "denies the user": [denial("permission_denied"), true],
+  "has an outage": [denial("unavailable"), false],
+  "is rate limited": [denial("resource_exhausted"), false],
+};
+
+for (const [name, [later, isEnded]] of Object.entries(rechecks)) {
+  test(`a subscription ${isEnded ? "ends" : "goes on"} if the repeated identify ${name}`, async (t) => {
+    let asked = 0;
+    const identify = () => (asked++ === 0 ? "ada" : (later() as string));
+    const { world, feed, probe } = await start(t, { identify, onError() {} });
+    const ada = subscribe(probe.items);
+    await world.pass(2.5 * minuteMs);
+    assert.deepEqual([feed.open, asked, ada.error?.code], isEnded ? [0, 2, "unavailable"] : [1, 3, undefined]);
+    ada.cancel();
+    await world.pass(20 * minuteMs);
+    assert.equal(asked, isEnded ? 2 : 3);
+  });
+}
+
+test("a logout ends a subscription although identify has failed and hung, and an outage is reported once", async (t) => {
+  const outage = new Error("The session store is down");
+  const fail = () => Promise.reject(outage);
+  const steps = [() => "ada", fail, fail, () => new Promise<never>(() => undefined)];
+  const errors: unknown[] = [];
+  const { world, feed, probe } = await start(t, {
+    identify: () => steps.shift()?.(),
+    onError: (error) => errors.push(error),
+  });
+  subscribe(probe.items);
+  await world.pass(10 * minuteMs);
+  assert.deepEqual([feed.open, steps.length, errors], [1, 0, [outage]]);
+  await world.pass(4 * minuteMs);
+  assert.equal(feed.open, 0);
+});
+
+test("the repeated identify gets the metadata as it arrived", async (t) => {
+  function identify({ metadata }: IdentifyRequest): string | undefined {
+    const token = metadata.text("authorization");
+    metadata.delete("authorization");
+    return token;
+  }
+  const { world, feed, probe } = await start(t, { identify });
+  subscribe(probe.items, "ada");
+  await world.pass(3 * minuteMs);
+  assert.equal(feed.open, 1);
+});
+
+test("identify is not repeated for a user with an expiry, an anonymous subscriber or another stream", async (t) => {
+  for (const [user, contract] of [
+    [{ id: "ada", expiresAtMs: Number.POSITIVE_INFINITY }, News],
+    [{ id: "ada", expiresAtMs: Date.now() + dayMs }, News],
+    [undefined, News],
+    ["ada", Probe],
+  ] as const) {
+    const world = worldFor(t);
+    const feed = new NewsFeed();
+    const identify = t.mock.fn(() => user);
+    const server = world.server({ identify, publicMethods: [News] }).handle(contract, feed.handlers);
+    subscribe(world.client(await world.listen(server)).service(Probe).items);
+    await world.pass(3 * minuteMs);
+    assert.deepEqual([feed.open, identify.mock.callCount()], [1, 1]);
   }
 });
 

@@ -8,6 +8,9 @@ const reservedNames = /^(?:origin|referer|host|forwarded|via|x-real-ip|(?:x-forw
 /** Headers that a call may set although the handshake has them. */
 const perCallNames = new Set(["authorization", "baggage", "tracestate"]);
 
+/** The headers of a call that `identify` may read. It verifies their values, and does not rely on a proxy for them. */
+const credentialNames: readonly string[] = ["authorization", "cookie"];
+
 /** What the calls on a WebSocket inherit from its handshake. */
 export interface Handshake {
   /** The request's headers, as an HTTP call would get them. */
@@ -40,7 +43,11 @@ export function webSocketAcceptor(
     onUnknownMethod: (call) => acceptor.onUnknownMethod?.(call, newEnvironment?.()),
     onCall(call) {
       // These properties hide the getters of the native protocol's call.
-      Object.defineProperty(call, "metadata", { value: merge(inherited, names, call.metadata) });
+      const own = call.metadata;
+      const merged = merge(inherited, names, own);
+      Object.defineProperty(call, "metadata", { value: merged });
+      const hasOtherNames = own !== undefined && [...own].some(([name]) => !credentialNames.includes(name));
+      if (hasOtherNames) Object.defineProperty(call, "trustedMetadata", { value: trustedPart(inherited, merged) });
       if (!acceptTag && call.tag !== undefined) Object.defineProperty(call, "tag", { value: undefined });
       withholdCookies(call);
       acceptor.onCall(call, newEnvironment?.());
@@ -62,4 +69,14 @@ function merge(inherited: Metadata, names: ReadonlySet<string>, own: Metadata | 
     for (const value of own.getAll(name)) merged.append(name, value);
   }
   return merged;
+}
+
+/** The handshake's headers with a call's credentials. */
+function trustedPart(inherited: Metadata, merged: Metadata): Metadata {
+  const trusted = new Metadata(inherited);
+  for (const name of credentialNames) {
+    trusted.delete(name);
+    for (const value of merged.getAll(name)) trusted.append(name, value);
+  }
+  return trusted;
 }

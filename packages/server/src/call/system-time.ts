@@ -19,3 +19,8 @@ export function atWallClockTime(clock: Clock, timeMs: number, fn: () => void): (
   wait(Number.POSITIVE_INFINITY);
   return () => stopTimer?.();
 }
+
+/** Whether the wall clock has reached `timeMs`, in milliseconds since 1970. */
+export function hasPassed(timeMs: number): boolean {
+  return timeMs <= Date.now();
+}
