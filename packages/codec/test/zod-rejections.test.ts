@@ -87,6 +87,17 @@ test("Zod 4: a synchronous refinement runs once if the caller cannot wait, and i
   assert.equal(runs, 2);
 });
 
+test("Zod 4: a caller that cannot wait gets Zod's faster, synchronous mode, until the schema meets a promise", () => {
+  const name = zod4.string().refine((text) => text !== "" || Promise.resolve(true));
+  const schema = zod4.object({ name: name.or(zod4.literal("")) });
+  const modes: unknown[] = [];
+  const run = schema._zod.run.bind(schema._zod);
+  schema._zod.run = (payload, context) => (modes.push(context.async), run(payload, context));
+  for (const text of ["Ada", "", "Ada"])
+    assert.deepEqual(runSchema(schema, { name: text }, { canWait: false }), { value: { name: text } });
+  assert.deepEqual(modes, [false, false, true, true]);
+});
+
 test("Zod 4: a transform that changes its input and then throws fails the validation", () => {
   const schema = zod4.any().transform((list: unknown[]) => list.pop() === undefined || throws());
   assert.throws(() => runSchema(schema, ["a"], { canWait: false }), failure);
