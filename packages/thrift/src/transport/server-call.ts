@@ -63,7 +63,11 @@ export class ThriftServerCall<O extends CallOwner = CallOwner> extends UnaryServ
     return this.request.decode(this.connection.context.reader, this.#format.request);
   }
 
-  get ignoresToJson(): boolean {
+  get keepsUnknownFields(): boolean {
+    return true;
+  }
+
+  get convertsToIdl(): boolean {
     return true;
   }
 

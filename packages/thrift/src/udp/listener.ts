@@ -81,6 +81,7 @@ interface CallOwner {
 
 class ThriftUdpCall extends UnaryServerCall {
   readonly protocol = "thrift-udp";
+  readonly keepsUnknownFields = true;
   readonly requestBytes: Uint8Array;
   readonly #format: MessageFormat;
 
