@@ -48,15 +48,17 @@ test("a handler gets the validator's output, and does not run if the validator f
 
 test("a call that is cancelled during validation keeps its slot until the validator settles, or for a grace period", async (t) => {
   const { clock, server, check, handled, reported, sleep } = await validatingServer(t);
+  const outage = new Error("The database is down");
   const results = [
     () => sleep(100).then(() => ({ value: 1 })),
-    () => sleep(100).then(() => assert.fail("Aborted")),
+    () => sleep(100).then(() => Promise.reject(cancelled)),
+    () => sleep(100).then(() => Promise.reject(outage)),
     never,
   ];
   for (const result of results) check("one", result).handler?.onCancel(cancelled);
   const inFlight = [];
   for (const ms of [99, 1, 399, 1]) inFlight.push(await clock.advance(ms).then(() => server.stats().inFlight));
-  assert.deepEqual([inFlight, handled, reported], [[3, 1, 1, 0], [], []]);
+  assert.deepEqual([inFlight, handled, reported], [[4, 1, 1, 0], [], [outage]]);
 });
 
 test("a stream of valid items ends with its input, and leaves no timer if it is cancelled between items", async (t) => {

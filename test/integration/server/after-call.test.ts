@@ -253,13 +253,13 @@ it("observers get the errors of afterCall with the id that onError gets, but not
         await once(context.signal, "abort");
         afterCall(context, () => assert.fail("thrown"));
         afterCall(context, () => Promise.reject(new Error("rejected")));
-        throw new Error("aborted");
+        throw new Error("late");
       },
     });
   await world.run(failure(world.client(await world.listen(server)).call(Shop.methods.get, "", { timeoutMs: 100 })));
   await world.run(server.close());
-  assert.match(reported.join(), /^[^,]*thrown \w{16},Error: rejected \w{16}$/);
-  assert.deepEqual(observed, ["end deadline_exceeded", ...reported]);
+  assert.match(reported.join(), /^Error: late \w{16},[^,]*thrown \w{16},Error: rejected \w{16}$/);
+  assert.deepEqual(observed, ["end deadline_exceeded", ...reported.slice(1)]);
 });
 
 it("afterCall rejects a mock, a copy of a context, a client's request, and a value that is no function", async (world) => {
