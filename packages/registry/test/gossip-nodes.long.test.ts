@@ -368,7 +368,7 @@ test("an instance that only this machine can reach is announced, unless others r
 
 test("a member bound to :: sends datagrams to those with IPv4 addresses", { timeout, skip: !hasIpv6() }, (t) =>
   withCluster(t, async (cluster) => {
-    const a = await cluster.add("a", { host: "::", advertise: "127.0.0.1" });
+    const a = await cluster.add("a", { host: "::", advertise: "127.0.0.1", allowPlaintext: true });
     const b = await cluster.add("b");
     await b.registry.register(greeter("b"));
     await sees(a.registry, "b up");
