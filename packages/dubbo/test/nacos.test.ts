@@ -50,6 +50,26 @@ for (const registerMode of ["all", "interface", "instance"] as const) {
   });
 }
 
+for (const registerMode of ["all", "interface", "instance"] as const) {
+  test(`a process sees its own provider leave and return, with registerMode ${registerMode}`, {
+    timeout,
+  }, async (t) => {
+    const { open } = await start(t);
+    const registry = open({ application: "own", registerMode });
+    await registry.watch(suiteService)[Symbol.asyncIterator]().next();
+    const lease = await registry.register(provider("a", suiteService, 1));
+    const other = open({ application: "other", registerMode });
+    const ports = [1];
+    for (const isServing of [true, false, true]) {
+      await lease.setServing(isServing);
+      // Once a later provider is listed, the registry has also received the change of its own.
+      ports.push(ports.length + 1);
+      await other.register(provider(`b${ports.length}`, suiteService, ports.length));
+      await untilCalled(registry, isServing ? ports : ports.slice(1));
+    }
+  });
+}
+
 for (const registerMode of ["interface", "instance"] as const) {
   test(`a change does not encode the other providers again, with registerMode ${registerMode}`, {
     timeout,
