@@ -1,12 +1,12 @@
 // Serves the contract of exported-api.ts over gRPC with a `.proto` file, and prints its address. For each address that
 // it is given as a line, calls that server and prints the reply.
 import { createInterface } from "node:readline";
-import { createClient, createServer } from "pipit";
+import { createClient, createServer, memoryReplyStore } from "pipit";
 import { grpc } from "pipit/grpc";
 import { Catalog } from "./exported-api.ts";
 
 const [proto = ""] = process.argv.slice(2);
-const server = createServer().handle(Catalog, {
+const server = createServer({ replyStore: memoryReplyStore() }).handle(Catalog, {
   find: (query) => ({
     id: -(2n ** 60n),
     views: 2n ** 63n,

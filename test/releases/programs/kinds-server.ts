@@ -1,10 +1,10 @@
 // Serves a method of each kind, and ends on SIGTERM.
-import { createServer, shutdownOnSignals } from "pipit";
+import { createServer, memoryReplyStore, shutdownOnSignals } from "pipit";
 import { Kinds } from "./kinds.ts";
 
 const notes: string[] = [];
 let runs = 0;
-const server = createServer({ reflection: true });
+const server = createServer({ replyStore: memoryReplyStore(), reflection: true });
 server.handle(Kinds, {
   once: () => ({ text: `run ${++runs}` }),
   refuse(_, context) {

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { createClient, createServer, tcp, type UntypedService } from "pipit";
+import { createClient, createServer, memoryReplyStore, tcp, type UntypedService } from "pipit";
 import { grpc } from "pipit/grpc";
 import { codeBlock } from "../../../../tooling/manual.ts";
 import { modulesFolder } from "../../peers/modules-folder.ts";
@@ -29,7 +29,7 @@ test("a generated service that is declared again runs a duplicate once, and keep
   const original = await generated<"Payments">(join(folder, "shop.gen.ts"), join(folder, "shop.proto"));
   const { Payments } = (await importModule(join(folder, "payments.ts"))) as Generated<"Payments">;
   let paymentId = 0;
-  const server = createServer().handle(Payments, {
+  const server = createServer({ replyStore: memoryReplyStore() }).handle(Payments, {
     charge: () => ({ paymentId: ++paymentId }),
     last: () => ({ paymentId }),
   });
