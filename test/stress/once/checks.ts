@@ -50,8 +50,9 @@ function* checkEnd(call: Call, { runs }: History): Iterable<Violation> {
   if (hangs === true) yield { text: `call ${id} never settles` };
   if (error?.handled === "no" && runs.some((run) => run.call === call))
     yield { text: `call ${id} has run, but reports handled: "no"` };
+  const keepsKey = call.order.hasOwnKey || call.order.caller === "mutation";
   const reusesKey =
-    call.order.hasOwnKey && runs.some((run) => run.call.order === call.order && run.call.quantity !== call.quantity);
+    keepsKey && runs.some((run) => run.call.order === call.order && run.call.quantity !== call.quantity);
   for (const { code, error: declared, handled, message } of sends.flatMap((send) => send.error ?? [])) {
     const isMismatch = reusesKey && code === "invalid_argument" && handled !== "no";
     if (declared === undefined && !isMismatch && !outageCodes.includes(code))

@@ -1,6 +1,7 @@
 import type { Release } from "./contract.ts";
 import { Database } from "./database.ts";
 import type { Environment } from "./environment.ts";
+import type { Version } from "./scenario.ts";
 import { ServerProcess } from "./server-process.ts";
 
 /** Keeps one process running on each host of a scenario. */
@@ -42,7 +43,15 @@ export class Cluster {
 
   #spawn(hostName: string): Promise<void> {
     const { release, database } = this;
-    const process = new ServerProcess(this.#environment, { hostName, pid: ++this.#lastPid, release, database });
+    const versions = this.#environment.scenario.system.versions?.[hostName] ?? ["today"];
+    const version = versions.at(this.#processes.has(hostName) ? -1 : 0) as Version;
+    const process = new ServerProcess(this.#environment, {
+      hostName,
+      pid: ++this.#lastPid,
+      version,
+      release,
+      database,
+    });
     this.#processes.set(hostName, process);
     return process.listen();
   }

@@ -1,7 +1,6 @@
 import { type Interceptor, type PipitClient, RpcError } from "pipit";
-import { createQueries } from "pipit/client/query";
-import { createFetchClient, type FetchCallOptions, type FetchClient } from "pipit/http/client";
-import { type Cart, type Receipt, Shop } from "./contract.ts";
+import type { FetchCallOptions, FetchClient } from "pipit/http/client";
+import type { Cart, Receipt, Shop as Contract } from "./contract.ts";
 import type { Environment } from "./environment.ts";
 import type { Call } from "./history.ts";
 import type { Order, Tier } from "./scenario.ts";
@@ -14,7 +13,7 @@ export class Customer {
   readonly #environment: Environment;
   readonly #order: Order;
   readonly #request: Cart;
-  readonly #shop: FetchClient<typeof Shop>;
+  readonly #shop: FetchClient<typeof Contract>;
   readonly #client: PipitClient | undefined;
   /** TanStack Query passes one such object to all attempts of a mutation, since 5.89. */
   readonly #mutationContext = { client: {}, meta: undefined };
@@ -22,17 +21,23 @@ export class Customer {
 
   constructor(environment: Environment, order: Order) {
     const { tiers, sharedReplyStore } = environment.scenario.system;
+    const { version = "today" } = order;
+    const { createFetchClient, Shop } = environment.libraries[version];
     this.#environment = environment;
     this.#order = order;
     this.#request = { cart: order.cart, address: order.address, quantity: 1 };
     const [host, tier] = [environment.network.host("users"), tiers.at(-1) as Tier];
-    // In the call's own metadata, this header would make each send another write, with a new automatic key.
-    const headers = (): Record<string, string> => ({ "x-send": String(environment.history.sends.length - 1) });
+    const headers = (): Record<string, string> => ({
+      "x-send": String(environment.history.sends.length - 1),
+      "x-route": version,
+    });
     if (order.client === "createFetchClient") {
       this.#shop = createFetchClient(Shop, { url: "/", headers, fetch: simulatedFetch(environment, host, tier) });
       return;
     }
-    this.#client = environment.connect(host, tier, sharedReplyStore, { clientCall: () => ({ metadata: headers() }) });
+    this.#client = environment.connect(version, host, tier, sharedReplyStore, {
+      clientCall: () => ({ metadata: headers() }),
+    });
     if (order.interceptor !== "none") this.#client.use(this.#interceptor());
     this.#shop = this.#client.service(Shop);
   }
@@ -65,7 +70,7 @@ export class Customer {
     if (changesRequest && !isFirst) this.#request.quantity = 2;
     const call = history.addCall(this.#order, this.#request.quantity);
     this.#latestCall = call;
-    const options = { timeoutMs, signal: isFirst ? this.#signal() : undefined, metadata: { "x-user": user } };
+    const options = { timeoutMs, signal: isFirst ? this.#signal() : undefined, metadata: { authorization: user } };
     const buy = (): Promise<Receipt> => this.#buy(options);
     try {
       call.reply = await (interceptor === "none" ? this.#recordSend(call, buy) : buy());
@@ -79,7 +84,8 @@ export class Customer {
   }
 
   #buy(options: FetchCallOptions): Promise<Receipt> {
-    const { caller, hasOwnKey, cart, method } = this.#order;
+    const { caller, hasOwnKey, cart, method, version = "today" } = this.#order;
+    const { createQueries, Shop } = this.#environment.libraries[version];
     if (caller !== "mutation")
       return this.#shop[method]({ ...this.#request }, hasOwnKey ? { ...options, idempotencyKey: cart } : options);
     const queries = createQueries(Shop, this.#shop)[method];

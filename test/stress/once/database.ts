@@ -1,13 +1,14 @@
 import type { SimulatedHost } from "@pipit/simulation";
-import { type DatabaseReplyStore, databaseReplyStore, type ReplyRow } from "pipit";
+import type { DatabaseReplyStore, ReplyRow } from "pipit";
 import type { Environment } from "./environment.ts";
-import { ttlMs } from "./scenario.ts";
+import { ttlMs, type Version } from "./scenario.ts";
 
 /** How long a `COMMIT` travels to the database, and its acknowledgement back. */
 const latencyMs = 1;
 
 export interface Transaction {
   readonly host: SimulatedHost;
+  readonly version: Version;
   /** The uncommitted rows of the reply table. Their ids are locked. */
   readonly rows: Map<string, ReplyRow>;
   /** The handler's writes, which the commit applies. */
@@ -18,17 +19,19 @@ export interface Transaction {
 
 /** A database for several servers, with PostgreSQL's "read committed": an insert waits for an uncommitted equal id. */
 export class Database {
-  readonly #environment: Pick<Environment, "sleep" | "onMoment">;
+  readonly #environment: Environment;
   readonly #rows = new Map<string, ReplyRow>();
+  /** The release that has committed each row. */
+  readonly #writers = new WeakMap<ReplyRow, Version>();
   readonly #open = new Set<Transaction>();
 
-  constructor(environment: Pick<Environment, "sleep" | "onMoment">) {
+  constructor(environment: Environment) {
     this.#environment = environment;
   }
 
-  createStore(host: SimulatedHost): DatabaseReplyStore<Transaction> {
-    return databaseReplyStore<Transaction>({
-      transaction: (run) => this.#transact(host, run),
+  createStore(host: SimulatedHost, version: Version): DatabaseReplyStore<Transaction> {
+    return this.#environment.libraries[version].databaseReplyStore<Transaction>({
+      transaction: (run) => this.#transact(host, version, run),
       insert: (transaction, row) => this.#insert(transaction, row),
       find: (transaction, id) => this.#find(transaction, id),
       update: (transaction, id, reply) =>
@@ -45,8 +48,8 @@ export class Database {
     for (const transaction of this.#open) if (transaction.host === host) this.#end(transaction);
   }
 
-  async #transact<T>(host: SimulatedHost, run: (transaction: Transaction) => Promise<T>): Promise<T> {
-    const transaction: Transaction = { host, rows: new Map(), writes: [], waiters: [] };
+  async #transact<T>(host: SimulatedHost, version: Version, run: (transaction: Transaction) => Promise<T>): Promise<T> {
+    const transaction: Transaction = { host, version, rows: new Map(), writes: [], waiters: [] };
     if (!host.isGone) this.#open.add(transaction);
     try {
       const result = await run(transaction);
@@ -60,7 +63,10 @@ export class Database {
   async #commit(transaction: Transaction): Promise<void> {
     await this.#environment.sleep(latencyMs);
     this.#assertOpen(transaction);
-    for (const [id, row] of transaction.rows) this.#rows.set(id, row);
+    for (const [id, row] of transaction.rows) {
+      this.#rows.set(id, row);
+      this.#writers.set(row, transaction.version);
+    }
     for (const write of transaction.writes) write();
     this.#environment.onMoment("after commit", transaction.host.hostName);
     await this.#environment.sleep(latencyMs);
@@ -68,7 +74,12 @@ export class Database {
   }
 
   async #insert(transaction: Transaction, row: ReplyRow): Promise<void> {
-    if (this.#find(transaction, row.id) !== undefined) throw new Error("Duplicate key");
+    const existing = this.#find(transaction, row.id);
+    if (existing !== undefined) {
+      const writer = this.#writers.get(existing) ?? transaction.version;
+      if (writer !== transaction.version) this.#environment.history.replaysAcrossReleases++;
+      throw new Error("Duplicate key");
+    }
     const holder = [...this.#open].find(({ rows }) => rows.has(row.id));
     if (holder === undefined) return void transaction.rows.set(row.id, row);
     await new Promise<void>((resolve) => holder.waiters.push(resolve));

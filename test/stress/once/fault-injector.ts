@@ -74,9 +74,9 @@ export class FaultInjector {
     const { network, scenario } = this.#environment;
     const { maxConcurrentCalls, maxQueuedCalls } = scenario.system.limits;
     const { protocol } = this.#cluster.processOn(host).tier;
-    const client = this.#environment.connect(network.host("crowd"), { hosts: [host], protocol }, false);
+    const client = this.#environment.connect("today", network.host("crowd"), { hosts: [host], protocol }, false);
     const browse = (): Promise<number> =>
-      client.service(Shop).browse(busyMs, { metadata: { "x-user": "crowd" }, timeoutMs: 3 * busyMs });
+      client.service(Shop).browse(busyMs, { metadata: { authorization: "crowd" }, timeoutMs: 3 * busyMs });
     await Promise.allSettled(Array.from({ length: maxConcurrentCalls + maxQueuedCalls }, browse));
     await client.close({ graceMs: 0 });
   }

@@ -1,24 +1,32 @@
 import type { SimulatedHost } from "@pipit/simulation";
-import { type DatabaseReplyStore, type Implementation, RpcError } from "pipit";
+import type { Context, DatabaseReplyStore, Implementation } from "pipit";
 import type { Shop } from "./contract.ts";
 import type { Transaction } from "./database.ts";
 import type { Environment } from "./environment.ts";
 import type { Run, Send } from "./history.ts";
+import type { Version } from "./scenario.ts";
 
 /** What the handlers need of their process. */
 interface HandlerHost {
   readonly name: string;
+  readonly version: Version;
   readonly host: SimulatedHost;
   readonly store: DatabaseReplyStore<Transaction> | undefined;
   readonly running: Map<Run, AbortSignal>;
 }
 
+/** Adds a process's release to those that a call has passed. */
+export function routeOf({ metadata }: Context, version: Version): string {
+  return `${metadata.text("x-route")} > ${version}`;
+}
+
 /** The application: it charges the user, works for a while, and saves the order. */
 export function shopHandlers(
   environment: Environment,
-  { name, host, store, running }: HandlerHost,
+  { name, version, host, store, running }: HandlerHost,
 ): Implementation<typeof Shop> {
   const { history } = environment;
+  const { RpcError } = environment.libraries[version];
 
   /** JavaScript cannot kill a function, so the handlers of a dead process stop themselves. */
   function assertAlive(): void {
@@ -30,7 +38,7 @@ export function shopHandlers(
     const send = history.sends[Number(context.metadata.text("x-send"))] as Send;
     const { order } = send.call;
     const ending = history.runsOf(order).length === 0 ? order.firstRun : "succeeds";
-    const run = history.addRun(send, name, context.idempotencyKey);
+    const run = history.addRun(send, name, routeOf(context, version), context.idempotencyKey);
     const write = (apply: () => void): void =>
       store === undefined ? apply() : void store.transactionOf(context).writes.push(apply);
 

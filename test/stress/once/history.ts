@@ -28,6 +28,8 @@ export interface Run {
   readonly send: Send;
   readonly startMs: number;
   readonly process: string;
+  /** The releases of the caller, the gateways and the server, such as `earlier > today`. */
+  readonly route: string;
   readonly key: string | undefined;
   readonly receipt: Receipt;
   /** Whether the charge, the handler's first write, is permanent. */
@@ -45,6 +47,8 @@ export class History {
   readonly runs: Run[] = [];
   /** The events in words, for the report of a failure. */
   readonly lines: string[] = [];
+  /** How often a database store has found its key in a row of another release. */
+  replaysAcrossReleases = 0;
   readonly #clock: Clock;
 
   constructor(clock: Clock) {
@@ -71,7 +75,7 @@ export class History {
     return send;
   }
 
-  addRun(send: Send, process: string, key: string | undefined): Run {
+  addRun(send: Send, process: string, route: string, key: string | undefined): Run {
     const { call } = send;
     const id = this.runs.length;
     const receipt = { run: id, cents: 1000 + id, user: call.order.user, cart: call.order.cart };
@@ -80,6 +84,7 @@ export class History {
       send,
       startMs: this.#clock.now(),
       process,
+      route,
       key,
       receipt,
       isCharged: false,

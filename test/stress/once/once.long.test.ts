@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import type { SimulatedHost } from "@pipit/simulation";
 import type { ReplyClaim, ReplyClaimRequest } from "pipit";
+import { memoryReplyStore, type ReplyStore } from "pipit/server";
 import { Database, type Transaction } from "./database.ts";
 import { type Scenario, scenarioOf, ttlMs } from "./scenario.ts";
 import { simulate } from "./simulation.ts";
@@ -29,8 +29,27 @@ test("both clients get receipts from both methods", async () => {
   assert.equal(served.size, 4);
 });
 
-test("the search finds a doubled order if clients take memory stores for a shared one", async () => {
-  await assertFinds(/both take effect/, (drawn) => ({ ...drawn, system: { ...drawn.system, sharedReplyStore: true } }));
+/** Makes the clients take the servers' memory stores for a shared one. */
+function withWrongOption(drawn: Scenario): Scenario | false {
+  return drawn.system.store === "memory" && { ...drawn, system: { ...drawn.system, sharedReplyStore: true } };
+}
+
+test("no order is doubled if clients take memory stores for a shared one", async () => {
+  for (let seed = 1; seed <= 300; seed++) {
+    const scenario = withWrongOption(scenarioOf(seed));
+    if (scenario !== false)
+      assert.deepEqual(verdictOf(scenario, await simulate(scenario)).failures, [], `seed ${seed}`);
+  }
+});
+
+test("the search finds a memory store that ignores the retry mark", async (t) => {
+  const prototype = Object.getPrototypeOf(memoryReplyStore()) as ReplyStore;
+  // oxlint-disable-next-line typescript/unbound-method -- it is called with its store
+  const { claim } = prototype;
+  t.mock.method(prototype, "claim", function (this: ReplyStore, request: ReplyClaimRequest) {
+    return claim.call(this, { ...request, [Symbol.for("pipit.mayHaveRunElsewhere.1")]: false });
+  });
+  await assertFinds(/both take effect/, withWrongOption);
 });
 
 test("the search finds a store that commits a rejected order's charge", async (t) => {
@@ -98,8 +117,8 @@ function plantInStore(
 ): void {
   // oxlint-disable-next-line typescript/unbound-method -- it is called with its database
   const { createStore } = Database.prototype;
-  t.mock.method(Database.prototype, "createStore", function (this: Database, host: SimulatedHost) {
-    const store = createStore.call(this, host);
+  t.mock.method(Database.prototype, "createStore", function (this: Database, ...args: Parameters<typeof createStore>) {
+    const store = createStore.apply(this, args);
     return { ...store, claim: (request: ReplyClaimRequest) => fault(request, (changed) => store.claim(changed)) };
   });
 }

@@ -16,6 +16,9 @@ export interface Scenario {
   readonly returnMs: number | undefined;
 }
 
+/** The release of Pipit that a process runs. */
+export type Version = "earlier" | "today";
+
 interface System {
   /** The servers, and then the gateways. Each tier calls the one before it, and the users call the last. */
   readonly tiers: readonly Tier[];
@@ -28,6 +31,8 @@ interface System {
   readonly hedges: boolean;
   readonly limits: { readonly maxConcurrentCalls: number; readonly maxQueuedCalls: number };
   readonly latencyMs: number;
+  /** For each host, what its first process runs, and what later ones run if that differs. Default: today's release. */
+  readonly versions?: Readonly<Record<string, readonly Version[]>>;
 }
 
 /** Hosts that run the same program. */
@@ -45,6 +50,8 @@ export interface Order {
   readonly address: string;
   /** Whether the calls after the first have another quantity. */
   readonly changesRequest: boolean;
+  /** Default: today's release. */
+  readonly version?: Version;
   readonly client: "createClient" | "createFetchClient";
   readonly caller: "single call" | "retry loop" | "double click" | "mutation";
   readonly hasOwnKey: boolean;
@@ -63,7 +70,7 @@ export interface Order {
 
 type Purchase = Pick<Order, "user" | "cart" | "method">;
 
-const moments = ["call", "handler", "before commit", "after commit"] as const;
+export const moments = ["call", "handler", "before commit", "after commit"] as const;
 
 /** A step of a call. Faults are tied to steps, because a random time would rarely hit the gap between two. */
 export type Moment = (typeof moments)[number];
@@ -133,7 +140,7 @@ function orderOf(choose: RandomChoices, { tiers }: System, purchase: Purchase): 
   const interceptor = usesFetch
     ? "none"
     : choose.of(["none", "none", "none", "retrying", "retrying", "hedging"] as const);
-  // The key of an interceptor's retry depends on the errors of all earlier attempts, so it needs more of them.
+  // An automatic key must also outlast the errors of earlier attempts.
   const fails = choose.chance(interceptor === "retrying" && !hasOwnKey ? 0.5 : 0.1);
   return {
     ...purchase,

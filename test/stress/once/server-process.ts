@@ -1,16 +1,16 @@
 import type { SimulatedHost } from "@pipit/simulation";
-import { type Context, createServer, forward, type PipitClient, RpcError, type Server } from "pipit";
-import { type Release, releases, Shop } from "./contract.ts";
+import { type Context, type PipitClient, RpcError, type Server } from "pipit";
+import type { Release } from "./contract.ts";
 import type { Database } from "./database.ts";
 import { type Environment, port } from "./environment.ts";
-import { shopHandlers } from "./handlers.ts";
+import { routeOf, shopHandlers } from "./handlers.ts";
 import type { Run } from "./history.ts";
-import type { Tier } from "./scenario.ts";
-import { transports } from "./transports.ts";
+import type { Tier, Version } from "./scenario.ts";
 
 interface ProcessOptions {
   readonly hostName: string;
   readonly pid: number;
+  readonly version: Version;
   readonly release: Release;
   readonly database: Database;
 }
@@ -20,6 +20,7 @@ export class ServerProcess {
   readonly host: SimulatedHost;
   readonly tier: Tier;
   readonly #name: string;
+  readonly #version: Version;
   readonly #environment: Environment;
   readonly #database: Database;
   readonly #server: Server;
@@ -27,35 +28,43 @@ export class ServerProcess {
   readonly #backend: PipitClient | undefined;
   readonly #running = new Map<Run, AbortSignal>();
 
-  constructor(environment: Environment, { hostName, pid, release, database }: ProcessOptions) {
+  constructor(environment: Environment, { hostName, pid, version, release, database }: ProcessOptions) {
+    const { createServer, forward, memoryReplyStore, releases, Shop } = environment.libraries[version];
     const { system } = environment.scenario;
     const level = system.tiers.findIndex(({ hosts }) => hosts.includes(hostName));
     const backends = system.tiers[level - 1];
     const host = environment.network.host(hostName);
-    const store = system.store === "database" && backends === undefined ? database.createStore(host) : undefined;
+    const store =
+      system.store === "database" && backends === undefined ? database.createStore(host, version) : undefined;
     this.host = host;
     this.tier = system.tiers[level] as Tier;
-    this.#name = `${hostName} (pid ${pid})`;
+    this.#name = `${hostName} (pid ${pid}, ${version})`;
+    this.#version = version;
     this.#environment = environment;
     this.#database = database;
-    this.#backend = backends && environment.connect(host, backends, true);
+    this.#backend = backends && environment.connect(version, host, backends, true);
     this.#server = createServer({
       id: system.hasFixedIds ? hostName : undefined,
       // The host's own clock stops in a crash. The server could then never close, and each seed would leak it.
       clock: environment.clock,
       random: environment.random,
       ...system.limits,
-      replyStore: store,
-      identify: ({ metadata }) => metadata.text("x-user"),
+      replyStore: backends === undefined ? (store ?? memoryReplyStore({ clock: environment.clock })) : undefined,
+      identify: ({ metadata }) => metadata.text("authorization"),
       onError: () => undefined,
     });
     if (this.#backend === undefined) {
-      const handlers = shopHandlers(environment, { name: this.#name, host, store, running: this.#running });
+      const handlers = shopHandlers(environment, { name: this.#name, version, host, store, running: this.#running });
       this.#server.handle(releases[release], handlers);
-    } else this.#server.handle(Shop, forward(this.#backend, Shop, { metadata: metadataForBackend }));
+    } else
+      this.#server.handle(
+        Shop,
+        forward(this.#backend, Shop, { metadata: (context) => metadataForBackend(context, version) }),
+      );
   }
 
   async listen(): Promise<void> {
+    const { transports } = this.#environment.libraries[this.#version];
     await this.#server.listen({ port, transport: transports[this.tier.protocol](this.host) });
   }
 
@@ -80,8 +89,8 @@ export class ServerProcess {
 }
 
 /** A backend sees one caller for both users, so only `forward` keeps their equal keys apart. */
-function metadataForBackend({ metadata }: Context): Record<string, string | undefined> {
-  return { "x-user": "gateway", "x-send": metadata.text("x-send") };
+function metadataForBackend(context: Context, version: Version): Record<string, string | undefined> {
+  return { authorization: "gateway", "x-send": context.metadata.text("x-send"), "x-route": routeOf(context, version) };
 }
 
 /** Whether a handler's call was cancelled by its caller or has timed out. A shutdown need not wait for it. */

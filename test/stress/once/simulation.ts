@@ -1,10 +1,9 @@
 // Searches for exceptions to "exactly once". A seed draws a scenario (scenario.ts), in which customers place orders at a
 // cluster while faults strike, on a simulated network and in virtual time. The resulting history must keep the
 // guarantees (checks.ts), except where the manual warns that it does not (exceptions.ts).
-import { replaceSystemClock } from "../../../packages/conformance/test/support/replace-system-clock.ts";
 import { Cluster } from "./cluster.ts";
 import { Customer } from "./customer.ts";
-import { Environment } from "./environment.ts";
+import { Environment, type Library } from "./environment.ts";
 import { FaultInjector } from "./fault-injector.ts";
 import type { History } from "./history.ts";
 import type { Order, Scenario } from "./scenario.ts";
@@ -14,11 +13,16 @@ const maxOrderMs = 120_000;
 /** The time in which a call that its caller has given up can still leave a queue, run and commit. */
 const aftermathMs = 1500;
 
-/** Runs a scenario. The same scenario always has the same history. */
-export async function simulate(scenario: Scenario): Promise<History> {
-  const environment = new Environment(scenario);
-  const { clock } = environment;
-  using _ = replaceSystemClock(clock);
+/**
+ * Runs a scenario. The same scenario always has the same history.
+ *
+ * @param earlier the release from which the scenario upgrades, if it does
+ */
+export async function simulate(scenario: Scenario, earlier?: Library): Promise<History> {
+  const environment = new Environment(scenario, earlier);
+  const { clock, libraries } = environment;
+  using _today = libraries.today.replaceSystemClock(clock);
+  using _earlier = earlier?.replaceSystemClock(clock);
   const cluster = new Cluster(environment);
   const faults = new FaultInjector(environment, cluster);
   environment.onMoment = (moment, server) => faults.onMoment(moment, server);

@@ -15,8 +15,7 @@ export function verdictOf(scenario: Scenario, history: History): Verdict {
   const verdict: Verdict = { failures: [], admittedBy: [] };
   for (const { text, repetition } of violationsOf(scenario, history)) {
     const exception =
-      repetition &&
-      exceptions.find(({ admits }) => admits({ first: repetition[0], second: repetition[1], history, scenario }));
+      repetition && exceptions.find(({ admits }) => admits({ first: repetition[0], second: repetition[1], scenario }));
     if (exception === undefined) verdict.failures.push(text);
     else verdict.admittedBy.push(exception);
   }

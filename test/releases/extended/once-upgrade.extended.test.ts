@@ -1,0 +1,3 @@
+import { testOnceDuringUpgrade } from "../once-upgrade.ts";
+
+testOnceDuringUpgrade(10_000);
