@@ -1,0 +1,3 @@
+import { testWrites } from "./suite.ts";
+
+testWrites(10_000);
