@@ -25,13 +25,15 @@ export const exceptions: readonly Exception[] = [
   },
   {
     rule: "the registry differs from a lease",
-    reason: "A value that the registry has refused stays in the lease, until a later update replaces it.",
+    reason: "If the registry refuses an update only after an outage, it also lacks the later updates of that outage.",
     admits: ({ hasRefusedMetadata }) => hasRefusedMetadata === true,
     example: {
       seed: 1,
       options: { registry: "remote" },
       events: [
-        { kind: "lease", variant: 5 },
+        { kind: "lease", variant: 4 },
+        { kind: "outage", gapMs: 100, forMs: 2000 },
+        { kind: "lease", variant: 5, gapMs: 100 },
         { kind: "lease", variant: 4, gapMs: 100 },
       ],
     },

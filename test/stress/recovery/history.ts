@@ -31,7 +31,7 @@ export interface Failure {
   readonly call?: Call;
   /** How long after its server had closed a handler started. */
   readonly lateMs?: number;
-  /** Whether the lease in question has metadata that the registry refuses. */
+  /** Whether only the weight differs, of a lease that has metadata which the registry refuses. */
   readonly hasRefusedMetadata?: boolean;
 }
 

@@ -35,6 +35,8 @@ export class EntrySlot {
   readonly #queued: WriteListener[] = [];
   /** Whether a write has ever failed without a refusal, and so may have taken effect. */
   hasLostWrite = false;
+  /** The latest entry that the server has accepted, even if it has lost it since. */
+  lastAccepted: RemoteEntry | undefined = undefined;
 
   get step(): SlotStep {
     const wanted = this.#wanted;
@@ -118,6 +120,7 @@ export class EntrySlot {
 
   /** The server has accepted a put. That counts for nothing if the session has ended since {@link onSent}. */
   onStored(stored: RemoteEntry): void {
+    this.lastAccepted = stored;
     if ("sent" in this.#copy) this.#copy = { state: "confirmed", sent: this.#copy.sent, stored };
   }
 

@@ -44,13 +44,11 @@ export async function checkRegistry(system: System): Promise<Failure[]> {
     const expected = isHeld
       ? [{ id: name, state: lease.state === "up" ? "up" : "draining", weight: lease.weight }]
       : [];
-    const [failure] = compare(
-      "the registry differs from a lease",
-      leases.filter(({ id }) => id === name),
-      expected,
-    );
-    if (failure !== undefined)
-      failures.push({ ...failure, hasRefusedMetadata: isHeld && lease.hasRefusedMetadata && server !== undefined });
+    const found = leases.filter(({ id }) => id === name);
+    const [failure] = compare("the registry differs from a lease", found, expected);
+    const hasOtherWeight = found.length === 1 && found[0]?.state === expected[0]?.state;
+    const hasRefusedMetadata = isHeld && lease.hasRefusedMetadata && server !== undefined && hasOtherWeight;
+    if (failure !== undefined) failures.push({ ...failure, hasRefusedMetadata });
   }
   return failures;
 }

@@ -7,8 +7,11 @@ export const leaseChanges = ["release", "drain", "stop serving", "serve", "weigh
 /** A lease that the application holds itself, with what the registry should list for it in the end. */
 export class OwnLease {
   state: "up" | "not serving" | "drained" | "gone" = "up";
+  /** The weight of the last update that has resolved. */
   weight = 1;
+  /** Whether an update with metadata that the registry refuses has resolved, as it does during an outage. */
   hasRefusedMetadata = false;
+  #lastWeight = 1;
   readonly #lease: Promise<Lease>;
 
   constructor(registry: Registry, id: string) {
@@ -33,12 +36,15 @@ export class OwnLease {
       case "serve":
         if (this.state === "not serving") this.state = "up";
         return lease.setServing(true);
-      case "weight":
-        this.weight++;
-        return lease.update({ weight: this.weight });
+      case "weight": {
+        const weight = ++this.#lastWeight;
+        await lease.update({ weight });
+        this.weight = weight;
+        return;
+      }
       case "refused metadata":
+        await lease.update({ metadata: { refused: "yes" } });
         this.hasRefusedMetadata = true;
-        return lease.update({ metadata: { refused: "yes" } });
     }
   }
 }
