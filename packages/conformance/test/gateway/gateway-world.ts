@@ -20,9 +20,6 @@ import { forwardOverFetch, replaceSystemClock } from "./over-fetch.ts";
 import { backHopOf, type GatewayRoute } from "./routes.ts";
 import { mountable } from "../support/mountable.ts";
 
-/** The metadata in which a gateway names the user whom it has identified. */
-const userHeader = "x-gateway-user";
-
 type User = string | { readonly id: string | number | bigint };
 
 /** Stands for a list of all names, since the tests choose those of their reply metadata at run time. */
@@ -47,6 +44,8 @@ export function gatewayWorld(route: GatewayRoute): World {
   const front = hops[route.front].front();
   const back = hops[backHopOf(route)].back(front.clock);
   const hasMetadata = !hops[backHopOf(route)].cannot.includes("metadata");
+  // Names the user whom the gateway has identified. On a WebSocket, `identify` gets only a call's credentials.
+  const userHeader = route.back === "websocket" ? "cookie" : "x-gateway-user";
   const restoreClock = route.back === "fetch" ? replaceSystemClock(front.clock) : undefined;
   const pairs = new Map<Server, Pair>();
   const clients: PipitClient[] = [];

@@ -21,8 +21,8 @@ const request = { text: "" };
 const traceparent = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-03";
 const details = [
   { typeUrl: "type.googleapis.com/google.rpc.BadRequest", value: new Uint8Array(20_000).fill(7) },
-  { typeUrl: "example.com/Empty", value: new Uint8Array() },
-  { typeUrl: "example.com/Empty", value: Uint8Array.of(8, 1) },
+  { typeUrl: "example.com/google.rpc.Help", value: new Uint8Array() },
+  { typeUrl: "example.com/google.rpc.Help", value: Uint8Array.of(8, 1) },
 ];
 
 /** Starts a server with these handlers, and returns a client of it. */

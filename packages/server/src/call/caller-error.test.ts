@@ -1,4 +1,4 @@
-// packages/conformance/test/guarantees/9-unexpected-errors.ts has the errors of calls that are still open.
+// packages/conformance/test/guarantees/9-unexpected-errors.ts has the rules that depend on the protocol.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
@@ -44,3 +44,26 @@ for (const [name, [act, expected]] of Object.entries(cases)) {
     }
   });
 }
+
+test("the text that RpcError.from has taken is only reported if its code is that of a fault", async (t) => {
+  const { call, reported } = await scriptedServer(t);
+  const reworded = RpcError.with(RpcError.from(outage), "Try later", {});
+  const seen = [
+    RpcError.from(outage),
+    RpcError.from(outage, "unavailable"),
+    RpcError.with(RpcError.from(outage), outage.message, {}),
+    reworded,
+    RpcError.from(new Error("Bad date"), "invalid_argument"),
+  ].map((thrown) => {
+    const { error } = call("unary", () => assert.fail(thrown));
+    return `${error?.code}: ${error?.message.replace(/, error id \w+$/, "")}`;
+  });
+  assert.deepEqual(seen, [
+    "internal: The handler failed",
+    "unavailable: The handler failed",
+    "internal: The handler failed",
+    "internal: Try later",
+    "invalid_argument: Bad date",
+  ]);
+  assert.deepEqual(reported, [outage, outage, outage, reworded]);
+});
