@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { Writer } from "@pipit/codec";
 import { SlabPool, slabBytes } from "./slab-pool.ts";
 import { WriteBuffer } from "./write-buffer.ts";
 
@@ -65,3 +66,42 @@ for (const second of ["item", "trailer"]) {
     assert.deepEqual(writes, [[0], [1], [2], [1, 2], [1, 2]]);
   });
 }
+
+const mib = 2 ** 20;
+/** Reserves spare room, as the encoder of text does. */
+const longText = {
+  encodeTo(writer: Writer): void {
+    writer.reserve(3 * mib);
+    writer.pos += mib;
+  },
+};
+
+test("a long message behind a long backlog keeps no spare room", () => {
+  const buffer = bufferOf(new SlabPool());
+  const written: Uint8Array[] = [];
+  buffer.attach({ write: (bytes: Uint8Array) => written.push(bytes), unsentBytes: 5 * mib } as never);
+  buffer.finishFrame(buffer.beginFrame(0), 0, longText, undefined, Infinity);
+  buffer.flush();
+  const start = buffer.beginFrame(0);
+  buffer.encode(longText, undefined, buffer.writer);
+  written.push(buffer.takeFrom(start, 5 * mib));
+  assert.deepEqual(
+    written.map((bytes) => bytes.buffer.byteLength),
+    [mib, mib],
+  );
+});
+
+test("long messages that are dropped, each with an error in its place, reuse one buffer", () => {
+  const buffer = bufferOf(new SlabPool());
+  buffer.attach({ write: () => false, unsentBytes: 5 * mib } as never);
+  const used = new Set<ArrayBufferLike>();
+  for (let turn = 0; turn < 5; turn++) {
+    const start = buffer.beginFrame(0);
+    buffer.encode(longText, undefined, buffer.writer);
+    used.add(buffer.writer.buffer);
+    buffer.dropFrom(start);
+    buffer.beginFrame(9);
+    buffer.flush();
+  }
+  assert.equal(used.size, 1);
+});

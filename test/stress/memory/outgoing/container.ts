@@ -27,16 +27,13 @@ interface Load {
   readonly delayMs?: number;
   readonly isStream?: boolean;
   readonly cacheMib?: number;
-  /** Whether the clients use all of `maxProcessUnsentBytes`. Replies above 64 KiB then fail on every connection. */
-  readonly usesWholeLimit?: boolean;
 }
 
 export const loads = {
   "large replies": { bytes: mib, callCount: 700 },
   "replies of a synchronous handler": { bytes: mib, callCount: 700, delayMs: 0 },
   "replies near the size limit": { bytes: 2900 * kib, callCount: 250 },
-  // Each client leaves four ninths of the room, and the errors of the refused calls take the last 2 MiB.
-  "replies of 31 KiB, on five connections": { bytes: 31 * kib, callCount: 4000, clientCount: 5, usesWholeLimit: true },
+  "replies of 31 KiB, on five connections": { bytes: 31 * kib, callCount: 4000, clientCount: 5 },
   "replies of 60 KiB in one turn, on three connections": {
     bytes: 60 * kib,
     callCount: 4000,
@@ -45,8 +42,7 @@ export const loads = {
   },
   "large replies, on five connections": { bytes: mib, callCount: 300, clientCount: 5 },
   "large stream items": { bytes: mib, callCount: 700, isStream: true },
-  // The cache leaves the 300 MiB that docs/limits.md asks for.
-  "large replies, beside a cache": { bytes: mib, callCount: 700, cacheMib: 100 },
+  "large replies, beside a large cache": { bytes: mib, callCount: 700, cacheMib: 250 },
   "large replies of one turn": { bytes: mib, callCount: 700, delayMs: -1 },
 } as const satisfies Record<string, Load>;
 
@@ -141,8 +137,7 @@ export function testContainer(name: string, loadName: keyof typeof loads): void 
   const isIndistinct = protocol.lacks?.includes("multiplexing") === true;
   // Each further frozen client takes a part of the room that the others have.
   const largeBytes = load.clientCount === undefined ? mib : 256 * kib;
-  const largeSizes = load.usesWholeLimit ? [] : [largeBytes, largeBytes];
-  const healthySizes = isIndistinct ? [4000] : [4000, 50 * kib, ...largeSizes];
+  const healthySizes = isIndistinct ? [4000] : [4000, 50 * kib, largeBytes, largeBytes];
 
   test(`${name}: a server with 512 MiB survives unread ${loadName}, and serves others`, {
     skip: noSocketFiles,
