@@ -90,3 +90,11 @@ test("the work follows the memory of a value, and not its paths or its length", 
 test("an object that cannot be measured does not hide the rest of a value", () => {
   assert.equal(bytesOf([["ab"], Object.create(Map.prototype), ["cde"]]), 5);
 });
+
+test("a value is opaque if it contains a getter, a function, a Proxy or an instance of a class", () => {
+  const getter = Object.defineProperty({}, "text", { enumerable: true, get: () => "" });
+  const hiding = [getter, { toJSON: () => "" }, new Proxy({}, {}), new URL("file:///"), new (class extends Map {})()];
+  for (const value of hiding) assert.equal(estimateSize([{ value }]).isOpaque, true);
+  const plain = [Object.create(null), new Date(), Buffer.alloc(1), new Map([[1, new Set()]])];
+  assert.equal(estimateSize({ plain }).isOpaque, false);
+});

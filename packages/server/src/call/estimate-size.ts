@@ -17,6 +17,17 @@ const maxNameLength = 32;
  */
 const counted = /* @__PURE__ */ new WeakSet<object>();
 
+/** The prototypes of objects that hide no data. */
+const plainPrototypes = /* @__PURE__ */ new Set<unknown>([
+  null,
+  Object.prototype,
+  Array.prototype,
+  Map.prototype,
+  Set.prototype,
+  // oxlint-disable-next-line no-restricted-globals -- only the prototype, not the time
+  Date.prototype,
+]);
+
 let isProxy: ((value: object) => boolean) | undefined;
 
 /** What a value takes. */
@@ -28,6 +39,8 @@ export interface Size {
    * Infinity if it has too many objects to measure.
    */
   heapBytes: number;
+  /** Whether it may have data that was not measured: it contains a getter, a function, a Proxy or an instance of a class. */
+  isOpaque: boolean;
 }
 
 /** The state of one estimate. */
@@ -47,15 +60,17 @@ export function estimateSize(value: unknown): Size {
     isProxy ??= (loadBuiltin("node:util") as { types: { isProxy: (value: object) => boolean } }).types.isProxy;
   } catch {
     // A runtime without Node's modules does not report its memory either, so no reply is refused there.
-    return { bytes: 0, heapBytes: 0 };
+    return { bytes: 0, heapBytes: 0, isOpaque: false };
   }
-  const walk: Walk = { bytes: 0, heapBytes: 0, pending: [], objectCount: 0 };
+  const walk: Walk = { bytes: 0, heapBytes: 0, isOpaque: false, pending: [], objectCount: 0 };
   add(walk, value);
   for (let object = walk.pending.pop(); object !== undefined; object = walk.pending.pop()) {
-    if (isProxy(object)) grow(walk, scalarBytes, scalarBytes);
-    else measure(walk, object);
+    if (isProxy(object)) {
+      walk.isOpaque = true;
+      grow(walk, scalarBytes, scalarBytes);
+    } else measure(walk, object);
   }
-  return { bytes: walk.bytes, heapBytes: walk.heapBytes };
+  return { bytes: walk.bytes, heapBytes: walk.heapBytes, isOpaque: walk.isOpaque };
 }
 
 function add(walk: Walk, value: unknown): void {
@@ -70,6 +85,7 @@ function add(walk: Walk, value: unknown): void {
 
 function measure(walk: Walk, object: object): void {
   grow(walk, 0, objectBytes);
+  walk.isOpaque ||= !plainPrototypes.has(Object.getPrototypeOf(object)) && !ArrayBuffer.isView(object);
   try {
     addContents(walk, object);
   } catch {
@@ -103,7 +119,9 @@ function addElements(walk: Walk, list: readonly unknown[]): void {
 function addFields(walk: Walk, object: object, keys: readonly string[]): void {
   for (const key of keys) {
     if (key.length > maxNameLength) add(walk, key);
-    add(walk, Object.getOwnPropertyDescriptor(object, key)?.value);
+    const field = Object.getOwnPropertyDescriptor(object, key);
+    walk.isOpaque ||= field?.get !== undefined || typeof field?.value === "function";
+    add(walk, field?.value);
   }
 }
 

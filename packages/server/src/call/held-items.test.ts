@@ -11,7 +11,7 @@ const hugeItem = () => ({ rows: new Array<string>(Math.ceil(heapStatistics().lim
 
 test("one item that links to a large cache leaves room for others, but a connection holds only two such items", () => {
   const source = { running: 0 } as CallSource;
-  const held = [hugeItem(), { text }, hugeItem(), hugeItem()].map((item) => holdItem(source, item));
+  const held = [hugeItem(), { text }, hugeItem(), hugeItem()].map((item) => holdItem(source, item, () => item));
   for (const release of held) if (typeof release === "function") release();
   assert.deepEqual(held.map(isRpcError), [false, false, false, true]);
 });

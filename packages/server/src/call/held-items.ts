@@ -5,7 +5,7 @@
 import { MemoryAccount, type UnsentReplies } from "@pipit/connection/internal";
 import { type CallSource, RpcError } from "@pipit/core";
 import { heapStatistics } from "@pipit/core/internal";
-import { estimateSize } from "./estimate-size.ts";
+import { estimateSize, type Size } from "./estimate-size.ts";
 
 /** An item that takes at most this much of the heap is always kept. */
 const alwaysKeptHeapBytes = 4 * 1024;
@@ -18,10 +18,11 @@ let heapLimit = 0;
  * Counts an item until the returned function is called. The items of a connection may take as much of a quarter of the
  * heap as is left, and so half of it.
  *
+ * @param asReceived returns the item as its client will get it. Called only if the item may hide data
  * @returns an error instead if the server cannot afford to keep the item
  */
-export function holdItem(source: CallSource, item: unknown): (() => void) | RpcError {
-  const size = estimateSize(item);
+export function holdItem(source: CallSource, item: unknown, asReceived: () => unknown): (() => void) | RpcError {
+  const size = sizeOf(item, asReceived);
   const { bytes } = size;
   const replies = unsentRepliesOf(source);
   const own = heapOfConnections.get(source) ?? 0;
@@ -44,6 +45,19 @@ export function holdItem(source: CallSource, item: unknown): (() => void) | RpcE
   }
   count(1);
   return () => count(-1);
+}
+
+/** Only encoding finds the data behind getters and private fields, so an item that may have some is measured both ways. */
+function sizeOf(item: unknown, asReceived: () => unknown): Size {
+  const size = estimateSize(item);
+  if (!size.isOpaque) return size;
+  try {
+    const { bytes, heapBytes } = estimateSize(asReceived());
+    return { ...size, bytes: Math.max(size.bytes, bytes), heapBytes: Math.max(size.heapBytes, heapBytes) };
+  } catch {
+    // The stream fails with this error when the item is sent.
+    return size;
+  }
 }
 
 /** The unsent replies of a connection; undefined if its transport does not count them. */
