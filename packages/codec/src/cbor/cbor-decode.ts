@@ -15,7 +15,7 @@ import { hadTooManyHeavyValues, heavyValuesSoFar, recountHeavyValues } from "../
  */
 export function readCbor(from: CborInput, stop: number, views: boolean): unknown {
   const heavyBefore = heavyValuesSoFar();
-  const { wordsLeft } = decodedSize;
+  const { wordsLeft, keysLeft, objectsLeft } = decodedSize;
   try {
     open(from, stop, views);
     const value = readMessage();
@@ -27,8 +27,11 @@ export function readCbor(from: CborInput, stop: number, views: boolean): unknown
     const at = faultPos;
     const fault =
       error instanceof RangeError && !/call stack/.test(error.message) ? new Fault("limit", error.message) : error;
-    if (!hadTooManyHeavyValues() && decodedSize.wordsLeft >= 0) {
-      decodedSize.wordsLeft = wordsLeft;
+    if (
+      !hadTooManyHeavyValues() &&
+      Math.min(decodedSize.wordsLeft, decodedSize.keysLeft, decodedSize.objectsLeft) >= 0
+    ) {
+      Object.assign(decodedSize, { wordsLeft, keysLeft, objectsLeft });
       recountHeavyValues(heavyBefore);
       try {
         open(from, stop, views);

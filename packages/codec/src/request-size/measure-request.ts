@@ -1,6 +1,7 @@
 // Tested in test/integration/validation/request-values.test.ts.
 import type { StandardSchemaV1 } from "../engine/types.ts";
 import { isSmallIndex, mayBeIndex } from "../support/own-properties.ts";
+import { keptPartsOf, TooManyParts } from "./kept-parts.ts";
 import { type Layout, Outline, type Position } from "./positions.ts";
 
 /** What one walk over a decoded request finds out before its validator runs. */
@@ -15,6 +16,8 @@ export interface RequestSize {
   readonly isLarge: boolean;
   /** Whether an object has a property that is `undefined`. */
   readonly hasUndefined: boolean;
+  /** The limit on the parts that its schema keeps, if the request would exceed it. The counts are then incomplete. */
+  readonly exceededParts?: number;
 }
 
 /** A request with more fields and items is large. An object counts as ten, since it may have an issue for each field. */
@@ -36,11 +39,24 @@ const indexesPerValue = 128;
  * Measures a decoded request for the schemas that will validate it. With several, the highest count applies.
  *
  * @param maxValues the count at which to stop
+ * @param heapBytes the heap limit of the process
  */
-export function measureRequest(schemas: readonly StandardSchemaV1[], request: unknown, maxValues: number): RequestSize {
+export function measureRequest(
+  schemas: readonly StandardSchemaV1[],
+  request: unknown,
+  maxValues: number,
+  heapBytes: number,
+): RequestSize {
   const size = { values: 0, waitingValues: 0, objects: 0, isLarge: false, hasUndefined: false };
   for (const schema of schemas) {
-    const walk = measureFor(schema, request, maxValues);
+    let walk: RequestSize;
+    try {
+      walk = measureFor(schema, request, maxValues, heapBytes);
+    } catch (error) {
+      if (!(error instanceof TooManyParts)) throw error;
+      outlines.delete(schema);
+      return { ...size, isLarge: true, exceededParts: error.maxParts };
+    }
     size.values = Math.max(size.values, walk.values);
     size.waitingValues = Math.max(size.waitingValues, walk.waitingValues);
     size.objects = Math.max(size.objects, walk.objects);
@@ -52,9 +68,9 @@ export function measureRequest(schemas: readonly StandardSchemaV1[], request: un
 
 const outlines = /* @__PURE__ */ new WeakMap<StandardSchemaV1, Outline>();
 
-function measureFor(schema: StandardSchemaV1, request: unknown, maxValues: number): RequestSize {
+function measureFor(schema: StandardSchemaV1, request: unknown, maxValues: number, heapBytes: number): RequestSize {
   const kept = outlines.get(schema);
-  const outline = kept ?? new Outline(schema);
+  const outline = kept ?? new Outline(schema, keptPartsOf(schema, heapBytes));
   const walk = new Walk(maxValues);
   walk.visit(request, outline.root, 0);
   if (!outline.isFull) {
@@ -63,7 +79,11 @@ function measureFor(schema: StandardSchemaV1, request: unknown, maxValues: numbe
   }
   // What earlier requests have read into the outline must not change the count of this one.
   outlines.delete(schema);
-  return kept === undefined ? walk : measureFor(schema, request, maxValues);
+  if (kept !== undefined) return measureFor(schema, request, maxValues, heapBytes);
+  // The validator would make and keep the parts that were left unread.
+  if (outline.keptParts !== undefined && outline.keptParts.count > 0)
+    throw new TooManyParts(outline.keptParts.maxParts);
+  return walk;
 }
 
 /** Every validated request takes this walk, so it reads each value once, and allocates nothing. */

@@ -6,6 +6,7 @@
  * schema makes of a value: its omitted fields, the members of its union, and its checks.
  */
 import type { StandardSchemaV1 } from "../engine/types.ts";
+import type { KeptParts } from "./kept-parts.ts";
 import { type Mode, type Part, readerOfSchema, type SchemaReader } from "./read-schema.ts";
 
 /** What a default counts where nothing is collected. It takes about a tenth of the memory of an issue. */
@@ -26,6 +27,8 @@ const valuesPerPreprocessedByte = 1 / 8;
 const maxDefaultDepth = 4;
 /** Ends each search in an endless schema. */
 const maxParts = 1000;
+/** Ends a search sooner if the library keeps what it reads, which would use up the room for requests. */
+const maxKeptPartsOfSearch = 250;
 /** Bounds the memory of an endless schema's positions. Further ones are unread. */
 const maxPositions = 10_000;
 /** Bounds the parts inside lazy schemas that an outline keeps. Further lazy schemas are unread. One of Zod 3 takes 3 kB. */
@@ -213,6 +216,8 @@ export class Outline {
   readonly root: Position;
   /** Whether a part was left unread to bound the outline's memory. */
   isFull = false;
+  /** Set if the library keeps every part that is read. */
+  readonly keptParts: KeptParts | undefined;
   readonly #reader: SchemaReader;
   readonly #parts = new WeakMap<object, Part & { readonly id: number }>();
   readonly #widths = new Map<Part, number>();
@@ -223,7 +228,9 @@ export class Outline {
   #unread: Position | undefined;
   #nextId = 0;
 
-  constructor(schema: StandardSchemaV1) {
+  /** @throws TooManyParts, as do all methods of an outline and of its positions. The outline is then unusable */
+  constructor(schema: StandardSchemaV1, keptParts: KeptParts | undefined) {
+    this.keptParts = keptParts;
     this.#reader = readerOfSchema(schema);
     this.root = this.positionOf([this.#reader.root], this.#reader.mode);
   }
@@ -235,7 +242,7 @@ export class Outline {
     const name = `${outerMode} ${schemas.map((schema) => this.#read(schema).id).join()}`;
     let position = this.#positions.get(name);
     if (position !== undefined) return position;
-    if (this.#positions.size >= maxPositions) {
+    if (this.#positions.size >= Math.max(maxPositions, this.keptParts?.maxParts ?? 0)) {
       this.isFull = true;
       return (this.#unread ??= new Position(this, [unreadSchema], "waits"));
     }
@@ -262,7 +269,8 @@ export class Outline {
     const parts = new Set(ownParts);
     let [mayWait, childMayWait, isRecursive] = [false, false, false];
     for (const part of parts) {
-      if (parts.size > maxParts) return { mayWait: true, waitsInRecursion: true };
+      if (parts.size > maxParts || (this.keptParts?.count ?? 0) > maxKeptPartsOfSearch)
+        return { mayWait: true, waitsInRecursion: true };
       if (part.mayWait === true && part.isUnread === true && ownParts.has(part))
         return { mayWait: true, waitsInRecursion: true };
       mayWait ||= part.mayWait === true;
@@ -313,6 +321,7 @@ export class Outline {
   #read(schema: object): Part & { readonly id: number } {
     let part = this.#parts.get(schema);
     if (part === undefined) {
+      this.keptParts?.assertReadable(schema);
       let read: Part;
       try {
         read = schema === unreadSchema ? { isUnread: true } : this.#reader.read(schema);
@@ -321,6 +330,7 @@ export class Outline {
         // A getter of the user has thrown. The validator reports that if a value needs it.
         read = {};
       }
+      this.keptParts?.add(schema, read.fields, [...(read.inner ?? []), ...childrenOf(read)].filter(isSchema));
       if (read.isLazy === true && this.#lazyParts.size >= maxLazyParts) {
         this.isFull = true;
         read = { ...read, inner: undefined, isUnread: true };
