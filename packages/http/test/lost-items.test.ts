@@ -117,11 +117,18 @@ test("a backend does not complete an upload that has lost items on its way to th
   assert.equal(ends.filter((end) => end === "complete").length, 1);
 });
 
-test("a probe has the call's metadata, so that a proxy admits it", async (t) => {
+test("a probe has the call's metadata only once a proxy has denied it without", async (t) => {
   const answer = ({ headers }: IncomingMessage) => (headers.authorization === "Bearer ada" ? undefined : 403);
+  const metadata = { authorization: "Bearer ada" };
   const { shop, kinds } = await behindProxy(t, intact, { answer });
-  await shop.upload(items, { metadata: { authorization: "Bearer ada" } });
-  assert.deepEqual(kinds(), ["probe", "counted"]);
+  await shop.upload(items, { metadata });
+  assert.deepEqual(kinds(), ["probe", "probe", "counted"]);
+  const open = await behindProxy(t, intact);
+  await open.shop.upload(items, { metadata });
+  assert.deepEqual(
+    open.requests.map(({ headers }) => headers.authorization),
+    [undefined, "Bearer ada"],
+  );
 });
 
 for (const status of [200, 204, 404, 415]) {

@@ -23,8 +23,8 @@ export interface UploadMethod extends ConnectMethod {
  * A Connect call with a stream of requests. The stream ends with the count of its items if the server takes that, so that
  * no handler completes an upload of which a proxy has dropped a part.
  *
- * It makes up to three exchanges: a probe if the connection does not know its server yet, the call, and the call as a plain
- * stream if a proxy has passed the counted one to a server of another kind.
+ * If the connection does not know its server yet, a probe precedes the call. If a proxy then passes the counted stream to a
+ * server of another kind, the call is resent as a plain stream.
  */
 export class ConnectUpload extends ConnectStream {
   lastItemBytes = 0;
@@ -54,17 +54,14 @@ export class ConnectUpload extends ConnectStream {
   }
 
   override begin(minCompressedBytes: number): this {
-    const { countSupport } = this.owner;
     this.prepareCompression(minCompressedBytes);
-    this.#mode = countSupport.mode;
-    if (this.#mode !== undefined) return this.start(undefined);
-    const probe = new CountProbe(this.method.probe, this, countSupport, (mode, error) => this.#open(mode, error));
-    return this.start(undefined, probe);
+    this.#mode = this.owner.countSupport.mode;
+    return this.start(undefined, this.#mode === undefined ? this.#probe(undefined) : this);
   }
 
   override fields(): readonly string[] {
     const { countedType, mediaType, format } = this.method;
-    const type = this.#mode?.isCounted === false ? mediaType : countedType;
+    const type = this.#mode?.isCounted === true ? countedType : mediaType;
     return ["content-type", format.typedResponse === undefined ? type : type + typedParameter, ...super.fields()];
   }
 
@@ -130,8 +127,17 @@ export class ConnectUpload extends ConnectStream {
     return super.finish();
   }
 
-  /** Starts the call's exchange after one that has run no handler, and may have failed with `cause`. */
-  #open(mode: UploadMode, cause?: RpcError): void {
+  #probe(callFields: readonly string[] | undefined): CountProbe {
+    const { probe: template, countedType } = this.method;
+    const support = this.owner.countSupport;
+    return new CountProbe({ template, countedType, callFields, support, onDone: (...end) => this.#open(...end) });
+  }
+
+  /**
+   * Starts the next exchange after one that has run no handler, and may have failed with `cause`. Without a `mode`, that is
+   * a probe with the call's headers.
+   */
+  #open(mode: UploadMode | undefined, cause?: RpcError): void {
     const { state, address } = this.owner.connection;
     this.#mode = mode;
     this.#isOpen = false;
@@ -143,7 +149,7 @@ export class ConnectUpload extends ConnectStream {
       );
     }
     try {
-      this.start(undefined);
+      this.start(undefined, mode === undefined ? this.#probe(this.ownFields) : this);
     } catch (error) {
       this.fail(RpcError.from(error), "no");
     }

@@ -1,7 +1,6 @@
 // Tested in packages/http/test/lost-items.test.ts.
 import type { Clock, RpcError } from "@pipit/core";
 import { fieldOf } from "@pipit/grpc/internal";
-import { mediaTypeOf } from "../rules/headers.ts";
 import type { ClientExchangeHandler, ExchangeFailure, RequestTemplate } from "./exchange.ts";
 
 /** How a request stream is sent. */
@@ -45,53 +44,61 @@ export class CountSupport {
   }
 }
 
-/** The call for which a probe is sent. The probe has its headers, so that proxies admit and route both alike. */
-type ProbingCall = Pick<ClientExchangeHandler, "fields" | "leftMs">;
-
-/** Called when a probe's exchange has ended, unless it was aborted. `error` is set if the exchange has failed. */
-type OnProbed = (mode: UploadMode, error?: RpcError) => void;
+/** What a probe asks, and who gets the result. */
+export interface ProbeOptions {
+  readonly template: RequestTemplate;
+  /** The media type of a counted request. */
+  readonly countedType: string;
+  /** The headers of the call. Undefined for a first probe, since a token or a request id may be valid only once. */
+  readonly callFields: readonly string[] | undefined;
+  readonly support: CountSupport;
+  /**
+   * Called when the exchange has ended, unless it was aborted. `mode` is undefined if the probe must be repeated with the
+   * call's headers. `error` is set if the exchange has failed.
+   */
+  readonly onDone: (mode: UploadMode | undefined, error?: RpcError) => void;
+}
 
 /** Asks a server whether it takes counted streams. */
 export class CountProbe implements ClientExchangeHandler {
   readonly template: RequestTemplate;
   readonly body: Uint8Array = new Uint8Array(0);
-  readonly #call: ProbingCall;
-  readonly #support: CountSupport;
-  readonly #onDone: OnProbed;
-  #mode = unconfirmedUpload;
+  /** The call aborts its probe at its own deadline. */
+  readonly leftMs: number = Number.POSITIVE_INFINITY;
+  readonly #options: ProbeOptions;
+  #mode: UploadMode | undefined = unconfirmedUpload;
 
-  constructor(template: RequestTemplate, call: ProbingCall, support: CountSupport, onDone: OnProbed) {
-    this.template = template;
-    this.#call = call;
-    this.#support = support;
-    this.#onDone = onDone;
-  }
-
-  get leftMs(): number {
-    return this.#call.leftMs;
+  constructor(options: ProbeOptions) {
+    this.template = options.template;
+    this.#options = options;
   }
 
   fields(): readonly string[] {
-    return this.#call.fields();
+    const { countedType, callFields = [] } = this.#options;
+    return ["content-type", countedType, ...callFields];
   }
 
   onResponse(status: number, fields: readonly string[]): void {
+    const { countedType, callFields, support } = this.#options;
+    if ((status === 401 || status === 403) && callFields === undefined) {
+      this.#mode = undefined;
+      return;
+    }
     // These describe one caller or one moment, and not the server.
     if (status === 401 || status === 408 || status === 429 || status >= 500) return;
-    const askedType = mediaTypeOf(fieldOf(this.fields(), "content-type"));
-    const isCounted = status === 204 && mediaTypeOf(fieldOf(fields, "accept-post")) === askedType;
+    const isCounted = status === 204 && fieldOf(fields, "accept-post") === countedType;
     // Go's server never says `keep-alive`. node:http does, and may lose an early response if it closes the connection.
     const closesConnection = isCounted && fieldOf(fields, "connection")?.toLowerCase() !== "keep-alive";
     this.#mode = { isCounted, closesConnection };
-    this.#support.remember(this.#mode);
+    support.remember(this.#mode);
   }
 
   onEnd(): void {
-    this.#onDone(this.#mode);
+    this.#options.onDone(this.#mode);
   }
 
   onError({ error }: ExchangeFailure): void {
-    this.#onDone(this.#mode, error);
+    this.#options.onDone(this.#mode, error);
   }
 
   onOpen(): void {}
