@@ -311,7 +311,41 @@ export const drainGuarantee: Guarantee = (it) => {
     await world.run(server.close({ graceMs: 20 }));
     await world.until(() => signal.aborted);
   });
+
+  it("a closing server waits for a one-way handler whose caller has disconnected", {
+    needs: ["one-way"],
+  }, async (world) => {
+    const { server, signal, finish } = await abandonOnewayCall(world);
+    let isClosed = false;
+    void server.close({ graceMs: 600_000 }).then(() => (isClosed = true));
+    await world.pass(world.isVirtual ? 5000 : 50);
+    assert.deepEqual({ isClosed, isAborted: signal.aborted }, { isClosed: false, isAborted: false });
+    finish();
+    await world.until(() => isClosed);
+  });
+
+  it("a one-way handler whose caller has disconnected is cancelled after graceMs", {
+    needs: ["one-way"],
+  }, async (world) => {
+    const { server, signal } = await abandonOnewayCall(world);
+    await world.run(server.close({ graceMs: 20 }));
+    await world.until(() => signal.aborted);
+  });
 };
+
+/** Starts a one-way handler that runs until `finish`, and closes its client. */
+async function abandonOnewayCall(world: World): Promise<{ server: Server; signal: AbortSignal; finish: () => void }> {
+  const [started, done] = [deferred<AbortSignal>(), deferred()];
+  const server = world.server().handle(Probe, {
+    note: (_: unknown, { signal }: Context) => (started.resolve(signal), done.promise),
+  } as never);
+  const client = world.client(await world.listen(server));
+  await world.run(client.call(Probe.methods.note, { text: "" }, { timeoutMs: 600_000 }));
+  const signal = await world.run(started.promise);
+  await world.run(client.close({ graceMs: 0 }));
+  await world.pass(50);
+  return { server, signal, finish: () => done.resolve() };
+}
 
 /** Starts a `once` handler that runs until `finish`, and resets its caller's connection. */
 async function abandonOnceCall(world: World): Promise<{ server: Server; signal: AbortSignal; finish: () => void }> {
