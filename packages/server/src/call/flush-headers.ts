@@ -10,14 +10,20 @@ import type { ServerCall } from "./server-call.ts";
 export function flushAtFirstWait(call: ServerCall, result: unknown): unknown {
   if (call.incoming.flushesHeaders !== true) return result;
   if (!isThenable(result)) return flushAtFirstRead(call, result);
+  const promise = Promise.resolve(result);
+  flushIfPending(call, promise);
+  return promise.then((items) => flushAtFirstRead(call, items));
+}
+
+/** The part of {@link flushAtFirstWait} for a handler's promise. The stream that it resolves with needs the rest. */
+export function flushIfPending(call: ServerCall, result: Promise<unknown>): void {
+  if (call.incoming.flushesHeaders !== true) return;
   // An async function that has not waited may return a generator, whose code has yet to run.
   const waiting = Symbol();
-  const promise = Promise.resolve(result);
-  Promise.race([promise, Promise.resolve(waiting)]).then(
+  Promise.race([result, Promise.resolve(waiting)]).then(
     (first) => first === waiting && flush(call),
     () => undefined,
   );
-  return promise.then((items) => flushAtFirstRead(call, items));
 }
 
 /** A generator runs up to its first `await` or `yield` during the first `next()`. */
@@ -36,6 +42,8 @@ function flushAtFirstRead(call: ServerCall, items: unknown): unknown {
 }
 
 function flush(call: ServerCall): void {
+  // A forwarded stream waits for the headers of its backend.
+  if (call.backendMetadata !== undefined) return call.incoming.beginSoon?.();
   try {
     call.sendMetadata();
   } catch (error) {

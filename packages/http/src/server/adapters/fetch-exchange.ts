@@ -103,7 +103,7 @@ class FetchExchange extends Exchange implements OwnedExchange {
       warned.add(router);
       emitWarning(
         `The stream ${methodPath(method)} has sent no response headers for a minute. Until it does, it sends no ` +
-          "heartbeats, and may outlive its client. Pass flushHeaders: true to httpHandler",
+          "heartbeats, and may outlive its client. Declare it with subscription: true, or pass flushHeaders: true to httpHandler",
       );
     };
     this.#stopHeadersTimer = router.options.clock.after(missingHeadersMs, warnOnce, { background: true });
