@@ -4,6 +4,7 @@ import { authentication } from "./authentication.ts";
 import { bufferOwnership } from "./buffer-ownership.ts";
 import { extraFields } from "./extra-fields.ts";
 import { interceptorMetadata } from "./interceptor-metadata.ts";
+import { interceptedStreams } from "./intercepted-streams.ts";
 import { interruptedStreams } from "./interrupted-streams.ts";
 import { lateServices } from "./late-services.ts";
 import { memoryLimits } from "./memory-limits.ts";
@@ -51,6 +52,7 @@ export const guarantees: readonly Guarantee[] = [
   bufferOwnership,
   extraFields,
   interceptorMetadata,
+  interceptedStreams,
   interruptedStreams,
   lateServices,
   memoryLimits,
