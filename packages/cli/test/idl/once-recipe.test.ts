@@ -36,18 +36,17 @@ test("a generated service that is declared again runs a duplicate once, and keep
   const { port } = await server.listen({ transport: [tcp(), grpc()] });
   t.after(() => server.close());
 
-  // A client that still has the generated contract sends its key too.
-  const contracts: UntypedService[] = [Payments, original.Payments];
   for (const transport of [tcp, grpc]) {
     const client = createClient({ target: `127.0.0.1:${port}`, transport: transport() });
     t.after(() => client.close());
-    for (const [index, contract] of contracts.entries()) {
-      const call = (method: string, options = {}) => client.call(contract.methods[method]!, { cents: 450 }, options);
-      const options = { idempotencyKey: `${transport.name} ${index}` };
-      const expected = { paymentId: paymentId + 1 };
-      const replies = [await call("charge", options), await call("charge", options), await call("last")];
-      assert.deepEqual(replies, [expected, expected, expected]);
-    }
+    const options = { idempotencyKey: transport.name };
+    const call = (contract: UntypedService, method: string, given = {}) =>
+      client.call(contract.methods[method]!, { cents: 450 }, given);
+    const charge = () => call(Payments, "charge", options);
+    const expected = { paymentId: paymentId + 1 };
+    assert.deepEqual([await charge(), await charge(), await call(Payments, "last")], [expected, expected, expected]);
+    // A client that still has the generated contract cannot know that its key has an effect.
+    await assert.rejects(async () => call(original.Payments, "charge", options), /Declare idempotency: "once"/);
   }
   assert.equal(emitWarning.mock.callCount(), 0);
 });
