@@ -1,7 +1,6 @@
 // Tested in test/integration/server/reply-store-option.test.ts.
 import type { Method } from "@pipit/core";
 import { methodPath } from "@pipit/core/internal";
-import type { ReplyClaim, ReplyStore } from "./reply-store.ts";
 
 /** Marks the handlers of `forward`. Registered, so that the server of another copy of Pipit finds it too. */
 const forwardMark = Symbol.for("pipit.forwards.1");
@@ -15,11 +14,6 @@ export function markForwarding<H extends object>(handler: H): H {
 export function isForwarding(handler: object): boolean {
   return forwardMark in handler;
 }
-
-const emptyClaim: ReplyClaim = { type: "claimed", commit() {}, release() {} };
-
-/** Stands in for the reply store of a server that forwards all its `once` methods. It lets every attempt pass. */
-export const noReplyStore: ReplyStore = { claim: () => emptyClaim };
 
 /** @throws TypeError if a `once` method among the handlers of a server without `replyStore` needs one */
 export function assertNeedsNoStore(
