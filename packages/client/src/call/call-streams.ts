@@ -3,6 +3,7 @@ import { isPrintableError, type ItemStream, TurnPacer } from "@pipit/core/intern
 import { WheelTimer } from "../time/wheel-timer.ts";
 import type { ClientCall } from "./client-call.ts";
 import { InputPump, type InputSink } from "./input-pump.ts";
+import { requestToSend } from "./request-to-send.ts";
 
 /** The request and reply streams of a streaming call, across its attempts, and the timeout of one without deadline. */
 export class CallStreams implements InputSink {
@@ -93,7 +94,7 @@ export class CallStreams implements InputSink {
 
   send(item: unknown): void {
     const stream = this.#call.dispatcher?.stream;
-    stream?.send(item);
+    stream?.send(requestToSend(this.#call.plan.sentMethod, item));
     (this.#pacer ??= new TurnPacer(this.#call.plan.core.clock, this)).countItem(stream?.lastItemBytes);
   }
 

@@ -10,6 +10,16 @@ export function withUnknown<T extends object>(message: T, fields: Uint8Array): T
   return message;
 }
 
+/** Throws for a field in `$unknown` that the receiver would read in place of the message's own. */
+export function failDeclaredField(field: number | string): never {
+  // Not `type`, after which an older version of the message would write the field.
+  fail(
+    "invalid",
+    `holds field ${field}, which the message declares. To move a value to a newer contract, encode it with its own ` +
+      "and decode it with the newer one",
+  );
+}
+
 /** Names are compared by at most this many characters, which bounds the cost of an error message. */
 const maxCompared = 64;
 

@@ -15,6 +15,6 @@ export function plainKindOf(value: object): "date" | "array" | "object" | undefi
 }
 
 /** Whether an object has a `toJSON` method, its own or an inherited one. */
-export function hasToJson(value: object): boolean {
+function hasToJson(value: object): boolean {
   return typeof (value as { toJSON?: unknown }).toJSON === "function";
 }

@@ -8,7 +8,7 @@ import type { IdlFormat } from "../../../cli/src/idl/format.ts";
 import { protoFormat } from "../../../cli/src/idl/proto/proto-format.ts";
 import { thriftFormat } from "../../../cli/src/idl/thrift/thrift-format.ts";
 import type { Untyped } from "../support/random-schemas.ts";
-import { fieldTypes, type SchemaKind, type TypeName } from "./field-types.ts";
+import { type FieldType, fieldTypes, type SchemaKind, type TypeName } from "./field-types.ts";
 
 /** The part of a call that carries the value. `once` is the reply of a call that is then repeated with its key. */
 export type Place = "request" | "reply" | "error" | "requestItem" | "replyItem" | "once";
@@ -33,29 +33,45 @@ export const blank = { text: "" };
 export const places: readonly Place[] = ["request", "reply", "error", "requestItem", "replyItem", "once"];
 
 /** The name of the method that carries a type in a place. */
-export function methodName(place: Place, type: TypeName): string {
+export function methodName(place: Place, type: string): string {
   return place + capitalized(type);
 }
 
 /** The name of the declared error whose data has a type. */
-export function errorName(type: TypeName): string {
+export function errorName(type: string): string {
   return `bad${capitalized(type)}`;
 }
 
+/** The types of a contract's messages, by name. */
+type Types = Readonly<Record<string, Omit<FieldType, "likely">>>;
+
 /** Builds the contracts for some types in both kinds of schema, and exports them. */
 export function exportedContracts(typeNames: readonly TypeName[]): Readonly<Record<SchemaKind, Contracts>> {
-  const thriftTypes = typeNames.filter((name) => fieldTypes[name].lacksThrift !== true);
+  return contractsOf(Object.fromEntries(typeNames.map((name) => [name, fieldTypes[name]])), "zod");
+}
+
+/** Builds the contracts in both kinds of schema. Both are served with the files that are exported from the codecs. */
+export function contractsFromCodecs(types: Types): Readonly<Record<SchemaKind, Contracts>> {
+  return contractsOf(types, "struct");
+}
+
+/** @param zodProtoSource the schemas from which the `.proto` of the Zod contract is exported */
+function contractsOf(types: Types, zodProtoSource: SchemaKind): Readonly<Record<SchemaKind, Contracts>> {
+  const thriftTypes = Object.fromEntries(Object.entries(types).filter(([, { lacksThrift }]) => lacksThrift !== true));
   const overThrift = (kind: Source): Declared => declare(kind, ["request", "reply", "error"], thriftTypes);
   // A `.thrift` file can be exported only from structs. The Zod contract is served with the same file.
   const thriftIdl = parseThrift(exported(thriftFormat, overThrift("thrift file"), "api.thrift"));
-  const contractsOf = (kind: SchemaKind): Contracts => {
-    const all = declare(kind, places, typeNames);
-    return {
-      proto: { service: all.service, idl: parseProto(exported(protoFormat, all, "api.proto")) },
-      thrift: { service: overThrift(kind).service, idl: thriftIdl },
-    };
+  const all = { zod: declare("zod", places, types), struct: declare("struct", places, types) };
+  const protoOf = (kind: SchemaKind): Proto => parseProto(exported(protoFormat, all[kind], "api.proto"));
+  const ofKind = (kind: SchemaKind, idl: Proto): Contracts => ({
+    proto: { service: all[kind].service, idl },
+    thrift: { service: overThrift(kind).service, idl: thriftIdl },
+  });
+  const structProto = protoOf("struct");
+  return {
+    zod: ofKind("zod", zodProtoSource === "zod" ? protoOf("zod") : structProto),
+    struct: ofKind("struct", structProto),
   };
-  return { zod: contractsOf("zod"), struct: contractsOf("struct") };
 }
 
 /** A service, and the names under which a module would export its schemas. */
@@ -67,7 +83,7 @@ interface Declared {
 /** The schemas of a contract, or the structs from which the `.thrift` file for both kinds is exported. */
 type Source = SchemaKind | "thrift file";
 
-function declare(kind: Source, somePlaces: readonly Place[], types: readonly TypeName[]): Declared {
+function declare(kind: Source, somePlaces: readonly Place[], types: Types): Declared {
   const names = new Map<unknown, string>();
   function message(name: string, fields: Untyped): Untyped {
     const schema: Untyped = kind === "zod" ? z.object(fields) : struct(fields);
@@ -78,9 +94,9 @@ function declare(kind: Source, somePlaces: readonly Place[], types: readonly Typ
   // Safe methods are retried, which shows a failure that one protocol mistakes for an outage.
   const idempotency = "safe";
   const methods: Record<string, Method> = {};
-  for (const type of types) {
-    const { isWholeMessage, inThriftFile, struct: codec } = fieldTypes[type];
-    const v = kind === "thrift file" ? (codec ?? inThriftFile) : fieldTypes[type][kind];
+  for (const [type, schemas] of Object.entries(types)) {
+    const { isWholeMessage, inThriftFile, struct: codec } = schemas;
+    const v = kind === "thrift file" ? (codec ?? inThriftFile) : schemas[kind];
     if (v === undefined) continue;
     const holder = (name: string): Untyped => (isWholeMessage ? v : message(name, { v }));
     const Holder = holder(`Has${capitalized(type)}`);
@@ -91,7 +107,7 @@ function declare(kind: Source, somePlaces: readonly Place[], types: readonly Typ
       error: unary(Blank, Blank, { idempotency, errors }),
       requestItem: clientStream(Holder, Blank),
       replyItem: serverStream(Blank, Holder),
-      once: unary(Blank, Holder, { idempotency: "once" }),
+      once: unary(Blank, Holder, { idempotency: "once", errors }),
     };
     for (const place of somePlaces) methods[methodName(place, type)] = byPlace[place];
   }

@@ -3,7 +3,9 @@ import {
   createClient,
   createServer,
   forward,
+  memoryReplyStore,
   type PipitClient,
+  type ReplyStore,
   type Server,
   type Service,
 } from "pipit";
@@ -32,6 +34,8 @@ export interface Deployment {
   /** A client of the native protocol to the same server, without the wiretap. */
   readonly nativeApi: Untyped;
   readonly traffic: Traffic;
+  /** The replies, and the data of errors, that the reply store was given. */
+  readonly stored: Buffer[];
   /** The handlers by method name, which each case sets. */
   readonly handlers: Map<string, Handler>;
   close(): Promise<void>;
@@ -53,7 +57,10 @@ export async function deploy(route: Route, contracts: Contracts, limits: SizeLim
   const forwarders: Untyped = {};
   for (const name of Object.keys(service.methods))
     forwarders[name] = (request: unknown, context: unknown) => handlers.get(name)?.(request, context);
-  const backend = createServer(mountable({ limits: limits.server, onError() {} })).handle(service, forwarders);
+  const stored: Buffer[] = [];
+  const backend = createServer(
+    mountable({ limits: limits.server, replyStore: recordingStore(stored), onError() {} }),
+  ).handle(service, forwarders);
   const clients: PipitClient[] = [];
   const server = route.back === undefined ? backend : await startGateway(route.back);
 
@@ -103,12 +110,32 @@ export async function deploy(route: Route, contracts: Contracts, limits: SizeLim
     api: connect(),
     nativeApi: nativeClient.service(service),
     traffic,
+    stored,
     handlers,
     async close() {
       await Promise.all(clients.map((client) => client.close()));
       await server.close({ graceMs: 0 });
       await backend.close({ graceMs: 0 });
       tap.close();
+    },
+  };
+}
+
+/** A memory store that also appends what it stores to `stored`. */
+function recordingStore(stored: Buffer[]): ReplyStore {
+  const store = memoryReplyStore();
+  return {
+    async claim(request) {
+      const claim = await store.claim(request);
+      if (claim.type !== "claimed") return claim;
+      return {
+        type: "claimed",
+        release: () => claim.release?.(),
+        commit(reply, thrown) {
+          stored.push(Buffer.from((reply.type === "reply" ? reply.bytes : reply.data) ?? []));
+          return claim.commit(reply, thrown);
+        },
+      };
     },
   };
 }

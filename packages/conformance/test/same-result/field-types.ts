@@ -16,7 +16,7 @@ export interface FieldType {
   /** Whether the type is that of the whole message, and not of its field `v`. */
   readonly isWholeMessage?: true;
   /** Whether a `.thrift` file cannot declare the type. */
-  readonly lacksThrift?: true;
+  readonly lacksThrift?: boolean;
   /** The values that a program is likely to give for this type, valid or not. The first is valid. */
   readonly likely: readonly [ValueName, ...ValueName[]];
 }

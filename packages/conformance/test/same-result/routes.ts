@@ -23,6 +23,8 @@ export interface Route {
   readonly scheme?: "http://" | "ws://";
   /** The places that the protocol or the client does not have. Those that Thrift lacks are not in its contract. */
   readonly lacks?: readonly Place[];
+  /** Whether the server passes on the fields in `$unknown`. */
+  readonly keepsUnknownFields?: boolean;
   /** If the route's server is a gateway: the route over which it forwards each call. */
   readonly back?: Route;
 }
@@ -47,7 +49,7 @@ export const routes: readonly Route[] = [
   { name: "fetch", encoding: "json", server: () => http(), client: "fetch", lacks: ["requestItem"] },
   { name: "the local client", encoding: "json", server: () => http(), client: "local", lacks: ["requestItem"] },
   { name: "plain JSON", encoding: "json", server: () => http(), client: "plain JSON", lacks: streams },
-  { name: "gRPC", encoding: "protobuf", server: ({ proto }) => grpc({ proto: proto.idl }) },
+  { name: "gRPC", encoding: "protobuf", keepsUnknownFields: true, server: ({ proto }) => grpc({ proto: proto.idl }) },
   { name: "gRPC-Web", encoding: "protobuf", server: httpWithProto, client: "gRPC-Web", lacks: streams },
   {
     name: "Connect",
@@ -63,21 +65,34 @@ export const routes: readonly Route[] = [
     client: ({ proto }) => http({ proto: proto.idl, encoding: "protojson" }),
     scheme: "http://",
   },
-  { name: "Thrift", encoding: "thrift", server: (contracts) => thrift({ idl: contracts.thrift.idl }) },
+  {
+    name: "Thrift",
+    encoding: "thrift",
+    keepsUnknownFields: true,
+    server: (contracts) => thrift({ idl: contracts.thrift.idl }),
+  },
   {
     name: "unframed compact Thrift",
     encoding: "thrift",
+    keepsUnknownFields: true,
     server: (contracts) => thrift({ idl: contracts.thrift.idl }),
     client: (contracts) => thrift({ idl: contracts.thrift.idl, framed: false, protocol: "compact" }),
   },
   {
     name: "Thrift over HTTP",
     encoding: "thrift",
+    keepsUnknownFields: true,
     server: (contracts) => thriftHttp({ idl: contracts.thrift.idl }),
     scheme: "http://",
   },
-  { name: "Dubbo", encoding: "hessian", server: () => dubbo({ protocol: "dubbo" }), lacks: streams },
-  { name: "Triple", encoding: "hessian", server: () => dubbo() },
+  {
+    name: "Dubbo",
+    encoding: "hessian",
+    keepsUnknownFields: true,
+    server: () => dubbo({ protocol: "dubbo" }),
+    lacks: streams,
+  },
+  { name: "Triple", encoding: "hessian", keepsUnknownFields: true, server: () => dubbo() },
 ];
 
 /** A route through a gateway. */

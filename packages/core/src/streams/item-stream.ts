@@ -8,6 +8,8 @@ export interface ItemStreamOwner {
   onStarted?(): void;
   /** Called when the stream's reader asks for an item while the queue is empty, and again if it still waits after one. */
   onWanted?(): void;
+  /** Converts an item when it is read. An exception ends the stream, and goes to the reader. */
+  readonly convert?: ((item: unknown) => unknown) | undefined;
   /** An item was read or dropped, so its bytes can be returned to the flow control window. */
   onConsumed(bytes: number): void;
   /** Called when the reader stops before the end of the stream. Called at most once, and never after the end. */
@@ -76,7 +78,7 @@ export class ItemStream<T> implements AsyncIterableIterator<T> {
     }
     this.#owner.onConsumed(bytes);
     if (this.wanted) this.#owner.onWanted?.();
-    taker(item instanceof DeferredItem ? this.#decode(item) : { value: item, done: false });
+    taker(this.#resultOf(item));
   }
 
   /** Ends the stream after the queued items. */
@@ -120,7 +122,7 @@ export class ItemStream<T> implements AsyncIterableIterator<T> {
     }
     if (this.waiting > 0) {
       const item = this.#shift();
-      return Promise.resolve(item instanceof DeferredItem ? this.#decode(item) : { value: item, done: false });
+      return Promise.resolve(this.#resultOf(item));
     }
     if (this.#over) return Promise.resolve({ value: undefined, done: true });
     if (this.#end !== undefined) return this.#leaveBy(this.#end);
@@ -145,10 +147,12 @@ export class ItemStream<T> implements AsyncIterableIterator<T> {
     return Promise.reject(error);
   }
 
-  /** Decodes a deferred item. If it is invalid, the reader gets the error, and the stream ends. */
-  #decode(item: DeferredItem): IteratorResult<T, undefined> | Promise<never> {
+  /** Decodes and converts an item. If it is invalid, the reader gets the error, and the stream ends. */
+  #resultOf(item: T): IteratorResult<T, undefined> | Promise<never> {
+    const { convert } = this.#owner;
     try {
-      return { value: item.decode() as T, done: false };
+      const decoded = item instanceof DeferredItem ? item.decode() : item;
+      return { value: (convert === undefined ? decoded : convert(decoded)) as T, done: false };
     } catch (error) {
       void this.return();
       return rejectCall(error);

@@ -30,7 +30,8 @@ import type {
 } from "../../match/plan.ts";
 import { writeBigint } from "../nodes/integers.ts";
 import { conversionOf } from "../nodes/well-known.ts";
-import { checkUnknown } from "../wire/unknown-fields.ts";
+import { createNodes } from "../nodes/create-nodes.ts";
+import { StructNode } from "../nodes/messages.ts";
 import { tagOf, Wire, wireTypeOf } from "../wire/wire-type.ts";
 import { insertLength } from "../wire/output.ts";
 
@@ -66,7 +67,8 @@ class EncoderGenerator {
     return this.source.functionFor(plan, maxBytesOf(plan), () => this.#members(plan));
   }
 
-  #members({ form, members, isStrict, acceptsDate }: MessagePlan): void {
+  #members(plan: MessagePlan): void {
+    const { form, members, isStrict, acceptsDate } = plan;
     const { source } = this;
     if (acceptsDate) source.line(`v=${source.external(toTimestamp)}(v);`);
     const values = source.bindMembers(form, members, isStrict);
@@ -75,6 +77,9 @@ class EncoderGenerator {
       .sort(([a], [b]) => a - b)
       .forEach(([, member, value]) => this.#member(member, value));
     if (!isStrict) return;
+    let node: StructNode | undefined;
+    const checkUnknown = (value: unknown): Uint8Array =>
+      (node ??= new StructNode(plan, createNodes())).checkUnknown(value);
     source.line(`const u=v.${unknownKey};if(u!==undefined){`);
     source.line(`G(p,${source.external(checkUnknown)}(u).length);B.set(u,p);p+=u.length;}`);
   }

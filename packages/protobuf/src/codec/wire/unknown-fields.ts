@@ -2,6 +2,7 @@
 import {
   chargeMemory,
   expected,
+  failDeclaredField,
   heavyWords,
   isBytes,
   unknownKey,
@@ -30,12 +31,23 @@ export function keepUnknown(message: unknown, bytes: Uint8Array, ranges: readonl
   return withUnknown(message as object, joined);
 }
 
-/** Returns the value of a `$unknown` property. Throws unless it is a sequence of whole Protobuf fields. */
-export function checkUnknown(value: unknown): Uint8Array {
+/**
+ * Returns the value of a `$unknown` property. Throws unless it is a sequence of whole Protobuf fields, all of which a
+ * decoder would skip.
+ *
+ * @param readField reads the value after a tag, and returns whether the message declares that field
+ */
+export function checkUnknown(value: unknown, readField: (from: Input, tag: number) => boolean): Uint8Array {
   try {
     if (!isBytes(value)) expected("bytes", value);
     const from = new Input(value, 0, value.length);
-    while (from.pos < from.end) from.skip(from.tag());
+    while (from.pos < from.end) {
+      const tag = from.tag();
+      const { pos } = from;
+      if (readField(from, tag)) failDeclaredField(tag >>> 3);
+      from.pos = pos;
+      from.skip(tag);
+    }
     return value;
   } catch (error) {
     throw withSegment(error, `.${unknownKey}`);

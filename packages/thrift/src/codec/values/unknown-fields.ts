@@ -7,15 +7,19 @@ import {
   chargeMemory,
   expected,
   fail,
+  failDeclaredField,
   heavyWords,
   isBytes,
   unknownKey,
-  withUnknown,
   withSegment,
+  withUnknown,
 } from "@pipit/codec/internal";
+import type { StructPlan } from "../../match/plan.ts";
 import { BinaryInput, BinaryOutput } from "../../protocol/binary.ts";
 import type { Input } from "../../protocol/input.ts";
 import type { Output } from "../../protocol/output.ts";
+import { wireTypeOf } from "../../protocol/wire-type.ts";
+import { byId } from "./members.ts";
 
 /** Collects the unknown fields of one struct while it is decoded. */
 export class UnknownFields {
@@ -48,9 +52,15 @@ export function unknownCase(fields: UnknownFields = new UnknownFields()): unknow
 
 /**
  * Returns a function that writes the next of the unknown `fields` whose ids are below `limit`, so that they keep their
- * place between the known ones. Undefined if `fields` is. `segment` is their path in error messages.
+ * place between the known ones. Undefined if `fields` is. `segment` is their path in error messages. The function
+ * throws for a field that a decoder of `plan` would read.
  */
-export function unknownWriter(out: Output, fields: unknown, segment: string): ((limit: number) => void) | undefined {
+export function unknownWriter(
+  out: Output,
+  plan: StructPlan,
+  fields: unknown,
+  segment: string,
+): ((limit: number) => void) | undefined {
   if (fields === undefined) return undefined;
   let from: BinaryInput | undefined;
   return (limit) => {
@@ -63,6 +73,8 @@ export function unknownWriter(out: Output, fields: unknown, segment: string): ((
           from.pos = start; // Leave this field for the next call.
           return;
         }
+        const declared = byId(plan).get(from.fieldId)?.member;
+        if (declared !== undefined && wireTypeOf(declared.value) === from.fieldType) failDeclaredField(from.fieldId);
         from.skipField(out);
       }
     } catch (error) {

@@ -17,6 +17,9 @@ import {
   union,
 } from "@pipit/codec";
 import { entityConverter } from "./convert-entities.ts";
+import { dataOf } from "./to-json.ts";
+
+const converterOf = (type: unknown) => entityConverter(type, { dataOf });
 
 const Card = struct({ card: string });
 const masked = { card: "**" };
@@ -40,17 +43,17 @@ const places: readonly [type: unknown, wrap: (value: object) => unknown][] = [
 test("an entity is converted wherever a type can hold it, and plain data is not copied", () => {
   for (const [type, wrap] of places) {
     const plain = wrap(masked);
-    assert.deepEqual(entityConverter(type)(wrap(entity)), plain);
-    assert.equal(entityConverter(type)(plain), plain);
+    assert.deepEqual(converterOf(type)(wrap(entity)), plain);
+    assert.equal(converterOf(type)(plain), plain);
   }
 });
 
 test("cbor({ toJSON: false }) keeps its instances", () => {
-  assert.equal(entityConverter(cbor({ toJSON: false }))(entity), entity);
+  assert.equal(converterOf(cbor({ toJSON: false }))(entity), entity);
 });
 
 test("a cycle that the type follows is refused", () => {
   const Link: Codec<{ next?: unknown }> = struct({ next: optional(lazy(() => Link)) }) as never;
   const link: { next?: unknown } = {};
-  assert.throws(() => entityConverter(Link)((link.next = link)), /cycle/);
+  assert.throws(() => converterOf(Link)((link.next = link)), /cycle/);
 });

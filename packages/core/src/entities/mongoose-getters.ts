@@ -2,10 +2,11 @@
  * Mongoose's `toJSON` can skip a field's `get` function. That function may mask the stored value or decrypt it, so
  * neither value is safe to send unless the schema chooses one. Tested in test/peers/extended/mongoose.test.ts.
  */
-import { type Fields, isObject, isPlainObject } from "./members.ts";
+import { EntityError } from "./entity-error.ts";
+import { type Fields, isObject, isPlainObject } from "./objects.ts";
 
 /** The members of Mongoose's classes that are read here. */
-interface Document {
+export interface Document {
   readonly $isMongooseDocumentPrototype: true;
   /** Set for the value of a nested path, such as `user.address`, which shares the schema and data of its document. */
   readonly $__isNested?: boolean;
@@ -58,7 +59,7 @@ interface Getter {
 /**
  * Checks the result of an entity's `toJSON`, and returns the data to send. Ignores objects that are not Mongoose's.
  *
- * @throws TypeError if the result may hold a stored value in place of the result of a `get` function
+ * @throws EntityError if the result may hold a stored value in place of the result of a `get` function
  */
 export function withGettersApplied(entity: object, json: unknown): unknown {
   // A map's `toJSON` converts its subdocuments with `toObject`, which skips all of their masks.
@@ -91,7 +92,7 @@ function checkDocumentsIn(stored: unknown, sent: unknown, inherited: Inherited, 
   } else if (stored.$__isNested === true) {
     const path = nestedGetterPath(stored);
     if (path !== undefined && gettersOption(stored.schema) !== false) {
-      throw new TypeError(
+      throw new EntityError(
         `toJSON skips the get function of the Mongoose field "${path}" if a virtual or a Mixed field holds a nested ` +
           "path. Copy the path's fields into a plain object",
       );
@@ -107,10 +108,10 @@ function checkDocumentsIn(stored: unknown, sent: unknown, inherited: Inherited, 
   ancestors.delete(stored);
 }
 
-/** @throws TypeError if the schema does not say whether to apply the `get` function of `path` */
+/** @throws EntityError if the schema does not say whether to apply the `get` function of `path` */
 function appliesGetters(option: boolean | undefined, path: string): boolean {
   if (option !== undefined) return option;
-  throw new TypeError(
+  throw new EntityError(
     `toJSON skips the get function of the Mongoose field "${path}". Give the schema the option ` +
       "toJSON: { getters: true }, or getters: false to send the stored value",
   );
@@ -119,7 +120,7 @@ function appliesGetters(option: boolean | undefined, path: string): boolean {
 /**
  * Returns the options that a document passes on to its children.
  *
- * @throws TypeError if the document has a `get` function, and they do not ensure that it applies
+ * @throws EntityError if the document has a `get` function, and they do not ensure that it applies
  */
 function checkOptions(document: Document, inherited: Inherited): Inherited {
   const { schema } = document;
@@ -138,8 +139,8 @@ function checkOptions(document: Document, inherited: Inherited): Inherited {
   return { toJson, isCustomized };
 }
 
-function skipped(path: string, reason: string): TypeError {
-  return new TypeError(`toJSON can skip the get function of the Mongoose field "${path}", ${reason}`);
+function skipped(path: string, reason: string): EntityError {
+  return new EntityError(`toJSON can skip the get function of the Mongoose field "${path}", ${reason}`);
 }
 
 function hasCustomToJson(document: Document): boolean {
@@ -151,7 +152,8 @@ function hasCustomToJson(document: Document): boolean {
   return document.toJSON !== prototype.toJSON;
 }
 
-function isDocument(value: unknown): value is Document {
+/** Whether a value is a Mongoose document, a subdocument or the value of a nested path. */
+export function isDocument(value: unknown): value is Document {
   return isObject(value) && (value as Partial<Document>).$isMongooseDocumentPrototype === true;
 }
 
@@ -159,7 +161,7 @@ function gettersOption({ options, base }: Schema): boolean | undefined {
   return options.toJSON?.getters ?? base?.options.toJSON?.getters;
 }
 
-const gettersBySchema = new WeakMap<Schema, readonly Getter[]>();
+const gettersBySchema = /* @__PURE__ */ new WeakMap<Schema, readonly Getter[]>();
 
 function gettersOf(schema: Schema): readonly Getter[] {
   const known = gettersBySchema.get(schema);
