@@ -1,12 +1,14 @@
-import { run } from "../../../../tooling/run.ts";
-import { installOnce } from "../../../../tooling/tools.ts";
+import { installLibraries } from "../../../../tooling/libraries.ts";
+import { installPostgres } from "../../../../tooling/postgres.ts";
+import { installPrisma7 } from "../../orms/installers.ts";
 
-const packages = ["class-transformer@0.5.1", "mongoose@8.24.15", "pg@8.23.1", "sequelize@6.37.8"];
+const packages = ["class-transformer@0.5.1", "drizzle-orm@0.45.4", "mongoose@8.24.15", "pg@8.23.1", "sequelize@6.37.8"];
 
-/** `VALUE_LIBRARIES` is a folder whose `node_modules` has the libraries. Sequelize needs a driver, but no database. */
+/** Installs PostgreSQL. `VALUE_LIBRARIES` is a folder whose `node_modules` has the libraries, and `PRISMA` one with Prisma. */
 export async function install(): Promise<Readonly<Record<string, string>>> {
-  const name = `masks-${packages.map((one) => one.split("@").at(-1)).join("-")}`;
   return {
-    VALUE_LIBRARIES: await installOnce(name, (to) => run("npm", ["install", "--prefix", to, "--no-save", ...packages])),
+    ...(await installPostgres()),
+    VALUE_LIBRARIES: await installLibraries("masks", packages),
+    PRISMA: await installPrisma7("prisma-7", ["@prisma/adapter-pg"], []),
   };
 }
