@@ -19,6 +19,9 @@ import { type Message, type PlannedCall, stalled, type Workload, workloadOf } fr
 const seeds = Number(process.env["GRPC_JS_SEEDS"] ?? 4);
 assert.ok(Number.isInteger(seeds) && seeds > 0, "GRPC_JS_SEEDS: expected a positive integer");
 
+/** UNKNOWN, DEADLINE_EXCEEDED, UNIMPLEMENTED, INTERNAL, UNAVAILABLE and DATA_LOSS. */
+const faultCodes = [2, 4, 12, 13, 14, 15];
+
 type Pause = (ms: number) => Promise<void>;
 
 /** Client and server. */
@@ -58,10 +61,16 @@ for (let seed = 0; seed < seeds / 2; seed++) {
     assert.deepEqual(await observe(scripts, pipitPeer, pipitPeer), expected);
   });
 
-  test(`seed ${seed}: grpc-js ends see no difference with a Pipit gateway between them`, async () => {
-    const scripts = scriptsOf(seed, 2500);
-    const expected = await observe(scripts, grpcJsPeer, grpcJsPeer);
-    assert.deepEqual(await observe(scripts, grpcJsPeer, grpcJsPeer, true), expected);
+  test(`seed ${seed}: grpc-js ends see no difference with a Pipit gateway between them, except in faults`, async () => {
+    const all = scriptsOf(seed, 2500);
+    const answers = all.filter(({ code }) => !faultCodes.includes(code));
+    const expected = await observe(answers, grpcJsPeer, grpcJsPeer);
+    assert.deepEqual(await observe(answers, grpcJsPeer, grpcJsPeer, true), expected);
+    const faults = all.filter(({ code }) => faultCodes.includes(code));
+    for (const { message, details } of (await observe(faults, grpcJsPeer, grpcJsPeer, true)).outcomes) {
+      assert.match(message, /^A nested call failed, error id \w+$/);
+      assert.equal(details, undefined);
+    }
   });
 }
 

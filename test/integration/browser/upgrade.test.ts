@@ -17,7 +17,7 @@ import {
   tcp,
   unary,
 } from "pipit";
-import { http, httpHandler, type HttpHandlerOptions } from "pipit/http";
+import { createLocals, http, httpHandler, type MountOptions } from "pipit/http";
 import { webSocket } from "pipit/http/client";
 import { tcpStreams } from "pipit/transport-tcp";
 import { warningsOf } from "../../../tooling/warnings.ts";
@@ -29,7 +29,7 @@ import { failure } from "./scenarios.ts";
 const Admin = service("browser.Admin", { tag: unary() });
 
 for (const place of ["shared port", "mounted"]) {
-  async function start(t: TestContext, httpOptions: HttpHandlerOptions = {}, serverOptions: ServerOptions = {}) {
+  async function start(t: TestContext, httpOptions: MountOptions = {}, serverOptions: ServerOptions = {}) {
     const { server } = labServer(serverOptions);
     server.handle(Admin, { tag: (_request, { tag }) => tag || "none" });
     t.after(() => server.close({ graceMs: 0 }));
@@ -49,6 +49,17 @@ for (const place of ["shared port", "mounted"]) {
       return { client, lab: client.service(Lab), admin: client.service(Admin) };
     };
     return { server, port, connect };
+  }
+
+  if (place === "mounted") {
+    test("the text of a fault that the locals have wrapped is only logged", async (t) => {
+      const locals = createLocals(() => Promise.reject(RpcError.from(new Error("db.internal is down"))));
+      const { lab } = (await start(t, { locals })).connect();
+      const warnings = await warningsOf(async () => {
+        assert.match((await failure(lab.echo({ text: "a" }))).message, /HTTP\/1.1 500 (?![^]*db\.internal)/);
+      });
+      assert.match(warnings.join(), /db\.internal/);
+    });
   }
 
   test(`an invalid or foreign handshake is rejected with its cause [${place}]`, async (t) => {

@@ -1,6 +1,6 @@
 import type { Duplex } from "node:stream";
 import { type EndOptions, isRpcError } from "@pipit/core";
-import { startPeerTimeout, warn } from "@pipit/core/internal";
+import { originOf, startPeerTimeout, warn } from "@pipit/core/internal";
 import { httpStatusOf } from "../../rules/codes.ts";
 import { type Rejection, rejectUpgrade } from "../../websocket/upgrade.ts";
 import type { Abortable } from "./node-connection.ts";
@@ -47,10 +47,14 @@ export class PendingUpgrade implements Abortable {
   }
 }
 
-/** As for a handler, only an `RpcError` that the hook itself has created is meant for the client. */
+/** As for a handler, only an `RpcError` that the hook itself has created is meant for the client, unless it wraps a fault. */
 function toRejection(thrown: unknown): Rejection {
   if (isRpcError(thrown) && thrown.record === undefined) {
-    return { status: httpStatusOf(thrown.code), message: thrown.message };
+    const status = httpStatusOf(thrown.code);
+    const origin = originOf(thrown);
+    if (origin === undefined || status < 500) return { status, message: thrown.message };
+    warn(origin.thrown);
+    return { status, message: "Internal error" };
   }
   warn(thrown);
   return { status: 500, message: "Internal error" };

@@ -82,12 +82,12 @@ for (const { version, scheme, protocol } of dubboProviders) {
       });
     }
 
-    await t.test("an exception that was written for the caller keeps its text, but not its cause", async () => {
+    await t.test("the text of a plain Exception is only logged, whatever it says", async () => {
       for (const kind of ["answer", "answer with a cause"]) {
-        assert.equal((await failureOf(orders.fail(kind))).serverMessage, "Sold out");
+        assert.equal((await failureOf(orders.fail(kind))).error, "exception");
+        assert.match(bridge.takeLog(), /Sold out/);
       }
-      bridge.assertNotSent([/PRIVATE/]);
-      assert.equal(bridge.takeLog(), "");
+      bridge.assertNotSent([/PRIVATE/, /Sold out/]);
     });
 
     await t.test("listed attachments pass, and one in Chinese does not fail a call that has run", async () => {

@@ -41,11 +41,10 @@ test("a page calls grpcio's server", { timeout: 300_000 }, async (t) => {
     bridge.assertNoTraces();
   });
 
-  await t.test("a status about the request arrives with its message and details", async () => {
+  await t.test("a status about the request arrives with its message, and without an undeclared detail", async () => {
     const { code, serverMessage, details } = await failureOf(greeter.sayHello({ name: "" }));
     assert.deepEqual([code, serverMessage], ["failed_precondition", "Who is it? 100 % ü"]);
-    const value = new TextEncoder().encode("\n\x04name");
-    assert.deepEqual(details, [{ typeUrl: "type.googleapis.com/peers.NameMissing", value }]);
+    assert.equal(details, undefined);
     bridge.assertNoTraces();
   });
 
