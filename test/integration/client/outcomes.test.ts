@@ -301,3 +301,34 @@ test("66 calls with the same idempotency key all get the same reply", async () =
   await clock.runUntil(client.close());
   await clock.runUntil(server.close({ graceMs: 0 }));
 });
+
+test("a connection's first message is limited by the server's limit, and not by the client's own", async () => {
+  // The client has credit for the smaller messages before the server's preface, and none for the larger ones.
+  for (const [clientBytes, serverBytes] of [
+    [100_000, 300_000],
+    [2_000_000, 3_000_000],
+  ] as const) {
+    const { clock, near, far } = scene();
+    const server = createServer({ clock, limits: { maxMessageBytes: serverBytes } }).handle(Probe, {
+      plain: () => ({ text: "ok" }),
+      async sum(items: AsyncIterable<unknown>) {
+        for await (const _ of items);
+        return { text: "ok" };
+      },
+    } as never);
+    const { port } = await clock.runUntil(server.listen({ transport: far }));
+    const connect = () =>
+      createClient({ target: `far:${port}`, transport: near, clock, limits: { maxMessageBytes: clientBytes } }).service(
+        Probe,
+      );
+    const [fits, tooLong] = [{ text: "x".repeat(serverBytes - 100) }, { text: "x".repeat(serverBytes + 1) }];
+    assert.deepEqual(await clock.runUntil(connect().plain(fits)), { text: "ok" });
+    assert.deepEqual(await clock.runUntil(connect().sum([fits])), { text: "ok" });
+
+    const probe = connect();
+    const [error, next] = await clock.runUntil(Promise.all([failure(probe.plain(tooLong)), probe.plain(fits)]));
+    assert.deepEqual([error.code, error.handled, next], ["resource_exhausted", "no", { text: "ok" }]);
+    assert.match(error.message, new RegExp(`the peer accepts at most ${serverBytes} `));
+    assert.equal((await clock.runUntil(failure(connect().sum([tooLong])))).code, "resource_exhausted");
+  }
+});
