@@ -1,7 +1,6 @@
 import { type CallOptions, type Method, systemRandom } from "@pipit/core";
-import { describeValue, getOrInsert, syncResult, toHex } from "@pipit/core/internal";
+import { describeValue, getOrInsert, plainOptions, syncResult, toHex } from "@pipit/core/internal";
 import { withAutomaticKey } from "../options/automatic-key.ts";
-import { plainOptions } from "../options/plain-options.ts";
 
 type Call = (request: unknown, options?: object) => Promise<unknown>;
 

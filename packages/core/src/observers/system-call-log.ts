@@ -1,5 +1,6 @@
 // Tested in test/integration/client-and-server/call-log.test.ts.
 import type { CallEnd, CallOptions } from "../contract/call-options.ts";
+import { plainOptions } from "../contract/plain-options.ts";
 import { checkOptions, type OptionNames } from "../support/check-options.ts";
 import { callLine, type LineStyle, type LoggedCall, unknownMethodLine } from "./call-log-line.ts";
 import type { Observer } from "./observer.ts";
@@ -73,15 +74,15 @@ export function callLog(options: CallLogOptions = {}): Observer & {
 /** Logs through the option `onEnd`, so that the caller gets the method's own promise or stream. */
 function withLog(call: ClientMethod, print: (call: LoggedCall) => void): ClientMethod {
   return (request, options) => {
+    const own = plainOptions(options ?? {});
     function onEnd(end: CallEnd): void {
       const { record, error } = end;
       const { service, method, elapsedMs, attempts } = record;
       print({ side: "client", service, method, elapsedMs, attempt: attempts.length, code: error?.code, error });
       // The client reports the rejection of an async callback only if it gets the promise.
-      return options?.onEnd?.(end);
+      return own.onEnd?.call(options, end);
     }
-    // A `Request` may serve as the options. Its signal is inherited, so spreading omits it.
-    return call(request, { ...options, signal: options?.signal, onEnd });
+    return call(request, { ...own, onEnd });
   };
 }
 

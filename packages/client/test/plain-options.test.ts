@@ -1,10 +1,18 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type CallOptions, service, unary } from "@pipit/core";
-import { scriptedClient } from "../../test/support/scripted-client.ts";
-import { broadcast, type ClientOptions, failback, failfast, failover, failsafe, type PipitClient } from "../index.ts";
-import { createQueries } from "../query/create-queries.ts";
-import { resumeStream } from "../strategies/resume-stream.ts";
+import { callLog, type CallOptions, service, unary } from "@pipit/core";
+import { scriptedClient } from "./support/scripted-client.ts";
+import {
+  broadcast,
+  type ClientOptions,
+  failback,
+  failfast,
+  failover,
+  failsafe,
+  type PipitClient,
+} from "../src/index.ts";
+import { createQueries } from "../src/query/create-queries.ts";
+import { resumeStream } from "../src/strategies/resume-stream.ts";
 
 const Bank = service("test.Bank", { pay: unary<string, string>({ idempotency: "once" }) });
 const { pay } = Bank.methods;
@@ -37,13 +45,15 @@ for (const [name, clientOptions, send] of [
   ["an interceptor", {}, (client, options) => call(withInterceptor(client), options)],
   ["a fallback", { fallback: () => "later" }, call],
   ["the options of its service", {}, (client, options) => client.service(Bank, options).pay("tea")],
+  ["callLog", {}, (client, options) => callLog().wrap(client.service(Bank)).pay("tea", options)],
   ["failover", { defaults }, (client, options) => failover(client, pay, "tea", options)],
   ["failfast", {}, (client, options) => failfast(client, pay, "tea", options)],
   ["failsafe", {}, (client, options) => failsafe(client, pay, "tea", options)],
   ["failback", {}, (client, options) => failback(client, pay, options).call("tea")],
   ["broadcast", {}, (client, options) => broadcast(client, pay, "tea", options)],
 ] satisfies [string, Partial<ClientOptions>, Send][]) {
-  test(`a call with ${name} uses the getters and methods of a class as options`, async () => {
+  test(`a call with ${name} uses the getters and methods of a class as options`, async (t) => {
+    t.mock.method(console, "log", () => undefined);
     const { client, clock, transport } = scriptedClient(clientOptions);
     const job = new Job();
     const reply = send(client, job);
