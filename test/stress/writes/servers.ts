@@ -7,9 +7,9 @@ import {
   RpcError,
   type Server,
 } from "pipit";
-import { memoryReplyStore, type ReplyStore } from "pipit/server";
-import { memoryDatabase } from "../../../packages/conformance/test/support/memory-database.ts";
+import { memoryReplyStore } from "pipit/server";
 import { Bank, type Call, type Environment, Files, type Item, type Run } from "./environment.ts";
+import { lockingDatabase } from "./locking-database.ts";
 import type { Fault } from "./scenario.ts";
 
 const port = 50_051;
@@ -20,12 +20,12 @@ export const targets: readonly string[] = hosts.map((host) => `${host}:${port}`)
 /** The two servers, and their faults. */
 export class Servers {
   readonly #environment: Environment;
-  readonly #database: ReplyStore | undefined;
+  readonly #database: ReturnType<typeof lockingDatabase> | undefined;
   readonly #latest = new Map<string, Server>();
 
   constructor(environment: Environment) {
     this.#environment = environment;
-    this.#database = environment.scenario.store === "database" ? databaseReplyStore(memoryDatabase()) : undefined;
+    this.#database = environment.scenario.store === "database" ? lockingDatabase() : undefined;
   }
 
   async start(): Promise<void> {
@@ -55,7 +55,7 @@ export class Servers {
 
   async #start(host: string): Promise<void> {
     const { clock, network, random, scenario, transport } = this.#environment;
-    const replyStore = this.#database ?? memoryReplyStore({ clock });
+    const replyStore = this.#database === undefined ? memoryReplyStore({ clock }) : databaseReplyStore(this.#database);
     const server = createServer({ clock, random, replyStore, onError: () => undefined }).use(this.#refuse);
     const write = (_: Item, context: Context): Promise<Item> => this.#run(host, context, []);
     const read = (items: AsyncIterable<Item>, context: Context): Promise<Item> => this.#run(host, context, items);
