@@ -1,4 +1,4 @@
-import type { PostgresPool } from "../postgres/pool.ts";
+import type { PostgresPool } from "./postgres-pool.ts";
 
 /**
  * Keeps a lost connection from ending the process. A connection that breaks between queries emits `error`, even before

@@ -1,5 +1,5 @@
 import { describeValue } from "@pipit/core/internal";
-import type { PostgresConnection, PostgresPool } from "./pool.ts";
+import type { PostgresConnection, PostgresPool } from "../guard/postgres-pool.ts";
 
 /** The client of Drizzle, Kysely, Prisma or TypeORM. */
 export type PostgresOrm = { $transaction(...args: never[]): unknown } | { transaction(...args: never[]): unknown };

@@ -6,7 +6,7 @@ import type { Lease } from "../guard/lease.ts";
 import { runGuarded } from "../guard/transaction-guard.ts";
 import { exhaustedPool } from "../guard/transaction-slots.ts";
 import type { Library } from "./orm.ts";
-import type { PostgresConnection, PostgresPool } from "./pool.ts";
+import type { PostgresConnection, PostgresPool } from "../guard/postgres-pool.ts";
 
 /** The database of a store. */
 export interface Database {
