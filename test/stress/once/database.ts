@@ -1,5 +1,5 @@
 import type { SimulatedHost } from "@pipit/simulation";
-import type { DatabaseReplyStore, ReplyRow } from "pipit";
+import { type DatabaseReplyStore, databaseReplyStore, type ReplyRow } from "pipit";
 import type { Environment } from "./environment.ts";
 import { ttlMs, type Version } from "./scenario.ts";
 
@@ -19,18 +19,25 @@ export interface Transaction {
 
 /** A database for several servers, with PostgreSQL's "read committed": an insert waits for an uncommitted equal id. */
 export class Database {
-  readonly #environment: Environment;
+  /** How often a store has found its key in a row of another release. */
+  replaysAcrossReleases = 0;
+  readonly #environment: Pick<Environment, "sleep" | "onMoment">;
   readonly #rows = new Map<string, ReplyRow>();
   /** The release that has committed each row. */
   readonly #writers = new WeakMap<ReplyRow, Version>();
   readonly #open = new Set<Transaction>();
 
-  constructor(environment: Environment) {
+  constructor(environment: Pick<Environment, "sleep" | "onMoment">) {
     this.#environment = environment;
   }
 
-  createStore(host: SimulatedHost, version: Version): DatabaseReplyStore<Transaction> {
-    return this.#environment.libraries[version].databaseReplyStore<Transaction>({
+  /** @param create the `databaseReplyStore` of the release `version` */
+  createStore(
+    host: SimulatedHost,
+    version: Version = "today",
+    create: typeof databaseReplyStore = databaseReplyStore,
+  ): DatabaseReplyStore<Transaction> {
+    return create<Transaction>({
       transaction: (run) => this.#transact(host, version, run),
       insert: (transaction, row) => this.#insert(transaction, row),
       find: (transaction, id) => this.#find(transaction, id),
@@ -77,7 +84,7 @@ export class Database {
     const existing = this.#find(transaction, row.id);
     if (existing !== undefined) {
       const writer = this.#writers.get(existing) ?? transaction.version;
-      if (writer !== transaction.version) this.#environment.history.replaysAcrossReleases++;
+      if (writer !== transaction.version) this.replaysAcrossReleases++;
       throw new Error("Duplicate key");
     }
     const holder = [...this.#open].find(({ rows }) => rows.has(row.id));

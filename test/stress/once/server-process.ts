@@ -29,13 +29,16 @@ export class ServerProcess {
   readonly #running = new Map<Run, AbortSignal>();
 
   constructor(environment: Environment, { hostName, pid, version, release, database }: ProcessOptions) {
-    const { createServer, forward, memoryReplyStore, releases, Shop } = environment.libraries[version];
+    const { createServer, databaseReplyStore, forward, memoryReplyStore, releases, Shop } =
+      environment.libraries[version];
     const { system } = environment.scenario;
     const level = system.tiers.findIndex(({ hosts }) => hosts.includes(hostName));
     const backends = system.tiers[level - 1];
     const host = environment.network.host(hostName);
     const store =
-      system.store === "database" && backends === undefined ? database.createStore(host, version) : undefined;
+      system.store === "database" && backends === undefined
+        ? database.createStore(host, version, databaseReplyStore)
+        : undefined;
     this.host = host;
     this.tier = system.tiers[level] as Tier;
     this.#name = `${hostName} (pid ${pid}, ${version})`;

@@ -42,6 +42,7 @@ export async function simulate(scenario: Scenario, earlier?: Library): Promise<H
     await visit(environment, savedOrders, (customer) => customer.resubmit());
   }
   await clock.runUntil(cluster.close());
+  environment.history.replaysAcrossReleases = cluster.database.replaysAcrossReleases;
   return environment.history;
 }
 

@@ -14,7 +14,7 @@ export function lockingDatabase(): Database {
     transaction(run, ...rest) {
       let end = (): void => undefined;
       const ended = new Promise<void>((resolve) => (end = resolve));
-      const result = database.transaction((writes) => (ends.set(writes, ended), run(writes)), ...rest);
+      const result = database.transaction((writes) => (ends.set(writes as object, ended), run(writes)), ...rest);
       return Promise.resolve(result).finally(end);
     },
     async insert(writes, row) {

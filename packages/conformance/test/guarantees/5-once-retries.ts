@@ -1,5 +1,15 @@
 import assert from "node:assert/strict";
-import { type Context, databaseReplyStore, forward, type PipitClient, RpcError, service, string, struct, unary } from "pipit";
+import {
+  type Context,
+  databaseReplyStore,
+  forward,
+  type PipitClient,
+  RpcError,
+  service,
+  string,
+  struct,
+  unary,
+} from "pipit";
 import { memoryReplyStore, type ReplyStore } from "pipit/server";
 import { memoryDatabase } from "../support/memory-database.ts";
 import { deferred, failure, outcome } from "../support/outcome.ts";
@@ -187,11 +197,12 @@ export const onceRetryGuarantee: Guarantee = (it) => {
       request.metadata.has("token") ? next(request) : Promise.reject(new RpcError("unauthenticated", "No token")),
     );
     const client = world.client(await world.listen(server));
-    client.use((request, send) => send(request).catch(() => (request.metadata.set("token", "new"), send(request))));
+    const { handled } = await world.run(failure(client.service(Shop).buy(tea)));
     // Behind a gateway, the backend's rejection proves nothing.
-    if (world.hasGateways) await world.run(outcome(client.service(Shop).buy(tea)));
-    else assert.deepEqual(await world.run(client.service(Shop).buy(tea)), { text: "order 1" });
-    assert.ok(orders.count <= 1);
+    assert.equal(handled, world.hasGateways ? "maybe" : "no");
+    if (world.hasGateways) return;
+    client.use((request, send) => send(request).catch(() => (request.metadata.set("token", "new"), send(request))));
+    assert.deepEqual(await world.run(client.service(Shop).buy(tea)), { text: "order 1" });
   });
 
   it('a server does not report handled: "no" once the handler has started', async (world) => {
