@@ -73,6 +73,8 @@ export async function secretFaults(
 ): Promise<string[]> {
   const { methods } = serviceOf(route, contracts);
   const deployment = await deploy(route, contracts);
+  // A third-party client applies no `toJSON`, and a WebSocket client masks its frames, so the wiretap cannot read them.
+  const checksRequests = !isThirdParty(route) && route.scheme !== "ws://";
   const found: string[] = [];
   try {
     for (const type of types) {
@@ -80,7 +82,7 @@ export async function secretFaults(
         const isRequest = place === "request" || place === "requestItem";
         const declared = place === "onceError" ? "once" : place;
         const isLacking = hopsOf(route).some(({ lacks }) => lacks?.includes(declared));
-        if (isLacking || !(methodName(declared, type) in methods) || (isRequest && isThirdParty(route))) continue;
+        if (isLacking || !(methodName(declared, type) in methods) || (isRequest && !checksRequests)) continue;
         const value = valueOf(type, isRequest);
         if (value === undefined) continue;
         const arrived = await send(deployment, place, type, { v: value[0] });

@@ -16,7 +16,7 @@ const files = testFolders()
   .filter((folder) => folder !== "test/repository")
   .flatMap(filesUnder)
   .filter((path) => path.endsWith(".test.ts") && !path.includes(".long."))
-  .filter((path) => /^import .* from "(zod|valibot|\.\/5-once-replays)/mu.test(textOf(path)));
+  .filter((path) => /^import .* from "(zod|valibot|\.\/5-once-replays|\.\/secrets)/mu.test(textOf(path)));
 
 describe(`with Valibot ${oldest.valibot}`, { concurrency: true }, () => {
   for (const { zod, only, except, failures } of runs) {
