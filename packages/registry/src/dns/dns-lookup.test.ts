@@ -23,23 +23,33 @@ test("SRV targets above the limit give one warning, and the best priority is kep
 });
 
 test("in a pod whose upstream DNS server fails, short and full names resolve", async () => {
-  const search = { domains: ["shop.svc.cluster.local", "cluster.local", "node.test"], ndots: 5 };
-  const resolver = fakeResolver();
-  resolver.fullNames = (name) => fullNames(name, search);
+  const resolver = resolverInPod();
   const host = "orders.shop.svc.cluster.local";
-  for (const name of ["orders.shop.svc", `${host}.node.test`, "db.example.com.node.test"]) {
+  for (const name of ["orders.shop.svc", "db.orders.shop", `${host}.node.test`, "db.example.com.node.test"]) {
     resolver.v4.set(name, "ESERVFAIL");
   }
-  resolver.v4.set(host, ["127.0.0.1"]).set("db.example.com", ["127.0.0.1"]);
+  resolver.v4.set(host, ["127.0.0.1"]).set(`db.${host}`, ["127.0.0.1"]).set("db.example.com", ["127.0.0.1"]);
   resolver.srv.set("_rpc._tcp.orders", "ESERVFAIL");
   resolver.srv.set(`_rpc._tcp.${host}`, [{ name: host, port: 1, priority: 0, weight: 1 }]);
-  for (const name of ["orders:1", "orders.shop.svc:1", "_rpc._tcp.orders", `${host}:1`, "db.example.com:1"]) {
+  const hosts = ["orders", "orders.shop.svc", "db.orders.shop", host, "db.example.com"];
+  for (const name of [...hosts.map((each) => `${each}:1`), "_rpc._tcp.orders"]) {
     const { endpoints } = await lookupOf(name, resolver).run();
     assert.deepEqual(
       endpoints?.map(({ id }) => id),
       ["127.0.0.1:1"],
       name,
     );
+  }
+});
+
+test("in a pod, a wildcard record in the node's search domain does not answer for a full name", async () => {
+  for (const [answer, expected] of [
+    [["127.0.0.1"], "127.0.0.1"],
+    ["ESERVFAIL", undefined],
+  ] as const) {
+    const resolver = resolverInPod();
+    resolver.v4.set("db.example.com", answer).set("db.example.com.node.test", ["127.0.0.9"]);
+    assert.equal((await lookupOf("db.example.com:1", resolver).run()).endpoints?.[0]?.host, expected);
   }
 });
 
@@ -65,6 +75,13 @@ test("the addresses of an SRV target share its weight", async () => {
   resolver.v4.set("big", ["127.0.0.0", "127.0.0.1"]).set("small", ["127.0.0.2"]);
   assert.deepEqual(await weights(), [90, 90, 10, 10], "targets with as many addresses keep their weights");
 });
+
+function resolverInPod(): ReturnType<typeof fakeResolver> {
+  const domains = ["shop.svc.cluster.local", "svc.cluster.local", "cluster.local", "node.test"];
+  const resolver = fakeResolver();
+  resolver.fullNames = (name) => fullNames(name, { domains, ndots: 5 });
+  return resolver;
+}
 
 function lookupOf(name: string, resolver: DnsResolver): DnsLookup {
   const options = { resolver, clock: fakeClock(), timeoutMs: 1000, resolvedNames: new ResolvedNames() };

@@ -29,12 +29,13 @@ test("the last search or domain line counts, and comments do not", () => {
   }
 });
 
-test("a name is first queried as it is if it has ndots dots, or ends in a search domain", () => {
+test("a name is first queried as it is if it has ndots dots, ends in a search domain, or may be a full host name", () => {
   const search = parseSearchDomains("search a.test b.test\noptions ndots:5");
   for (const [name, expected] of [
     ["quotes", ["quotes.a.test", "quotes.b.test", "quotes"]],
     ["quotes.shop", ["quotes.shop.a.test", "quotes.shop.b.test", "quotes.shop"]],
-    ["db.example.com", ["db.example.com.a.test", "db.example.com.b.test", "db.example.com"]],
+    ["_rpc._tcp.quotes", ["_rpc._tcp.quotes.a.test", "_rpc._tcp.quotes.b.test", "_rpc._tcp.quotes"]],
+    ["db.example.com", ["db.example.com", "db.example.com.a.test", "db.example.com.b.test"]],
     ["a.b.c.d.e.f", ["a.b.c.d.e.f", "a.b.c.d.e.f.a.test", "a.b.c.d.e.f.b.test"]],
     ["db.b.test", ["db.b.test", "db.b.test.a.test", "db.b.test.b.test"]],
     ["quotes.", ["quotes."]],

@@ -29,13 +29,26 @@ export function parseSearchDomains(text: string): SearchDomains {
 
 /**
  * Expands `name` with the search domains, in the query order of resolv.conf(5). A trailing dot marks a fully qualified
- * name. A name that already ends in a search domain, such as `orders.shop.svc.cluster.local`, is first queried as it is.
+ * name. There are two exceptions, both for the `ndots:5` of Kubernetes:
+ *
+ * - A name that already ends in a search domain, such as `orders.shop.svc.cluster.local`, is first queried as it is.
+ * - A host name with several dots, such as `db.example.com`, follows only the cluster's own domains. A pod also
+ *   inherits its node's domains, where a wildcard record would answer for every name.
  */
 export function fullNames(name: string, { domains, ndots }: SearchDomains): string[] {
   if (name.endsWith(".")) return [name];
-  const searched = domains.map((domain) => `${name}.${domain}`);
   const isFull = dotsIn(name) >= ndots || domains.some((domain) => name.endsWith(`.${domain}`));
-  return isFull ? [name, ...searched] : [...searched, name];
+  const mayBeFullHost = dotsIn(name) >= 2 && !name.startsWith("_");
+  const position = isFull ? 0 : mayBeFullHost ? countClusterDomains(domains) : domains.length;
+  return domains.map((domain) => `${name}.${domain}`).toSpliced(position, 0, name);
+}
+
+/**
+ * The number of search domains that the kubelet has put first: `NAMESPACE.svc.ZONE`, `svc.ZONE` and `ZONE`.
+ * https://kubernetes.io/docs/concepts/services-networking/dns-pod-service/#namespaces-of-services
+ */
+function countClusterDomains([namespace, services, zone]: readonly string[]): number {
+  return services === `svc.${zone}` && namespace?.endsWith(`.${services}`) === true ? 3 : 0;
 }
 
 /** The number of dots in a name. */
