@@ -49,6 +49,19 @@ test("a process's own changes show at once, and outdated lists do not undo them"
   assert.equal(await seen(), "");
 });
 
+test("an update costs no more after many recent updates", async (t) => {
+  const { lease, send, stored } = await open(t);
+  const stringify = t.mock.method(JSON, "stringify");
+  const counts: number[] = [];
+  for (let load = 0; load < 30; load++) {
+    stringify.mock.resetCalls();
+    await lease.update({ metadata: { load: String(load) } });
+    send([stored()]);
+    counts.push(stringify.mock.callCount());
+  }
+  assert.equal(counts.at(-1), counts[2]);
+});
+
 test("an own instance that the server omits is listed, unless it was removed on purpose", async (t) => {
   const { send, stored, seen } = await open(t);
   assert.equal(await seen(), "up 1");

@@ -27,10 +27,13 @@ export class OwnInstance implements LeaseEntry {
   accepted: Instance;
   #listing: OwnListing | undefined;
   #onServer: InstanceView | "absent" | "removed" = "absent";
-  /** The values that recent changes have replaced, which lists on their way may still have. */
-  readonly #replaced = new Set<{ readonly view: InstanceView }>();
-  /** The value that the first change since the latest list has replaced. That list stays outdated until the next. */
-  #replacedSinceList: InstanceView | undefined;
+  /**
+   * The values that recent changes have replaced, which lists on their way may still have. Maps the {@link keyOf} each
+   * to all keys of the latest change that has replaced it.
+   */
+  readonly #replaced = new Map<string, readonly string[]>();
+  /** The keys that the first change since the latest list has replaced. That list stays outdated until the next. */
+  #replacedSinceList: readonly string[] | undefined;
   #view: InstanceView | undefined;
 
   /** @param listing the latest listing before the registration, which can only be about an earlier instance */
@@ -43,13 +46,14 @@ export class OwnInstance implements LeaseEntry {
 
   /** Applies a change of the lease. Returns a function to call once new lists can be expected to have it. */
   change({ instance, draining }: Readonly<LeaseEntry>): () => void {
-    const replaced = { view: viewOf(this) };
-    this.#replaced.add(replaced);
-    this.#replacedSinceList ??= replaced.view;
+    const old = viewOf(this);
+    const keys = leaseFields.map((field) => keyOf(field, old[field]));
+    for (const key of keys) this.#replaced.set(key, keys);
+    this.#replacedSinceList ??= keys;
     this.instance = instance;
     this.draining = draining;
     return () => {
-      this.#replaced.delete(replaced);
+      for (const key of keys) if (this.#replaced.get(key) === keys) this.#replaced.delete(key);
     };
   }
 
@@ -77,13 +81,18 @@ export class OwnInstance implements LeaseEntry {
 
   #withOwnChanges(listed: InstanceView): InstanceView {
     const own = viewOf(this);
-    const replaced = Array.from(this.#replaced, ({ view }) => view).concat(this.#replacedSinceList ?? []);
-    const outdated = leaseFields.filter((field) =>
-      replaced.some((old) => textOf(old[field]) === textOf(listed[field])),
-    );
+    const outdated = leaseFields.filter((field) => {
+      const key = keyOf(field, listed[field]);
+      return this.#replaced.has(key) || this.#replacedSinceList?.includes(key) === true;
+    });
     const merged: InstanceView = { ...listed, ...Object.fromEntries(outdated.map((field) => [field, own[field]])) };
     return withState(merged, this.draining ? "draining" : merged.state);
   }
+}
+
+/** Identifies one value of one field. */
+function keyOf(field: (typeof leaseFields)[number], value: unknown): string {
+  return `${field} ${textOf(value)}`;
 }
 
 /** JSON with sorted keys, since a server may list metadata in any order. */
