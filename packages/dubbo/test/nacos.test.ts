@@ -70,6 +70,21 @@ for (const registerMode of ["all", "interface", "instance"] as const) {
   });
 }
 
+test("a process calls its own provider as soon as it serves again", { timeout }, async (t) => {
+  const { open } = await start(t);
+  const registry = open({ clock: stoppedClock });
+  await registry.watch(users)[Symbol.asyncIterator]().next();
+  const lease = await registry.register(provider("a", users, 1));
+  await lease.setServing(false);
+  // Once a later provider is listed, the registry has also received the change of its own.
+  await open().register(provider("b", users, 2));
+  await untilListed(registry, "a draining, b up", undefined, users);
+  const announced = lease.setServing(true);
+  const { instances } = await registry.list(users);
+  await announced;
+  assert.equal(instances.find(({ id }) => id === "a")?.state, "up");
+});
+
 for (const registerMode of ["interface", "instance"] as const) {
   test(`a change does not encode the other providers again, with registerMode ${registerMode}`, {
     timeout,

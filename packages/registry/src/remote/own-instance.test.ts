@@ -77,6 +77,18 @@ test("an own instance that the server omits is listed, unless it was removed on 
   }
 });
 
+for (const omitsDraining of [true, false]) {
+  test(`a removal ${omitsDraining ? "ends with" : "outlasts"} a drain, if omitsDraining is ${omitsDraining}`, async (t) => {
+    const { clock, lease, send, seen } = await open(t, { omitsDraining });
+    await lease.setServing(false);
+    send([], new Set(["a"]));
+    await lease.setServing(true);
+    assert.equal(await seen(), omitsDraining ? "up 1" : "");
+    await clock.advance(5_000);
+    assert.equal(await seen(), "", "the server still omits it");
+  });
+}
+
 test("the removal of an instance does not hide its successor", async (t) => {
   const { registry, lease, send, seen } = await open(t);
   await lease.release();
@@ -94,7 +106,7 @@ test("the server's copy of an unchanged instance gives no new snapshot", async (
 });
 
 /** Registers and watches the instance "a", at a server whose lists the test sends. */
-async function open(t: TestContext) {
+async function open(t: TestContext, traits?: Pick<RegistryDriver, "omitsDraining">) {
   const clock = fakeClock();
   let stored: RemoteEntry;
   let listener: WatchListener;
@@ -107,6 +119,7 @@ async function open(t: TestContext) {
   const driver: RegistryDriver = {
     server: "the server",
     ttlMs: 10_000,
+    ...traits,
     openSession: async () => session,
     watch(_service, given) {
       listener = given;

@@ -70,10 +70,15 @@ export class OwnInstance implements LeaseEntry {
     else if (this.#onServer !== "removed") this.#onServer = "absent";
   }
 
-  /** Returns the instance as snapshots list it, if they do. It is the same object while it is unchanged. */
-  view(): InstanceView | undefined {
+  /**
+   * Returns the instance as snapshots list it, if they do. It is the same object while it is unchanged.
+   *
+   * @param omitsDraining whether the server's lists show a drain as a removal, which is outdated once the drain has ended
+   */
+  view(omitsDraining: boolean): InstanceView | undefined {
     const onServer = this.#onServer;
-    if (onServer === "removed" && !this.draining) return undefined;
+    const hasReturned = omitsDraining && this.#replaced.has(keyOf("state", "draining"));
+    if (onServer === "removed" && !this.draining && !hasReturned) return undefined;
     const view = typeof onServer === "string" ? viewOf(this) : this.#withOwnChanges(onServer);
     if (this.#view === undefined || textOf(this.#view) !== textOf(view)) this.#view = view;
     return this.#view;
