@@ -211,6 +211,26 @@ test("a call that is cancelled during its probe sends nothing more", async (t) =
   assert.equal(kinds().includes("counted"), false);
 });
 
+test("an upload uses the socket of its probe", async (t) => {
+  const server = createShop(t);
+  const { port } = await server.listen({ transport: http() });
+  const client = createClient({ target: `127.0.0.1:${port}`, transport: http() });
+  t.after(() => client.close({ graceMs: 0 }));
+  await client.service(Shop).upload(items);
+  await client.service(Shop).upload(items);
+  assert.equal(server.stats().connections, 1);
+});
+
+for (const httpVersion of ["1.1", "2"] as const) {
+  test(`a client that closes during a probe completes its upload over HTTP/${httpVersion}`, async (t) => {
+    const { port } = await createShop(t).listen({ transport: http() });
+    const client = createClient({ target: `127.0.0.1:${port}`, transport: http({ httpVersion }) });
+    await client.service(Shop).echo({ text: "a" });
+    const ends = await Promise.all([client.service(Shop).upload(items), client.close({ graceMs: 60_000 })]);
+    assert.deepEqual(ends[0], { text: "abcd" });
+  });
+}
+
 /** Answers as a proxy does that admits only the paths of methods. */
 const hidingProbes = (one: IncomingMessage) => (isProbe(one) ? 404 : undefined);
 

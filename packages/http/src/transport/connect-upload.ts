@@ -129,8 +129,10 @@ export class ConnectUpload extends ConnectStream {
 
   #probe(callFields: readonly string[] | undefined): CountProbe {
     const { probe: template, countedType } = this.method;
-    const support = this.owner.countSupport;
-    return new CountProbe({ template, countedType, callFields, support, onDone: (...end) => this.#open(...end) });
+    const { countSupport: support, clock } = this.owner;
+    // Deferred by a turn, so that an HTTP/1.1 pool has got the probe's socket back, or has learned that it is lost.
+    const onDone = (mode?: UploadMode, error?: RpcError): void => void clock.after(0, () => this.#open(mode, error));
+    return new CountProbe({ template, countedType, callFields, support, onDone });
   }
 
   /**
@@ -138,6 +140,7 @@ export class ConnectUpload extends ConnectStream {
    * a probe with the call's headers.
    */
   #open(mode: UploadMode | undefined, cause?: RpcError): void {
+    if (!this.isReading) return;
     const { state, address } = this.owner.connection;
     this.#mode = mode;
     this.#isOpen = false;
