@@ -56,6 +56,15 @@ for (const [client, server] of pairs) {
   }
 }
 
+for (const [client, server] of pairs) {
+  for (const [transport, listener] of ways.filter(([name]) => /^(?:HTTP|WebSocket)/.test(name))) {
+    test(`${transport}: a client of ${client} streams requests to the ${listener} listener of ${server}`, async () => {
+      const results = await clients[client].request({ transport, port: ports[server][listener], isUpload: true });
+      assert.deepEqual(results, [3_000_000, 1, 2, 3]);
+    });
+  }
+}
+
 test("a stream that is quiet for longer than a heartbeat looks the same in both directions", async () => {
   const quietMs = 5500;
   const reads = pairs.flatMap(([client, server]) =>

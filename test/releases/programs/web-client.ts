@@ -6,7 +6,7 @@ import { createClient, type PipitClient, type RpcError } from "pipit";
 import { http } from "pipit/http";
 import { createFetchClient, type FetchClient, webSocket } from "pipit/http/client";
 import { udp } from "pipit/transport-udp";
-import { Feed, order, udpKey, Web } from "./web.ts";
+import { Feed, order, udpKey, Uploads, Web } from "./web.ts";
 
 export interface WebCommand {
   readonly transport: "fetch" | keyof typeof clients;
@@ -15,6 +15,8 @@ export interface WebCommand {
   readonly quietMs?: number;
   /** Sends only a partial update with an undefined property. */
   readonly isPatch?: boolean;
+  /** Sends only streams of requests. */
+  readonly isUpload?: boolean;
 }
 
 const clients = {
@@ -52,9 +54,17 @@ async function readQuiet(feed: FetchClient<typeof Feed>, ms: number): Promise<ob
   return seen;
 }
 
+/** The first upload is longer than a client holds for resending. */
+async function upload(client: PipitClient): Promise<object> {
+  const { size, echo } = client.service(Uploads);
+  const results = [await size(Array.from({ length: 30 }, () => "x".repeat(100_000)))];
+  for await (const number of echo([1, 2, 3])) results.push(number);
+  return results;
+}
+
 const patch = { name: "Åda", day: undefined };
 
-async function run({ transport, port, quietMs, isPatch }: WebCommand): Promise<object> {
+async function run({ transport, port, quietMs, isPatch, isUpload }: WebCommand): Promise<object> {
   const address = `127.0.0.1:${port}`;
   if (transport === "fetch") {
     const options = { url: `http://${address}` };
@@ -64,6 +74,7 @@ async function run({ transport, port, quietMs, isPatch }: WebCommand): Promise<o
   }
   await using client = clients[transport](address);
   if (quietMs !== undefined) return await readQuiet(client.service(Feed), quietMs);
+  if (isUpload === true) return await upload(client);
   if (isPatch === true) return await client.service(Web).keysOf(patch);
   return await callAll(client.service(Web), transport.endsWith("UDP") ? undefined : client.service(Feed));
 }

@@ -7,7 +7,7 @@ import { channel, createServer, type ServerOptions } from "pipit";
 import { http, httpHandler } from "pipit/http";
 import { memoryReplyStore } from "pipit/server";
 import { udp } from "pipit/transport-udp";
-import { Feed, udpKey, Web } from "./web.ts";
+import { Feed, udpKey, Uploads, Web } from "./web.ts";
 
 export type Ports = Readonly<Record<"http" | "mounted" | "udp" | "encryptedUdp", number>>;
 
@@ -30,6 +30,14 @@ const server = createServer({ replyStore: memoryReplyStore(), ...waivers })
     once: () => ++runs,
     note: (text) => notes.send(text),
     noted: async () => String((await noted.next()).value),
+  })
+  .handle(Uploads, {
+    async size(chunks) {
+      let size = 0;
+      for await (const chunk of chunks) size += chunk.length;
+      return size;
+    },
+    echo: (numbers) => numbers,
   })
   .handle(Feed, {
     count: (to) => Array.from({ length: to }, (_, index) => index + 1),

@@ -1,6 +1,8 @@
 import {
   array,
+  bidi,
   bytes,
+  clientStream,
   date,
   enumeration,
   f64,
@@ -66,5 +68,8 @@ export const Web = service("earlier.Web", {
 
 /** Not over UDP. */
 export const Feed = service("earlier.Feed", { count: serverStream(u32, u32), quiet: serverStream(u32, u32) });
+
+/** Only for the full client. */
+export const Uploads = service("earlier.Uploads", { size: clientStream(string, u32), echo: bidi(u32, u32) });
 
 export const udpKey: Uint8Array = new Uint8Array(32).fill(7);
