@@ -75,10 +75,12 @@ test("a process calls its own provider as soon as it serves again", { timeout },
   const registry = open({ clock: stoppedClock });
   await registry.watch(users)[Symbol.asyncIterator]().next();
   const lease = await registry.register(provider("a", users, 1));
-  await lease.setServing(false);
   // Once a later provider is listed, the registry has also received the change of its own.
   await open().register(provider("b", users, 2));
-  await untilListed(registry, "a draining, b up", undefined, users);
+  await untilListed(registry, "a up, b up", undefined, users);
+  await lease.setServing(false);
+  await open().register(provider("c", users, 3));
+  await untilListed(registry, "a draining, b up, c up", undefined, users);
   const announced = lease.setServing(true);
   const { instances } = await registry.list(users);
   await announced;

@@ -117,6 +117,7 @@ export function consulRegistry(options: ConsulRegistryOptions = {}): Registry {
   const driver: RenamingDriver = {
     server: `Consul at ${agent.origin}`,
     ttlMs,
+    reportsHidden: true,
     assertService: nameOf,
     assertCanRegister: nameOf,
     openSession: consulSessions({ client, nameOf, tags: checkedTags("tags", options.tags), ttlMs, clock }),

@@ -79,7 +79,8 @@ test("an own instance that the server omits is listed, unless it was removed on 
 
 for (const omitsDraining of [true, false]) {
   test(`a removal ${omitsDraining ? "ends with" : "outlasts"} a drain, if omitsDraining is ${omitsDraining}`, async (t) => {
-    const { clock, lease, send, seen } = await open(t, { omitsDraining });
+    const { clock, lease, send, stored, seen } = await open(t, { omitsDraining });
+    send([stored()]);
     await lease.setServing(false);
     send([], new Set(["a"]));
     await lease.setServing(true);
@@ -90,11 +91,26 @@ for (const omitsDraining of [true, false]) {
 }
 
 test("the removal of an instance does not hide its successor", async (t) => {
-  const { registry, lease, send, seen } = await open(t);
+  const { registry, lease, send, seen } = await open(t, { reportsHidden: true });
   await lease.release();
   send([], new Set(["a"]));
   await registry.register(registration("a"));
   assert.equal(await seen(), "up 1");
+});
+
+test("a removal that arrives after the successor's registration does not hide it", async (t) => {
+  const { registry, lease, send, stored, seen } = await open(t);
+  send([stored()]);
+  await lease.release();
+  await registry.register(registration("a"));
+  send([], new Set(["a"]));
+  assert.equal(await seen(), "up 1");
+});
+
+test("an own instance that was never listed is hidden if the server reports it as hidden", async (t) => {
+  const { send, seen } = await open(t, { reportsHidden: true });
+  send([], new Set(["a"]));
+  assert.equal(await seen(), "");
 });
 
 test("the server's copy of an unchanged instance gives no new snapshot", async (t) => {
@@ -106,7 +122,7 @@ test("the server's copy of an unchanged instance gives no new snapshot", async (
 });
 
 /** Registers and watches the instance "a", at a server whose lists the test sends. */
-async function open(t: TestContext, traits?: Pick<RegistryDriver, "omitsDraining">) {
+async function open(t: TestContext, traits?: Partial<RegistryDriver>) {
   const clock = fakeClock();
   let stored: RemoteEntry;
   let listener: WatchListener;

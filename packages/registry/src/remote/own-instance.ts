@@ -1,6 +1,7 @@
 import type { Instance, InstanceView } from "@pipit/core";
 import { withState } from "../instances/instance.ts";
 import { type LeaseEntry, viewOf } from "../instances/lease.ts";
+import type { RegistryDriver } from "./driver.ts";
 
 /** What one list of the registry server says about this process's instances of a service. */
 export interface OwnListing {
@@ -25,7 +26,9 @@ export class OwnInstance implements LeaseEntry {
   draining: boolean;
   /** The value after the last update that was not refused. */
   accepted: Instance;
+  readonly #driver: RegistryDriver;
   #listing: OwnListing | undefined;
+  #wasListed = false;
   #onServer: InstanceView | "absent" | "removed" = "absent";
   /**
    * The values that recent changes have replaced, which lists on their way may still have. Maps the {@link keyOf} each
@@ -37,11 +40,12 @@ export class OwnInstance implements LeaseEntry {
   #view: InstanceView | undefined;
 
   /** @param listing the latest listing before the registration, which can only be about an earlier instance */
-  constructor(instance: Instance, draining: boolean, listing: OwnListing | undefined) {
+  constructor(instance: Instance, draining: boolean, listing: OwnListing | undefined, driver: RegistryDriver) {
     this.instance = instance;
     this.accepted = instance;
     this.draining = draining;
     this.#listing = listing;
+    this.#driver = driver;
   }
 
   /** Applies a change of the lease. Returns a function to call once new lists can be expected to have it. */
@@ -65,19 +69,19 @@ export class OwnInstance implements LeaseEntry {
     const { id, generation } = this.instance;
     const withId = listing.listed.filter((view) => view.id === id);
     const listed = withId.find((view) => view.generation === generation);
+    this.#wasListed ||= listed !== undefined;
+    // A removal names only an id, so it may be about an earlier instance with that id.
+    const isRemovable = withId.length === 0 && (this.#wasListed || this.#driver.reportsHidden === true);
     if (listed !== undefined) this.#onServer = listed;
-    else if (withId.length === 0 && listing.leaving?.has(id) === true) this.#onServer = "removed";
+    else if (isRemovable && listing.leaving?.has(id) === true) this.#onServer = "removed";
     else if (this.#onServer !== "removed") this.#onServer = "absent";
   }
 
-  /**
-   * Returns the instance as snapshots list it, if they do. It is the same object while it is unchanged.
-   *
-   * @param omitsDraining whether the server's lists show a drain as a removal, which is outdated once the drain has ended
-   */
-  view(omitsDraining: boolean): InstanceView | undefined {
+  /** Returns the instance as snapshots list it, if they do. It is the same object while it is unchanged. */
+  view(): InstanceView | undefined {
     const onServer = this.#onServer;
-    const hasReturned = omitsDraining && this.#replaced.has(keyOf("state", "draining"));
+    // Where lists show a drain as a removal, that removal is outdated once the drain has ended.
+    const hasReturned = this.#driver.omitsDraining === true && this.#replaced.has(keyOf("state", "draining"));
     if (onServer === "removed" && !this.draining && !hasReturned) return undefined;
     const view = typeof onServer === "string" ? viewOf(this) : this.#withOwnChanges(onServer);
     if (this.#view === undefined || textOf(this.#view) !== textOf(view)) this.#view = view;
