@@ -36,6 +36,9 @@ export function unknownFieldRemover(type: unknown): MessageConverter {
   };
 }
 
+/** Removes `$unknown` from a value of any type, as `forward` does on every protocol. */
+export const withoutUnknownFields: MessageConverter = /* @__PURE__ */ unknownFieldRemover(undefined);
+
 function mayHoldUnknownFields(type: unknown): boolean {
   if (type === undefined) return true;
   const graph = typeGraphOf(type);
