@@ -1,9 +1,8 @@
 /**
  * The kind of an object that JSON writes by its content alone, or undefined for any other object.
  *
- * Two fast paths build on this, and each adds its own conditions. `plainText` writes JSON, so it declines keys that
- * look like tags and numbers that are not finite. The server's `copySelection` copies for any encoding, so it declines
- * -0 and fields that are `undefined`.
+ * A fast path that builds on this adds its own conditions. `plainText` writes JSON, so it declines keys that look like
+ * tags, and numbers that are not finite.
  */
 export function plainKindOf(value: object): "date" | "array" | "object" | undefined {
   const prototype: unknown = Object.getPrototypeOf(value);

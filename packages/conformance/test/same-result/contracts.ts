@@ -8,7 +8,7 @@ import type { IdlFormat } from "../../../cli/src/idl/format.ts";
 import { protoFormat } from "../../../cli/src/idl/proto/proto-format.ts";
 import { thriftFormat } from "../../../cli/src/idl/thrift/thrift-format.ts";
 import type { Untyped } from "../support/random-schemas.ts";
-import { type FieldType, fieldTypes, type SchemaKind, type TypeName } from "./field-types.ts";
+import type { FieldType, SchemaKind } from "./field-types.ts";
 
 /** The part of a call that carries the value. `once` is the reply of a call that is then repeated with its key. */
 export type Place = "request" | "reply" | "error" | "requestItem" | "replyItem" | "once";
@@ -46,8 +46,8 @@ export function errorName(type: string): string {
 type Types = Readonly<Record<string, Omit<FieldType, "likely">>>;
 
 /** Builds the contracts for some types in both kinds of schema, and exports them. */
-export function exportedContracts(typeNames: readonly TypeName[]): Readonly<Record<SchemaKind, Contracts>> {
-  return contractsOf(Object.fromEntries(typeNames.map((name) => [name, fieldTypes[name]])), "zod");
+export function exportedContracts(types: Types): Readonly<Record<SchemaKind, Contracts>> {
+  return contractsOf(types, "zod");
 }
 
 /** Builds the contracts in both kinds of schema. Both are served with the files that are exported from the codecs. */

@@ -14,7 +14,7 @@ const secret = "secret-password-hash";
 const values = valuesOf(1, secret);
 
 test("over the native protocol, a valid value of each type arrives in each place", async (t) => {
-  for (const contracts of Object.values(exportedContracts(typeNames))) {
+  for (const contracts of Object.values(exportedContracts(fieldTypes))) {
     const deployment = await deploy(native, contracts);
     t.after(() => deployment.close());
     for (const type of typeNames) {
@@ -32,7 +32,7 @@ test("over the native protocol, a valid value of each type arrives in each place
 });
 
 test("the wiretap finds a secret that a schema declares, in each place of each route", async (t) => {
-  const contracts = exportedContracts(["table"]).zod;
+  const contracts = exportedContracts({ table: fieldTypes.table }).zod;
   // The local client has no socket. It shares its server's code with fetch.
   for (const route of [native, ...routes].filter(({ client }) => client !== "local")) {
     const deployment = await deploy(route, contracts);

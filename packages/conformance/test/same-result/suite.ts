@@ -6,7 +6,7 @@ import { type Case, canCarry, errorsAboveMessageLimit, nameOf, oversizedCases, v
 import { effectsOf, show } from "./compare.ts";
 import { type Contracts, exportedContracts } from "./contracts.ts";
 import { deploy } from "./deployment.ts";
-import { type SchemaKind, typeNames } from "./field-types.ts";
+import { fieldTypes, type SchemaKind } from "./field-types.ts";
 import { type Outcome, play } from "./play.ts";
 import { hopsOf, native, type Route } from "./routes.ts";
 
@@ -52,11 +52,11 @@ export function compareRoutes(routes: readonly Route[], percent: number): Readon
   }
 
   const cases = valueCases(seed, percent);
-  const contracts = exportedContracts(typeNames);
+  const contracts = exportedContracts(fieldTypes);
   register("values", "zod", contracts.zod, cases);
   register("values", "struct", contracts.struct, cases);
   // Each of these cases starts a server, which is faster with few methods.
-  const small = exportedContracts(["text"]);
+  const small = exportedContracts({ text: fieldTypes.text });
   register("oversized messages", "zod", small.zod, oversizedCases);
   if (percent === 100) {
     register("oversized messages", "struct", small.struct, oversizedCases);
