@@ -72,7 +72,7 @@ function strategy(send: (client: ReturnType<typeof createClient>, options: objec
 
 export const strategies = {
   broadcast: strategy((client, options) => broadcast(client, down, empty, options)),
-  failback: strategy((client, options) => failback(client, down, options).call(empty)),
+  failback: strategy((client, options) => failback(client, down, { onGiveUp() {}, ...options }).call(empty)),
   failsafe: strategy((client, options) => failsafe(client, down, empty, options)),
   forking: strategy((client, options) => forking(client, slow, { text: "50" }, options)),
 };
