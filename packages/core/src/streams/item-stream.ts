@@ -8,6 +8,8 @@ export interface ItemStreamOwner {
   onStarted?(): void;
   /** Called when the stream's reader asks for an item while the queue is empty, and again if it still waits after one. */
   onWanted?(): void;
+  /** Decodes an item that has stayed encoded. Default: its own `decode`. */
+  readonly decode?: ((item: DeferredItem) => unknown) | undefined;
   /** Converts an item when it is read. An exception ends the stream, and goes to the reader. */
   readonly convert?: ((item: unknown) => unknown) | undefined;
   /** An item was read or dropped, so its bytes can be returned to the flow control window. */
@@ -149,9 +151,9 @@ export class ItemStream<T> implements AsyncIterableIterator<T> {
 
   /** Decodes and converts an item. If it is invalid, the reader gets the error, and the stream ends. */
   #resultOf(item: T): IteratorResult<T, undefined> | Promise<never> {
-    const { convert } = this.#owner;
+    const { convert, decode } = this.#owner;
     try {
-      const decoded = item instanceof DeferredItem ? item.decode() : item;
+      const decoded = item instanceof DeferredItem ? (decode === undefined ? item.decode() : decode(item)) : item;
       return { value: (convert === undefined ? decoded : convert(decoded)) as T, done: false };
     } catch (error) {
       void this.return();
