@@ -9,6 +9,9 @@ import { type Protocol, protocols } from "./contract.ts";
 
 export const containerBytes: number = 512 * 2 ** 20;
 
+/** On a busy machine, either process may pause in the middle of a frame. No timeout must free the frozen clients' replies either. */
+export const longTimeouts = { handshakeTimeoutMs: 600_000, keepaliveMs: 600_000 } as const;
+
 /**
  * Asks for a reply of `bytes` after `delayMs`. With 0, the handler is synchronous. With -1, all handlers
  * return one cached file in the same turn.

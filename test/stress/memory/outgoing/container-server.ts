@@ -1,13 +1,16 @@
-/** A server that believes itself to be in a container of 512 MiB. Arguments: protocol, socket path, cache size in MiB. */
+/**
+ * A server that believes itself to be in a container of 512 MiB. Arguments: protocol, socket path, cache size in MiB, and
+ * whether every reply is a cached file.
+ */
 import { once } from "node:events";
 import { createServer as createHost } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createServer } from "pipit";
 import { httpHandler } from "pipit/http";
-import { containerBytes, containerProtocols, Feeds, Files, type Order } from "./container-contract.ts";
+import { containerBytes, containerProtocols, Feeds, Files, longTimeouts, type Order } from "./container-contract.ts";
 import type { Protocol } from "./contract.ts";
 
-const [protocol = "", path = "", cacheMib = "0"] = process.argv.slice(2);
+const [protocol = "", path = "", cacheMib = "0", isCached = "false"] = process.argv.slice(2);
 process.constrainedMemory = () => containerBytes;
 
 /** Exported so that it stays in memory. */
@@ -24,7 +27,7 @@ function produce({ bytes, delayMs, isHealthy }: Order): { data: Uint8Array } {
   // As the kernel would, if later. The event loop may not turn while the memory grows.
   if (counts.produced % 32 === 0 && process.memoryUsage.rss() > 2 * containerBytes) process.exit(137);
   if (!isHealthy) counts.produced++;
-  const data = delayMs < 0 ? file.subarray(0, bytes) : Buffer.alloc(bytes, 1);
+  const data = delayMs < 0 || isCached === "true" ? file.subarray(0, bytes) : Buffer.alloc(bytes, 1);
   return { data };
 }
 
@@ -41,12 +44,13 @@ async function delay({ delayMs }: Order): Promise<void> {
 }
 
 const { transport, isMounted, lacks } = containerProtocols[protocol] as Protocol;
-const server = createServer({ strict: { except: ["authentication"] }, onError: () => void counts.refused++ }).handle(
-  Files,
-  {
-    read: (order) => (order.delayMs === 0 ? produce(order) : delay(order).then(() => produce(order))),
-  },
-);
+const server = createServer({
+  strict: { except: ["authentication"] },
+  limits: longTimeouts,
+  onError: () => void counts.refused++,
+}).handle(Files, {
+  read: (order) => (order.delayMs === 0 ? produce(order) : delay(order).then(() => produce(order))),
+});
 if (!lacks?.includes("streams")) {
   server.handle(Feeds, {
     async *download(order) {

@@ -8,7 +8,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { createClient, type PipitClient, type RpcError } from "pipit";
 import { noSocketFiles, socketPath } from "../../../../tooling/platform.ts";
 import { bundled } from "../../../../packages/conformance/test/support/bundle.ts";
-import { certificates, containerBytes, containerProtocols, Feeds, Files } from "./container-contract.ts";
+import { certificates, containerBytes, containerProtocols, Feeds, Files, longTimeouts } from "./container-contract.ts";
 import type { Report } from "./container-server.ts";
 import type { Protocol } from "./contract.ts";
 
@@ -27,6 +27,11 @@ interface Load {
   readonly delayMs?: number;
   readonly isStream?: boolean;
   readonly cacheMib?: number;
+  /**
+   * If set, the handlers reply with one cached file, so that all garbage is Pipit's. The server must then leave this much of
+   * the container free for the garbage of real handlers, whose peak depends on when V8's threads get to run.
+   */
+  readonly reservedMib?: number;
 }
 
 export const loads = {
@@ -42,14 +47,15 @@ export const loads = {
   },
   "large replies, on five connections": { bytes: mib, callCount: 300, clientCount: 5 },
   "large stream items": { bytes: mib, callCount: 700, isStream: true },
-  "large replies, beside a large cache": { bytes: mib, callCount: 700, cacheMib: 250 },
+  "large replies, beside a cache": { bytes: mib, callCount: 700, cacheMib: 100 },
+  "large replies, beside a large cache": { bytes: mib, callCount: 700, cacheMib: 250, reservedMib: 100 },
   "large replies of one turn": { bytes: mib, callCount: 700, delayMs: -1 },
 } as const satisfies Record<string, Load>;
 
 /** Starts the server's process. Returns its socket's path, and a function that asks for its report. */
-async function startServer(t: TestContext, protocol: string, cacheMib: number) {
+async function startServer(t: TestContext, protocol: string, { cacheMib = 0, reservedMib }: Load) {
   const path = socketPath();
-  const child = fork(program.path, [protocol, path, String(cacheMib)], {
+  const child = fork(program.path, [protocol, path, String(cacheMib), String(reservedMib !== undefined)], {
     // The heap that Node 20 to 24 choose in such a container. Without the second flag, the machine's memory sizes the
     // young generation, at up to 192 MiB.
     execArgv: ["--max-old-space-size=256", "--max-semi-space-size=1"],
@@ -106,7 +112,7 @@ function connectClient(t: TestContext, protocol: Protocol, port: number): PipitC
     transport: clientTransport(),
     retries: false,
     defaults: { timeoutMs: 300_000 },
-    limits: { keepaliveMs: 600_000 },
+    limits: longTimeouts,
     connection: { connectTimeoutMs: 60_000 },
   });
   t.after(() => client.close({ graceMs: 0 }));
@@ -142,7 +148,7 @@ export function testContainer(name: string, loadName: keyof typeof loads): void 
   test(`${name}: a server with 512 MiB survives unread ${loadName}, and serves others`, {
     skip: noSocketFiles,
   }, async (t) => {
-    const server = await startServer(t, name, load.cacheMib ?? 0);
+    const server = await startServer(t, name, load);
     const healthy = connectClient(t, protocol, (await startRelay(t, server.path)).port);
     const failures: string[] = [];
     const serveHealthy = (): Promise<unknown> =>
@@ -176,7 +182,10 @@ export function testContainer(name: string, loadName: keyof typeof loads): void 
     await serveHealthy();
     const { peakBytes, produced, refused } = await server.report();
     t.diagnostic(`peak ${Math.round(peakBytes / mib)} MiB, ${refused} of ${produced} refused`);
-    assert.ok(peakBytes < containerBytes, `The server took ${Math.round(peakBytes / mib)} MiB`);
+    // The JSON text of a refused reply is such garbage already, and makes V8 collect that of the handlers sooner.
+    const reservedMib = name === "HTTP/2" ? 0 : (load.reservedMib ?? 0);
+    const maxBytes = containerBytes - reservedMib * mib;
+    assert.ok(peakBytes < maxBytes, `The server took ${Math.round(peakBytes / mib)} MiB`);
     assert.deepEqual(failures, []);
 
     // The server notices the closed connections at some time, and then sends a burst of any client again.
