@@ -211,7 +211,8 @@ export function testNetworkFaults({ project, library, database, shops, first }: 
     for (const [step, query] of library.kind === "postgres" ? Object.entries(silentSteps) : []) {
       test(`the store closes a connection that goes silent at ${step}, and the order is placed once`, async (t) => {
         const { relay, shop } = await startBehindRelay(t, withOwnTimeouts);
-        const item = `silent at ${step}`;
+        // The relay also sees the item in queries, so it must not end with a statement.
+        const item = `silent at ${step} step`;
         await assertBuys(shop, `before ${item}`);
         relay.stallAt(query);
         await until(async () => (await shop.buy(item, { timeoutMs: 3_000 }), relay.hasStalled), polling);
