@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test, type TestContext } from "node:test";
 import { Client } from "pg";
-import { createClient, createServer, RpcError } from "pipit";
+import { createClient, createServer, memoryReplyStore, RpcError } from "pipit";
 import { until } from "../../../../tooling/until.ts";
 import { Orders, Payments } from "../../../../examples/checkout/contract.ts";
 import { Shell } from "../../../../tooling/shell.ts";
@@ -33,7 +33,7 @@ const refunds: number[] = [];
 /** A test sets this to delay or fail a call at a step such as "before charge ada" or "after refund bob". */
 let atStep: (step: string) => Promise<void> | void = () => {};
 
-const payments = createServer().handle(Payments, {
+const payments = createServer({ replyStore: memoryReplyStore() }).handle(Payments, {
   async charge({ user, cents }, context) {
     if (cents > cardLimitCents) throw context.error("declined", { reason: "over the card's limit" });
     const paymentId = charges.length + 1;
