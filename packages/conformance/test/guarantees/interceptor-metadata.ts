@@ -72,6 +72,33 @@ export const interceptorMetadata: Guarantee = (it) => {
     assert.deepEqual(await call("bob"), ["x-session=bob"]);
   });
 
+  it("a cache that adds a header to a copy does not send another call's cookie", {
+    needs: ["metadata"],
+  }, async (world) => {
+    const setCookie: Interceptor = (request, next) => {
+      request.replyMetadata?.set("set-cookie", request.metadata.text("x-user") ?? "");
+      return next(request);
+    };
+    let cached: InterceptorReply | undefined;
+    const markingCache: Interceptor = async (request, next) => {
+      const result = cached === undefined ? "miss" : "hit";
+      cached ??= await next(request);
+      return { ...cached, metadata: new Metadata(new Metadata(cached.metadata)).set("x-cache", result) };
+    };
+    let sent: string[] = [];
+    // Some protocols send no cookies to their clients.
+    const record: Interceptor = async (request, next) => {
+      const reply = await next(request);
+      sent = ["set-cookie", "x-cache", "x-internal"].map((name) => reply.metadata.text(name) ?? "");
+      return reply;
+    };
+    const call = await serve(world, record, setCookie, markingCache);
+    await call("ada");
+    assert.deepEqual(sent, ["ada", "miss", "1"]);
+    await call("bob");
+    assert.deepEqual(sent, ["bob", "hit", "1"]);
+  });
+
   for (const name of ["plain", "items"] as const) {
     it(`the headers and trailers that an interceptor returns replace those of ${name}`, {
       needs: name === "items" ? ["metadata", "streams"] : ["metadata"],

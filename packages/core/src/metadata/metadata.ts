@@ -45,6 +45,7 @@ export class Metadata implements Iterable<[string, string | Uint8Array]> {
   #lists: Map<string, Value[]> | undefined = undefined;
   /** Whether the metadata's entries are its `own`, `shared` (copied on write), or `sealed` (sent, and immutable). */
   #state: MetadataState = "own";
+  #original: Metadata | undefined = undefined;
 
   /** Creates metadata with the entries of `init`, if given. @throws TypeError for an invalid name or value */
   constructor(init?: MetadataInit) {
@@ -60,6 +61,7 @@ export class Metadata implements Iterable<[string, string | Uint8Array]> {
     if (init.#entries === undefined) return;
     this.#entries = init.#entries;
     this.#lists = init.#lists;
+    this.#original = init.#original ?? init;
     this.#state = "shared";
     if (init.#state === "own") init.#state = "shared";
   }
@@ -166,6 +168,11 @@ export class Metadata implements Iterable<[string, string | Uint8Array]> {
     };
     listsOf = (metadata) => (#lists in metadata ? metadata.#lists : undefined);
   })();
+
+  /** @internal The metadata that the constructor has copied, also by way of other copies. */
+  get original(): Metadata | undefined {
+    return this.#original;
+  }
 
   /** Number of names. */
   get size(): number {

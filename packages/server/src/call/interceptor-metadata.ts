@@ -1,19 +1,19 @@
 // Tested in packages/conformance/test/guarantees/interceptor-metadata.test.ts.
 import { type Interceptor, type InterceptorReply, Metadata } from "@pipit/core";
 import { isSealed } from "@pipit/core/internal";
-import { addMetadata, CallMetadata } from "./response-metadata.ts";
+import { addMetadata, CallMetadata, filterMetadata, setCookie } from "./response-metadata.ts";
 import type { ServerCall } from "./server-call.ts";
 
 /**
  * Moves the headers and trailers of an interceptor's reply into those of the call. They replace the call's if the
  * interceptor has called `next`, and are added otherwise. Those of another call, as in a cached reply, are ignored,
- * because they may hold another user's cookie.
+ * because they may hold another user's cookie. A copy of those loses that call's cookies.
  */
 export function adoptMetadata(call: ServerCall, reply: InterceptorReply, hasCalledNext: boolean): void {
   if (!call.open) return;
   const merge = hasCalledNext ? replaceMetadata : addMetadata;
-  if (isNew(reply.metadata)) merge(call.replyMetadata, new Metadata(reply.metadata));
-  if (isNew(reply.trailers)) merge(call.trailers, new Metadata(reply.trailers));
+  if (isNew(reply.metadata)) merge(call.replyMetadata, withoutOtherCookies(call, reply.metadata));
+  if (isNew(reply.trailers)) merge(call.trailers, withoutOtherCookies(call, reply.trailers));
 }
 
 /**
@@ -48,6 +48,15 @@ function withOwnMetadata(call: ServerCall, reply: InterceptorReply, hasCalledNex
 
 function isNew(given: Metadata | undefined): boolean {
   return given !== undefined && !(given instanceof CallMetadata);
+}
+
+/** Returns a copy of `given`, without the cookies that it has copied from another call. */
+function withoutOtherCookies(call: ServerCall, given: Metadata): Metadata {
+  const copy = new Metadata(given);
+  const { original } = copy;
+  if (!(original instanceof CallMetadata) || original === call.replyMetadata || original === call.trailers) return copy;
+  const cookies = original.getAll(setCookie);
+  return filterMetadata(copy, (name, value) => name !== setCookie || !cookies.includes(value));
 }
 
 function replaceMetadata(own: Metadata, given: Metadata): void {
