@@ -70,6 +70,29 @@ for (const [code, declared] of [["unauthenticated"], ["not_found"], ["failed_pre
   });
 }
 
+test("the error of a token service that a client interceptor has called is a fault too", async (t) => {
+  const issue = (name: string) => Promise.reject(new RpcError(name as Code, "gw-7"));
+  const tokens = (await connect(t, createServer().handle(Tokens, { issue }))).service(Tokens);
+  const price = () => Promise.reject(new RpcError("not_found", "No tea"));
+  const backend = await connect(t, createServer().handle(Shop, { price, watch: () => [] }));
+  backend.use(async (request, next) => {
+    const item = request.streaming ? undefined : request.message;
+    if (item === "exchange") await tokens.issue("unauthenticated").catch((e) => Promise.reject(RpcError.forward(e)));
+    else if (item !== "tea") await tokens.issue(String(item));
+    return next(request);
+  });
+  const logged: unknown[] = [];
+  const gateway = createServer({ onError: (error) => logged.push(error) }).handle(Shop, forward(backend, Shop));
+  const shop = (await connect(t, gateway)).service(Shop);
+
+  await assert.rejects(shop.price("unauthenticated"), { code: "internal", serverMessage: /^A nested call failed/ });
+  for (const code of ["unauthenticated", "unavailable"])
+    assert.equal((await collect(shop.watch(code))).error?.code, "unavailable");
+  assert.equal(String(logged).match(/gw-7/g)?.length, 3);
+  await assert.rejects(shop.price("tea"), { code: "not_found", serverMessage: "No tea" });
+  await assert.rejects(shop.price("exchange"), { code: "unauthenticated", serverMessage: "gw-7" });
+});
+
 test("a token exchange passes its refusal on with RpcError.forward", async (t) => {
   const backend = await backendBehind(t, new RpcError("unauthenticated", "Log in again"), (error) =>
     RpcError.forward(error),
