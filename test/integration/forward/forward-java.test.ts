@@ -55,6 +55,10 @@ for (const [name, text, isHidden] of [
       assert.deepEqual([error, code], ["failed", "failed_precondition"]);
       assert.deepEqual([message.includes(text), String(logged).includes(text)], [!isHidden, isHidden]);
     }
+    const WithoutErrors = service("test.Front", { run: unary(string, string) });
+    const front = createServer({ onError() {} }).handle(WithoutErrors, { run });
+    const { message } = await failure((await connect(t, front, tcp())).service(WithoutErrors).run(text));
+    assert.equal(message.includes(text), !isHidden);
   });
 }
 

@@ -1,8 +1,7 @@
 // Which errors of another service a caller may read, through `forward` and `RpcError.forward`. Tested in:
 // - test/integration/forward/forward.test.ts
 // - test/integration/forward/forward-java.test.ts
-import { typeGraphOf } from "@pipit/codec/internal";
-import type { Code, Method, RpcError } from "@pipit/core";
+import type { Code, RpcError } from "@pipit/core";
 import { faultCodes } from "./handler-error.ts";
 
 /**
@@ -20,14 +19,4 @@ export function isAnswer({ code, handled, serverMessage, error, details, retryAf
   if (handled !== "no" || !rejectionCodes.includes(code)) return true;
   // Validation issues and a delay are meant for the caller.
   return retryAfterMs !== undefined || (details?.length ?? 0) > 0;
-}
-
-/**
- * Whether a declared error is an exception of Java's own packages. Its text may hold paths, addresses or SQL, also if
- * it is a plain `RuntimeException`, which wraps other exceptions.
- */
-export function isJdkException({ errors }: Method, { error }: RpcError): boolean {
-  if (error === undefined) return false;
-  const schema = typeGraphOf((errors as Readonly<Record<string, unknown>>)[error])?.schema;
-  return typeof schema === "object" && schema.type === "struct" && /^javax?\./.test(schema.name ?? "");
 }
