@@ -10,6 +10,7 @@ import {
   createClient,
   createServer,
   type Handler,
+  type HandlerContext,
   type Implementation,
   type Infer,
   type Interceptor,
@@ -174,6 +175,11 @@ guarded.handle(Vault, { open: (_, context) => ({ ...context }).user.roles.join()
 server.handle(Vault, { open: (_, context) => String({ ...context }.signal.aborted) });
 declare function audit(context: Context & { user: Account }): string;
 guarded.handle(Vault, { open: (_, context) => audit(context) });
+type Open = typeof Vault.methods.open;
+const invoke = <X>(handler: Handler<Open, X>, context: HandlerContext<{}, X>) => handler("", context);
+declare const mock: Pick<Context, keyof Context>;
+declare const account: Account;
+void invoke<{ user: Account }>(accountHandlers.open, { ...mock, user: account });
 // @ts-expect-error a flag is not a user
 createServer({ identify: () => accounts.get("")?.roles.includes("admin") });
 // @ts-expect-error a user needs an id
