@@ -340,7 +340,8 @@ async function abandonOnewayCall(world: World): Promise<{ server: Server; signal
     note: (_: unknown, { signal }: Context) => (started.resolve(signal), done.promise),
   } as never);
   const client = world.client(await world.listen(server));
-  await world.run(client.call(Probe.methods.note, { text: "" }, { timeoutMs: 600_000 }));
+  // The call of a fetch client waits for its handler.
+  void outcome(client.call(Probe.methods.note, { text: "" }, { timeoutMs: 600_000 }));
   const signal = await world.run(started.promise);
   await world.run(client.close({ graceMs: 0 }));
   await world.pass(50);
