@@ -131,7 +131,9 @@ export class ConnectUpload extends ConnectStream {
     const { probe: template, countedType } = this.method;
     const { countSupport: support, clock } = this.owner;
     // Deferred by a turn, so that an HTTP/1.1 pool has got the probe's socket back, or has learned that it is lost.
-    const onDone = (mode?: UploadMode, error?: RpcError): void => void clock.after(0, () => this.#open(mode, error));
+    const onDone = (mode?: UploadMode, error?: RpcError): void => {
+      clock.after(0, () => this.#open(mode, error));
+    };
     return new CountProbe({ template, countedType, callFields, support, onDone });
   }
 
