@@ -120,7 +120,8 @@ export function testLargeErrors(startProxy: StartProxy): void {
           const reported = issuesOf(error).map(({ path }) => path[0]);
           assert.deepEqual(reported, fields.slice(0, Math.max(least, reported.length)));
         }
-        assert.match((await connect(t, protocol, proxyPort)([], "")).message, /^The handler failed/);
+        const fault = backend === undefined ? /^The handler failed/ : /^A nested call failed/;
+        assert.match((await connect(t, protocol, proxyPort)([], "")).message, fault);
       });
     }
   }
