@@ -103,16 +103,32 @@ test("each try of failback gives interceptors the request and the metadata as th
   assert.deepEqual([retry?.request, retry?.metadata?.text("tenant")], [{ ...create(), stamps: 1 }, "a"]);
 });
 
-test("failback with an interceptor resends a class instance, unless it has changed in the queue", async () => {
-  class Mail {
-    to = "ada";
-  }
+class Mail {
+  to = "ada";
+  stamps = 0;
+}
+
+test("failback with an interceptor resends a class instance, or its earlier data if it has changed", async () => {
   const { client, clock, transport, dropped, failFirst } = mailQueue();
   client.use((request, next) => next(request));
-  const [kept, reused] = [new Mail(), new Mail()];
+  const [kept, reused, reusedAtOnce] = [new Mail(), new Mail(), new Mail()];
   await failFirst(kept);
   await failFirst(reused);
-  reused.to = "bob";
+  const queued = failFirst(reusedAtOnce);
+  reused.to = reusedAtOnce.to = "bob";
+  await queued;
   await clock.advance(100);
-  assert.deepEqual([transport.last.calls.map(({ request }) => request), dropped], [[kept], ["invalid_argument"]]);
+  const data = { to: "ada", stamps: 0 };
+  assert.deepEqual([transport.last.calls.map(({ request }) => request), dropped], [[new Mail(), data, data], []]);
+});
+
+test("an interceptor may change a class instance in each try of failback", async () => {
+  const { client, clock, transport, failFirst } = mailQueue();
+  client.use((request, next) => {
+    if (!request.streaming) (request.message as Mail).stamps++;
+    return next(request);
+  });
+  await failFirst(new Mail());
+  await clock.advance(100);
+  assert.deepEqual(transport.last.calls[0]?.request, { to: "ada", stamps: 1 });
 });

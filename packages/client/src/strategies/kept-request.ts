@@ -1,47 +1,50 @@
 import { type Method, RpcError } from "@pipit/core";
+import { asReceived } from "@pipit/core/internal";
 import type { ClientCore } from "../call/client-core.ts";
+import { requestToSend } from "../call/request-to-send.ts";
 
 /**
  * A request that interceptors get again for each try, as it was at the start. Plain data is copied. An instance of a
- * class may have private state, and cannot be copied, so the request is refused if it changes between two tries.
+ * class may have private state, and cannot be copied. Once it has changed, a try gets the data that it had at the start.
  */
 export class KeptRequest {
   readonly #core: ClientCore;
   readonly #method: Method;
   readonly #request: unknown;
   #hasInstances = false;
-  #queuedBytes: Uint8Array | undefined;
+  /** The encoded request at the start, if it has instances. */
+  readonly #bytes: Uint8Array | undefined;
+  /** The request at the start as a server would decode it, if it has instances. */
+  readonly #data: unknown;
 
   constructor(core: ClientCore, method: Method, request: unknown) {
     this.#core = core;
     this.#method = method;
     this.#request = this.#copy(request, new Map());
+    if (!this.#hasInstances) return;
+    this.#bytes = core.tryEncodeRequest(method, request);
+    this.#data = tryDecodedCopy(method, request);
   }
 
-  /** Called when a try has failed, and another will follow. */
-  onQueued(): void {
-    if (this.#hasInstances) this.#queuedBytes = this.#encode();
-  }
-
-  /** Returns the request for a try, which interceptors may change. @throws RpcError if it has changed in the queue */
-  take(): unknown {
-    // Without interceptors, the call sends the bytes that were encoded at its start.
-    if (this.#core.interceptors.length > 0 && this.#hasChanged()) {
-      const text = "A class instance in the request was changed while the call was queued; pass plain data";
-      throw new RpcError("invalid_argument", text, { handled: "no" });
-    }
+  /** Returns the request for the first try, which interceptors may change. */
+  first(): unknown {
     return this.#copy(this.#request, new Map());
   }
 
-  #hasChanged(): boolean {
-    const before = this.#queuedBytes;
-    if (before === undefined) return false;
-    const now = this.#encode();
-    return now?.length !== before.length || now.some((byte, index) => byte !== before[index]);
+  /** Returns the request for a later try. @throws RpcError if it has changed, and cannot be restored */
+  again(): unknown {
+    // Without interceptors, the call sends the bytes that were encoded at its start.
+    if (this.#core.interceptors.length === 0 || this.#isAsAtStart(this.#request)) return this.first();
+    if (this.#isAsAtStart(this.#data)) return this.#copy(this.#data, new Map());
+    const text = "A class instance in the request was changed after the call had started; pass plain data";
+    throw new RpcError("invalid_argument", text, { handled: "no" });
   }
 
-  #encode(): Uint8Array | undefined {
-    return this.#core.tryEncodeRequest(this.#method, this.#request);
+  #isAsAtStart(request: unknown): boolean {
+    const before = this.#bytes;
+    if (before === undefined) return true;
+    const now = this.#core.tryEncodeRequest(this.#method, request);
+    return now?.length === before.length && now.every((byte, index) => byte === before[index]);
   }
 
   /** @param copies the objects that are copied so far, for cyclic values */
@@ -65,6 +68,15 @@ export class KeptRequest {
     else if (copy instanceof Set) for (const item of value as typeof copy) copy.add(copyOf(item));
     else for (const key of Reflect.ownKeys(copy)) Reflect.set(copy, key, copyOf(Reflect.get(copy, key)));
     return copy;
+  }
+}
+
+/** Returns undefined if only the transport's own format can encode the request. */
+function tryDecodedCopy(method: Method, request: unknown): unknown {
+  try {
+    return asReceived(method, "request", requestToSend(method, request));
+  } catch {
+    return undefined;
   }
 }
 
