@@ -1,4 +1,4 @@
-// Over HTTP/1.1, a one-way call succeeds once it is sent, but needs its socket until the response arrives.
+// Over HTTP, a one-way call succeeds once it is sent, but needs its socket or stream until the response arrives.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createClient } from "@pipit/client";
@@ -6,6 +6,7 @@ import { string } from "@pipit/codec";
 import { oneway, service } from "@pipit/core";
 import { createServer } from "@pipit/server";
 import { simulatedNetwork, virtualClock } from "@pipit/simulation";
+import { http2World } from "../../grpc/test/support/http2-world.ts";
 import { createHttpTransport } from "../src/http.ts";
 
 const Log = service("late.Log", { append: oneway(string, { timeoutMs: 10_000 }) });
@@ -138,4 +139,32 @@ test("a one-way request is not cut while the socket still has a part of it to se
   serverHost.thaw();
   await pass(10);
   assert.deepEqual(lengths, [5000]);
+});
+
+/** Connects a client to an HTTP/2 server that never responds. `resets` lists which requests the client has reset. */
+async function connectOverHttp2(maxStreams: number) {
+  const { clock, network, address, requests } = await http2World({ serve: () => undefined });
+  const transport = createHttpTransport(network.host("client"), { httpVersion: "2" });
+  const log = createClient({ target: address, clock, limits: { maxStreams }, transport }).service(Log);
+  return { clock, log, resets: () => requests.map(({ resetCode }) => resetCode !== undefined) };
+}
+
+test("over HTTP/2, an unanswered one-way call leaves a full connection at its deadline", async () => {
+  const { clock, log, resets } = await connectOverHttp2(1);
+  await clock.runUntil(log.append("lost"));
+  const next = log.append("waiting", { timeoutMs: 60_000 });
+  await clock.advance(9000);
+  assert.deepEqual(resets(), [false]);
+  await clock.advance(2000);
+  assert.deepEqual(resets(), [true, false]);
+  await next;
+});
+
+test("over HTTP/2, an unanswered one-way call otherwise keeps its stream for five more minutes", async () => {
+  const { clock, log, resets } = await connectOverHttp2(2);
+  await clock.runUntil(log.append("held"));
+  await clock.advance(309_000);
+  assert.deepEqual(resets(), [false]);
+  await clock.advance(2000);
+  assert.deepEqual(resets(), [true]);
 });

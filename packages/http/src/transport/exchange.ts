@@ -2,6 +2,13 @@ import type { CallFailure, ClientConnection, OutgoingCall, OutgoingStream } from
 
 /* The interface between calls and the two HTTP versions: an exchange is one POST request and its response. */
 
+/**
+ * How long after its deadline a one-way call keeps a socket or stream that no other call needs, in ms. A proxy may still
+ * hold the request, or a third-party handler may still run, and both may give up if the client leaves. Node's `fetch`
+ * waits as long.
+ */
+export const onewayGraceMs = 300_000;
+
 /** The path and the headers that all requests of a method share. Connections cache their encoding by this object. */
 export interface RequestTemplate {
   /** What follows the path of the target's URL. */

@@ -5,17 +5,11 @@ import { BaseClientConnection } from "@pipit/connection/unstable";
 import { type AsyncScope, maxMetadataBytes, RpcError } from "@pipit/core";
 import { keepScope, loadBuiltin, startPeerTimeout } from "@pipit/core/internal";
 import { fieldOf, type RequestTarget } from "@pipit/grpc/internal";
-import type { ClientExchange, ClientExchangeHandler } from "./exchange.ts";
+import { type ClientExchange, type ClientExchangeHandler, onewayGraceMs } from "./exchange.ts";
 import { SocketAgent } from "./socket-agent.ts";
 
 /** How long a socket may be idle unless the server names its timeout, in ms. Node's and Apache's close after 5 s. */
 const defaultIdleMs = 4000;
-
-/**
- * How long after its deadline a one-way call keeps a socket that no other call needs, in ms. A proxy may still hold the
- * request, or a third-party handler may still run, and both may give up if the client leaves. Node's `fetch` waits as long.
- */
-const onewayGraceMs = 300_000;
 
 /** How often an overdue one-way call checks whether the operating system has accepted the rest of its request, in ms. */
 const unsentCheckMs = 1000;
