@@ -30,3 +30,18 @@ test("a gateway needs no replyStore, unless it has a once handler of its own", a
   assert.deepEqual(await Promise.all([buy("a"), buy("a"), buy("b")]), [1, 1, 2]);
   assert.equal(await buy("a"), 1);
 });
+
+test("a gateway needs a replyStore if it declares once for a backend whose contract does not", async () => {
+  const Plain = service("t.Shop", { buy: unary(string, u32), price: unary(string, u32) });
+  let orders = 0;
+  const transport = memory();
+  await using backend = createServer().handle(Plain, { buy: () => ++orders, price: () => 2 });
+  await using toBackend = createClient({ target: `memory:${(await backend.listen({ transport })).port}`, transport });
+  const handlers = forward(toBackend, Plain);
+  assert.throws(() => createServer().handle(Shop, handlers), refusal);
+
+  await using gateway = createServer({ replyStore: memoryReplyStore() }).handle(Shop, handlers);
+  await using client = createClient({ target: `memory:${(await gateway.listen({ transport })).port}`, transport });
+  const buy = () => client.service(Shop).buy("tea", { idempotencyKey: "a" });
+  assert.deepEqual([await buy(), await buy()], [1, 1]);
+});

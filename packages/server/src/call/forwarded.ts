@@ -2,7 +2,7 @@
 import type { Method } from "@pipit/core";
 import { methodPath } from "@pipit/core/internal";
 
-/** Marks the handlers of `forward`. Registered, so that the server of another copy of Pipit finds it too. */
+/** Marks the `once` handlers of `forward`. Registered, so that the server of another copy of Pipit finds it too. */
 const forwardMark = Symbol.for("pipit.forwards.1");
 
 /** Declares that a handler leaves it to a backend to run its `once` calls at most once. */
@@ -10,7 +10,7 @@ export function markForwarding<H extends object>(handler: H): H {
   return Object.assign(handler, { [forwardMark]: true });
 }
 
-/** Whether `forward` has made the handler. */
+/** Whether `forward` has made the handler, for a `once` method. */
 export function isForwarding(handler: object): boolean {
   return forwardMark in handler;
 }
