@@ -99,23 +99,26 @@ export const onceRetryGuarantee: Guarantee = (it) => {
     });
   }
 
-  it("a gateway whose own handler wraps that of forward passes on a retry for any process", {
+  it("a gateway's own handler needs a shared store, even if it has forwarded other calls", {
     needs: ["keys", "connections"],
   }, async (world) => {
-    const orders = new Orders(world);
-    const forwarders = forward(world.client(await orders.serve(databaseReplyStore(memoryDatabase())), shared), Shop);
-    const buy = (request: typeof tea, context: Context): Promise<typeof tea> => forwarders.buy(request, context);
-    const gateway = world.server({ replyStore: memoryReplyStore({ clock: world.clock }) });
-    const passing = await world.listen(gateway.handle(Shop, { ...forwarders, buy }));
-    await world.run(world.client(passing).service(Shop).buy(tea));
-
-    const failing = world.server({ replyStore: databaseReplyStore(memoryDatabase()) }).handle(Shop, {
-      ...forwarders,
-      buy: () => Promise.reject(new RpcError("unavailable", "The backend is down")),
-    });
-    const shop = world.client([await world.listen(failing), passing], shared).service(Shop);
-    for (let call = 0; call < 4; call++) await world.run(shop.buy(tea));
-    assert.equal(orders.count, 5);
+    const backend = await new Orders(world).serve(databaseReplyStore(memoryDatabase()));
+    const forwarders = forward(world.client(backend, shared), Shop);
+    const gateways: string[] = [];
+    let sales = 0;
+    for (const index of [0, 1]) {
+      const buy = (request: typeof tea, context: Context): typeof tea | Promise<typeof tea> => {
+        if (request.text === "tea") return forwarders.buy(request, context);
+        world.faults.refuse(gateways[index] as string);
+        world.faults.reset(gateways[index]);
+        return { text: `sale ${++sales}` };
+      };
+      const gateway = world.server({ replyStore: memoryReplyStore({ clock: world.clock }) });
+      gateways.push(await world.listen(gateway.handle(Shop, { ...forwarders, buy })));
+      await world.run(world.client(gateways.slice(-1)).service(Shop).buy(tea));
+    }
+    const error = await world.run(failure(world.client(gateways, shared).service(Shop).buy({ text: "cake" })));
+    assert.deepEqual([error.code, error.handled, sales], ["unavailable", "maybe", 1]);
   });
 
   it("a store in memory runs the retry of a request that was lost on its way to this process", {
