@@ -138,6 +138,18 @@ test("dropped reply metadata warns once per method, but not if it is unlisted or
   assert.deepEqual([await count("tea", ["etag"]), await count("", allNames), await count("tea", allNames)], [0, 0, 1]);
 });
 
+test("a backend's retry delay reaches the caller, and its header causes no warning", async (t) => {
+  const Own = service(Shop.name, { buy: unary(Text, Text) });
+  const backend = createServer().handle(Own, {
+    buy: () => Promise.reject(new RpcError("resource_exhausted", "Over the quota", { retryAfterMs: 2000 })),
+  });
+  const gateway = createServer().handle(Own, forward(await connect(t, backend, http()), Own));
+  const { buy } = (await connect(t, gateway, http())).service(Own);
+  await using warnings = await captureWarnings();
+  assert.equal((await failure(buy({ text: "tea" }))).retryAfterMs, 2000);
+  assert.deepEqual(await warnings.messages(), []);
+});
+
 test("the gateway's own code can convert reply metadata that the caller's protocol would refuse", async (t) => {
   const forwarded = forward(await shop(t), Shop, { replyMetadata: ["city"] });
   const gateway = createServer().handle(Shop, {
