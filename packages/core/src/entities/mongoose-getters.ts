@@ -15,6 +15,7 @@ export interface Document {
   readonly schema: Schema;
   readonly toJSON: unknown;
   get(path: string): unknown;
+  isSelected(path: string): boolean;
 }
 
 interface Schema {
@@ -98,7 +99,7 @@ function checkDocumentsIn(stored: unknown, sent: unknown, inherited: Inherited, 
       );
     }
   } else {
-    const getters = checkOptions(stored, inherited);
+    const getters = checkOptions(stored, sent, inherited);
     for (const fields of [stored._doc, stored.$$populatedVirtuals]) checkDocumentsIn(fields, sent, getters, ancestors);
     for (const name of Object.keys(stored.schema.virtuals)) {
       const sentValue = valueAt(sent, name);
@@ -120,9 +121,10 @@ function appliesGetters(option: boolean | undefined, path: string): boolean {
 /**
  * Returns the options that a document passes on to its children.
  *
+ * @param sent what `toJSON` has made of `document`
  * @throws EntityError if the document has a `get` function, and they do not ensure that it applies
  */
-function checkOptions(document: Document, inherited: Inherited): Inherited {
+function checkOptions(document: Document, sent: unknown, inherited: Inherited): Inherited {
   const { schema } = document;
   const toJson = inherited.toJson ?? gettersOption(schema);
   const isCustomized = inherited.isCustomized === true || hasCustomToJson(document);
@@ -135,6 +137,13 @@ function checkOptions(document: Document, inherited: Inherited): Inherited {
       throw skipped(path, "because it is in a nested array. Return a plain object");
     if (isCustomized)
       throw skipped(path, "because a custom toJSON or transform may read the stored value. Return a plain object");
+    const value = valueAt(sent, path);
+    if (value !== undefined && !document.isSelected(path))
+      throw skipped(
+        path,
+        "because the field was set, but not selected. Select it in the query, or return a plain object",
+      );
+    if (isInOldMap && value instanceof Map) throw skipped(path, "because of flattenMaps: false. Remove that option");
   }
   return { toJson, isCustomized };
 }
