@@ -16,6 +16,8 @@ export interface RequestSize {
   readonly isLarge: boolean;
   /** Whether an object has a property that is `undefined`. */
   readonly hasUndefined: boolean;
+  /** Whether the request holds bytes, or another typed array. */
+  readonly hasBytes: boolean;
   /** The limit on the parts that its schema keeps, if the request would exceed it. The counts are then incomplete. */
   readonly exceededParts?: number;
 }
@@ -47,7 +49,7 @@ export function measureRequest(
   maxValues: number,
   heapBytes: number,
 ): RequestSize {
-  const size = { values: 0, waitingValues: 0, objects: 0, isLarge: false, hasUndefined: false };
+  const size = { values: 0, waitingValues: 0, objects: 0, isLarge: false, hasUndefined: false, hasBytes: false };
   for (const schema of schemas) {
     let walk: RequestSize;
     try {
@@ -62,6 +64,7 @@ export function measureRequest(
     size.objects = Math.max(size.objects, walk.objects);
     size.isLarge ||= walk.isLarge;
     size.hasUndefined ||= walk.hasUndefined;
+    size.hasBytes ||= walk.hasBytes;
   }
   return size;
 }
@@ -92,6 +95,7 @@ class Walk implements RequestSize {
   waitingValues = 0;
   objects = 0;
   hasUndefined = false;
+  hasBytes = false;
   readonly #maxValues: number;
   /** The fields and items. */
   #members = 0;
@@ -129,7 +133,7 @@ class Walk implements RequestSize {
     if (Array.isArray(object)) direct += this.#visitList(object, layout, inner);
     else if (object instanceof Map || object instanceof Set) this.#visitCollection(object, layout, inner);
     else if (!ArrayBuffer.isView(object)) direct += this.#visitFields(object as Record<string, unknown>, layout, inner);
-    else if (layout.byteValues > 0) this.#visitBytes(object, layout, inner);
+    else this.#visitBytes(object, layout, inner);
     this.values += factorAt(layout, inner) * direct;
     if (layout.waits) this.waitingValues = waitingValues + this.values - values;
   }
@@ -195,6 +199,8 @@ class Walk implements RequestSize {
   }
 
   #visitBytes({ byteLength }: ArrayBufferView, { item, byteValues }: Layout, depth: number): void {
+    this.hasBytes = true;
+    if (byteValues === 0) return;
     this.values += byteLength * byteValues;
     this.#countMembers(byteLength, item.width, depth);
   }

@@ -70,6 +70,11 @@ const types: Readonly<Record<string, readonly [type: Untyped, sent: unknown, arr
     { any: [{ a: 1, $unknown }, unknownCase] },
     { any: [{ a: 1 }, missingCase] },
   ],
+  "a refined schema loses $unknown inside a Map": [
+    z.map(z.string(), z.looseObject({ a: z.number() })).refine(({ size }) => size > 0),
+    new Map([["key", { a: 1, $unknown }]]),
+    new Map([["key", { a: 1 }]]),
+  ],
   "a checked message loses $unknown before its validator runs": [
     p.checked(Account, z.strictObject({ account: z.number() })),
     { account: 5, $unknown },

@@ -5,7 +5,7 @@
  *
  * Tested in packages/conformance/test/protocols/unknown-fields.test.ts.
  */
-import { childrenOf, isZodWithoutBytes, typeGraphOf, unknownKey } from "@pipit/codec/internal";
+import { childrenOf, typeGraphOf, unknownKey } from "@pipit/codec/internal";
 import type { IncomingCall } from "@pipit/core";
 import { dataOf, entityConverter, type MessageConverter } from "@pipit/core/internal";
 
@@ -15,19 +15,18 @@ interface Receiver {
   readonly entry: { readonly withoutUnknownFields?: MessageConverter | undefined };
 }
 
-/** Returns a decoded request or stream item as validators, interceptors and the handler get it. */
+/** Removes `$unknown` from a decoded request or stream item that has a codec or no type, unless the protocol keeps it. */
 export function receivedRequest({ incoming, entry }: Receiver, request: unknown): unknown {
   const remove = entry.withoutUnknownFields;
   return remove === undefined || incoming.keepsUnknownFields === true ? request : remove(request);
 }
 
 /**
- * Returns a function that removes `$unknown` from a decoded request, or from the output of a validator. It skips the
- * messages of a type that cannot hold any.
+ * Returns a function that removes `$unknown` from a decoded request. It skips the messages of a codec that cannot hold any.
+ * It also skips those of a validator, whose count of a request's values finds out whether there are bytes to remove.
  */
 export function unknownFieldRemover(type: unknown): MessageConverter {
-  const isCodec = "~def" in Object(type);
-  const remove = entityConverter(isCodec ? type : undefined, { dataOf, dropsUnknownFields: true });
+  const remove = entityConverter(type, { dataOf, dropsUnknownFields: true });
   let isNeeded: boolean | undefined;
   return (message) => {
     // Recursive types are fully defined only on first use.
@@ -36,13 +35,13 @@ export function unknownFieldRemover(type: unknown): MessageConverter {
   };
 }
 
-/** Removes `$unknown` from a value of any type, as `forward` does on every protocol. */
+/** Removes `$unknown` from a value of any type, such as a validator's message. `forward` does so on every protocol. */
 export const withoutUnknownFields: MessageConverter = /* @__PURE__ */ unknownFieldRemover(undefined);
 
 function mayHoldUnknownFields(type: unknown): boolean {
   if (type === undefined) return true;
   const graph = typeGraphOf(type);
-  if (graph === undefined) return !isZodWithoutBytes(type as object);
+  if (graph === undefined) return false;
   return [graph.schema, ...graph.declarations.keys()].some((schema) => {
     if (typeof schema === "string") return schema === "any";
     if (schema.type === "struct" && schema.strict === true) return true;
