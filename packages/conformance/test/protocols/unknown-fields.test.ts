@@ -80,6 +80,11 @@ const types: Readonly<Record<string, readonly [type: Untyped, sent: unknown, arr
     { account: 5, $unknown },
     { account: 5 },
   ],
+  "cbor({ toJSON: false }) loses $unknown, and so does an any beside it": [
+    p.struct({ raw: p.cbor({ toJSON: false }), any: p.any }),
+    { raw: { a: 1, $unknown }, any: { a: 2, $unknown } },
+    { raw: { a: 1 }, any: { a: 2 } },
+  ],
   "a record keeps the key $unknown": [p.record(p.bytes), { $unknown }, { $unknown }],
   "text under the key $unknown stays": [p.any, { $unknown: "text" }, { $unknown: "text" }],
 };

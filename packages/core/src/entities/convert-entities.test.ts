@@ -49,7 +49,8 @@ test("an entity is converted wherever a type can hold it, and plain data is not 
 });
 
 test("cbor({ toJSON: false }) keeps its instances", () => {
-  assert.equal(converterOf(cbor({ toJSON: false }))(entity), entity);
+  for (const dropsUnknownFields of [false, true])
+    assert.equal(entityConverter(cbor({ toJSON: false }), { dataOf, dropsUnknownFields })(entity), entity);
 });
 
 test("a cycle that the type follows is refused", () => {

@@ -82,15 +82,16 @@ export function outlineConverter(root: Outline, conversion: Conversion): Message
 }
 
 function ofCodec(type: unknown, conversion: Conversion): Convert {
-  const convertAny = ofAny(conversion);
-  if (type === undefined) return convertAny;
+  if (type === undefined) return ofAny(conversion);
   const graph = typeGraphOf(type);
   const dropsUnknownFields = conversion.dropsUnknownFields === true;
+  const skipsToJson = graph?.skipsToJson === true;
+  const convertAny = skipsToJson && !dropsUnknownFields ? undefined : ofAny(conversion, skipsToJson);
   const known = new Map<Schema, Convert>();
 
   /** Undefined for a type without objects, so that its values cost nothing. */
   function ofType(schema: Schema): Convert | undefined {
-    if (typeof schema === "string") return schema === "any" && graph?.skipsToJson !== true ? convertAny : undefined;
+    if (typeof schema === "string") return schema === "any" ? convertAny : undefined;
     if (schema.type === "nullable") return ofType(schema.of);
     if (schema.type === "enumeration" || schema.type === "typedArray" || schema.type === "ref") return undefined;
     if (known.has(schema)) return known.get(schema);
@@ -147,14 +148,21 @@ function shapeOf(schema: Exclude<Schema, string>): Shape | undefined {
   };
 }
 
-/** Converts a value without a declared type. */
-function ofAny(conversion: Conversion): Convert {
-  const convert = ofObject(recordShape, conversion, (data, depthLeft) => {
+/**
+ * Converts a value without a declared type.
+ *
+ * @param skipsToJson whether an object with a `toJSON` is left to the encoder, as `cbor({ toJSON: false })` needs
+ */
+function ofAny(conversion: Conversion, skipsToJson = false): Convert {
+  const convertObject = ofObject(recordShape, conversion, (data, depthLeft) => {
     if (conversion.dropsUnknownFields !== true) return convertMembers(data, depthLeft);
     if (isBytes(data[unknownKey])) return convertMembers(withoutUnknown(data, []), depthLeft);
     const isUnknownCase = data["type"] === unknownKey && isBytes(data["value"]);
     return convertMembers(isUnknownCase ? { ...data, value: emptied() } : data, depthLeft);
   });
+  const convert: Convert = skipsToJson
+    ? (value, depthLeft) => (hasToJson(value) ? value : convertObject(value, depthLeft))
+    : convertObject;
   const convertMembers = ofCollection(convert, convert);
   return convert;
 }
