@@ -1,7 +1,9 @@
-// A request's toJSON applies on every protocol. secrets.test.ts of packages/conformance searches the wire for what it hides.
+// A request's toJSON applies on every protocol, unless a codec or an IDL could also send other values.
+// secrets.test.ts of packages/conformance searches the wire for what it hides.
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
-import { createClient, createServer, implicit, optional, service, string, struct, unary } from "pipit";
+import { array, createClient, createServer, implicit, optional, service, string, struct, unary } from "pipit";
+import { dubbo } from "pipit/dubbo";
 import { grpc } from "pipit/grpc";
 import { parseProto } from "pipit/protobuf";
 import { z } from "zod";
@@ -28,7 +30,6 @@ async function overGrpc(t: TestContext, type: unknown): Promise<Untyped> {
 
 /** As in Mongoose, `id` is a getter that `toJSON` omits. */
 class Document {
-  readonly card = "4242";
   readonly #id: string;
   constructor(id: string) {
     this.#id = id;
@@ -41,13 +42,58 @@ class Document {
   }
 }
 
-test("toJSON applies before a call waits for its connection, and on an open one", async (t) => {
+const hidesField = /toJSON of an object in the request hides or changes a field/;
+
+/** An entity whose `toJSON` serves a REST API. A backend that stores it needs its real fields. */
+class User {
+  readonly id = "7";
+  readonly card = "4242";
+  readonly #shown: object;
+  constructor(shown: object) {
+    this.#shown = shown;
+  }
+  toJSON(): object {
+    return this.#shown;
+  }
+}
+
+const real = { id: "7", card: "4242" };
+const hiding = [new User({ id: "7", card: "**42" }), new User({ id: "7" })];
+
+test("a toJSON that masks or omits a field fails a gRPC call, before it has a connection and on an open one", async (t) => {
   for (const type of [Zod, Required]) {
     const users = await overGrpc(t, type);
-    const user = { id: "7", card: "4242", toJSON: () => ({ id: "7", card: "**42" }) };
-    for (let i = 0; i < 2; i++) assert.deepEqual(await users.echo(user), { id: "7", card: "**42" });
+    for (const user of hiding) {
+      const { code, handled, message } = await failure(users.echo(user));
+      assert.deepEqual([code, handled], ["invalid_argument", "no"]);
+      assert.match(message, hidesField);
+      assert.deepEqual(await users.echo(user.toJSON()), user.toJSON());
+    }
+    assert.deepEqual(await users.echo(new User({ ...real, undeclared: 1 })), real);
   }
 });
+
+test("over Dubbo, a toJSON that masks or omits an own field fails the call, but one that gives text applies", async (t) => {
+  const contract = contractOf(Zod);
+  const server = createServer().handle(contract, { echo: (user) => user });
+  const { port } = await server.listen({ transport: dubbo() });
+  const client = createClient({ target: `127.0.0.1:${port}`, transport: dubbo() });
+  t.after(() => client.close().then(() => server.close()));
+  const users: Untyped = client.service(contract);
+  for (const user of hiding) assert.match((await failure(users.echo(user))).message, hidesField);
+  assert.deepEqual(await users.echo(new User(real)), real);
+  assert.deepEqual(await users.echo({ id: { digits: [7], toJSON: () => "7" } }), { id: "7" });
+});
+
+test("a struct refuses a toJSON that masks or omits a field, and sends one that agrees or alone has the data", () =>
+  overEveryTransport(
+    { contract: contractOf(array(Required)), handlers: { echo: (list: unknown) => list } },
+    async (users: Untyped, transport) => {
+      for (const user of hiding) assert.match((await failure(users.echo([user]))).message, hidesField, transport);
+      assert.deepEqual(await users.echo([new User({ card: "4242", id: "7", undeclared: 1 })]), [real], transport);
+      assert.deepEqual(await users.echo([{ toJSON: () => real }]), [real], transport);
+    },
+  ));
 
 test("a field that toJSON omits fails the call if it would arrive as zero, unless it is zero", async (t) => {
   for (const type of [Zod, Implicit]) {
@@ -62,7 +108,7 @@ test("a field that toJSON omits fails the call if it would arrive as zero, unles
 test("over an IDL, getters are still read, and the fields that it lacks may hold anything", async (t) => {
   class Row {
     readonly self = this;
-    readonly #boss = { id: "1", card: "4242", toJSON: () => ({ id: "1" }) };
+    readonly #boss = { id: "1", hash: "secret", toJSON: () => ({ id: "1" }) };
     get id(): string {
       return "7";
     }
@@ -79,7 +125,11 @@ test("a required field that toJSON omits fails the call, and so does an exceptio
     async (users: Untyped, transport) => {
       const lacking = await failure(users.echo(new Document("7")));
       assert.equal(lacking.code, "invalid_argument", transport);
-      assert.match(lacking.message, /toJSON lacks the field "id"/, transport);
+      assert.match(
+        lacking.message,
+        transport === "fetch" ? /\$\.id: expected/ : /toJSON lacks the field "id"/,
+        transport,
+      );
       const thrown = await failure(users.echo({ toJSON: () => assert.fail("4242") }));
       assert.equal(thrown.code, "invalid_argument", transport);
       assert.doesNotMatch(thrown.message, /4242/, transport);

@@ -1,9 +1,8 @@
 import { type Items, RpcError } from "@pipit/core";
-import { isPrintableError, type ItemStream, TurnPacer } from "@pipit/core/internal";
+import { isPrintableError, type ItemStream, requestToSend, TurnPacer } from "@pipit/core/internal";
 import { WheelTimer } from "../time/wheel-timer.ts";
 import type { ClientCall } from "./client-call.ts";
 import { InputPump, type InputSink } from "./input-pump.ts";
-import { requestToSend } from "./request-to-send.ts";
 
 /** The request and reply streams of a streaming call, across its attempts, and the timeout of one without deadline. */
 export class CallStreams implements InputSink {

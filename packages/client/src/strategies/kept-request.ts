@@ -1,7 +1,6 @@
 import { type Method, RpcError } from "@pipit/core";
-import { asReceived } from "@pipit/core/internal";
+import { asReceived, requestToSend } from "@pipit/core/internal";
 import type { ClientCore } from "../call/client-core.ts";
-import { requestToSend } from "../call/request-to-send.ts";
 
 /**
  * A request that interceptors get again for each try, as it was at the start. Plain data is copied. An instance of a

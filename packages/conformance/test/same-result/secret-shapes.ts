@@ -129,7 +129,9 @@ export function plant(shape: Shape, setting: Setting): Planted {
   if (shape.isOpen && dropsUnknownFields && !isRequest) fields.$unknown = unknownField;
   // Where all own fields are sent, no getter is, and encoders refuse errors and tagged objects.
   const needsSelection = shape.style === "getters" || shape.style === "tagged" || shape.style === "error";
-  return [represent(needsSelection && !selectsFields ? "instance" : shape.style, fields), shown];
+  // A client refuses an entity whose own fields are a valid request too, so half of them lack a required field.
+  const storedName = isRequest && shape.hasTransform ? undefined : secretMark;
+  return [represent(needsSelection && !selectsFields ? "instance" : shape.style, fields, storedName), shown];
 }
 
 function plantChild({ shape, container, hasToJson }: Child, name: string, outer: Setting): Planted {
@@ -151,8 +153,8 @@ function plantChild({ shape, container, hasToJson }: Child, name: string, outer:
   return [Object.assign(secretItems, { toJSON: () => wrap(given) }), wrap(shown)];
 }
 
-function represent(style: Shape["style"], fields: Untyped): object {
-  const stored = { ...fields, name: secretMark, card: secretMark, note: secretMark };
+function represent(style: Shape["style"], fields: Untyped, storedName: string | undefined): object {
+  const stored = { ...fields, name: storedName, card: secretMark, note: secretMark };
   const instanceOf = (prototype: object, own: object): object => Object.assign(Object.create(prototype) as object, own);
   switch (style) {
     case "literal":
@@ -172,6 +174,6 @@ function represent(style: Shape["style"], fields: Untyped): object {
     case "masking literal":
       return { ...stored, toJSON: () => fields };
     case "wrapper":
-      return { ...stored, toJSON: () => represent("entity", fields) };
+      return { ...stored, toJSON: () => represent("entity", fields, storedName) };
   }
 }

@@ -108,6 +108,8 @@ function faultsOf(
   const faults: string[] = [];
   if (contains(wire, secretMark)) faults.push("a secret is on the wire");
   if (contains(stored, secretMark)) faults.push("a secret is in the reply store");
+  // A client refuses a request whose real fields make another valid message than its `toJSON`.
+  if (wire === traffic.toServer && /toJSON .* hides or changes a field/.test(inspect(arrived))) return faults;
   // The rest shows that the search would see a secret, and that no call passes by failing.
   if (route.client !== "local" && !contains(wire, publicMark)) faults.push("the wiretap cannot read the message");
   if (place.startsWith("once") && !contains(stored, publicMark)) faults.push("nothing was stored");

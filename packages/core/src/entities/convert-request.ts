@@ -1,51 +1,86 @@
 // Tested in test/integration/validation/entity-requests.test.ts.
-import { CodecError } from "@pipit/codec";
-import { type Outline, toCodecError } from "@pipit/codec/internal";
+import { type Codec, CodecError, Writer } from "@pipit/codec";
+import { type Checks, type Outline, toCodecError } from "@pipit/codec/internal";
 import type { Method } from "../contract/contract.ts";
 import { RpcError } from "../errors/rpc-error.ts";
-import { type Conversion, entityConverter, type MessageConverter, outlineConverter } from "./convert-entities.ts";
+import { entityConverter, type MessageConverter, outlineConverter } from "./convert-entities.ts";
 import { EntityError } from "./entity-error.ts";
+import { isObject } from "./objects.ts";
+import { assertSameMessage } from "./same-message.ts";
 import { dataOf } from "./to-json.ts";
 
+const converters = /* @__PURE__ */ new WeakMap<Method, MessageConverter>();
+
 /**
- * Returns a function that applies `toJSON` in a request, if its method has a codec. Other requests are left to their
- * transport: CBOR and JSON call `toJSON` themselves, and the formats of IDLs use {@link idlRequestConverter}.
+ * Applies `toJSON` in a request or a stream item, if its method has a codec. Other requests are left to their transport:
+ * CBOR and JSON call `toJSON` themselves, and the formats of IDLs use {@link idlRequestConverter}.
  *
- * @returns a function that throws `RpcError` with `invalid_argument`
+ * @throws RpcError `invalid_argument`
  */
-export function requestConverter(toData: Conversion["dataOf"]): (method: Method, request: unknown) => unknown {
-  const converters = new WeakMap<Method, MessageConverter>();
-  return (method, request) => {
-    let convert = converters.get(method);
-    if (convert === undefined) {
-      // An untyped method, too, is left to its transport.
-      convert = entityConverter(method.request ?? {}, { dataOf: toData, isRequest: true });
-      converters.set(method, convert);
-    }
-    try {
-      return convert(request);
-    } catch (error) {
-      const cause = codecErrorOf(error);
-      throw new RpcError("invalid_argument", cause.message, { cause, handled: "no" });
-    }
-  };
+export function requestToSend(method: Method, request: unknown): unknown {
+  let convert = converters.get(method);
+  if (convert === undefined) {
+    // An untyped method, too, is left to its transport.
+    convert = entityConverter(method.request ?? {}, { dataOf, isRequest: true });
+    converters.set(method, convert);
+  }
+  try {
+    const converted = convert(request);
+    if (!Object.is(converted, request))
+      assertSameMessage(
+        () => withDefaults(method.request, request),
+        () => withDefaults(method.request, converted),
+      );
+    return converted;
+  } catch (error) {
+    const cause = codecErrorOf(error);
+    throw new RpcError("invalid_argument", cause.message, { cause, handled: "no" });
+  }
+}
+
+/** Encodes a message as its receiver would decode it, so that an omitted field equals its default. Runs no validator. */
+function withDefaults(type: unknown, message: unknown): Uint8Array {
+  const codec = ((type as { readonly "~checks"?: Checks })["~checks"]?.codec ?? type) as Codec<unknown, unknown>;
+  return codec.encode(codec.decode(codec.encode(message)));
 }
 
 /**
  * Returns a function that applies `toJSON` in a request without a codec, before an IDL's encoder reads it.
  *
+ * @param format the request's format in the IDL
  * @param outline what the IDL declares of the request. Default: nothing, so all own fields are read
  * @returns a function that throws `CodecError`
  */
-export function idlRequestConverter(outline: Outline = {}): MessageConverter {
+export function idlRequestConverter(
+  format: { encodeTo(writer: Writer, value: unknown): void },
+  outline: Outline = {},
+): MessageConverter {
   const convert = outlineConverter(outline, { dataOf, isRequest: true });
+  const withOwnFields = outlineConverter(outline, { dataOf: entityOrScalar });
+  function encode(message: unknown): Uint8Array {
+    const writer = new Writer(256);
+    format.encodeTo(writer, message);
+    return writer.take();
+  }
   return (request) => {
     try {
-      return convert(request);
+      const converted = convert(request);
+      if (!Object.is(converted, request))
+        assertSameMessage(
+          () => encode(withOwnFields(request)),
+          () => encode(converted),
+        );
+      return converted;
     } catch (error) {
       throw codecErrorOf(error);
     }
   };
+}
+
+/** The fields of a `Decimal` or an `ObjectId` are no alternative to its text. */
+function entityOrScalar(entity: object): unknown {
+  const data = dataOf(entity);
+  return isObject(data) ? entity : data;
 }
 
 function codecErrorOf(error: unknown): CodecError {

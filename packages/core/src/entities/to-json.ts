@@ -1,6 +1,5 @@
 /* An object with a `toJSON` is sent as that method's result, on every protocol. */
-import { classNameOf } from "@pipit/codec/internal";
-import { EntityError } from "./entity-error.ts";
+import { classNameOf, fail } from "@pipit/codec/internal";
 import { isDocument, withGettersApplied } from "./mongoose-getters.ts";
 import { type Fields, isObject } from "./objects.ts";
 
@@ -16,11 +15,11 @@ export function dataOf(value: unknown): unknown {
   return lastResultOf(value, withGettersApplied);
 }
 
-/** Like {@link dataOf}, but refuses Mongoose's documents, so that a page's bundle lacks the check of their getters. */
+/** Like {@link dataOf}, but refuses Mongoose's documents, so that a page's bundle lacks the check of their getters. @throws Fault */
 export function dataOfPageValue(value: unknown): unknown {
   return lastResultOf(value, (entity, json) => {
     if (!isDocument(entity)) return json;
-    throw new EntityError("A fetch client cannot send a Mongoose document. Pass its toJSON({ getters: true })");
+    return fail("type", "a fetch client cannot send a Mongoose document. Pass its toJSON({ getters: true })");
   });
 }
 
