@@ -46,8 +46,10 @@ async function runsLastNote(world: World): Promise<void> {
 test("a one-way call runs although its client closes during decompression [native]", () =>
   withSlowDecompression(100, runsLastNote));
 
-test("a one-way call runs although its client closes during decompression [grpc]", () =>
-  runIn(worldsOf(protocols.grpc.transport)["tcp"] as MakeWorld, runsLastNote));
+for (const name of ["grpc", "triple", "http1", "http2"] as const) {
+  test(`a one-way call runs although its client closes during decompression [${name}]`, () =>
+    runIn(worldsOf(protocols[name].transport)["tcp"] as MakeWorld, runsLastNote));
+}
 
 test("a closed connection does not wait long for decompression", () =>
   withSlowDecompression(3000, async (world) => {
@@ -65,4 +67,42 @@ test("decompression does not delay the cancellation of other calls", () =>
     await world.pass(10);
     assert.deepEqual(events, ["abort"]);
     await held;
+  }));
+
+for (const name of ["native", "grpc", "triple", "http2"] as const) {
+  test(`one-way calls beyond maxStreams run although their client closes [${name}]`, () =>
+    runIn(worldsOf(protocols[name].transport)["memory"] as MakeWorld, async (world) => {
+      let started = 0;
+      const server = world.server({ limits: { maxStreams: 2 } }).handle(Log, {
+        note() {
+          started++;
+          return new Promise<void>((resolve) => world.clock.after(100, resolve));
+        },
+      });
+      const client = world.client(await world.listen(server));
+      const notes = Array.from({ length: 20 }, () => client.service(Log).note({ text: "" }));
+      await world.run(Promise.all(notes).then(() => client.close()));
+      await world.pass(5000);
+      assert.equal(started, 20);
+    }));
+}
+
+test("calls beyond maxStreams keep waiting while their client is open, and only one-way calls outlive it", () =>
+  runIn(worldsOf(protocols.native.transport)["memory"] as MakeWorld, async (world) => {
+    const events: string[] = [];
+    const server = world.server({ limits: { maxStreams: 1 } }).handle(Log, {
+      hold: (_, { signal }) => new Promise((_resolve, reject) => signal.addEventListener("abort", reject)),
+      say: (request) => (events.push("say"), request),
+      note: () => void events.push("note"),
+    });
+    const client = world.client(await world.listen(server));
+    const log = client.service(Log);
+    const failures = [assert.rejects(log.hold({ text: "" })), assert.rejects(log.say({ text: "" }))];
+    await world.run(log.note({ text: "" }));
+    await world.pass(1000);
+    assert.deepEqual(events, []);
+    await world.run(client.close({ graceMs: 0 }));
+    await world.pass(1000);
+    assert.deepEqual(events, ["note"]);
+    await Promise.all(failures);
   }));

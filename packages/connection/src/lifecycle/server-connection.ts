@@ -71,7 +71,7 @@ export abstract class BaseServerConnection extends Connection<ServeOptions> impl
     else this.end(new RpcError("unavailable", "The client closed the connection"));
   }
 
-  /** Whether a request is being decompressed, and all open calls are one-way, so that a close would cancel no handler. */
+  /** Whether a request is being decompressed, and no open call is known to have a reply, which a close would cancel. */
   protected get isDecompressingOneways(): boolean {
     return false;
   }

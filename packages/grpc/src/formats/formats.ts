@@ -57,6 +57,8 @@ export interface FoundMethod {
   readonly tagField?: string | undefined;
   /** The method's built-in handler, if the protocol itself implements the method, as for gRPC reflection. */
   readonly builtIn?: BuiltInMethod | undefined;
+  /** Whether `method` is only a placeholder, because the request's message names the method. */
+  readonly isPlaceholder?: boolean | undefined;
   /** Dispatches the call to the server. Default: `acceptor.onCall`. */
   readonly serve?: ServeCall | undefined;
 }

@@ -13,6 +13,7 @@ export class EarlyCalls {
   readonly #memory: MemoryAccount;
   readonly #start: (stream: StreamAtServer) => void;
   #isScheduled = false;
+  #hasClientEnded = false;
 
   constructor(maxStreams: number, memory: MemoryAccount, start: (stream: StreamAtServer) => void) {
     this.#maxStreams = maxStreams;
@@ -23,9 +24,23 @@ export class EarlyCalls {
   /** Starts a call whose request has arrived, now or once the connection has fewer than `maxStreams` calls running. */
   add(stream: StreamAtServer): void {
     if (this.#waiting.size === 0 && this.#running.size < this.#maxStreams) return this.#run(stream);
+    if (this.#hasClientEnded && stream.method.kind === "oneway") return this.#run(stream);
     this.#waiting.add(stream);
     this.#memory.startCall(stream.requestSize);
     this.#schedule();
+  }
+
+  /**
+   * Starts the waiting one-way calls, and any that are still being decompressed as soon as they arrive. The end of the
+   * connection would drop them, although their callers have seen them succeed.
+   */
+  onClientEnd(): void {
+    this.#hasClientEnded = true;
+    for (const stream of this.#waiting) {
+      if (stream.method.kind !== "oneway") continue;
+      this.#remove(stream);
+      if (stream.open) this.#run(stream);
+    }
   }
 
   isWaiting(stream: StreamAtServer): boolean {
