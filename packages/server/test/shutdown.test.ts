@@ -70,17 +70,17 @@ test("a server counts all its listeners, and takes no further one once it drains
   assert.throws(() => server.close({ grace: 1 } as never), /no option "grace"/);
 });
 
-test("close waits for the once calls that have lost their connection, and then cancels such one-way calls", async (t) => {
+test("close waits for the once and one-way calls that have lost their connection, until its grace period ends", async (t) => {
   const { clock, server, start } = await scriptedServer(t);
   const [first, second] = ["a", "b"].map((idempotencyKey) => start("once", { idempotencyKey }));
   const [brief, endless] = [start("oneway"), start("oneway")];
   // A transport may report the loss twice.
   for (const call of [first, first, second, brief, endless]) call?.incoming.handler?.onCancel(lost);
   for (const [index, call] of [brief, first, second].entries()) clock.after(100 * (index + 1), () => call?.finish(""));
-  await clock.runUntil(server.close());
+  await clock.runUntil(server.close({ graceMs: 1000 }));
   assert.deepEqual(
     [clock.now(), second?.context().signal.aborted, endless.context().signal.aborted],
-    [300, false, true],
+    [1000, false, true],
   );
 });
 

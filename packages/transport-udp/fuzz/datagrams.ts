@@ -30,9 +30,13 @@ export async function round(random: Random): Promise<void> {
     }
     return true;
   };
-  const options = { metadata: { name: "value" }, idempotencyKey: "key", tag: "blue", timeoutMs: 2000 };
+  const options = { metadata: { name: "value" }, tag: "blue", timeoutMs: 2000 };
   const calls = [read, write, report].flatMap((call) => [
-    call(request("a", random.u32() % 1300, random.u32() % 300), options),
+    call(request("a", random.u32() % 1300, random.u32() % 300), {
+      ...options,
+      // Only a method that may repeat takes a key.
+      idempotencyKey: call === read ? "key" : undefined,
+    }),
     call(request("full")),
   ]);
   await run(Promise.allSettled(calls));
