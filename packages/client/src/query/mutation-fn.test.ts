@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type CallOptions, RpcError, service, unary } from "@pipit/core";
+import { automaticKeyOf } from "@pipit/core/internal";
 import { scriptedClient } from "../../test/support/scripted-client.ts";
 import { createQueries } from "./create-queries.ts";
 
@@ -21,7 +22,7 @@ test("all attempts of a mutation send one key, whatever their errors, and the ne
   ];
   const keys: unknown[] = [];
   async function buy(_item: string, options?: CallOptions): Promise<string> {
-    keys.push(options?.idempotencyKey);
+    keys.push(automaticKeyOf(options));
     throw errors[(keys.length - 1) % errors.length] as Error;
   }
   for (const context of [{ client: {} }, { client: {} }]) {
@@ -50,6 +51,40 @@ test("a program's own key precedes the automatic one, also if it is inherited or
     transport.last.calls.map(({ idempotencyKey }) => idempotencyKey),
     ["a", "b", "c"],
   );
+  for (const _ of replies) transport.last.answer("paid");
+  await Promise.all(replies);
+});
+
+test("a wrapper's own key precedes the automatic one, which it may pass to any method", async () => {
+  const Audit = service("test.Audit", { log: unary<string, string>() });
+  const { client, clock, transport } = scriptedClient();
+  const [shop, keyed] = [client.service(Shop), client.service(Shop, { idempotencyKey: "c" })];
+  const wrappers: ((item: string, options?: CallOptions) => Promise<string>)[] = [
+    (item, options) => shop.buy(item, { idempotencyKey: "a", ...options }),
+    (item, options) => shop.buy(item, { ...options, idempotencyKey: options?.idempotencyKey ?? "b" }),
+    (item, options) => keyed.buy(item, { ...options }),
+    (item, options) => client.service(Audit).log(item, options),
+  ];
+  const replies = wrappers.map((buy) => attempt(createQueries(Shop, { buy }).buy.mutationOptions(), { client: {} }));
+  await clock.advance(1);
+  assert.deepEqual(
+    transport.last.calls.map(({ idempotencyKey }) => idempotencyKey),
+    ["a", "b", "c", undefined],
+  );
+  for (const _ of replies) transport.last.answer("paid");
+  await Promise.all(replies);
+});
+
+test("the automatic key passes through wrappers, defaults and interceptors", async () => {
+  const { client, clock, transport } = scriptedClient({ defaults: { metadata: { tenant: "a" } } });
+  const shop = client.use((request, next) => next(request)).service(Shop);
+  const buy = (item: string, options?: CallOptions) => shop.buy(item, { timeoutMs: 1000, ...options });
+  const context = { client: {} };
+  const replies = [shop, { buy }].map((each) => attempt(createQueries(Shop, each).buy.mutationOptions(), context));
+  await clock.advance(1);
+  const [first, second] = transport.last.calls.map(({ idempotencyKey }) => idempotencyKey);
+  assert.match(String(first), /^[0-9a-f]{32}$/);
+  assert.equal(second, first);
   for (const _ of replies) transport.last.answer("paid");
   await Promise.all(replies);
 });

@@ -1,6 +1,5 @@
 import { type CallOptions, type Method, systemRandom } from "@pipit/core";
-import { describeValue, getOrInsert, plainOptions, syncResult, toHex } from "@pipit/core/internal";
-import { withAutomaticKey } from "../options/automatic-key.ts";
+import { automaticKey, describeValue, getOrInsert, plainOptions, syncResult, toHex } from "@pipit/core/internal";
 
 type Call = (request: unknown, options?: object) => Promise<unknown>;
 
@@ -17,13 +16,13 @@ export function mutationFn(
     const copy = plainOptions(options ?? {});
     const own: unknown = copy.idempotencyKey;
     if (typeof own === "function") return call(request, { ...copy, idempotencyKey: checkedKey(own(request)) });
-    const isAutomatic = method.idempotency === "once" && (own ?? undefined) === undefined && isMutationContext(context);
-    return call(request, isAutomatic ? withAutomaticKey(copy, automaticKey(context, method)) : options);
+    const isAutomatic = method.idempotency === "once" && isMutationContext(context);
+    return call(request, isAutomatic ? { ...copy, [automaticKey]: keyOf(context, method) } : options);
   };
 }
 
 /** The key is never replaced: no error proves that an earlier attempt has not run. */
-function automaticKey(context: object, method: Method): string {
+function keyOf(context: object, method: Method): string {
   const keys = getOrInsert(automaticKeys, context, () => new Map<Method, string>());
   return getOrInsert(keys, method, () => toHex(systemRandom.bytes(16)));
 }
