@@ -231,7 +231,8 @@ for (const { name, make } of sampleOf(transports.filter(({ cannot }) => !cannot.
     const calls = Promise.allSettled([0, 1, 2, 3].map(call));
     await world.pass(20);
     first.abort();
-    await world.pass(20);
+    // A free stream waits up to 200 ms for a call that fetches its credentials, before the next call is resumed.
+    await world.pass(220);
     const ranBeforeRelease = [...ran];
     released.resolve();
     await world.run(calls);
