@@ -89,6 +89,19 @@ test("a declared error after a refused COMMIT is stored, without the handler's w
   assert.deepEqual(clicks, { results: ["soldOut", "soldOut"], runs: 1, rows: [], logged: "" });
 });
 
+test("a refused BEGIN is reported and frees the key, also if the handler throws another error for it", async () => {
+  for (const key of ["a failed ROLLBACK", "a declared error"]) {
+    const work = (connection: PoolClient, soldOut: Error) =>
+      connection
+        .query("BEGIN")
+        .catch(() => (key === "a declared error" ? Promise.reject(soldOut) : connection.query("ROLLBACK")));
+    const { results, logged } = await clickTwice(work, { key, waits: true });
+    assert.deepEqual(results, ["internal", "internal"]);
+    assert.match(logged, begun);
+    assert.deepEqual(await clickTwice(running(a), { key }), succeeded("a"), "the key is free");
+  }
+});
+
 test("the connection is a Client whose query and release can be wrapped, and which is not released", async () => {
   const seen: unknown[] = [];
   const clicks = await clickTwice(async (connection) => {
