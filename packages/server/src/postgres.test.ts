@@ -137,6 +137,27 @@ test("a handler's query is refused once its connection is back in the pool", asy
   assert.equal(takeSteps().includes("late"), false);
 });
 
+test("a late query of Kysely is refused too, since Kysely 0.28.14 and earlier send it", async () => {
+  const { pool, takeSteps } = scriptedPool();
+  async function execute(run: (transaction: object) => Promise<unknown>): Promise<unknown> {
+    const connection = await pool.connect();
+    try {
+      await connection.query("BEGIN");
+      const result = await run({ write: () => connection.query("late") });
+      await connection.query("COMMIT");
+      return result;
+    } finally {
+      connection.release();
+    }
+  }
+  const orm = { selectFrom() {}, transaction: () => ({ execute }) };
+  const claim = await postgresReplyStore(pool, { orm }).claim(request);
+  assert.ok(claim.type === "claimed", claim.type);
+  await claim.commit(reply);
+  await assert.rejects((claim.transaction as { write(): Promise<unknown> }).write(), /has ended/);
+  assert.equal(takeSteps().includes("late"), false);
+});
+
 test("a reply is stored with the store's role, under which no query of the handler runs", async () => {
   const { answers, claimed, takeSteps, last } = await prepared();
   const { connection, commit } = await claimed();

@@ -30,8 +30,8 @@ export interface Library {
   /** Calls `run` in a new transaction, and commits it unless `run` rejects. */
   transaction<T>(run: Run<T>, timeoutMs: number): PromiseLike<T>;
   /**
-   * Whether the guard must refuse a query after its transaction has ended. Kysely and Prisma do that themselves, and
-   * remember connections by identity, which the guard's proxy would change.
+   * Whether the guard must refuse a query after its transaction has ended. Prisma does that itself, and Prisma 8
+   * remembers connections by identity, which the guard's proxy would change.
    */
   readonly refuseLateQueries: boolean;
 }
@@ -65,7 +65,7 @@ export function libraryOf(pool: PostgresPool, orm: PostgresOrm | undefined): Lib
     );
   }
   if ("selectFrom" in members)
-    return { transaction: (run) => (orm as Kysely).transaction().execute(run), refuseLateQueries: false };
+    return { transaction: (run) => (orm as Kysely).transaction().execute(run), refuseLateQueries: true };
   const isPrisma8 = "orm" in members && "runtime" in members;
   return { transaction: (run) => (orm as CallbackOrm).transaction(run), refuseLateQueries: !isPrisma8 };
 }
