@@ -68,7 +68,8 @@ export default {
     const { method, item, user, ending } = await request.json();
     const metadata = { user, ending };
     const controller = new AbortController();
-    const call = shop[method](item, { metadata, idempotencyKey: item, signal: controller.signal });
+    const idempotencyKey = method === "buy" || method === "repeat" ? item : undefined;
+    const call = shop[method](item, { metadata, idempotencyKey, signal: controller.signal });
     if (ending === "cancel") await scheduler.wait(100).then(() => controller.abort());
     return new Response(await call.catch((error) => error.code + ": " + (error.serverMessage ?? error.cause)));
   },
@@ -86,7 +87,7 @@ function start(client = printedClient): Promise<RunningWorker> {
   return startWorkers(workers, conditions, storage);
 }
 
-/** Returns the reply, or the error's code and text. The item is also the idempotency key. */
+/** Returns the reply, or the error's code and text. The item is also the idempotency key of a `once` method. */
 async function call(
   { url }: RunningWorker,
   method: string,
