@@ -14,6 +14,7 @@ import { toEnvelope } from "../src/rules/envelope.ts";
 import { collect, createShop, describeAdapters, enveloped, messagesOf, Shop, streamOf } from "./server/adapters.ts";
 
 const items = ["a", "b", "c", "d"].map((text) => ({ text }));
+const large = Array.from({ length: 5 }, () => ({ text: "x".repeat(400_000) }));
 const itemBytes = enveloped("a").length;
 const countedType = "application/vnd.pipit.counted+json";
 const plainType = "application/connect+json";
@@ -33,15 +34,19 @@ interface ProxyOptions {
   readonly answer?: (incoming: IncomingMessage) => number | undefined;
   /** Whether the proxy's responses lack `Connection: keep-alive`, as those of Go do. */
   readonly isLikeGo?: boolean;
+  /** Whether the server seems to ignore `pipit-can-count`, as a third-party server does. */
+  readonly isThirdParty?: boolean;
 }
 
 /** Returns a client of a proxy that replaces the body of each request with the result of `edit`, and the requests. */
-async function behindProxy(t: TestContext, edit: Edit, { handlers, client, answer, isLikeGo }: ProxyOptions = {}) {
+async function behindProxy(t: TestContext, edit: Edit, options: ProxyOptions = {}) {
+  const { handlers, client, answer, isLikeGo, isThirdParty } = options;
   const { port } = await createShop(t, { handlers: { ...handlers } }).listen({ transport: http() });
   const requests: IncomingMessage[] = [];
   const listener = async (...[incoming, outgoing]: Parameters<RequestListener>): Promise<void> => {
     const { method, url: path, headers } = incoming;
     requests.push(incoming);
+    if (isThirdParty === true) delete headers["pipit-can-count"];
     if (isLikeGo === true) outgoing.removeHeader("connection");
     const body = Buffer.concat(await incoming.toArray());
     const status = answer?.(incoming);
@@ -132,7 +137,7 @@ test("a probe has the call's metadata only once a proxy has denied it without", 
 });
 
 for (const status of [200, 204, 404, 415]) {
-  test(`a server that answers the probe with a bare ${status} gets plain streams, and a new probe after five minutes`, async (t) => {
+  test(`a third-party server that answers the probe with a bare ${status} gets plain streams, and a new probe after five minutes`, async (t) => {
     let skippedMs = 0;
     const clock = {
       now: () => systemClock.now() + skippedMs,
@@ -140,7 +145,7 @@ for (const status of [200, 204, 404, 415]) {
       soon: systemClock.soon.bind(systemClock),
     };
     const answer = (incoming: IncomingMessage) => (isCounted(incoming) && skippedMs === 0 ? status : undefined);
-    const { shop, kinds } = await behindProxy(t, intact, { answer, client: { clock } });
+    const { shop, kinds } = await behindProxy(t, intact, { answer, isThirdParty: true, client: { clock } });
     assert.deepEqual([await shop.upload(items), await collect(shop.chat(items))], [{ text: "abcd" }, items]);
     skippedMs = 300_000;
     await shop.upload(items);
@@ -167,7 +172,6 @@ test("a counted stream that is refused with 415 is resent as a plain one, also w
 test("a refused stream that is no longer held fails, and the next call succeeds", async (t) => {
   const { handlers, ends } = recording();
   const { shop } = await behindProxy(t, intact, { answer: mixedServers, handlers });
-  const large = Array.from({ length: 5 }, () => ({ text: "x".repeat(400_000) }));
   await assert.rejects(shop.upload(large), { code: "unavailable", handled: "no", message: /Repeat the call/ });
   assert.deepEqual(await shop.upload(large), { text: "5" });
   assert.deepEqual(ends, ["complete"]);
@@ -234,8 +238,45 @@ for (const httpVersion of ["1.1", "2"] as const) {
 /** Answers as a proxy does that admits only the paths of methods. */
 const hidingProbes = (one: IncomingMessage) => (isProbe(one) ? 404 : undefined);
 
+for (const status of [200, 302, 400, 404]) {
+  test(`if a proxy answers the probe with ${status}, the handler still completes no shortened stream`, async (t) => {
+    const { handlers, ends } = recording();
+    const answer = (one: IncomingMessage) => (isProbe(one) ? status : undefined);
+    const { shop, kinds } = await behindProxy(t, (body) => body.subarray(itemBytes), { answer, handlers });
+    await assert.rejects(shop.upload(items), { code: "data_loss" });
+    await assert.rejects(collect(shop.chat(items)), { code: "data_loss" });
+    assert.deepEqual(ends, ["data_loss", "data_loss"]);
+    assert.deepEqual(kinds(), ["probe", "plain", "counted", "counted"]);
+  });
+}
+
+test("a caller whom middleware denies does not turn off the count for other callers", async (t) => {
+  const answer = ({ headers }: IncomingMessage) => (headers.authorization === "Bearer ada" ? undefined : 403);
+  const { shop, kinds } = await behindProxy(t, intact, { answer });
+  await assert.rejects(shop.upload(items), { code: "permission_denied" });
+  assert.deepEqual(await shop.upload(items.values(), { metadata: { authorization: "Bearer ada" } }), { text: "abcd" });
+  assert.equal(kinds().at(-1), "counted");
+});
+
+test("if a proxy hides the probe, a large first stream fails with the probe's path, and the next succeeds", async (t) => {
+  const { handlers, ends } = recording();
+  const { shop } = await behindProxy(t, intact, { answer: hidingProbes, handlers });
+  await assert.rejects(shop.upload(large), { code: "unavailable", handled: "no", message: /shop.Shop\/pipit-probe/ });
+  assert.deepEqual(await shop.upload(large), { text: "5" });
+  assert.deepEqual(ends, ["complete"]);
+});
+
+test("a stream that is refused in every form fails after the plain one", async (t) => {
+  const { shop, kinds } = await behindProxy(t, intact, { answer: (one) => hidingProbes(one) ?? 415 });
+  await assert.rejects(shop.upload(items), { message: /415/ });
+  assert.deepEqual(kinds(), ["probe", "plain", "counted", "plain"]);
+});
+
+/** Answers as a server does that takes only plain streams. */
+const refusingCounts = (one: IncomingMessage) => (isCounted(one) ? 415 : undefined);
+
 test("a plain stream that loses items fails for its caller, and is not retried", async (t) => {
-  const { shop, kinds } = await behindProxy(t, (body) => body.subarray(itemBytes), { answer: hidingProbes });
+  const { shop, kinds } = await behindProxy(t, (body) => body.subarray(itemBytes), { answer: refusingCounts });
   const loss = { code: "data_loss", handled: "yes", message: /only 3 of 4 .*httpVersion: "2"/ };
   await assert.rejects(shop.upload(items), loss);
   await assert.rejects(collect(shop.chat(items)), loss);
@@ -269,7 +310,7 @@ test("a handler may reply before it has read all items", async (t) => {
 
 test("a handler's error is reported, also if a plain stream has lost items", async (t) => {
   const { shop } = await behindProxy(t, (body) => body.subarray(itemBytes), {
-    answer: hidingProbes,
+    answer: refusingCounts,
     handlers: {
       upload: (all) => collect(all).then(() => Promise.reject(new RpcError("aborted", "An item is missing"))),
     },

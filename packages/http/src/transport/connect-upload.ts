@@ -4,11 +4,11 @@ import { type OutgoingCall, RpcError } from "@pipit/core";
 import { streamsOutput } from "@pipit/core/internal";
 import { encodeForLater, fieldOf, ReplayBuffer } from "@pipit/grpc/internal";
 import { countEnvelope } from "../rules/counted-streams.ts";
-import { receivedItemsField } from "../rules/headers.ts";
+import { ConnectHeader, receivedItemsField } from "../rules/headers.ts";
 import { typedParameter } from "../rules/typed-json.ts";
 import type { ConnectMethod } from "./connect-call.ts";
 import { ConnectStream } from "./connect-stream.ts";
-import { CountProbe, plainUpload, type UploadMode } from "./count-probe.ts";
+import { CountProbe, modeAfterRefusal, type UploadMode } from "./count-probe.ts";
 import type { ExchangeFailure, RequestTemplate } from "./exchange.ts";
 import type { CallOwner } from "./http-call.ts";
 
@@ -23,8 +23,8 @@ export interface UploadMethod extends ConnectMethod {
  * A Connect call with a stream of requests. The stream ends with the count of its items if the server takes that, so that
  * no handler completes an upload of which a proxy has dropped a part.
  *
- * If the connection does not know its server yet, a probe precedes the call. If a proxy then passes the counted stream to a
- * server of another kind, the call is resent as a plain stream.
+ * If the connection does not know its server yet, a probe precedes the call. If the probe's answer was not that of the
+ * call's server, as behind a proxy, that server refuses the stream, which is then resent in the other form.
  */
 export class ConnectUpload extends ConnectStream {
   lastItemBytes = 0;
@@ -62,7 +62,9 @@ export class ConnectUpload extends ConnectStream {
   override fields(): readonly string[] {
     const { countedType, mediaType, format } = this.method;
     const type = this.#mode?.isCounted === true ? countedType : mediaType;
-    return ["content-type", format.typedResponse === undefined ? type : type + typedParameter, ...super.fields()];
+    const contentType = format.typedResponse === undefined ? type : type + typedParameter;
+    const offer = this.#mode?.offersCount === true ? [ConnectHeader.canCount, "1"] : [];
+    return ["content-type", contentType, ...offer, ...super.fields()];
   }
 
   override onOpen(): void {
@@ -92,14 +94,15 @@ export class ConnectUpload extends ConnectStream {
   }
 
   override onResponse(status: number, fields: readonly string[]): void {
-    if (status !== 415 || this.#mode?.isCounted !== true) return super.onResponse(status, fields);
-    this.owner.countSupport.remember(plainUpload);
+    const mode = status === 415 ? modeAfterRefusal(this.#mode, fields) : undefined;
+    if (mode === undefined) return super.onResponse(status, fields);
+    this.owner.countSupport.remember(mode);
     const sent = this.#isOpen ? this.#replay?.messages : this.#toResend;
-    if (sent === undefined) return this.fail(cannotResend(), "no");
+    if (sent === undefined) return this.fail(cannotResend(mode, this.method.probe.path), "no");
     this.exchange.abort();
     this.#toResend = sent;
     this.#replay?.drop();
-    this.#open(plainUpload);
+    this.#open(mode);
   }
 
   override deliver(bytes: Uint8Array, start: number, end: number, charge: number): void {
@@ -168,11 +171,14 @@ export class ConnectUpload extends ConnectStream {
   }
 }
 
-function cannotResend(): RpcError {
+function cannotResend({ isCounted }: UploadMode, probePath: string): RpcError {
   return new RpcError(
     "unavailable",
-    "The server takes no counted request stream, and too much was sent to resend it. Repeat the call: this " +
-      "connection now sends plain streams",
+    isCounted
+      ? "The server needs a counted request stream, and too much was sent to resend it. Repeat the call, and let " +
+          `proxies and middleware pass POST ${probePath} on to the server, also without the call's headers`
+      : "The server takes no counted request stream, and too much was sent to resend it. Repeat the call: this " +
+          "connection now sends plain streams",
   );
 }
 

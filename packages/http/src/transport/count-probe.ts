@@ -12,16 +12,33 @@ export interface UploadMode {
    * request data once the response has begun.
    */
   readonly closesConnection: boolean;
+  /** Whether a plain stream asks to be refused with status 415 if the server takes counted ones. */
+  readonly offersCount?: boolean;
 }
 
-/** Plain Connect, which every server takes. */
-export const plainUpload: UploadMode = { isCounted: false, closesConnection: false };
+/** Plain Connect, for a server that has refused the counted media type. */
+const plainUpload: UploadMode = { isCounted: false, closesConnection: false };
+
+/** For a probe with an answer such as 404, which may come from a third-party server, or from a proxy in front of Pipit. */
+const offeringUpload: UploadMode = { ...plainUpload, offersCount: true };
 
 /** For a server that has not answered its probe. If it takes no counted stream, it refuses the call with status 415. */
 const unconfirmedUpload: UploadMode = { isCounted: true, closesConnection: false };
 
 /** How long a server counts as one without counted streams, in milliseconds. Behind a proxy, it may be upgraded. */
 const plainForMs = 300_000;
+
+/** The mode for a server that has asked for counted streams, in a response with these headers. */
+function countedUpload(fields: readonly string[]): UploadMode {
+  // Go's server never says `keep-alive`. node:http does, and may lose an early response if it closes the connection.
+  return { isCounted: true, closesConnection: fieldOf(fields, "connection")?.toLowerCase() !== "keep-alive" };
+}
+
+/** The mode in which to resend a stream after status 415 with these headers; undefined if no mode is left. */
+export function modeAfterRefusal(refused: UploadMode | undefined, fields: readonly string[]): UploadMode | undefined {
+  if (refused?.isCounted === true) return plainUpload;
+  return refused?.offersCount === true ? countedUpload(fields) : undefined;
+}
 
 /** What a connection knows about its server's support for counted streams. */
 export class CountSupport {
@@ -86,10 +103,8 @@ export class CountProbe implements ClientExchangeHandler {
     }
     // These describe one caller or one moment, and not the server.
     if (status === 401 || status === 408 || status === 429 || status >= 500) return;
-    const isCounted = status === 204 && fieldOf(fields, "accept-post") === countedType;
-    // Go's server never says `keep-alive`. node:http does, and may lose an early response if it closes the connection.
-    const closesConnection = isCounted && fieldOf(fields, "connection")?.toLowerCase() !== "keep-alive";
-    this.#mode = { isCounted, closesConnection };
+    if (status === 204 && fieldOf(fields, "accept-post") === countedType) this.#mode = countedUpload(fields);
+    else this.#mode = status === 415 ? plainUpload : offeringUpload;
     support.remember(this.#mode);
   }
 
