@@ -6,7 +6,8 @@ import { connect, constants } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { test, type TestContext } from "node:test";
 import { type ClientOptions, createClient } from "@pipit/client";
-import { channel, type Implementation, type Metadata, RpcError, systemClock } from "@pipit/core";
+import { string } from "@pipit/codec";
+import { channel, clientStream, type Implementation, type Metadata, RpcError, service, systemClock } from "@pipit/core";
 import { forward } from "@pipit/server";
 import { until } from "../../../tooling/until.ts";
 import { http } from "../src/index.ts";
@@ -57,7 +58,8 @@ async function behindProxy(t: TestContext, edit: Edit, options: ProxyOptions = {
     }).end(edit(body));
   };
   const kinds = (): string[] => requests.map((one) => (isProbe(one) ? "probe" : isCounted(one) ? "counted" : "plain"));
-  return { shop: await clientOf(t, listener, client), requests, kinds };
+  const proxied = await clientOf(t, listener, client);
+  return { client: proxied, shop: proxied.service(Shop), requests, kinds };
 }
 
 async function clientOf(
@@ -71,7 +73,7 @@ async function clientOf(
   const target = `127.0.0.1:${(server.address() as AddressInfo).port}`;
   const client = createClient({ target, transport: http(), defaults: { timeoutMs: 60_000 }, ...options });
   t.after(() => client.close({ graceMs: 0 }).then(() => server.close()));
-  return client.service(Shop);
+  return client;
 }
 
 /** Handlers that record how their loops end. */
@@ -179,14 +181,14 @@ test("a refused stream that is no longer held fails, and the next call succeeds"
 
 test("a stream that is refused while its source is open goes on as a plain one", async (t) => {
   const received: Buffer[] = [];
-  const shop = await clientOf(t, async (incoming, outgoing) => {
+  const client = await clientOf(t, async (incoming, outgoing) => {
     if (isProbe(incoming)) return void outgoing.writeHead(204, { "accept-post": countedType }).end();
     if (isCounted(incoming)) return void incoming.once("data", () => outgoing.writeHead(415).end());
     for await (const chunk of incoming) received.push(chunk as Buffer);
     outgoing.writeHead(200, { "content-type": plainType }).end(Buffer.concat([enveloped("ok"), countOf("{}")]));
   });
   const source = channel<{ text: string }>();
-  const reply = shop.upload(source);
+  const reply = client.service(Shop).upload(source);
   await source.send({ text: "a" });
   await until(() => received.length > 0);
   await source.send({ text: "b" });
@@ -266,6 +268,23 @@ test("if a proxy hides the probe, a large first stream fails with the probe's pa
   assert.deepEqual(ends, ["complete"]);
 });
 
+test("a service that takes only plain streams does not turn off the count for others at its address", async (t) => {
+  const Legacy = service("shop.Legacy", { upload: clientStream(string, string) });
+  const answer = (one: IncomingMessage) => (one.url?.startsWith("/shop.Legacy/") === true ? 415 : undefined);
+  const { client, shop, kinds } = await behindProxy(t, intact, { answer });
+  await assert.rejects(client.service(Legacy).upload(["a"]), { message: /415/ });
+  await shop.upload(items);
+  assert.deepEqual(kinds().slice(-2), ["probe", "counted"]);
+});
+
+test("a method that takes no stream on the server does not turn off the count for other methods", async (t) => {
+  const Newer = service("shop.Shop", { echo: clientStream(string, string) });
+  const { client, shop, kinds } = await behindProxy(t, intact);
+  await assert.rejects(client.service(Newer).echo(["a"]), { code: "unimplemented", message: /takes no stream/ });
+  await shop.upload(items);
+  assert.deepEqual(kinds(), ["probe", "counted", "counted"]);
+});
+
 test("a stream that is refused in every form fails after the plain one", async (t) => {
   const { shop, kinds } = await behindProxy(t, intact, { answer: (one) => hidingProbes(one) ?? 415 });
   await assert.rejects(shop.upload(items), { message: /415/ });
@@ -320,14 +339,14 @@ test("a handler's error is reported, also if a plain stream has lost items", asy
 
 test("a call succeeds if its server reports no count, or a malformed one", async (t) => {
   for (const count of [[], [""], ["-1"], ["few"]]) {
-    const shop = await clientOf(t, async (incoming, outgoing) => {
+    const client = await clientOf(t, async (incoming, outgoing) => {
       await incoming.toArray();
       const end = toEnvelope(2, Buffer.from(JSON.stringify({ metadata: { "pipit-received": count } })));
       outgoing
         .writeHead(200, { "content-type": "application/connect+json" })
         .end(Buffer.concat([enveloped("ok"), end]));
     });
-    assert.deepEqual(await shop.upload(items), { text: "ok" });
+    assert.deepEqual(await client.service(Shop).upload(items), { text: "ok" });
   }
 });
 

@@ -1,14 +1,14 @@
 // Tested in packages/http/test/lost-items.test.ts.
 import { parseCount } from "@pipit/connection/internal";
 import { type OutgoingCall, RpcError } from "@pipit/core";
-import { streamsOutput } from "@pipit/core/internal";
+import { getOrInsert, streamsOutput } from "@pipit/core/internal";
 import { encodeForLater, fieldOf, ReplayBuffer } from "@pipit/grpc/internal";
 import { countEnvelope } from "../rules/counted-streams.ts";
 import { ConnectHeader, receivedItemsField } from "../rules/headers.ts";
 import { typedParameter } from "../rules/typed-json.ts";
 import type { ConnectMethod } from "./connect-call.ts";
 import { ConnectStream } from "./connect-stream.ts";
-import { CountProbe, modeAfterRefusal, type UploadMode } from "./count-probe.ts";
+import { CountProbe, CountSupport, modeAfterRefusal, type UploadMode } from "./count-probe.ts";
 import type { ExchangeFailure, RequestTemplate } from "./exchange.ts";
 import type { CallOwner } from "./http-call.ts";
 
@@ -29,6 +29,7 @@ export interface UploadMethod extends ConnectMethod {
 export class ConnectUpload extends ConnectStream {
   lastItemBytes = 0;
   declare protected readonly method: UploadMethod;
+  readonly #support: CountSupport;
   /** Undefined during the probe. */
   #mode: UploadMode | undefined;
   /** Whether the current exchange takes requests. */
@@ -42,6 +43,7 @@ export class ConnectUpload extends ConnectStream {
 
   constructor(owner: CallOwner, call: OutgoingCall, method: UploadMethod) {
     super(owner, call, method);
+    this.#support = getOrInsert(owner.countSupport, call.method.service, () => new CountSupport(owner.clock));
     this.#toResend = call.sentRequests ?? [];
   }
 
@@ -55,7 +57,7 @@ export class ConnectUpload extends ConnectStream {
 
   override begin(minCompressedBytes: number): this {
     this.prepareCompression(minCompressedBytes);
-    this.#mode = this.owner.countSupport.mode;
+    this.#mode = this.#support.mode;
     return this.start(undefined, this.#mode === undefined ? this.#probe(undefined) : this);
   }
 
@@ -94,9 +96,9 @@ export class ConnectUpload extends ConnectStream {
   }
 
   override onResponse(status: number, fields: readonly string[]): void {
-    const mode = status === 415 ? modeAfterRefusal(this.#mode, fields) : undefined;
+    const mode = status === 415 ? modeAfterRefusal(this.#mode, fields, this.method.countedType) : undefined;
     if (mode === undefined) return super.onResponse(status, fields);
-    this.owner.countSupport.remember(mode);
+    this.#support.remember(mode);
     const sent = this.#isOpen ? this.#replay?.messages : this.#toResend;
     if (sent === undefined) return this.fail(cannotResend(mode, this.method.probe.path), "no");
     this.exchange.abort();
@@ -132,12 +134,12 @@ export class ConnectUpload extends ConnectStream {
 
   #probe(callFields: readonly string[] | undefined): CountProbe {
     const { probe: template, countedType } = this.method;
-    const { countSupport: support, clock } = this.owner;
+    const { clock } = this.owner;
     // Deferred by a turn, so that an HTTP/1.1 pool has got the probe's socket back, or has learned that it is lost.
     const onDone = (mode?: UploadMode, error?: RpcError): void => {
       clock.after(0, () => this.#open(mode, error));
     };
-    return new CountProbe({ template, countedType, callFields, support, onDone });
+    return new CountProbe({ template, countedType, callFields, support: this.#support, onDone });
   }
 
   /**

@@ -35,12 +35,18 @@ function countedUpload(fields: readonly string[]): UploadMode {
 }
 
 /** The mode in which to resend a stream after status 415 with these headers; undefined if no mode is left. */
-export function modeAfterRefusal(refused: UploadMode | undefined, fields: readonly string[]): UploadMode | undefined {
-  if (refused?.isCounted === true) return plainUpload;
-  return refused?.offersCount === true ? countedUpload(fields) : undefined;
+export function modeAfterRefusal(
+  refused: UploadMode | undefined,
+  fields: readonly string[],
+  countedType: string,
+): UploadMode | undefined {
+  if (refused?.offersCount === true) return countedUpload(fields);
+  // A server that lists the counted type has refused the kind of the method, and not the count.
+  const isListed = fieldOf(fields, "accept-post")?.includes(countedType) === true;
+  return refused?.isCounted === true && !isListed ? plainUpload : undefined;
 }
 
-/** What a connection knows about its server's support for counted streams. */
+/** What a connection knows about one service's support for counted streams. A proxy may route each service elsewhere. */
 export class CountSupport {
   readonly #clock: Clock;
   #mode = plainUpload;
