@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer as createHttpServer, type IncomingMessage, request, type RequestListener } from "node:http";
-import { connect, constants } from "node:http2";
+import { connect, constants, createServer as createHttp2Server } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { test, type TestContext } from "node:test";
 import { type ClientOptions, createClient } from "@pipit/client";
@@ -10,7 +10,7 @@ import { string } from "@pipit/codec";
 import { channel, clientStream, type Implementation, type Metadata, RpcError, service, systemClock } from "@pipit/core";
 import { forward } from "@pipit/server";
 import { until } from "../../../tooling/until.ts";
-import { http } from "../src/index.ts";
+import { http, httpHandler } from "../src/index.ts";
 import { toEnvelope } from "../src/rules/envelope.ts";
 import { collect, createShop, describeAdapters, enveloped, messagesOf, Shop, streamOf } from "./server/adapters.ts";
 
@@ -350,19 +350,44 @@ test("a call succeeds if its server reports no count, or a malformed one", async
   }
 });
 
-test("a plain stream that node:http2 cancels does not look complete", async (t) => {
-  const { handlers, ends } = recording();
-  const server = createShop(t, { handlers });
-  const session = connect(`http://127.0.0.1:${(await server.listen({ transport: http() })).port}`);
-  t.after(() => session.on("error", () => undefined).destroy());
-  const stream = session.request({ ":method": "POST", ":path": "/shop.Shop/upload", "content-type": plainType });
-  stream.on("error", () => undefined).write(enveloped("a"));
-  await until(() => server.stats().inFlight === 1);
-  // This sends END_STREAM, and then the reset.
-  stream.close(constants.NGHTTP2_CANCEL);
-  await until(() => ends.length > 0);
-  assert.deepEqual(ends, ["cancelled"]);
-});
+/** Mounts a server on node:http2, and returns its port. */
+async function mountOnHttp2(t: TestContext, server: ReturnType<typeof createShop>): Promise<number> {
+  const { node } = httpHandler(server);
+  const application = createHttp2Server((incoming, outgoing) => node(incoming as never, outgoing as never));
+  await once(application.listen(0, "127.0.0.1"), "listening");
+  t.after(() => void application.close());
+  return (application.address() as AddressInfo).port;
+}
+
+for (const host of ["a port", "node:http2"]) {
+  async function uploading(t: TestContext, count: number) {
+    const { handlers, ends } = recording();
+    const server = createShop(t, { handlers });
+    const port = host === "a port" ? (await server.listen({ transport: http() })).port : await mountOnHttp2(t, server);
+    const session = connect(`http://127.0.0.1:${port}`);
+    t.after(() => session.on("error", () => undefined).destroy());
+    const headers = { ":method": "POST", ":path": "/shop.Shop/upload", "content-type": plainType };
+    const streams = Array.from({ length: count }, () => session.request(headers).on("error", () => undefined));
+    for (const stream of streams) stream.resume().write(enveloped("a"));
+    await until(() => server.stats().inFlight === count);
+    return { streams, ends };
+  }
+
+  test(`on ${host}, a plain stream that node:http2 cancels does not look complete`, async (t) => {
+    const { streams, ends } = await uploading(t, 1);
+    // This sends END_STREAM, and then the reset.
+    streams[0]?.close(constants.NGHTTP2_CANCEL);
+    await until(() => ends.length > 0);
+    assert.deepEqual(ends, ["cancelled"]);
+  });
+
+  test(`on ${host}, more plain streams complete at once than node:http2 allows pings`, async (t) => {
+    const { streams, ends } = await uploading(t, 30);
+    for (const stream of streams) stream.end();
+    await until(() => ends.length === streams.length);
+    assert.deepEqual(new Set(ends), new Set(["complete"]));
+  });
+}
 
 describeAdapters((start) => {
   test("a counted stream succeeds only if it ends with the number of its items", async (t) => {

@@ -2,6 +2,8 @@
 import type { Http2Stream } from "../http2/http2-stream.ts";
 import type { Http2ServerSession } from "../http2/server-session.ts";
 
+type EndedStream = Pick<Http2Stream, "closed">;
+
 const barrierPing = new TextEncoder().encode("uploads?");
 
 const minSweepSize = 64;
@@ -15,9 +17,9 @@ const minSweepSize = 64;
 export class PingBarrier {
   readonly #session: Pick<Http2ServerSession, "ping">;
   /** The streams that ended before the PING in flight was sent. */
-  #pinged = new Map<Http2Stream, () => void>();
+  #pinged = new Map<EndedStream, () => void>();
   /** The streams that ended later, and need the next PING. */
-  #unpinged = new Map<Http2Stream, () => void>();
+  #unpinged = new Map<EndedStream, () => void>();
   #ping: "none" | "in flight" | "answered" = "none";
   /** The size of {@link #unpinged} at which its closed streams are removed. */
   #sweepAtSize = minSweepSize;
@@ -27,7 +29,7 @@ export class PingBarrier {
   }
 
   /** Calls `onEnd` after the next round trip, unless the stream has closed by then. */
-  add(stream: Http2Stream, onEnd: () => void): void {
+  add(stream: EndedStream, onEnd: () => void): void {
     this.#unpinged.set(stream, onEnd);
     if (this.#ping === "none") this.#sendPing();
     // A client that never answers must not accumulate its ended calls here.
