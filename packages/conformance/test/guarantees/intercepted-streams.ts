@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Readable } from "node:stream";
-import { channel, type Interceptor, type InterceptorReply, RpcError } from "pipit";
+import { channel, type Interceptor, type InterceptorReply, Metadata, RpcError } from "pipit";
 import { Probe } from "../support/contracts.ts";
 import { collect, deferred, failure } from "../support/outcome.ts";
 import type { Guarantee } from "../support/suite.ts";
@@ -118,6 +118,25 @@ const denying: Interceptor = (request, next) => next(request).then(() => Promise
 
 /** Whatever an interceptor does with a stream, no part of it passes for the whole, and no source stays open. */
 export const interceptedStreams: Guarantee = (it) => {
+  it("a request loop throws if an interceptor has answered before the handler starts", { needs }, async (world) => {
+    const [answered, loop] = [deferred(), deferred<string>()];
+    const sum = async (requests: Stream): Promise<Text> => {
+      loop.resolve((await collect(requests)).error?.code ?? "complete");
+      return { text: "late" };
+    };
+    // As a timeout with a fallback does, while a later interceptor still checks a permission.
+    const answering: Interceptor = async (request, next) => {
+      const runLater = async (): Promise<unknown> => (await answered.promise, next(request));
+      void runLater();
+      return { streaming: false, message: { text: "fallback" }, metadata: new Metadata(), trailers: new Metadata() };
+    };
+    const requests = channel<Text>();
+    void requests.send({ text: "a" });
+    assert.deepEqual(await world.run((await connect(world, { sum }, answering)).sum(requests)), { text: "fallback" });
+    answered.resolve();
+    assert.equal(await world.run(loop.promise), "cancelled");
+  });
+
   for (const [how, interceptor] of Object.entries(earlyEnds)) {
     it(`a request loop throws if an interceptor ends its two-way call ${how}`, { needs }, async (world) => {
       assert.equal(await endOfLoop(world, interceptor), "cancelled");
