@@ -1,8 +1,18 @@
 // Tested in test/integration/validation/entities-over-idl.test.ts, and in secrets.test.ts of packages/conformance.
 import type { Schema } from "@pipit/codec";
-import { isBytes, isInstance, type Outline, setOwn, typeGraphOf, unknownKey } from "@pipit/codec/internal";
+import {
+  CompileCounter,
+  isBytes,
+  isInstance,
+  mayCompile,
+  type Outline,
+  setOwn,
+  typeGraphOf,
+  unknownKey,
+} from "@pipit/codec/internal";
 import { EntityError } from "./entity-error.ts";
 import { type Fields, hasFields, isObject } from "./objects.ts";
+import { compilePlainCheck, mayBeEntity, type PlainCheck } from "./plain-check.ts";
 import { hasToJson, toJsonRemedy } from "./to-json.ts";
 
 /** Converts a message. Copies only the objects that change, and leaves invalid parts for the encoder to report. */
@@ -91,9 +101,9 @@ function ofCodec(type: unknown, conversion: Conversion): Convert {
 
   /** Undefined for a type without objects, so that its values cost nothing. */
   function ofType(schema: Schema): Convert | undefined {
-    if (typeof schema === "string") return schema === "any" ? convertAny : undefined;
+    if (!mayBeEntity(schema)) return undefined;
+    if (typeof schema === "string") return convertAny;
     if (schema.type === "nullable") return ofType(schema.of);
-    if (schema.type === "enumeration" || schema.type === "typedArray" || schema.type === "ref") return undefined;
     if (known.has(schema)) return known.get(schema);
     const shape = shapeOf(schema);
     const convert = ofObject(shape, conversion, (data, depthLeft) => convertMembers(data, depthLeft));
@@ -134,7 +144,20 @@ function ofCodec(type: unknown, conversion: Conversion): Convert {
       : (data, depthLeft) => convertItems(data, convert, depthLeft);
   }
 
-  return (graph && ofType(graph.schema)) ?? same;
+  const convert = graph && ofType(graph.schema);
+  return graph === undefined || convert === undefined ? same : skippingPlain(convert, graph.schema, dropsUnknownFields);
+}
+
+/** Once a type is in frequent use, generated code finds the messages that `convert` would return unchanged. */
+function skippingPlain(convert: Convert, schema: Schema, dropsUnknownFields: boolean): Convert {
+  const uses = new CompileCounter();
+  let isPlain: PlainCheck | undefined;
+  return (message, depthLeft) => {
+    if (isPlain !== undefined) return isPlain(message, depthLeft) ? message : convert(message, depthLeft);
+    uses.add(0);
+    if (uses.isDue() && mayCompile()) isPlain = compilePlainCheck(schema, dropsUnknownFields);
+    return convert(message, depthLeft);
+  };
 }
 
 function shapeOf(schema: Exclude<Schema, string>): Shape | undefined {
