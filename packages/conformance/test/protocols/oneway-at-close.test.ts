@@ -78,7 +78,7 @@ for (const name of ["native", "grpc", "triple", "http2"] as const) {
           started++;
           return new Promise<void>((resolve) => world.clock.after(100, resolve));
         },
-      });
+      } as never);
       const client = world.client(await world.listen(server));
       const notes = Array.from({ length: 20 }, () => client.service(Log).note({ text: "" }));
       await world.run(Promise.all(notes).then(() => client.close()));
