@@ -29,7 +29,7 @@ const masked = { number: "secret", toJSON: () => ({ number: "**" }) };
 const newer = { number: "1", $unknown: Uint8Array.of(8, 1) };
 
 /** Each kind of place that a card can have. */
-const places: Record<string, readonly [Codec<any, any>, (card: object) => unknown]> = {
+const places: Record<string, readonly [unknown, (card: object) => unknown]> = {
   root: [Card, (card) => card],
   field: [struct({ a: string, 'odd "name"': optional(Card) }), (card) => ({ a: "", 'odd "name"': card })],
   nullable: [nullable(Card), (card) => card],
@@ -74,7 +74,7 @@ test("a container with a toJSON, and a union's unknown case, do not pass", () =>
 });
 
 test("a cycle does not pass", () => {
-  const Node: Codec<any, any> = struct({ next: optional(lazy(() => Node)) });
+  const Node: Codec<{ next?: unknown }> = struct({ next: optional(lazy(() => Node)) });
   const cycle = { next: {} };
   assert.ok(checkOf(Node)(cycle));
   assert.equal(checkOf(Node)(Object.assign(cycle, { next: cycle })), false);
