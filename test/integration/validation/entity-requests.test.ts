@@ -95,6 +95,16 @@ test("a struct refuses a toJSON that masks or omits a field, and sends one that 
     },
   ));
 
+test("a computed default is no difference between an entity and its toJSON", () => {
+  let count = 0;
+  const type = struct({ id: string, card: string, serial: optional(string, { default: () => String(count++) }) });
+  const setup = { contract: contractOf(type), handlers: { echo: (user: unknown) => user } };
+  return overEveryTransport(setup, async (users: Untyped, transport) => {
+    assert.equal((await users.echo(new User(real))).card, real.card, transport);
+    assert.match((await failure(users.echo(new User({ ...real, card: "**42" })))).message, hidesField, transport);
+  });
+});
+
 test("a field that toJSON omits fails the call if it would arrive as zero, unless it is zero", async (t) => {
   for (const type of [Zod, Implicit]) {
     const users = await overGrpc(t, type);

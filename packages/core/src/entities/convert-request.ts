@@ -26,11 +26,7 @@ export function requestToSend(method: Method, request: unknown): unknown {
   }
   try {
     const converted = convert(request);
-    if (!Object.is(converted, request))
-      assertSameMessage(
-        () => withDefaults(method.request, request),
-        () => withDefaults(method.request, converted),
-      );
+    if (!Object.is(converted, request)) assertSameRequest(method.request, request, converted);
     return converted;
   } catch (error) {
     const cause = codecErrorOf(error);
@@ -38,10 +34,22 @@ export function requestToSend(method: Method, request: unknown): unknown {
   }
 }
 
-/** Encodes a message as its receiver would decode it, so that an omitted field equals its default. Runs no validator. */
-function withDefaults(type: unknown, message: unknown): Uint8Array {
+/** {@link assertSameMessage} for a codec, where an omitted field equals its default. Runs no validator. */
+function assertSameRequest(type: unknown, request: unknown, converted: unknown): void {
   const codec = ((type as { readonly "~checks"?: Checks })["~checks"]?.codec ?? type) as Codec<unknown, unknown>;
-  return codec.encode(codec.decode(codec.encode(message)));
+  const withDefaults = (message: unknown): Uint8Array => codec.encode(codec.decode(codec.encode(message)));
+  try {
+    // Without defaults first, since a computed default may differ each time.
+    assertSameMessage(
+      () => codec.encode(request),
+      () => codec.encode(converted),
+    );
+  } catch {
+    assertSameMessage(
+      () => withDefaults(request),
+      () => withDefaults(converted),
+    );
+  }
 }
 
 /**
