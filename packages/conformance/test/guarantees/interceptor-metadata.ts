@@ -99,6 +99,30 @@ export const interceptorMetadata: Guarantee = (it) => {
     assert.deepEqual(sent, ["bob", "hit", "1"]);
   });
 
+  it("a cached copy does not send a cookie that its call has replaced since", {
+    needs: ["metadata"],
+  }, async (world) => {
+    const sent: (string | undefined)[] = [];
+    const secureCookie: Interceptor = async (request, next) => {
+      request.replyMetadata?.append("Set-Cookie", request.metadata.text("x-user") ?? "");
+      const reply = await next(request);
+      sent.push(reply.metadata.text("set-cookie"));
+      reply.metadata.set("set-cookie", `${sent.at(-1)}; Secure`);
+      return reply;
+    };
+    let cached: InterceptorReply | undefined;
+    const copyingCache: Interceptor = async (request, next) => {
+      if (cached !== undefined) return cached;
+      const reply = await next(request);
+      cached = { ...reply, metadata: new Metadata(reply.metadata) };
+      return reply;
+    };
+    const call = await serve(world, secureCookie, copyingCache);
+    await call("ada");
+    await call("bob");
+    assert.deepEqual(sent, ["ada", "bob"]);
+  });
+
   for (const name of ["plain", "items"] as const) {
     it(`the headers and trailers that an interceptor returns replace those of ${name}`, {
       needs: name === "items" ? ["metadata", "streams"] : ["metadata"],

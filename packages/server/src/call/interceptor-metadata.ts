@@ -55,8 +55,7 @@ function withoutOtherCookies(call: ServerCall, given: Metadata): Metadata {
   const copy = new Metadata(given);
   const { original } = copy;
   if (!(original instanceof CallMetadata) || original === call.replyMetadata || original === call.trailers) return copy;
-  const cookies = original.getAll(setCookie);
-  return filterMetadata(copy, (name, value) => name !== setCookie || !cookies.includes(value));
+  return filterMetadata(copy, (name, value) => name !== setCookie || !original.hasSetCookie(value));
 }
 
 function replaceMetadata(own: Metadata, given: Metadata): void {
