@@ -13,12 +13,12 @@ export interface IntendedBreak {
 /** A program that needs several steps has an entry for each. */
 export const intendedBreaks: readonly IntendedBreak[] = [
   {
-    program: "docs/exactly-once.md:27",
+    program: "docs/exactly-once.md:11",
     failure: /TypeError: The once method example\.Shop\/buy needs the server option replyStore/u,
     step: "Give every server that handles a `once` method a `replyStore`",
     edits: [
       ["createServer }", "createServer, memoryReplyStore }"],
-      ["createServer()", "createServer({ replyStore: memoryReplyStore() })"],
+      ["{ strict: true }", "{ strict: true, replyStore: memoryReplyStore() }"],
     ],
   },
   {

@@ -53,7 +53,7 @@ server.handle(Edge, {
     const options = { url: "https://self", headers: { user: context.user }, fetch: self?.fetch.bind(self) };
     const controller = new AbortController();
     const call = createFetchClient(Edge, options)[method](name, {
-      idempotencyKey: name,
+      idempotencyKey: method === "pay" ? name : undefined,
       signal: controller.signal,
       timeoutMs: Infinity,
     });
