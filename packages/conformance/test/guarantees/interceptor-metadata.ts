@@ -24,9 +24,13 @@ async function serve(world: World, ...interceptors: Interceptor[]) {
     const options = { metadata: { "x-user": user }, onEnd: (given: CallEnd) => (end = given) };
     await world.run<unknown>(name === "plain" ? probe.plain(message, options) : collect(probe.items(message, options)));
     assert.equal(end?.error, undefined);
-    return [...(end?.metadata ?? []), ...(end?.trailers ?? [])].map((entry) => entry.join("=")).sort();
+    const entries = [...(end?.metadata ?? []), ...(end?.trailers ?? [])].filter(([key]) => !httpHeaders.has(key));
+    return entries.map((entry) => entry.join("=")).sort();
   };
 }
+
+/** The headers of HTTP itself, which a fetch client shows too. */
+const httpHeaders = new Set(["connection", "date", "transfer-encoding", "cache-control", "x-accel-buffering"]);
 
 const renewSession: Interceptor = (request, next) => {
   request.replyMetadata?.set("x-session", request.metadata.text("x-user") ?? "");
