@@ -47,7 +47,7 @@ REGISTRY is one of these, with commas between several addresses:
 Credentials are PIPIT_REGISTRY_USER, _PASSWORD and _TOKEN; the PEM texts _CA, _CERT and _KEY turn on TLS. Each of
 these variables may instead be read from a file: GOSSIP_KEY_FILE=PATH.
 
-Options
+Options; a command refuses those of other commands
   --contract FILE       contract module, for servers without \`reflection: true\`; replaces ADDRESS for
                         describe, openapi and template
   --idl FILE            a gRPC, Thrift or Dubbo server's .proto, .thrift or .jar file; used like --contract
@@ -60,7 +60,7 @@ Options
   --json                for status: print each row as a line of JSON
   --allow-plaintext     send PIPIT_ADMIN_TOKEN and a registry's credentials to other machines without TLS, and
                         gossip with other machines without GOSSIP_KEY
-  --verbose             print response metadata, trailers and the call record as JSON on standard error
+  --verbose             for call: print response metadata, trailers and the call record as JSON on standard error
   --tls                 use TLS with Node's default CA certificates; implied by --ca, --cert, --key, --server-name
   --ca FILE             CA certificates to trust instead of the defaults
   --cert FILE           client certificate, for mutual TLS
@@ -89,6 +89,73 @@ Exit code: 0 on success, 1 if a call or check fails, 2 for an invalid command li
 export { UsageError, withUsageErrors };
 
 const int64Types = ["bigint", "number", "string"] as const;
+
+const text = { type: "string" } as const;
+const flag = { type: "boolean" } as const;
+
+/** All options, in the form of `parseArgs`. A command takes only those that {@link optionsOfCommands} lists for it. */
+const optionTypes = {
+  help: { ...flag, short: "h" },
+  version: flag,
+  contract: text,
+  idl: text,
+  thrift: text,
+  metadata: { ...text, multiple: true },
+  tag: text,
+  "timeout-ms": text,
+  verbose: flag,
+  protojson: flag,
+  watch: flag,
+  json: flag,
+  "allow-plaintext": flag,
+  tls: flag,
+  ca: text,
+  cert: text,
+  key: text,
+  "server-name": text,
+  cluster: text,
+  host: text,
+  prefix: text,
+  "login-url": text,
+  "api-server": text,
+  "service-label": text,
+  optional: flag,
+  against: text,
+  strict: flag,
+  accept: { ...text, multiple: true },
+  "service-prefix": flag,
+  out: text,
+  check: flag,
+  include: { ...text, short: "I", multiple: true },
+  int64: text,
+} as const;
+
+type OptionName = keyof typeof optionTypes;
+
+/** How to reach a server or registry. Each command that connects takes all of them, so that a script can share them. */
+const connectionOptions: readonly OptionName[] = [
+  ...(["contract", "idl", "include", "thrift", "metadata", "tag", "timeout-ms", "allow-plaintext"] as const),
+  ...(["tls", "ca", "cert", "key", "server-name"] as const),
+  ...(["cluster", "host", "prefix", "login-url", "api-server", "service-label"] as const),
+];
+
+const optionsOfCommands: Readonly<Record<Exclude<Command["type"], "help" | "version">, readonly OptionName[]>> = {
+  call: [...connectionOptions, "protojson", "verbose"],
+  template: connectionOptions,
+  describe: connectionOptions,
+  openapi: connectionOptions,
+  health: [...connectionOptions, "watch"],
+  stats: connectionOptions,
+  status: [...connectionOptions, "json"],
+  offline: connectionOptions,
+  online: connectionOptions,
+  members: connectionOptions,
+  instances: connectionOptions,
+  generate: [...connectionOptions, "out", "check", "int64"],
+  import: [...connectionOptions, "int64", "optional"],
+  export: ["include", "accept", "service-prefix"],
+  check: ["include", "against", "strict"],
+};
 
 /** Options that several commands share. */
 export interface CommandOptions extends RegistryOptions {
@@ -169,7 +236,7 @@ export function readCommandLine(args: readonly string[]): { command: Command; op
     tag: withUsageErrors(() => checkedTag("--tag", values.tag)),
     timeoutMs: values["timeout-ms"] === undefined ? undefined : readTimeout(values["timeout-ms"]),
     verbose: values.verbose === true,
-    protojson: values.protojson === true && positionals[0] === "call",
+    protojson: values.protojson === true,
     watch: values.watch === true,
     json: values.json === true,
     allowPlaintext: values["allow-plaintext"] === true,
@@ -191,15 +258,13 @@ export function readCommandLine(args: readonly string[]): { command: Command; op
   };
   if (options.int64 !== values.int64)
     throw new UsageError(`--int64 takes ${int64Types.join(", ")}, got "${values.int64}"`);
-  if (options.check && options.out === undefined) throw new UsageError("--check needs --out FILE, the module to check");
   if (values.help === true) return { command: { type: "help" }, options };
   if (values.version === true) return { command: { type: "version" }, options };
   const command = readCommand(positionals, options);
-  if (options.accept.length > 0 && command.type !== "export") {
-    throw new UsageError('--accept is an option of "pipit export CONTRACT FILE"');
-  }
+  assertOwnOptions(command, values);
+  if (options.check && options.out === undefined) throw new UsageError("--check needs --out FILE, the module to check");
   // Every check is strict, so the flag changes nothing.
-  if (values.strict === true && (command.type !== "check" || options.against === undefined)) {
+  if (values.strict === true && options.against === undefined) {
     throw new UsageError('--strict is an option of "pipit check CONTRACT FILE --against REF"');
   }
   if (options.servicePrefix && !(command.type === "export" && command.file.toLowerCase().endsWith(".proto"))) {
@@ -221,51 +286,21 @@ export function isAddress(text: string): boolean {
 type Parsed = ReturnType<typeof parse>;
 
 function parse(args: readonly string[]) {
-  const text = { type: "string" } as const;
-  const flag = { type: "boolean" } as const;
   try {
-    return parseArgs({
-      args: [...args],
-      allowPositionals: true,
-      options: {
-        help: { ...flag, short: "h" },
-        version: flag,
-        contract: text,
-        idl: text,
-        thrift: text,
-        metadata: { ...text, multiple: true },
-        tag: text,
-        "timeout-ms": text,
-        verbose: flag,
-        protojson: flag,
-        watch: flag,
-        json: flag,
-        "allow-plaintext": flag,
-        tls: flag,
-        ca: text,
-        cert: text,
-        key: text,
-        "server-name": text,
-        cluster: text,
-        host: text,
-        prefix: text,
-        "login-url": text,
-        "api-server": text,
-        "service-label": text,
-        optional: flag,
-        against: text,
-        strict: flag,
-        accept: { ...text, multiple: true },
-        "service-prefix": flag,
-        out: text,
-        check: flag,
-        include: { ...text, short: "I", multiple: true },
-        int64: text,
-      },
-    });
+    return parseArgs({ args: [...args], allowPositionals: true, options: optionTypes });
   } catch (error) {
     // The first sentence names the option. The rest is irrelevant advice on arguments that start with a dash.
     throw new UsageError((error as Error).message.split(". ")[0]);
+  }
+}
+
+/** Refuses the options of other commands, which this command would ignore. */
+function assertOwnOptions({ type }: Command, given: Parsed["values"]): void {
+  if (type === "help" || type === "version") return;
+  for (const name of Object.keys(given) as OptionName[]) {
+    if (optionsOfCommands[type].includes(name)) continue;
+    const owners = Object.entries(optionsOfCommands).flatMap(([owner, names]) => (names.includes(name) ? owner : []));
+    throw new UsageError(`--${name} is an option of ${owners.join(", ")}, but not of ${type}`);
   }
 }
 

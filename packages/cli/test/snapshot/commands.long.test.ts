@@ -91,7 +91,7 @@ test("--accept takes a method that an earlier export dropped, and no misspelt on
   write("");
   await run("export");
   assertResult(await run("export", "--accept", "shop.Shop/fnd"), 2, /no method "shop.Shop\/fnd"/);
-  assertResult(await run("check", "--accept", "shop.Shop/find"), 2, /is an option of "pipit export/);
+  assertResult(await run("check", "--accept", "shop.Shop/find"), 2, /is an option of export, but not of check/);
   await run("export", "--accept", "shop.Shop/find");
   assertResult(await check(), 0, /accepted: /);
 });
