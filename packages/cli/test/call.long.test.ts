@@ -45,6 +45,21 @@ test("call takes the contract's form and ProtoJSON, and prints ProtoJSON with --
   assert.equal((await call(own, "--protojson")).code, 2);
 });
 
+test("call prints every digit of a Timestamp, and sends every digit or refuses the request", async () => {
+  await using server = await echoServer();
+  const call = (json: object) => pipit(["call", `grpc://${server.address}`, "Echo/copy", JSON.stringify(json)]);
+  for (const fraction of ["000", "120", "123456", "000000001", "999999999"]) {
+    for (const at of [`2024-01-02T03:04:05.${fraction}Z`, `1969-12-31T23:59:59.${fraction}Z`]) {
+      assert.equal((JSON.parse((await call({ at })).out) as { at: string }).at, at);
+    }
+  }
+  // ProtoJSON spells this state otherwise.
+  assert.match((await call({ state: "done", at: "2024-01-02T03:04:05.123000Z" })).out, /05\.123Z/);
+  const { code, errors } = await call({ state: "done", at: "2024-01-02T03:04:05.123456Z" });
+  assert.equal(code, 2);
+  assert.match(errors, /\$\.at would be cut to milliseconds/);
+});
+
 test("--protojson prints the bytes of an Any whose type it does not know, as grpcurl does", async () => {
   await using server = await echoServer({ reply: Uint8Array.of(82, 8, 10, 3, 120, 47, 89, 18, 1, 1) });
   const { out } = await pipit(["call", `grpc://${server.address}`, "Echo/Copy", "--protojson"]);
@@ -127,6 +142,8 @@ for (const [scheme, protocol] of [
     assert.deepEqual(found, { code: 0, out: '{"name":"7 of eu"}', errors: "" });
     assert.equal((await call("version=2&group=g", "next", "[9007199254740994]")).out, '"9007199254740995"');
     assert.equal((await call("version=2&group=g", "count", "-")).out, "3");
+    const rounded = await call("version=2&group=g", "next", "[12345678901234567.89]");
+    assert.match(rounded.errors, /^12345678901234567\.89 would be sent as 12345678901234568\. .* quote it/);
     assert.equal((await call("version=1&group=g", "count", "[]")).code, 1);
     assert.match((await call("", "find", "7")).errors, /^Without --idl or --contract/);
     assert.match((await call("", "count", "[]", "--protojson")).errors, /^--protojson needs gRPC/);

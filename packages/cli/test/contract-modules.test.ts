@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
 import { parseProto } from "@pipit/protobuf";
-import { bool, createServer, service, struct, unary } from "pipit";
+import { bool, bytes, createServer, service, string, struct, unary, union } from "pipit";
 import { grpc } from "pipit/grpc";
 import { thrift } from "pipit/thrift";
 import { modulesFolder } from "../peers/modules-folder.ts";
@@ -55,7 +55,7 @@ test("a generated module keeps the option that allows conflicting JSON names", a
   assertEmbeds(idl, parseProto(text));
 });
 
-test("a request for a validator may be ProtoJSON, and an unknown key gets a warning", async () => {
+test("a request for a validator may be ProtoJSON, and an unknown key is refused", async () => {
   const proto = writeIn(
     folder,
     "jobs.proto",
@@ -73,9 +73,49 @@ test("a request for a validator may be ProtoJSON, and an unknown key gets a warn
   assert.deepEqual(await call('{"dryRun":true}'), echoed);
   assert.deepEqual(await call('{"dry_run":true}'), echoed);
   assert.deepEqual(await call('{"dryRun":true,"force":true}'), {
-    ...echoed,
-    errors: 'warning: $ has no field "force". Available fields: dryRun',
+    code: 1,
+    out: "",
+    errors: 'invalid_argument: $ has no field "force". Available fields: dryRun',
   });
+});
+
+test("a validator's oneof is read like its other fields", async () => {
+  const proto = writeIn(
+    folder,
+    "pay.proto",
+    `syntax = "proto3"; service Pay { rpc Pay(Payment) returns (Card); }
+    message Payment { oneof means { Card card = 1; } } message Card { bool dry_run = 1; bytes token = 2; }`,
+  );
+  const source = `import { service, unary } from "pipit";
+    const Any = { "~standard": { version: 1, vendor: "test", validate: (value) => ({ value }) } };
+    export const Pay = service("Pay", { pay: unary(Any, Any) });`;
+  const files = ["--idl", proto, "--contract", writeIn(folder, "pay.mjs", source)];
+  const Card = struct({ dryRun: bool, token: bytes });
+  const Pay = service("Pay", { pay: unary(struct({ means: union({ card: Card }) }), Card) });
+  await using server = createServer().handle(Pay, { pay: ({ means }) => means.value });
+  const { port } = await server.listen({ host: "127.0.0.1", port: 0, transport: grpc({ proto }) });
+  const call = (means: object) =>
+    pipit(["call", `127.0.0.1:${port}`, "Pay/pay", JSON.stringify({ means: { type: "card", ...means } }), ...files]);
+  const value = { dryRun: true, token: "AQ==" };
+  assert.deepEqual(await call({ value }), { code: 0, out: JSON.stringify(value), errors: "" });
+  assert.match((await call({ value: { dryRnu: true } })).errors, /\$\.means\.value has no field "dryRnu"/);
+  assert.match((await call({ value: {}, dryRun: true })).errors, /\$\.means has no field "dryRun"/);
+});
+
+test("a short service name is refused if several services have the method", async () => {
+  const Name = unary(struct({}), string);
+  await using server = createServer({ reflection: true })
+    .handle(service("live.Orders", { clear: Name }), { clear: () => assert.fail() })
+    .handle(service("test.Orders", { clear: Name, seed: Name }), { clear: () => "cleared", seed: () => "seeded" });
+  const { port } = await server.listen({ host: "127.0.0.1", port: 0 });
+  const call = (method: string) => pipit(["call", `127.0.0.1:${port}`, method]);
+  for (const method of ["Orders/clear", "Orders/Clear"]) {
+    const { code, errors } = await call(method);
+    assert.equal(code, 2);
+    assert.match(errors, /matches live\.Orders\/clear and test\.Orders\/clear\. Give the full name/);
+  }
+  assert.equal((await call("test.Orders/clear")).out, '"cleared"');
+  assert.equal((await call("Orders/seed")).out, '"seeded"');
 });
 
 test("a full service name wins over a longer name that ends with it", async () => {

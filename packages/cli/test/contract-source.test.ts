@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { compileFunction } from "node:vm";
+import { jsonCodec } from "@pipit/codec/internal";
 import { transformSync } from "esbuild";
 import * as pipit from "pipit";
 import {
@@ -93,6 +94,22 @@ test("messages, implicit fields and open enums are written as such", () => {
   const Order = pipit.message({ status: pipit.implicit(pipit.openEnumeration({ paid: 2 })), id: pipit.int64String });
   const Orders = service("a.Orders", { put: unary(Order, pipit.timestamp) });
   assert.deepEqual(evaluate(contractSource([Orders])).map(shapeOf), [shapeOf(Orders)]);
+});
+
+test("a union keeps its fallback, with a marked placeholder where the schema does not determine the value", () => {
+  const Other = struct({ at: pipit.date, from: Address, to: Address, ids: tuple([pipit.i64]), note: optional(string) });
+  const value = { at: new Date(0), from: { street: "" }, to: { street: "" }, ids: [0n] as [bigint] };
+  const Payments = service("a.Payments", {
+    empty: unary(string, union({ card: string, other: struct({}) }, { fallback: { type: "other", value: {} } })),
+    filled: unary(string, union({ other: Other }, { fallback: { type: "other", value } })),
+  });
+  const source = contractSource([Payments]);
+  assert.match(source, /\{ fallback: \{ type: "other", value: \{\} \} \}/);
+  assert.equal(source.match(/a placeholder/g)?.length, 1);
+  const [described] = evaluate(source) as [Service];
+  assert.deepEqual(shapeOf(described), shapeOf(Payments));
+  const reader = jsonCodec(described.methods["filled"]?.response as Codec<unknown>);
+  assert.deepEqual(reader.parse('{"type":"wallet"}'), { type: "other", value });
 });
 
 test("a type that several methods use is declared once, and short types are written where they are used", () => {

@@ -3,7 +3,7 @@ import { createInterface } from "node:readline";
 import { PassThrough } from "node:stream";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
-import { parseMessage } from "../src/remote/message-json.ts";
+import { parseMessage, roundedDecimalIn } from "../src/remote/message-json.ts";
 import { textInput } from "../src/shell/text-input.ts";
 
 test("a message is read as editors and PowerShell save it, however its bytes arrive", async () => {
@@ -58,5 +58,13 @@ test("an input of under two bytes is read, and its lines end", async () => {
     const lines: string[] = [];
     for await (const line of createInterface({ input: decoded })) lines.push(line);
     assert.equal(lines.join(), input);
+  }
+});
+
+test("a decimal counts as rounded only if a number changes its digits", () => {
+  const exact = '[0.1, 1.50, -0.0, 100.0, 1E+21, 1.5e-7, 12345678901234567890, "0.12345678901234567890"]';
+  assert.equal(roundedDecimalIn(exact), undefined);
+  for (const decimal of ["12345678901234567.89", "-0.12345678901234567890", "1e400", "1e-400"]) {
+    assert.equal(roundedDecimalIn(`[0.1, {"a": ${decimal}}]`), decimal);
   }
 });

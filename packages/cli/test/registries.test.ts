@@ -33,7 +33,7 @@ test("every command finds servers that register in Nacos under another name", as
   await checkCommands(address, ["--login-url", login.href], environment);
 });
 
-test("a full name selects only its service, and an ambiguous name gets one warning", async () => {
+test("a full name selects only its service, and a name that matches the services of other servers is refused", async () => {
   await using registry = gossipRegistry({ host: "127.0.0.1", onEvent: () => undefined });
   const address = `gossip:127.0.0.1:${(await registry.open()).port}`;
   async function serve(packageName: string): Promise<AsyncDisposable> {
@@ -48,11 +48,15 @@ test("a full name selects only its service, and an ambiguous name gets one warni
   await using _staging = await serve("staging.shop");
   assert.equal((await pipit(["stats", address, "shop.Orders"])).out.split("\n").length, 1);
   assert.deepEqual(await pipit(["call", address, "shop.Orders/find"]), { code: 0, out: '{"by":"shop"}', errors: "" });
-  const warning = '"Orders" matches shop.Orders and staging.shop.Orders. Give the full name to choose';
-  const { code, out, errors } = await pipit(["stats", address, "Orders"]);
-  assert.deepEqual([code, out.split("\n").length, errors], [0, 2, warning]);
-  const overGrpc = await pipit(["describe", `grpc://${address}`, "Orders"]);
-  assert.equal(overGrpc.errors.split("\n").filter((line) => line === warning).length, 1);
+  for (const args of [
+    ["call", address, "Orders/find"],
+    ["stats", address, "Orders"],
+    ["describe", `grpc://${address}`, "Orders"],
+  ]) {
+    const { code, errors } = await pipit(args);
+    assert.equal(code, 2);
+    assert.match(errors, /^"Orders" matches shop\.Orders and staging\.shop\.Orders\. Give the full name/);
+  }
 });
 
 test("a host may have the name of a registry", () => {

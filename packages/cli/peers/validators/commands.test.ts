@@ -219,3 +219,15 @@ test("the warning of toOpenApi about a file suggests no conversion", (t) => {
   for (const warning of warnings)
     assert.match(warning, /\$\.a \((file|blob)\) to S\/m, because only Pipit's clients upload/);
 });
+
+test("call refuses an undeclared key of Valibot and ArkType, unless the request takes further keys", async (t) => {
+  const json = { id: 1, other: 2 };
+  for (const request of [toStandardJsonSchema(v.object({ id: v.number() })), ark({ id: "number" })]) {
+    const { addresses } = await serveEcho(t, request);
+    const { errors } = await pipit(["call", addresses[0], "Echo/take", JSON.stringify(json)]);
+    assert.match(errors, /^\$ has no field "other"/);
+  }
+  await assertReceives(t, toStandardJsonSchema(v.looseObject({ id: v.number() })), json, json);
+  await assertReceives(t, toStandardJsonSchema(v.objectWithRest({ id: v.number() }, v.number())), json, json);
+  await assertReceives(t, ark({ id: "number", "[string]": "unknown" }), json, json);
+});

@@ -7,7 +7,7 @@ import { findMethod } from "../contracts/contracts.ts";
 import { fromJson, toJson } from "../messages/json-values.ts";
 import { readByShape } from "../messages/shape-reader.ts";
 import { shapeOfMessage } from "../messages/shapes.ts";
-import { parseMessage } from "../remote/message-json.ts";
+import { parseMessage, roundedDecimalIn } from "../remote/message-json.ts";
 import type { Terminal } from "../shell/terminal.ts";
 
 /** The argument that makes the command read messages from standard input. */
@@ -65,18 +65,27 @@ function genericMethod(fullName: string, message = "{}"): Method {
   if (name === undefined || !Array.isArray(args)) {
     throw new UsageError(`Without --idl or --contract, a Dubbo call is INTERFACE/METHOD '[ARGUMENT, …]'`);
   }
+  const rounded = roundedDecimalIn(message);
+  if (rounded !== undefined) {
+    throw new UsageError(`${rounded} would be sent as ${Number(rounded)}. To keep its digits, quote it: "${rounded}"`);
+  }
   return service(javaInterface, { [name]: unary(tuple(args.map(() => any)), any) }).methods[name] as Method;
 }
 
 /** Requests are in the JSON form of the contract. Over gRPC, they may also be ProtoJSON, unless that is ambiguous. */
 async function parserOf(method: Method, api: Api, isProtoJson: boolean, terminal: Terminal): Promise<Parser> {
-  const parse: Parser = (text) => fromJson(method.request, parseMessage(text));
+  const hasExactTimes = api.isInferred === true && api.protocol === "grpc";
+  const parse: Parser = (text) => fromJson(method.request, parseMessage(text), hasExactTimes);
   if (api.protocol !== "grpc") {
     if (isProtoJson) throw new UsageError("--protojson needs gRPC. Pass --idl FILE.proto, or grpc://HOST:PORT");
-    // In other protocols, the IDL decides what is sent: a date may be a string there.
-    if ((api.protocol ?? "pipit") !== "pipit") return parse;
     const shape = shapeOfMessage(method.request);
-    return shape === undefined ? parse : (text) => readByShape(shape, parse(text));
+    if (shape === undefined) return parse;
+    return (text) => {
+      const json = parse(text);
+      const converted = readByShape(shape, json);
+      // In other protocols, the IDL decides what is sent: a date may be a string there.
+      return (api.protocol ?? "pipit") === "pipit" ? converted : json;
+    };
   }
   const { grpcRequests } = await import("../remote/grpc-json.ts");
   const { check, convertStrings, fromProtoJson, isAmbiguous } = grpcRequests(method, api.protos ?? []);
@@ -94,7 +103,7 @@ async function parserOf(method: Method, api: Api, isProtoJson: boolean, terminal
     const isLossy = converted instanceof Error || /T[\d:]{8}\.\d{4}/.test(text);
     if (!(canonical instanceof Error)) return own instanceof Error || isLossy ? canonical : own;
     if (!(own instanceof Error)) {
-      if (converted instanceof Error) terminal.printError(`warning: ${converted.message}`);
+      if (converted instanceof Error) throw converted;
       return own;
     }
     // Both forms failed. Report the second error only if it is about another field.

@@ -3,12 +3,14 @@
  * emitted only as identifiers or JSON strings.
  */
 import type { FieldSchema, Schema } from "@pipit/codec";
-import { childrenOf, unknownKey } from "@pipit/codec/internal";
+import { childrenOf, typesById, unknownKey } from "@pipit/codec/internal";
 import type { Method, MethodKind, Service } from "@pipit/core";
 import { schemaOf } from "../messages/schemas.ts";
 import { typeOfShape } from "../messages/shape-type.ts";
 import { shapeOfMessage } from "../messages/shapes.ts";
 import { bracket, commented, format, type SourceText, surround } from "../text/source-text.ts";
+import { emptyValueSource } from "./empty-value.ts";
+import { keyOf } from "./key-source.ts";
 
 /** Returns the source of a TypeScript module that exports the contracts. */
 export function contractSource(contracts: readonly Service[]): string {
@@ -68,6 +70,8 @@ class SchemaSourceWriter {
   readonly #namedTypes = new Map<string, NamedType>();
   /** The types of the current request, response or error by numeric id, to resolve references between them. */
   #byId = new Map<number, NamedType>();
+  /** The schemas of the current request, response or error by numeric id. */
+  #schemasById: ReadonlyMap<unknown, Schema> = new Map();
   /** The nested fields whose source is being generated, outermost first. Recursive fields are marked as getters. */
   readonly #members: { isGetter: boolean }[] = [];
   /** How many of `#members` are outside the constant that is being printed. Their getters do not delay its code. */
@@ -105,7 +109,10 @@ class SchemaSourceWriter {
   #message(source: unknown): SourceText {
     const schema = schemaOf(source);
     this.#byId = new Map();
-    if (schema !== undefined) return this.#type(schema);
+    if (schema !== undefined) {
+      this.#schemasById = typesById(schema);
+      return this.#type(schema);
+    }
     if (!this.types.includes(unchecked)) this.types.unshift(unchecked);
     return "unchecked";
   }
@@ -216,7 +223,7 @@ export const ${name}: CodecFor<${name}> = ${constant};`;
         return {
           open: `${functionName}({`,
           members: schema.of.map(({ tag, of }) => this.#member({ name: tag, of })),
-          close: "})",
+          close: `}${this.#unionOptions(schema)})`,
         };
       case "tuple":
         return { open: `${functionName}([`, members: schema.of.map((of) => this.#type(of)), close: "])" };
@@ -239,6 +246,16 @@ export const ${name}: CodecFor<${name}> = ${constant};`;
           ")",
         );
     }
+  }
+
+  /** A schema has the case of a union's fallback, but not its value. */
+  #unionOptions({ of: cases, fallback }: Extract<Schema, { readonly type: "union" }>): string {
+    const found = cases.find(({ tag }) => tag === fallback);
+    if (found === undefined) return "";
+    const value = emptyValueSource(found.of, this.#schemasById) ?? "undefined as never";
+    const isOnlyValue = typeof found.of === "object" && found.of.type === "struct" && found.of.fields.length === 0;
+    const note = isOnlyValue ? "" : " /* a placeholder */";
+    return `, { fallback: { type: ${JSON.stringify(fallback)}, value: ${value}${note} } }`;
   }
 
   #member({ name, of, optional, implicit }: FieldSchema): SourceText {
@@ -270,12 +287,6 @@ export const ${name}: CodecFor<${name}> = ${constant};`;
       return free;
     }
   }
-}
-
-/** Writes a name as the key of an object literal. `__proto__` needs brackets, or it would set the prototype. */
-function keyOf(name: string): string {
-  if (name === "__proto__") return '["__proto__"]';
-  return /^[A-Za-z_$][\w$]*$/.test(name) ? name : JSON.stringify(name);
 }
 
 /** Lists the numeric ids of a schema and its nested schemas, outermost first. Repeated types are referenced by id. */

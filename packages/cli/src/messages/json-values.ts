@@ -2,6 +2,7 @@
 import { jsonConverter, parseDate, toBase64, toCodecError, typeGraphOf } from "@pipit/codec/internal";
 import { RpcError } from "@pipit/core";
 import { UsageError } from "../support/usage-error.ts";
+import { exactTimeText } from "./exact-times.ts";
 
 /**
  * Prints a value as one line of JSON. It needs no schema, so it also shows the dates and bytes of untyped methods, which
@@ -16,20 +17,21 @@ export function toJson(value: unknown, narrows = false): string {
     if (typeof original === "number" && !Number.isFinite(original)) return String(original);
     if (ArrayBuffer.isView(original)) return toBase64(original);
     if (original instanceof Map || original instanceof Set) return [...original];
-    return converted;
+    return exactTimeText(original) ?? converted;
   });
 }
 
 /**
  * Converts parsed JSON, in which large integers are bigints, to a value of a message type.
  *
+ * @param hasExactTimes whether the receiver's dates have nanoseconds, so that a `Date` must not cut them
  * @throws UsageError for an unknown field, and RpcError `invalid_argument` for an invalid value
  */
-export function fromJson(source: unknown, json: unknown): unknown {
+export function fromJson(source: unknown, json: unknown, hasExactTimes = false): unknown {
   const graph = typeGraphOf(source);
   if (graph === undefined) return json;
   try {
-    return jsonConverter(graph, true, { leaf, checkKeys })(json, 0);
+    return jsonConverter(graph, true, { leaf: hasExactTimes ? exactLeaf : leaf, checkKeys })(json, 0);
   } catch (fault) {
     const error = toCodecError(fault);
     if (error.cause instanceof UsageError) throw new UsageError(`${error.path} ${error.cause.message}`);
@@ -50,6 +52,15 @@ function leaf(type: string, read: Read): Read {
   };
 }
 
+/** Like {@link leaf}, but refuses a date that has more than milliseconds. */
+function exactLeaf(type: string, read: Read): Read {
+  const readLeaf = leaf(type, read);
+  return (json, depth) => {
+    if (type !== "date" || typeof json !== "string" || !/\.\d{3}0*[1-9]/.test(json)) return readLeaf(json, depth);
+    throw new UsageError("would be cut to milliseconds. To send every digit, write the whole request as ProtoJSON");
+  };
+}
+
 /** Completes a date that may lack its time or its time zone. Returns null for an invalid date. */
 function toRfc3339(text: string): string | null {
   const [, year, month, day] = /^(\d{4})-(\d\d?)-(29|30|31)/.exec(text) ?? [];
@@ -61,8 +72,10 @@ function toRfc3339(text: string): string | null {
 
 function checkKeys(object: object, names: readonly string[]): void {
   const unknown = Object.keys(object).find((name) => !names.includes(name));
-  if (unknown === undefined) return;
-  throw new UsageError(
-    `has no field "${unknown}"${names.length === 0 ? "" : `. Available fields: ${names.join(", ")}`}`,
-  );
+  if (unknown !== undefined) throw new UsageError(describeUnknownKey(unknown, names));
+}
+
+/** The text that follows an object's path in the error for a key that is none of its fields `names`. */
+export function describeUnknownKey(key: string, names: readonly string[]): string {
+  return `has no field "${key}"${names.length === 0 ? "" : `. Available fields: ${names.join(", ")}`}`;
 }

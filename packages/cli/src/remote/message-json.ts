@@ -5,6 +5,9 @@ const quoting =
   `In sh, zsh and PowerShell 7 type '{"name":"Ada"}', in cmd.exe and older PowerShells ` +
   `"{\\"name\\":\\"Ada\\"}", or read it from a file: - < message.json`;
 
+/** Matches each string and number of a JSON text. */
+const stringOrNumber = /"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*/g;
+
 /** Parses a JSON message from an argument or a file. @throws UsageError that explains common quoting mistakes */
 export function parseMessage(original: string): unknown {
   const text = original.replace(/^\uFEFF/, "");
@@ -21,7 +24,7 @@ function parseExactly(text: string): unknown {
   const value = JSON.parse(text) as unknown;
   let isChanged = false;
   const mark = unusedCharacter(JSON.stringify(value));
-  const marked = text.replace(/"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*/g, (token) => {
+  const marked = text.replace(stringOrNumber, (token) => {
     if (!/^-?\d+$/.test(token) || Number.isSafeInteger(Number(token))) return token;
     isChanged = true;
     return `"${mark}${token}"`;
@@ -30,6 +33,13 @@ function parseExactly(text: string): unknown {
   return JSON.parse(marked, (_, part: unknown) =>
     typeof part === "string" && part.startsWith(mark) ? BigInt(part.slice(1)) : part,
   );
+}
+
+/** The first decimal in a JSON text that has other digits as a `number`. Integers are parsed exactly. */
+export function roundedDecimalIn(text: string): string | undefined {
+  const digitsOf = (number: string): string => number.replace(/[-.]|e.*/gi, "").replace(/^0+|0+$/g, "");
+  const decimals = text.match(stringOrNumber)?.filter((token) => /^-?\d+[.e]/i.test(token));
+  return decimals?.find((token) => digitsOf(token) !== digitsOf(String(Number(token))));
 }
 
 /** A character from Unicode's Private Use Area that does not occur in `text`. */

@@ -158,6 +158,49 @@ describe("the CLI and reflection describe Zod contracts", () => {
     assert.doesNotMatch(errors, /due/);
   });
 
+  test("call refuses a key that the request does not declare", async (t) => {
+    const Flags = z.object({ dryRun: z.boolean().default(false) });
+    const request = z.object({
+      list: z.array(Flags.nullable()),
+      caught: Flags.catch({ dryRun: false }),
+      tagged: z.discriminatedUnion("kind", [
+        Flags.extend({ kind: z.literal("a") }),
+        z.object({ kind: z.literal("b") }),
+      ]),
+      both: z.object({ in: Flags }).and(z.object({ id: z.int().optional() })),
+    });
+    const { addresses, received } = await serveEcho(t, request.partial());
+    for (const [json, expected] of [
+      [{ dry_run: true }, '$ has no field "dry_run". Available fields: list, caught, tagged, both'],
+      [{ list: [null, { dry_run: true }] }, '$.list[1] has no field "dry_run". Available fields: dryRun'],
+      [{ caught: { dry_run: true } }, '$.caught has no field "dry_run"'],
+      [{ tagged: { kind: "b", dryRun: true } }, '$.tagged has no field "dryRun"'],
+      [{ both: { in: {}, di: 1 } }, '$.both has no field "di". Available fields: in, id'],
+      [{ both: { in: { dry_run: true } } }, '$.both.in has no field "dry_run"'],
+    ] as const) {
+      for (const address of addresses) {
+        const { code, errors } = await pipit(["call", address, "Echo/take", JSON.stringify(json)]);
+        assert.equal(code, 2, errors);
+        assert.ok(errors.startsWith(expected), errors);
+      }
+    }
+    assert.deepEqual(received, []);
+  });
+
+  test("call sends the further keys that a request takes", async (t) => {
+    const request = z.object({
+      loose: z.looseObject({ id: z.int() }),
+      rest: z.object({}).catchall(z.int()),
+      record: z.record(z.string(), z.int()),
+      either: z.union([z.strictObject({}), z.object({ other: z.int() })]),
+      both: z.object({}).and(z.record(z.string(), z.int())),
+      renamed: z.preprocess((value) => ({ id: (value as { other: number }).other }), z.object({ id: z.int() })),
+    });
+    const other = { other: 1 };
+    const json = { loose: { id: 1, ...other }, rest: other, record: other, either: other, both: other };
+    await assertReceives(t, request, { ...json, renamed: { id: 1 } }, { ...json, renamed: other });
+  });
+
   test("reflection shows no default, annotation or metadata, whichever keyword holds it", async (t) => {
     const keywords = { const: "private", enum: ["private"], pattern: "private", format: "email", minimum: 4711 };
     let runs = 0;

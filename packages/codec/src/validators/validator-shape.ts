@@ -214,6 +214,7 @@ function markValibot({ valibotSchema, jsonSchema }: ValibotContext): JsonSchema 
   ignoreRejectedDefault(jsonSchema);
   if ("fallback" in valibotSchema) Object.assign(jsonSchema, { "x-lenient": true });
   const { type } = valibotSchema;
+  if (type === "loose_object") return { ...jsonSchema, additionalProperties: true };
   if (type === "literal") return { ...jsonSchema, ...markOfLiterals([valibotSchema.literal]) };
   return { ...jsonSchema, ...markOf(type === "instance" ? builtInName(valibotSchema.class) : type) };
 }
