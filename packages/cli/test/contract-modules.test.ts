@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { parseProto } from "@pipit/protobuf";
@@ -127,4 +128,17 @@ test("a full service name wins over a longer name that ends with it", async () =
   for (const method of ["shop.Orders/isBeta", "shop.Orders/IsBeta"]) {
     assert.equal((await pipit(["call", `127.0.0.1:${port}`, method])).out, "false");
   }
+});
+
+test("export refuses a file with a comment that is not UTF-8, and check still reads it", async () => {
+  const source = `import { service, string, struct, unary } from "pipit";
+    export const Shop = service("Shop", { find: unary(struct({ name: string }), string) });`;
+  const contract = writeIn(folder, "gbk.mjs", source);
+  const file = join(folder, "gbk.thrift");
+  const bytes = Buffer.from("# \xb6\xa9\xb5\xa5\nservice Shop { string find(1: string name) }\n", "latin1");
+  writeFileSync(file, bytes);
+  const errors = `${file} is not valid UTF-8. Save the file as UTF-8`;
+  assert.deepEqual(await pipit(["export", contract, file]), { code: 1, out: "", errors });
+  assert.deepEqual(readFileSync(file), bytes);
+  assert.equal((await pipit(["check", contract, file])).code, 0);
 });

@@ -1,41 +1,42 @@
 import assert from "node:assert/strict";
-import { createInterface } from "node:readline";
-import { PassThrough } from "node:stream";
-import { text } from "node:stream/consumers";
+import { Readable } from "node:stream";
 import { test } from "node:test";
 import { parseMessage, roundedDecimalIn } from "../src/remote/message-json.ts";
-import { textInput } from "../src/shell/text-input.ts";
+import { linesOf, textOf } from "../src/shell/text-input.ts";
 
-test("a message is read as editors and PowerShell save it, however its bytes arrive", async () => {
-  const saved = '{"name":"Zoë"}\r\n';
-  const forms = [
-    Buffer.from(saved),
-    Buffer.from(`\uFEFF${saved}`),
-    Buffer.from(`\uFEFF${saved}`, "utf16le"),
-    Buffer.from(saved, "utf16le"),
-  ];
-  for (const bytes of forms) {
-    for (const cut of [0, 1, 2, 3, 11, bytes.length]) {
-      const stream = new PassThrough();
-      const read = textInput(stream).then(text);
-      stream.write(bytes.subarray(0, cut));
-      setImmediate(() => stream.end(bytes.subarray(cut)));
-      assert.deepEqual(parseMessage(await read), { name: "Zoë" });
-    }
+/** A stream that delivers each byte separately. */
+function streamOf(bytes: Uint8Array): Readable {
+  return Readable.from(
+    Array.from(bytes, (byte) => Buffer.of(byte)),
+    { objectMode: false },
+  );
+}
+
+async function allLines(bytes: Uint8Array): Promise<string[]> {
+  const lines: string[] = [];
+  for await (const line of linesOf(streamOf(bytes))) lines.push(line);
+  return lines;
+}
+
+test("standard input is UTF-8, with or without a byte order mark, however its bytes arrive", async () => {
+  const line = '{"name":"Zoë\u2028🐦"}';
+  for (const mark of ["", "\uFEFF"]) {
+    assert.equal(await textOf(streamOf(Buffer.from(mark + line))), line);
+    assert.deepEqual(await allLines(Buffer.from(`${mark}${line}\n${line}`)), [line, line]);
   }
-  const lines: unknown[] = [];
-  const stream = new PassThrough();
-  stream.end(Buffer.from(`\uFEFF${saved}${saved}`, "utf16le"));
-  for await (const line of createInterface({ input: await textInput(stream) })) lines.push(parseMessage(line));
-  assert.deepEqual(lines, [{ name: "Zoë" }, { name: "Zoë" }]);
+});
+
+test("standard input in another encoding is refused", async () => {
+  for (const bytes of [Buffer.from('"Zoë"', "latin1"), Buffer.from('\uFEFF"Zoe"', "utf16le")]) {
+    await assert.rejects(textOf(streamOf(bytes)), /Standard input is not valid UTF-8\. Save the file as UTF-8$/);
+    await assert.rejects(allLines(bytes), /Standard input is not valid UTF-8/);
+  }
 });
 
 test("no input at all is an empty message", async () => {
-  const stream = new PassThrough();
-  stream.end();
   assert.throws(() => parseMessage(""), /^UsageError|Error: The message is not valid JSON: it is empty$/);
-  assert.equal(await text(await textInput(stream)), "");
-  assert.equal(await text(await textInput(stream)), "");
+  assert.equal(await textOf(streamOf(Buffer.of())), "");
+  assert.deepEqual(await allLines(Buffer.of()), []);
 });
 
 test("what a shell or a word processor did to a message is named", () => {
@@ -48,17 +49,6 @@ test("what a shell or a word processor did to a message is named", () => {
     '{"name":"Zo\uFFFD"}': /not valid UTF-8\. Save the file as UTF-8$/,
   };
   for (const [message, words] of Object.entries(cases)) assert.throws(() => parseMessage(message), words);
-});
-
-test("an input of under two bytes is read, and its lines end", async () => {
-  for (const input of ["5", ""]) {
-    const stream = new PassThrough().end(input);
-    const decoded = await textInput(stream);
-    assert.equal(decoded.readableEnded, false);
-    const lines: string[] = [];
-    for await (const line of createInterface({ input: decoded })) lines.push(line);
-    assert.equal(lines.join(), input);
-  }
 });
 
 test("a decimal counts as rounded only if a number changes its digits", () => {

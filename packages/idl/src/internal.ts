@@ -30,7 +30,7 @@ export {
   wrapsItself,
 } from "./match/schemas.ts";
 export { TypeMatcher } from "./match/type-matcher.ts";
-export { assertSize, decodeText, type ReadFile, readText } from "./source/files.ts";
+export { assertSize, decodeIdl, decodeText, type ReadFile, readText } from "./source/files.ts";
 export { folderOf, foldersAbove, isAbsolute, joinPath } from "./source/paths.ts";
 export { type Draft, failAt, type Reference, type Source, type Span } from "./source/source.ts";
 export { TokenReader } from "./source/token-reader.ts";

@@ -96,19 +96,21 @@ test("--accept takes a method that an earlier export dropped, and no misspelt on
   assertResult(await check(), 0, /accepted: /);
 });
 
-test("a snapshot of format version 1 is read however it was saved, and is not rewritten", async (t) => {
+test("a snapshot of format version 1 is read in any layout, and is not rewritten", async (t) => {
   const { file, run, check, commit } = await project(t);
   const validator = { properties: { text: { maxLength: 9, type: "string" } }, required: ["text"], type: "object" };
   const method = { errors: {}, idempotency: "none", kind: "unary", reply: { codec: "string" }, request: { validator } };
   const snapshot = { accepted: {}, methods: { "shop.Shop/find": method }, pipitSnapshot: 1 };
   const windows = `\uFEFF${JSON.stringify(snapshot, undefined, "\t").replaceAll("\n", "\r\n")}`;
-  for (const bytes of [Buffer.from(JSON.stringify(snapshot)), Buffer.from(windows), Buffer.from(windows, "utf16le")]) {
+  for (const bytes of [Buffer.from(JSON.stringify(snapshot)), Buffer.from(windows)]) {
     writeFileSync(file, bytes);
     commit();
     assertResult(await check(), 0, /is up to date\nThe check does not judge: .*\nCompatible/);
     assertResult(await run("export"), 0, /is up to date/);
     assert.deepEqual(readFileSync(file), bytes);
   }
+  writeFileSync(file, windows, "utf16le");
+  assertResult(await run("export"), 1, /is not valid UTF-8\. Save the file as UTF-8/);
 });
 
 test("a file that is no readable snapshot is reported, and never overwritten", async (t) => {

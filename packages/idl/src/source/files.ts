@@ -1,3 +1,5 @@
+import { failAt } from "./source.ts";
+
 /** Reads a file synchronously, like `readFileSync`, but returns undefined if it does not exist. */
 export type ReadFile = (path: string) => Uint8Array | undefined;
 
@@ -16,7 +18,7 @@ const sourceText = /\n.*\S|^\s*(?:syntax|edition)\s*=|\b(?:service|message|struc
  * Reads and decodes a file.
  *
  * @param parser the function that takes source text, for the error if `path` is source text
- * @throws Error if the file does not exist, TypeError if `path` is source text
+ * @throws Error if the file does not exist, SyntaxError if it is not UTF-8, TypeError if `path` is source text
  */
 export function readText(path: string, read: ReadFile, parser: string): string {
   let bytes: Uint8Array | undefined;
@@ -26,7 +28,7 @@ export function readText(path: string, read: ReadFile, parser: string): string {
     // Long source text fails with ENAMETOOLONG.
     if (!sourceText.test(path)) throw error;
   }
-  if (bytes !== undefined) return decodeText(bytes);
+  if (bytes !== undefined) return decodeIdl(bytes, path);
   if (sourceText.test(path)) throw new TypeError(`Expected a file path, got source text; pass ${parser}(text) instead`);
   throw new Error(`There is no file ${path}`);
 }
@@ -34,17 +36,34 @@ export function readText(path: string, read: ReadFile, parser: string): string {
 interface Globals {
   readonly TextDecoder: new (
     encoding: string,
-    options: { ignoreBOM: boolean },
+    options: { fatal?: boolean; ignoreBOM: boolean },
   ) => { decode(bytes: Uint8Array): string };
 }
 
 const { TextDecoder } = globalThis as unknown as Globals;
 
-/** Decodes a file as UTF-8, or as UTF-16 (written by some Windows editors). Keeps a byte order mark. */
-export function decodeText(bytes: Uint8Array, encoding: string = encodingOf(bytes)): string {
-  return new TextDecoder(encoding, { ignoreBOM: true }).decode(bytes);
+/** Decodes UTF-8, and replaces invalid bytes with U+FFFD. Keeps a byte order mark. */
+export function decodeText(bytes: Uint8Array): string {
+  return new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes);
 }
 
-function encodingOf([first, second]: Uint8Array): string {
-  return first === 0xff && second === 0xfe ? "utf-16le" : first === 0xfe && second === 0xff ? "utf-16be" : "utf-8";
+/** Matches a string literal or a comment of a `.proto` or `.thrift` file, or else U+FFFD. Captures all but comments. */
+const literalOrComment = /("(?:[^"\\\r\n]|\\.)*"|'(?:[^'\\\r\n]|\\.)*'|\ufffd)|(?:\/\/|#)[^\r\n]*|\/\*[^]*?(?:\*\/|$)/g;
+
+/**
+ * Decodes an IDL file as UTF-8. As for protoc, its comments may be in any encoding. Keeps a byte order mark.
+ *
+ * @throws SyntaxError if bytes outside the comments are not UTF-8
+ */
+export function decodeIdl(bytes: Uint8Array, path: string): string {
+  try {
+    return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);
+  } catch {
+    const text = decodeText(bytes);
+    for (const { 1: code, index } of text.matchAll(literalOrComment)) {
+      if (code?.includes("\ufffd"))
+        failAt({ path, text }, index, "the text is not valid UTF-8. Save the file as UTF-8");
+    }
+    return text;
+  }
 }

@@ -35,11 +35,14 @@ test("what an imported file imports is found from there, or where others were fo
   assert.deepEqual(readFrom(files, "/api/a.proto"), ["A", "B", "C", "D"]);
 });
 
-test("files in UTF-16 are read, too", () => {
-  const text = "\uFEFFmessage A {} // ä";
-  const bytes = new Uint8Array(Uint16Array.from(text, (character) => character.charCodeAt(0)).buffer);
-  assert.deepEqual(readFrom({ "/a.proto": bytes }, "/a.proto"), ["A"]);
-  assert.deepEqual(readFrom({ "/a.proto": bytes.map((_, i) => bytes[i ^ 1] as number) }, "/a.proto"), ["A"]);
+test("a file must be UTF-8, except in its comments", () => {
+  const read = (bytes: Uint8Array) => readFrom({ "/a.proto": 'import "b.proto";', "/b.proto": bytes }, "/a.proto");
+  const message = (text: string): string => `message A { optional string city = 1 [default = "${text}"]; }`;
+  assert.deepEqual(read(Buffer.from(`// "M\xfcnchen"\n/* \xb6\xa9 */ ${message("http://a")}`, "latin1")), ["A"]);
+  assert.deepEqual(read(Buffer.from(`\uFEFF${message("München \uFFFD")}`)), ["A"]);
+  for (const bytes of [Buffer.from(message("// M\xfcnchen"), "latin1"), Buffer.from("\uFEFFmessage A {}", "utf16le")]) {
+    assert.throws(() => read(bytes), /b\.proto:1:\d+: the text is not valid UTF-8\. Save the file as UTF-8$/);
+  }
 });
 
 test("an import by a path from its own file is the same file as one by its name", () => {

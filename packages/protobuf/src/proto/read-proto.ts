@@ -1,4 +1,4 @@
-import { decodeText, folderOf, foldersAbove, isAbsolute, joinPath, type ReadFile, readText } from "@pipit/idl/internal";
+import { decodeIdl, folderOf, foldersAbove, isAbsolute, joinPath, type ReadFile, readText } from "@pipit/idl/internal";
 import { isBundled, parseAll, parseFiles } from "./parse-proto.ts";
 import type { Proto } from "./model/proto.ts";
 
@@ -85,7 +85,7 @@ class Imports {
       if (!isRelative) this.#roots.add(root);
       const name = isRelative ? this.#nameFor(path, importer) : path;
       this.#add(name, location);
-      this.#texts.set(name, decodeText(content));
+      this.#texts.set(name, decodeIdl(content, location));
       return name;
     }
     return path;

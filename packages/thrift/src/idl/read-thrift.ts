@@ -1,4 +1,4 @@
-import { decodeText, folderOf, foldersAbove, joinPath, type ReadFile, readText } from "@pipit/idl/internal";
+import { decodeIdl, folderOf, foldersAbove, joinPath, type ReadFile, readText } from "@pipit/idl/internal";
 import type { Thrift } from "./model.ts";
 import { type FindInclude, parseFiles } from "./parse-thrift.ts";
 
@@ -30,7 +30,7 @@ export function readThriftFiles(
       const content = read(found);
       if (content === undefined) continue;
       roots.add(folder);
-      return { path: found, text: decodeText(content) };
+      return { path: found, text: decodeIdl(content, found) };
     }
     return undefined;
   };

@@ -106,7 +106,7 @@ test("export writes a file and keeps its line endings, and check reads it", asyn
   }
 });
 
-test("call reads a contract, certificates, and PowerShell's UTF-16", async (t) => {
+test("call reads a contract, certificates, and input with a byte order mark", async (t) => {
   const pem = (name) => write(name, read(`certificates/${name}`));
   const [ca, cert, key] = ["authority.pem", "client.pem", "client.key"].map(pem);
   const tls = { ca: read(ca), cert: read(pem("server.pem")), key: read(pem("server.key")) };
@@ -120,7 +120,7 @@ test("call reads a contract, certificates, and PowerShell's UTF-16", async (t) =
     t.after(() => server.close());
     const { port } = await server.listen({ transport });
     const flags = [...source, "--ca", ca, "--cert", cert, "--key", key, "--timeout-ms", "60000"];
-    const input = Buffer.from('\uFEFF{"text":"café"}\r\n', "utf16le");
+    const input = Buffer.from('\uFEFF{"text":"café"}\r\n');
     const reply = await pipit(["call", `127.0.0.1:${port}`, "Echo/say", "-", ...flags], { input });
     assert.deepEqual(JSON.parse(reply), { text: "café" });
   }

@@ -43,5 +43,5 @@ export function invalidEscape(literal: string): string | undefined {
 
 /** Decodes UTF-8, replacing invalid sequences with U+FFFD. */
 export function textOfBytes(bytes: Uint8Array): string {
-  return decodeText(bytes, "utf-8");
+  return decodeText(bytes);
 }
