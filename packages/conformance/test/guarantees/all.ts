@@ -10,6 +10,7 @@ import { lateServices } from "./late-services.ts";
 import { memoryLimits } from "./memory-limits.ts";
 import { messageSize } from "./message-size.ts";
 import { metadataGuarantee } from "./metadata.ts";
+import { requestLimits } from "./request-limits.ts";
 import { silentConnections } from "./silent-connections.ts";
 import { strictGuarantee } from "./strict.ts";
 import { subscriptionGuarantee } from "./subscriptions.ts";
@@ -58,6 +59,7 @@ export const guarantees: readonly Guarantee[] = [
   memoryLimits,
   messageSize,
   metadataGuarantee,
+  requestLimits,
   silentConnections,
   strictGuarantee,
   subscriptionGuarantee,

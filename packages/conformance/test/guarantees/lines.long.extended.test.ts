@@ -21,6 +21,7 @@ holdsOver(
       "keepalive",
       "go-away",
       "size limits",
+      "method limits",
       "room",
     ],
   },

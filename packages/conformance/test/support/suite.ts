@@ -21,6 +21,7 @@ import { type MakeTransport, type MakeWorld, type World, worlds, worldsOf } from
  * - `go-away`: a closing server tells which calls it has not taken
  * - `schemas`: the server reads the requests of a contract that has changed
  * - `size limits`: separate limits for the size of sent and of received messages
+ * - `method limits`: a method has a size limit of its own. Otherwise the protocol refuses such a method
  * - `large messages`: messages of more than 64 KB
  * - `connections`: each side notices that the other has gone, even without open calls
  * - `acceptance`: the server reports that it has accepted a stream
@@ -47,6 +48,7 @@ export type Promised =
   | "go-away"
   | "schemas"
   | "size limits"
+  | "method limits"
   | "large messages"
   | "connections"
   | "acceptance"

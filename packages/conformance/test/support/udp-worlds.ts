@@ -14,7 +14,15 @@ import { type MakeWorld, type World, worldFrom } from "./world.ts";
 const key = new Uint8Array(32).fill(7);
 
 /** The guarantees that UDP cannot give. The README of the transport lists the same. */
-export const notInUdp: readonly Promised[] = ["streams", "large messages", "connections", "once", "schemas", "room"];
+export const notInUdp: readonly Promised[] = [
+  "streams",
+  "large messages",
+  "connections",
+  "once",
+  "schemas",
+  "method limits",
+  "room",
+];
 
 /** The worlds of the UDP transport: a simulated loopback interface with and without keys, and real sockets. */
 export const udpWorlds: Readonly<Record<string, MakeWorld>> = {

@@ -1,12 +1,33 @@
-import { RpcError, type SessionLimits } from "@pipit/core";
+import { type Method, RpcError, type SessionLimits } from "@pipit/core";
+import { methodPath } from "@pipit/core/internal";
 
 /** The options that limit the size of received messages, for error messages. */
 export const receiveLimitName = "limits.maxMessageBytes or maxReceiveMessageBytes";
 
+/** The options that limit the size of sent messages, for error messages. */
+export const sendLimitName = "limits.maxMessageBytes or maxSendMessageBytes";
+
+/** The option that replaces both for a method's requests, for error messages. */
+export const methodLimitName = "the method's maxRequestBytes";
+
 /** The error for a message that exceeds the sender's own size limit. */
-export function tooLongToSend(size: number, maxBytes: number): RpcError {
-  const limit = `at most ${maxBytes} can be sent (limits.maxMessageBytes or maxSendMessageBytes)`;
+export function tooLongToSend(size: number, maxBytes: number, limitName: string = sendLimitName): RpcError {
+  const limit = `at most ${maxBytes} can be sent (${limitName})`;
   return new RpcError("resource_exhausted", `Message of ${size} bytes: ${limit}`, { handled: "no" });
+}
+
+/**
+ * Refuses a method that has `maxRequestBytes`, for a protocol that has one size limit for all methods.
+ *
+ * @param protocol the protocol's name, for the error message
+ * @throws TypeError if the method has the option
+ */
+export function assertNoRequestLimit(protocol: string, method: Method): void {
+  if (method.maxRequestBytes === undefined) return;
+  throw new TypeError(
+    `${protocol} cannot apply the maxRequestBytes of ${methodPath(method)}. ` +
+      "Use another transport for this service, or remove the option and set limits.maxMessageBytes",
+  );
 }
 
 /** The largest message that may be sent, in bytes. */

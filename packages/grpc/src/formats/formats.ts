@@ -29,6 +29,8 @@ export interface Formats {
   readonly needsFullWindow?: boolean | undefined;
   /** Validates a server's services before it listens. @throws RpcError `failed_precondition` with the mismatches */
   prepare?(services: readonly Service[]): void;
+  /** Throws if the method has an option that these formats cannot apply, in a client or a server. */
+  checkMethod?(method: Method): void;
   /** Returns a method's path and codecs. @throws RpcError `failed_precondition` if the contract is incompatible */
   of(method: Method): MethodFormat;
   /** Returns the format for one call, if it depends on the endpoint. Must return the same object while it is valid. */

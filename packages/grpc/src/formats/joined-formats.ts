@@ -20,6 +20,10 @@ export class JoinedFormats implements Formats {
     for (const part of this.#parts) part.prepare?.(services);
   }
 
+  checkMethod(method: Method): void {
+    for (const part of this.#parts) part.checkMethod?.(method);
+  }
+
   of({ name }: Method): MethodFormat {
     throw new TypeError(`Cannot call ${name}: a client needs a transport with exactly one protocol`);
   }

@@ -26,7 +26,9 @@ export class GrpcWire implements Wire {
   }
 
   prepare(acceptor: CallAcceptor): void {
-    this.#context.formats.prepare?.(acceptor.services?.() ?? []);
+    const { formats } = this.#context;
+    formats.prepare?.(acceptor.services?.() ?? []);
+    acceptor.checkMethods?.((method) => formats.checkMethod?.(method));
   }
 
   join(others: readonly Wire[]): Wire | undefined {

@@ -1,4 +1,4 @@
-import { type AwaitedCall, ReassemblyBuffer, receiveLimitName, type Reservation } from "@pipit/connection/internal";
+import { type AwaitedCall, ReassemblyBuffer, type Reservation } from "@pipit/connection/internal";
 import { RpcError } from "@pipit/core";
 import type { Exchange } from "./exchange.ts";
 
@@ -14,6 +14,7 @@ export class WholeBody {
   readonly #call: AwaitedCall;
   readonly #buffer = new ReassemblyBuffer();
   readonly #maxBytes: number;
+  readonly #limitName: string;
   /** The `content-length`; `maxBytes` if there is none. */
   readonly #totalBytes: number;
   readonly #hasLength: boolean;
@@ -21,10 +22,18 @@ export class WholeBody {
   #reservedBytes = 0;
   #chargedBytes = 0;
 
-  constructor(exchange: Exchange, call: AwaitedCall, contentLength: number | undefined, maxBytes: number) {
+  /** @param limitName the option that sets `maxBytes`, for error messages */
+  constructor(
+    exchange: Exchange,
+    call: AwaitedCall,
+    contentLength: number | undefined,
+    maxBytes: number,
+    limitName: string,
+  ) {
     this.#exchange = exchange;
     this.#call = call;
     this.#maxBytes = maxBytes;
+    this.#limitName = limitName;
     this.#hasLength = contentLength !== undefined;
     this.#totalBytes = contentLength ?? maxBytes;
   }
@@ -38,7 +47,7 @@ export class WholeBody {
   append(bytes: Uint8Array, start: number, end: number, isLast: boolean): void {
     const { memory, session } = this.#exchange.connection.messages;
     const size = this.#buffer.size + end - start;
-    if (size > this.#maxBytes) throw tooLong(`more than ${this.#maxBytes}`, this.#maxBytes);
+    if (size > this.#maxBytes) throw tooLong(`more than ${this.#maxBytes}`, this.#maxBytes, this.#limitName);
     if (size > this.#totalBytes) throw new RpcError("invalid_argument", "The body is longer than its content-length");
     this.#buffer.append(bytes, start, end, isLast ? size : this.#totalBytes);
     this.#charge(size - (this.hasCredit ? this.#reservedBytes : 0));
@@ -70,7 +79,7 @@ export class WholeBody {
 }
 
 /** The error for a request body above the receive limit. */
-export function tooLong(size: number | string, maxBytes: number): RpcError {
-  const text = `Request of ${size} bytes: at most ${maxBytes} are accepted (${receiveLimitName})`;
+export function tooLong(size: number | string, maxBytes: number, limitName: string): RpcError {
+  const text = `Request of ${size} bytes: at most ${maxBytes} are accepted (${limitName})`;
   return new RpcError("resource_exhausted", text);
 }
