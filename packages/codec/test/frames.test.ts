@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { Readable } from "node:stream";
+import { once } from "node:events";
+import { Duplex, Readable } from "node:stream";
 import { describe, test } from "node:test";
 import { runInNewContext } from "node:vm";
 import { round } from "../fuzz/frames.ts";
@@ -42,6 +43,28 @@ describe("frames", () => {
     source.push(hex("ffffffff"));
     await assert.rejects(textsOf(source), /announces 4294967295 bytes, but maxMessageBytes is 4194304: raise it/);
     assert.ok(source.destroyed);
+  });
+
+  test("leave a socket that was read to its end open for its unsent writes, and for a later error", async () => {
+    const socket = new Duplex({ read() {}, write() {} });
+    socket.write(hi);
+    socket.push(hi);
+    socket.push(null);
+    assert.deepEqual(await textsOf(socket), ["hi"]);
+    assert.equal(socket.destroyed, false);
+    await new Promise((resolve) => socket.destroy(new Error("reset")).on("close", resolve));
+  });
+
+  test("close a socket after break, an oversized frame or a cut", async () => {
+    for (const [ending, bytes] of Object.entries({ break: hi, limit: hex("ffffffff"), truncated: hex("00") })) {
+      const socket = new Duplex({ read() {}, write() {} });
+      const closed = once(socket, "close");
+      socket.push(bytes);
+      if (ending === "truncated") socket.push(null);
+      if (ending === "break") for await (const _ of decodeFrames(socket)) break;
+      else await assert.rejects(textsOf(socket), { code: ending });
+      await closed;
+    }
   });
 
   test("reserve memory for the bytes that have arrived, not for those that are announced", async () => {
