@@ -3,11 +3,11 @@ import { after, test } from "node:test";
 import type { StoredFrames } from "./programs/framed.ts";
 import type { StoredOrders } from "./programs/versioned.ts";
 import { Releases, type RunningProgram } from "./releases.ts";
-import { earlierReleases, type Release, releasesSince } from "./sources.ts";
+import { earlierReleases, peer, type Release, releasesSince } from "./sources.ts";
 
 /*
  * Today's codecs read the values, frames and compiled modules that each release has stored. They also write the same
- * bytes, so 1.10 reads those after a rollback.
+ * bytes, apart from stored defaults, so 1.10 reads those after a rollback.
  */
 
 const releases = new Releases(earlierReleases);
@@ -50,27 +50,37 @@ for (const writer of releasesSince("1.1")) {
   });
 }
 
+const lines = [{ item: "Tee 🐦", count: 2 }];
+const orders = {
+  upgraded: { id: 1, buyer: "Åda", state: "paid", lines, currency: "EUR" },
+  current: { id: 2, buyer: "Bob", state: "sent", lines, currency: "EUR", note: "Fragile" },
+  unlisted: "incompatible",
+  omitted: { isPublic: false },
+  computed: { id: 3, tags: ["new"] },
+  renamed: { phone: "old" },
+  during: { tel: "old", phone: "new" },
+};
+
+test(`${peer} reads the values that today stores with versioned, and a changed default leaves them alone`, async () => {
+  const own = (await todays("versioned")).own as StoredOrders;
+  const reader = await releases.start(peer, "versioned");
+  assert.deepEqual(await reader.request(own), { ...orders, stamped: { pid: own.pid }, changed: { isPublic: false } });
+});
+
 for (const writer of releasesSince("1.2")) {
   test(`today reads with migrated the values that ${writer} stored with versioned`, async () => {
     const written = await storedBy<StoredOrders>(writer, "versioned");
     const today = await todays("versioned");
     const own = today.own as StoredOrders;
-    assert.deepEqual([own.first, own.second], [written.first, written.second]);
-    const lines = [{ item: "Tee 🐦", count: 2 }];
+    assert.deepEqual([own.omitted, own.given, own.during], [written.given, written.given, written.during]);
     const { stamped, ...values } = (await today.reader.request(written)) as Record<string, unknown>;
     // 1.2 does not store a computed default.
     if (writer !== "1.2") {
       assert.equal(own.computed, written.computed);
       assert.deepEqual(stamped, { pid: written.pid });
     }
-    assert.deepEqual(values, {
-      upgraded: { id: 1, buyer: "Åda", state: "paid", lines, currency: "EUR" },
-      current: { id: 2, buyer: "Bob", state: "sent", lines, currency: "EUR", note: "Fragile" },
-      unlisted: "incompatible",
-      computed: { id: 3, tags: ["new"] },
-      renamed: { phone: "old" },
-      during: { tel: "old", phone: "new" },
-    });
+    // These releases did not store a constant default, so their records follow it.
+    assert.deepEqual(values, { ...orders, changed: { isPublic: true } });
   });
 }
 

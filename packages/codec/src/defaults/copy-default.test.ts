@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { runInNewContext } from "node:vm";
 import { decodedSize } from "../bytes/decoded-size.ts";
-import { any, array, bytes, implicit, optional, struct, u32 } from "../index.ts";
+import { any, array, bytes, implicit, optional, struct, u32, union } from "../index.ts";
 import { copyDefault } from "./copy-default.ts";
 import { defaultCopier } from "./default-copier.ts";
 
@@ -60,8 +60,7 @@ test("a cyclic default is copied with its cycle", () => {
   assert.ok(copy !== root && copy.children[0] === copy);
 });
 
-test("a default with private state stays usable, and a warning says once that it is shared", (t) => {
-  const warn = t.mock.method(process, "emitWarning", () => {});
+test("a default with private state is refused where it is declared, unless it is frozen or a function creates it", () => {
   const sources = [
     "class Native { #n = 5; read() { return this.#n; } }",
     "class Derived extends (class { #n = 5; read() { return this.#n; } }) {}",
@@ -72,12 +71,15 @@ test("a default with private state stays usable, and a warning says once that it
   const helpers = "const n = new WeakMap(), s = (o, m, v) => m.set(o, v), g = (o, m) => m.get(o);";
   for (const source of sources) {
     const value = runInNewContext(`${helpers} new (${source})()`) as { read(): number };
-    assert.deepEqual([copyOf(value).read(), copyOf(value).read()], [5, 5]);
+    assert.throws(() => optional(any, { default: value }), /^TypeError: .* cannot be copied.*as a function/);
+    const Row = struct({ x: optional(any, { default: Object.freeze(value) }) });
+    assert.equal(Row.decode(Row.encode({})).x, value);
   }
-  assert.equal(warn.mock.callCount(), sources.length);
-  assert.match(String(warn.mock.calls[0]?.arguments[0]), /class Native cannot be copied.*as a function/);
+  const url = new URL("http://localhost/");
+  assert.throws(() => optional(any, { default: { hooks: [url] } }), /class URL cannot be copied/);
+  assert.throws(() => union({ other: any }, { fallback: { type: "other", value: url } }), /class URL cannot be copied/);
+  optional(any, { default: () => new URL(url) });
   copyOf(runInNewContext("new (class Row { constructor(data) { Object.assign(this, data); } })({ color: '#fff' })"));
-  assert.equal(warn.mock.callCount(), sources.length);
 });
 
 test("copies of a default count against the decoder's memory limit", (t) => {

@@ -1,13 +1,13 @@
 import { classNameOf } from "../bytes/codec-error.ts";
 import { boxedWords, chargeMemory, entryWords, heavyWords, objectWords } from "../bytes/decoded-size.ts";
-import { warnOnce } from "../support/warn-once.ts";
 
 /**
  * Returns a deep copy of a field's default or a union's fallback, so that no two decoded values share mutable state.
- * Unlike `structuredClone`, it keeps the class of each object. Deeply frozen parts are shared, and so are objects with
- * private state, which cannot be copied. The copy counts against the decoder's memory limit.
+ * Unlike `structuredClone`, it keeps the class of each object. Deeply frozen parts are shared. The copy counts against
+ * the decoder's memory limit.
  *
  * @param copies the objects that are copied so far, for cyclic values
+ * @throws TypeError for an object with private state, which cannot be copied
  */
 export function copyDefault(value: unknown, copies?: Map<object, object>): unknown {
   if (typeof value !== "object" || value === null || isShared(value)) return value;
@@ -30,6 +30,11 @@ export function copyDefault(value: unknown, copies?: Map<object, object>): unkno
       Map.prototype.set.call(copy, copyPart(key), copyPart(item));
   }
   return copy;
+}
+
+/** Throws a `TypeError` if {@link copyDefault} cannot copy `value`. */
+export function assertCopyable(value: unknown): void {
+  copyDefault(value);
 }
 
 /** The built-in type of an object, also if it is from another realm. Typed arrays and `DataView` are `View`. */
@@ -78,15 +83,14 @@ function copyProperties(from: object, to: object, copyPart: (part: unknown) => u
 /** The result of {@link isShared} for each object in a default. */
 const sharing = /* @__PURE__ */ new WeakMap<object, boolean>();
 
-/** Whether decoded values share an object, because it is deeply frozen or cannot be copied. */
+/** Whether decoded values share an object, because it is deeply frozen. Throws if it can change but not be copied. */
 export function isShared(value: object): boolean {
   let result = sharing.get(value);
   if (result !== undefined) return result;
   result = isDeeplyFrozen(value, new Set());
   if (!result && hasPrivateState(value)) {
-    result = true;
-    warnOnce(
-      `A default or fallback of class ${value.constructor?.name} cannot be copied, so all decoded values share it. ` +
+    throw new TypeError(
+      `A default or fallback of class ${value.constructor?.name} cannot be copied for each decoded value. ` +
         "Pass the default as a function, or freeze the object if it never changes",
     );
   }

@@ -3,11 +3,12 @@
  * copy checks that the values are still primitive.
  */
 import { chargeMemory, objectWords } from "../bytes/decoded-size.ts";
-import { copyDefault, isShared } from "./copy-default.ts";
+import { assertCopyable, copyDefault, isShared } from "./copy-default.ts";
 
 /** Returns a function that copies `value` as {@link copyDefault} does, but inspects a flat value only on first use. */
 export function defaultCopier(value: unknown): () => unknown {
   if (!isObject(value)) return () => value;
+  assertCopyable(value);
   let isFlat: boolean | undefined;
   return () => {
     isFlat ??= isFlatData(value);

@@ -1,12 +1,14 @@
 /**
  * Loads the code that `compileToSource` has saved. Its text must not change, so it neither counts colliding map keys nor
  * checks wide rows. It therefore hands a large request that may have those to the interpreter, which does both.
+ * Nor does it check the text of an `int64String`, so the interpreter decodes every type that has one.
  */
 import { minKeys } from "../bytes/colliding-keys.ts";
 import { chargeMemory, decodedSize, entryWords } from "../bytes/decoded-size.ts";
 import { isSmallIndex } from "../support/own-properties.ts";
 import { needsRowCheck } from "../support/wide-rows.ts";
 import type { Compiled, Factory } from "./compile.ts";
+import { interpretDecode } from "./interpreter.ts";
 import type { Node } from "./node.ts";
 import type { Plan } from "./plan.ts";
 
@@ -17,6 +19,9 @@ const maxWordsWithCostlyKeys = 8192;
 export function loadSavedCode(plan: Plan, create: Factory, externals: readonly unknown[]): Compiled {
   const nodes = new Set([plan.node]);
   for (const { children } of nodes) for (const child of children) nodes.add(child);
+  if ([...nodes].some(({ kind, received }) => kind === "string" && received !== undefined)) {
+    return { ...create(externals), decode: (...message) => interpretDecode(plan, ...message) };
+  }
   let minCostlyCharge = Infinity;
   for (const node of nodes) minCostlyCharge = Math.min(minCostlyCharge, minCostlyChargeOf(node));
   if (minCostlyCharge === Infinity && ![...nodes].some(hasCheckedRows)) return create(externals);

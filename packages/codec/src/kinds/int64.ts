@@ -24,9 +24,14 @@ export const int64: Codec<bigint, bigint | number> = /* @__PURE__ */ acceptingNu
 /** Like `u64`, and encoding also accepts a safe integer `number`. Decodes to a `bigint`. */
 export const uint64: Codec<bigint, bigint | number> = /* @__PURE__ */ acceptingNumbers("u64", u64, u64List);
 
+function toDecimal(value: unknown): string {
+  return String(parseInt64(value) ?? expected("int64String", value));
+}
+
 /** A signed or unsigned 64-bit integer as a decimal string. Encoding also accepts a `bigint` or a safe `number`. */
 export const int64String: Codec<string, string | bigint | number> = /* @__PURE__ */ converted(string, {
-  send: (value) => String(parseInt64(value) ?? expected("int64String", value)),
+  send: toDecimal,
+  receive: toDecimal,
   describe: () => "int64String",
   zero: "0",
 });

@@ -1,0 +1,47 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { sourcesOf } from "../../test/engines.ts";
+import { array, bool, implicit, nullable, optional, string, struct, u32, union, versioned } from "../index.ts";
+
+function notesWith(isPublic: boolean, readers: string[], owner: string | null) {
+  const Access = struct({
+    isPublic: optional(bool, { default: isPublic }),
+    readers: optional(array(string), { default: readers }),
+    owner: optional(nullable(string), { default: owner }),
+  });
+  return versioned(struct({ parts: array(Access), cover: union({ shown: Access }) }));
+}
+
+test("a record keeps its constant defaults when a later release changes them, also once the encoder is compiled", () => {
+  const [before, after] = [notesWith(false, ["ada"], null), notesWith(true, [], "root")];
+  const access = { isPublic: false, readers: ["ada"], owner: null };
+  const parts = [{}, { isPublic: null as never }, { isPublic: true, owner: "bob" }];
+  const encode = () => before.encode({ parts, cover: { type: "shown", value: {} } });
+  const interpreted = encode();
+  assert.deepEqual(after.decode(interpreted), {
+    parts: [access, access, { ...access, isPublic: true, owner: "bob" }],
+    cover: { type: "shown", value: access },
+  });
+  const sources = sourcesOf(() => {
+    for (let i = 0; i < 20_000; i++) assert.ok(encode().equals(interpreted));
+  });
+  assert.ok(sources.length > 0);
+});
+
+test("only versioned writes a default, and never an implicit zero or a value outside the type", () => {
+  const Row = struct({ size: optional(u32, { default: 5 }) });
+  assert.deepEqual([...versioned(Row).encode({}).subarray(10)], [1, 5]);
+  assert.deepEqual([...Row.encode({})], [0]);
+  assert.throws(() => versioned(Row).encode([] as never), /expected object/);
+  const Quota = versioned(struct({ used: implicit(u32), max: optional(u32, { default: Infinity }) }));
+  assert.deepEqual([...Quota.encode({}).subarray(10)], [0]);
+});
+
+test("a recursive type whose default omits itself is stored", () => {
+  const Link = struct({
+    get next() {
+      return optional(Link, { default: {} as never });
+    },
+  });
+  assert.deepEqual([...versioned(Link).encode({}).subarray(10)], [0]);
+});
