@@ -1,4 +1,5 @@
 /** Types that describe how contract values are encoded as IDL scalars and enums, shared by Protobuf and Thrift. */
+import { fail } from "@pipit/codec/internal";
 
 /** How a contract's scalar is encoded as an IDL scalar. Integers are range-checked against both types, both ways. */
 export interface ScalarPlan<Wire, Type> {
@@ -20,7 +21,11 @@ export interface EnumPlan {
   readonly isOpen?: boolean | undefined;
 }
 
-/** The string that an enum number decodes to. Undefined if the number is unknown and there is no fallback. */
-export function choiceOf(value: unknown, { choices, fallback }: EnumPlan): string | undefined {
-  return choices.find(({ number }) => number === value)?.name ?? fallback;
+/** Converts an enum's default from an IDL file. Throws for a number that decoding would reject if it were sent. */
+export function choiceOf(value: unknown, { choices, fallback, isOpen }: EnumPlan): string | number {
+  const choice = choices.find(({ number }) => number === value)?.name ?? fallback;
+  if (choice !== undefined) return choice;
+  if (isOpen === true) return value as number;
+  const names = choices.map(({ name }) => name).join(", ");
+  return fail("variant", `is missing, and the file's default, enum number ${value}, is not one of ${names}`);
 }

@@ -1,6 +1,15 @@
 /** How the types of a contract correspond to the scalars, lists and structs that every IDL has. */
 import type { FieldSchema, LeafType, Schema } from "@pipit/codec";
-import { copyBytes, isBigintType, type ScalarType, type TypedArrayName, unknownKey } from "@pipit/codec/internal";
+import {
+  contractRanges,
+  copyBytes,
+  fail,
+  isBigintType,
+  type ScalarType,
+  toUuid,
+  type TypedArrayName,
+  unknownKey,
+} from "@pipit/codec/internal";
 
 /** The matchers of Protobuf and Thrift each list the IDL types that these contract types match. */
 type NonInteger = "bool" | "f32" | "f64" | "string" | "bytes" | "date" | "uuid" | "any";
@@ -76,10 +85,15 @@ export function wrapsItself<Type>(start: Type, unwrap: (type: Type) => Type | un
   return false;
 }
 
-/** Converts a scalar default from an IDL file to the contract's `type`. Bytes are copied. */
+/** Converts a scalar default from an IDL file to the contract's `type`. Bytes are copied. Throws if it is outside the type. */
 export function convertDefault(value: unknown, type: ScalarType): unknown {
   if (value instanceof Uint8Array) return copyBytes(value);
+  if (type === "uuid") return toUuid(value);
   if (typeof value !== "bigint" && typeof value !== "number") return value;
+  const range = contractRanges[type];
+  if (range !== undefined && (value < range[0] || value > range[1])) {
+    fail("range", `is missing, and the file's default, ${value}, is out of range for ${type}`);
+  }
   if (type === "int64String") return String(value);
   const isLarge = type === "integer" && !Number.isSafeInteger(Number(value));
   return isBigintType(type) || isLarge ? BigInt(value) : Number(value);

@@ -165,7 +165,7 @@ test("an absent field becomes what the contract has for it", () => {
     e: p.optional(Line, { default: { sku: "none", n: 0 } }),
     f: p.optional(Status, { default: "paid" }),
   });
-  const absent = { a: "", d: null, e: { sku: "none", n: 0 }, f: "paid" };
+  const absent = { a: "", b: "", d: null, e: { sku: "none", n: 0 }, f: "paid" };
   assert.deepEqual(roundTrip(codec, members, line + status, { a: "", b: "", d: null }), absent);
   const present = { a: "a", b: "b", c: "", d: "", e: { sku: "", n: 0 }, f: "unspecified" };
   assert.deepEqual(roundTrip(codec, members, line + status, present), present);

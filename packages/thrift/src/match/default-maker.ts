@@ -1,9 +1,12 @@
-import { chargedDefault } from "@pipit/codec/internal";
+import { absentValue, chargedDefault, fail, maxDateMs } from "@pipit/codec/internal";
 import { choiceOf, convertDefault } from "@pipit/idl/internal";
 import type { ThriftField, ThriftList, ThriftMap, ThriftStruct, ThriftType, ThriftValue } from "../idl/model.ts";
 import type { MemberPlan, StructPlan, ValuePlan } from "./plan.ts";
 
-/** Returns a factory that creates the field's default anew, in the contract's type. Undefined if it has none. */
+/**
+ * Returns a factory that creates the field's default anew, in the contract's type. Undefined if it has none. The factory
+ * throws if the default is outside that type, as decoding does if a peer sends the same value.
+ */
 export function defaultMaker(field: Pick<ThriftField, "default" | "type">, plan: ValuePlan): MemberPlan["makeDefault"] {
   const { default: value, type } = field;
   return value === undefined ? undefined : chargedDefault(() => convert(value, type, plan));
@@ -14,7 +17,7 @@ function convert(value: ThriftValue, type: ThriftType, plan: ValuePlan): unknown
     case "scalar":
       if (plan.type === "bytes" && typeof value === "string") return new TextEncoder().encode(value);
       if (plan.type === "string" && value instanceof Uint8Array) return new TextDecoder().decode(value);
-      return plan.type === "date" ? new Date(Number(value)) : convertDefault(value, plan.type);
+      return plan.type === "date" ? convertDate(Number(value)) : convertDefault(value, plan.type);
     case "enum":
       return choiceOf(value, plan);
     case "list": {
@@ -36,13 +39,17 @@ function convert(value: ThriftValue, type: ThriftType, plan: ValuePlan): unknown
   }
 }
 
+function convertDate(ms: number): Date {
+  return Math.abs(ms) <= maxDateMs
+    ? new Date(ms)
+    : fail("range", "is missing, and the file's default is no valid date");
+}
+
 function convertStruct(value: ReadonlyMap<ThriftValue, ThriftValue>, type: ThriftStruct, plan: StructPlan): unknown {
   const valueOf = (member: MemberPlan): unknown => {
     const field = type.fields.find(({ id }) => id === member.id);
     const given = field && value.get(field.name);
-    return given === undefined || field === undefined
-      ? (member.makeDefault?.() ?? (member.absent === "null" ? null : undefined))
-      : convert(given, field.type, member.value);
+    return given === undefined || field === undefined ? absentValue(member) : convert(given, field.type, member.value);
   };
   const members = plan.members.map((member) => [member.name, valueOf(member)] as const);
   switch (plan.form) {
@@ -52,6 +59,7 @@ function convertStruct(value: ReadonlyMap<ThriftValue, ThriftValue>, type: Thrif
       return members.map(([, item]) => item);
     case "union": {
       const [tag, item] = members.find(([, one]) => one !== undefined) ?? [];
+      if (tag === undefined) fail("variant", `is missing, and the file's default is an unknown case of ${plan.name}`);
       return { type: tag, value: item };
     }
     case "object":

@@ -15,7 +15,6 @@ import { describeType } from "../idl/describe-type.ts";
 import type { ThriftField, ThriftMap, ThriftScalar, ThriftStruct, ThriftType } from "../idl/model.ts";
 import { defaultMaker } from "./default-maker.ts";
 import { inferredSchema } from "./inferred-schema.ts";
-import { warnOfLostDefault } from "./lost-default.ts";
 import type { MemberPlan, ScalarType, StructPlan, ValuePlan } from "./plan.ts";
 
 /** The result of {@link matchType}: the mapping of a contract type to a Thrift type, and any mismatches. */
@@ -96,7 +95,6 @@ export class ThriftMatcher extends TypeMatcher<ThriftStruct, ValuePlan> {
     const { absent } = base;
     const value = this.value(of, field.type, path);
     const usesFileDefault = base.makeDefault === undefined && absent === "refused";
-    if (usesFileDefault) warnOfLostDefault(given.name, field, value);
     const makeDefault = usesFileDefault ? defaultMaker(field, value) : base.makeDefault;
     return { ...base, id: field.id, value, isRequired: field.requiredness === "required", makeDefault };
   }

@@ -28,6 +28,7 @@ import type {
   ScalarPlan,
   ValuePlan,
 } from "../../match/plan.ts";
+import { isZeroIfAbsent } from "../nodes/fields.ts";
 import { writeBigint } from "../nodes/integers.ts";
 import { conversionOf } from "../nodes/well-known.ts";
 import { createNodes } from "../nodes/create-nodes.ts";
@@ -105,9 +106,10 @@ class EncoderGenerator {
     source.line(conditions.length > 0 ? `if(${conditions.join("&&")}){\n${body}\n}` : `{\n${body}\n}`);
   }
 
-  #field({ number, value, presence, delimited }: FieldPlan, v: string): void {
+  #field(field: FieldPlan, v: string): void {
+    const { number, value, delimited } = field;
     const { source } = this;
-    if (presence !== "implicit") return this.#tagged(number, value, v, delimited);
+    if (!isZeroIfAbsent(field)) return this.#tagged(number, value, v, delimited);
     const isSent = sendCondition(value, v);
     if (isSent !== undefined) {
       source.line(`if(${isSent}){`);
