@@ -32,6 +32,7 @@ type MetadataState = "own" | "shared" | "sealed";
 /** Returns whether a `Metadata` object's entries are its own, shared (copy-on-write), or sealed after sending. */
 let stateOf: (metadata: Metadata) => MetadataState;
 let setState: (metadata: Metadata, state: MetadataState) => void;
+let hasHadBytes: (metadata: Metadata) => boolean;
 let listsOf: (metadata: Metadata) => ReadonlyMap<string, readonly Value[]> | undefined;
 
 /**
@@ -46,6 +47,8 @@ export class Metadata implements Iterable<[string, string | Uint8Array]> {
   /** Whether the metadata's entries are its `own`, `shared` (copied on write), or `sealed` (sent, and immutable). */
   #state: MetadataState = "own";
   #original: Metadata | undefined = undefined;
+  /** Whether bytes were ever added, here or to the metadata that this one has copied. */
+  #hasHadBytes = false;
 
   /** Creates metadata with the entries of `init`, if given. @throws TypeError for an invalid name or value */
   constructor(init?: MetadataInit) {
@@ -62,6 +65,7 @@ export class Metadata implements Iterable<[string, string | Uint8Array]> {
     this.#entries = init.#entries;
     this.#lists = init.#lists;
     this.#original = init.#original ?? init;
+    this.#hasHadBytes = init.#hasHadBytes;
     this.#state = "shared";
     if (init.#state === "own") init.#state = "shared";
   }
@@ -98,6 +102,7 @@ export class Metadata implements Iterable<[string, string | Uint8Array]> {
   set(name: string, value: string | Uint8Array): this {
     const key = checkedName(name, value);
     this.#own(key).set(key, value);
+    this.#hasHadBytes ||= typeof value !== "string";
     this.#lists?.delete(key);
     return this;
   }
@@ -107,6 +112,7 @@ export class Metadata implements Iterable<[string, string | Uint8Array]> {
     const key = checkedName(name, value);
     const entries = this.#own(key);
     const before = entries.get(key);
+    this.#hasHadBytes ||= typeof value !== "string";
     if (before === undefined) entries.set(key, value);
     else {
       const list = (this.#lists ??= new Map<string, Value[]>()).get(key) ?? [before];
@@ -166,6 +172,7 @@ export class Metadata implements Iterable<[string, string | Uint8Array]> {
     setState = (metadata, state) => {
       metadata.#state = state;
     };
+    hasHadBytes = (metadata) => metadata.#hasHadBytes;
     listsOf = (metadata) => (#lists in metadata ? metadata.#lists : undefined);
   })();
 
@@ -218,6 +225,16 @@ export function seal(metadata: Metadata): void {
 /** Whether the metadata was marked as sent by {@link seal}, and so can no longer be changed. */
 export function isSealed(metadata: Metadata): boolean {
   return stateOf(metadata) === "sealed";
+}
+
+/** Copies metadata with its bytes, so that their owner may reuse the buffers. @throws TypeError as the constructor does */
+export function copyMetadata(init: MetadataInit): Metadata {
+  const metadata = new Metadata(init);
+  if (!hasHadBytes(metadata)) return metadata;
+  const copy = new Metadata();
+  for (const [name, value] of eachValue(metadata))
+    copy.append(name, typeof value === "string" ? value : new Uint8Array(value));
+  return copy;
 }
 
 /** Iterates over all values, repeating a name that has several. */
