@@ -1,5 +1,5 @@
 /** A file that includes `a/shared.thrift` and then `b/shared.thrift`. Tests with Thrift's compiler use these rows too. */
-export type SameNamedIncludes = readonly [what: string, a: string, b: string, main: string, warns: boolean];
+export type SameNamedIncludes = readonly [what: string, a: string, b: string, main: string, isRefused: boolean];
 
 const uses = "struct Main { 1: shared.X x }";
 const base = "service Main extends shared.X {}";
@@ -13,6 +13,7 @@ export const sameNamedIncludes: readonly SameNamedIncludes[] = [
   ["another default", "struct X { 1: i32 n = 1 }", "struct X { 1: i32 n = 2 }", uses, true],
   ["another typedef", "typedef i32 X", "typedef i64 X", "service Main { list<shared.X> get() }", true],
   ["another enum", "enum X { A }", "enum X { B }", uses, true],
+  ["another enum number", "enum X { A = 1 }", "enum X { A = 2 }", uses, true],
   ["another nested type", tree("i32"), tree("i64"), uses, true],
   ["another base service", "service X { void f(1: i32 n) }", "service X { void f(2: i32 n) }", base, true],
   ["equal recursive structs", tree("i32"), tree("i32"), uses, false],
@@ -25,11 +26,4 @@ export const sameNamedIncludes: readonly SameNamedIncludes[] = [
     false,
   ],
   ["an unused name", "struct X { 1: i32 n }", "struct X { 2: i32 n }", "struct Main { 1: i32 n }", false],
-  ["enums that the compiler refuses", "enum X { A = 1 }", "enum X { A = 2 }", uses, false],
 ];
-
-/** Returns a row's three files by path. The main file is named after the row, since each warning is emitted once. */
-export function filesOf([what, a, b, main]: SameNamedIncludes): Readonly<Record<string, string>> {
-  const text = `include "a/shared.thrift"\ninclude "b/shared.thrift"\n${main}`;
-  return { [`${what.replaceAll(" ", "_")}.thrift`]: text, "a/shared.thrift": a, "b/shared.thrift": b };
-}

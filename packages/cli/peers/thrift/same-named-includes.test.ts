@@ -1,4 +1,4 @@
-// The parser warns of two includes of one name exactly where Thrift's compiler takes another declaration than Pipit.
+// The parser refuses two includes of one name exactly where Thrift's compiler does not encode by the first.
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -28,11 +28,11 @@ function javaOf(main: string, packages: readonly string[]): string | undefined {
   return status === 0 ? readFileSync(join(folder, "Main.java"), "utf8") : undefined;
 }
 
-for (const [what, a, b, main, warns] of sameNamedIncludes) {
-  test(`with ${what}, Thrift's compiler ${warns ? "takes the last include" : "has no other encoding"}`, () => {
+for (const [what, a, b, main, isRefused] of sameNamedIncludes) {
+  test(`with ${what}, Thrift's compiler ${isRefused ? "takes the last include, or fails" : "has no other encoding"}`, () => {
     const filesDiffer = !isDeepStrictEqual(declare("a", a), declare("b", b));
     const both = javaOf(main, ["a", "b"]);
     const takesLast = both !== undefined && both === javaOf(main, ["b"]) && both !== javaOf(main, ["a"]);
-    assert.equal(filesDiffer && takesLast, warns);
+    assert.equal(filesDiffer && (takesLast || both === undefined), isRefused);
   });
 }

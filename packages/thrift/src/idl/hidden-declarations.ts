@@ -1,43 +1,57 @@
 /**
- * A generated contract finds its declaration by name, and takes the first in the embedded files. An earlier input's
- * include can so hide a later input's declaration. That only gets a warning, because stored values have those bytes.
+ * A contract finds its declaration by name, and takes the first. Another file's declaration can so hide the one that
+ * is meant. That is refused if their encodings differ: the ids that are meant would swap stored values.
  */
-import { warnOnce } from "@pipit/codec/internal";
 import type { EmbeddedIdl } from "@pipit/core";
+import { lastPart } from "@pipit/idl/internal";
+import { contractName } from "./contract-name.ts";
 import { qualifiedName } from "./describe-type.ts";
 import type { Thrift, ThriftEnum, ThriftService, ThriftStruct } from "./model.ts";
 import { encodesLike } from "./same-encoding.ts";
 
 type Declaration = ThriftStruct | ThriftEnum | ThriftService;
 
-/** Returns the warning for a generated contract of `meant` that is matched against `used`, unless that is harmless. */
-export function hiddenWarning(used: Declaration, meant: Declaration): string | undefined {
-  if (encodesLike(used, meant)) return undefined;
-  const subject = meant.kind === "service" ? "The generated contract" : "thriftCodec";
+/** Describes the conflict if a contract of `meant` would get another encoding from `used`. */
+export function describeHidden(used: Declaration, meant: Declaration | undefined): string | undefined {
+  if (meant === undefined || encodesLike(used, meant)) return undefined;
   return (
-    `${subject} takes the field ids of the ${meant.kind} ${meant.name} from the included ${used.file}, not from ` +
-    `${meant.file}. Rename one of the two declarations, or generate a separate module for ${meant.file}. That ` +
-    `changes the bytes: values that Pipit has stored have the ids of ${used.file}`
+    `${meant.file} and the included ${used.file} declare the ${meant.kind} ${meant.name} differently. Rename one of ` +
+    `the two, or generate a separate module for ${meant.file}. Values that Pipit has stored have the ids of ${used.file}`
   );
 }
 
-/** Warns once if `used` hides the service of a generated contract. The module's inputs come first in `idl.files`. */
-export function warnIfServiceIsHidden(used: ThriftService, { files }: Thrift, idl: EmbeddedIdl): void {
+/** Describes the conflict if `used` hides the service of a generated contract. Inputs come first in `idl.files`. */
+export function hiddenGeneratedService(used: ThriftService, { files }: Thrift, idl: EmbeddedIdl): string | undefined {
   const namesakes = files.flatMap(({ services }) => services.filter(({ name }) => name === used.name));
-  if (namesakes.length < 2) return;
+  if (namesakes.length < 2) return undefined;
   const [meant] = Object.keys(idl.files).flatMap((path) => namesakes.filter(({ file }) => file === path));
-  warnIfHidden(used, meant);
+  return describeHidden(used, meant);
 }
 
-/** Warns once if `used` hides the generated type whose qualified name is exactly `name`. */
-export function warnIfStructIsHidden(used: ThriftStruct, { files }: Thrift, name: string): void {
+/** Describes the conflict if `used` hides the generated type whose qualified name is exactly `name`. */
+export function hiddenGeneratedStruct(used: ThriftStruct, { files }: Thrift, name: string): string | undefined {
+  const types = files.flatMap((file) => file.types);
+  return describeHidden(
+    used,
+    types.find((one) => one.name === used.name && qualifiedName(one) === name),
+  );
+}
+
+/** Describes the conflict if `used` hides the service of a transport's files that has the namespace of the contract. */
+export function hiddenNamespace(used: ThriftService, idls: readonly Thrift[], name: string): string | undefined {
+  // A name without a namespace says too little to prefer an included file.
+  const files = idls.flatMap((idl) => (name === lastPart(name) ? idl.files.slice(0, 1) : idl.files));
   const meant = files
-    .flatMap(({ types }) => types)
-    .find((one) => one.name === used.name && qualifiedName(one) === name);
-  warnIfHidden(used, meant);
-}
-
-function warnIfHidden(used: Declaration, meant: Declaration | undefined): void {
-  const warning = meant && hiddenWarning(used, meant);
-  if (warning !== undefined) warnOnce(warning);
+    .filter((file) => contractName(file, used.name) === name)
+    .flatMap(({ services }) => services)
+    .find((service) => service.name === used.name);
+  if (meant === undefined || encodesLike(used, meant)) return undefined;
+  const [usedFile, meantFile] = [used, meant].map((service) => {
+    const index = idls.findIndex((idl) => idl.files.some(({ services }) => services.includes(service)));
+    return service.file || `file ${index + 1} of the option idl`;
+  });
+  return (
+    `${name} is declared in ${meantFile}, but ${usedFile} has another service ${used.name}. Give each file its own ` +
+    `transport, or rename one service. Earlier calls had the field ids of ${usedFile}`
+  );
 }

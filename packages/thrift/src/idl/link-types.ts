@@ -56,6 +56,8 @@ export class TypeLinker {
       this.#typedefs.set(typedef, resolved);
       return resolved;
     }
+    // Files from before Thrift 0.19 may declare their own `uuid`, which then wins.
+    if (reference.name === "uuid") return { type: "uuid", parts: 1 };
     return scope.unknown(reference, "type");
   }
 }

@@ -1,10 +1,11 @@
 import { failAt } from "@pipit/idl/internal";
+import { assertNoAmbiguousNames } from "./ambiguous-names.ts";
 import { TypeLinker } from "./link-types.ts";
 import { ValueLinker } from "./link-values.ts";
 import type { Thrift, ThriftService } from "./model.ts";
 import type { Scope } from "./scope.ts";
 
-/** Resolves the names in all files. @throws SyntaxError for an unknown name */
+/** Resolves the names in all files. @throws SyntaxError for an unknown or ambiguous name */
 export function link(scopes: readonly Scope[]): Thrift {
   const types = new TypeLinker();
   const values = new ValueLinker();
@@ -13,6 +14,7 @@ export function link(scopes: readonly Scope[]): Thrift {
   for (const scope of scopes) linkValues(scope, values);
   for (const scope of scopes) linkServices(scope);
   assertNoCycles(scopes);
+  for (const scope of scopes) assertNoAmbiguousNames(scope);
   return { files: scopes.map(({ parsed }) => parsed.file) };
 }
 

@@ -1,7 +1,5 @@
-import { warnOnce } from "@pipit/codec/internal";
 import type { EmbeddedIdl } from "@pipit/core";
 import { assertSize, failAt, folderOf, joinPath } from "@pipit/idl/internal";
-import { ambiguousNames } from "./ambiguous-names.ts";
 import { link } from "./link.ts";
 import type { Thrift } from "./model.ts";
 import { parseFile } from "./parse-file.ts";
@@ -22,8 +20,8 @@ export type FindInclude = (path: string, importer: string) => FileText | undefin
 /**
  * Parses a `.thrift` file.
  *
- * A missing include is an error only if one of its names is used. A process warning names each type or service that
- * Thrift's compiler resolves differently: one that two includes of the same name declare, or a type named `uuid`.
+ * A missing include is an error only if one of its names is used. So is a type or service that two includes of the
+ * same name declare differently. A file's own declaration of `uuid` takes the place of the built-in type.
  *
  * @remarks
  * Like Thrift's compiler, it accepts legacy keywords such as `slist` and `senum`.
@@ -57,12 +55,8 @@ export function embeddedThrift(idl: EmbeddedIdl | undefined): Thrift | undefined
   return parsedIdls.get(idl);
 }
 
-/** Parses several files and their includes as one whole. `warn` gets the names that Thrift's compiler reads otherwise. */
-export function parseFiles(
-  roots: readonly FileText[],
-  find: FindInclude,
-  warn: (text: string) => void = warnOnce,
-): Thrift {
+/** Parses several files and their includes as one whole. */
+export function parseFiles(roots: readonly FileText[], find: FindInclude): Thrift {
   const scopes = new Map<string, Scope>();
   let chars = 0;
   const visit = (name: string, content: string, open: readonly string[]): Scope => {
@@ -91,7 +85,5 @@ export function parseFiles(
     return scope;
   };
   for (const { path, text } of roots) if (!scopes.has(path)) visit(path, text, []);
-  const thrift = link([...scopes.values()]);
-  for (const scope of scopes.values()) for (const text of ambiguousNames(scope)) warn(text);
-  return thrift;
+  return link([...scopes.values()]);
 }

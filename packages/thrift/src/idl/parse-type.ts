@@ -5,7 +5,7 @@ import type { Literal, TypeReference } from "./unlinked.ts";
 /** The nesting limit for types and values. */
 const maxDepth = 64;
 
-/** The keywords of the base types. `byte` and `slist` are legacy names. */
+/** The keywords of the base types. `byte` and `slist` are legacy names. The linker resolves `uuid`. */
 const scalars: ReadonlyMap<string, ThriftScalar> = new Map([
   ["bool", "bool"],
   ["byte", "i8"],
@@ -17,7 +17,6 @@ const scalars: ReadonlyMap<string, ThriftScalar> = new Map([
   ["string", "string"],
   ["slist", "string"],
   ["binary", "binary"],
-  ["uuid", "uuid"],
 ]);
 
 /** Parses a type. Its annotations and `cpp_type` are read and ignored. */

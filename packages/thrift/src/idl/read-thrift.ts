@@ -13,12 +13,11 @@ export function readThrift(path: string, read: ReadFile, includePaths: readonly 
   return readThriftFiles([path], read, includePaths);
 }
 
-/** Like {@link readThrift}, for several files. A file that several of them include is read once. `warn` replaces process warnings. */
+/** Like {@link readThrift}, for several files. A file that several of them include is read once. */
 export function readThriftFiles(
   paths: readonly string[],
   read: ReadFile,
   includePaths: readonly string[] = [],
-  warn?: (text: string) => void,
 ): Thrift {
   const files = paths.map((path) => ({ path: joinPath("", path), text: readText(path, read, "parseThrift") }));
   const given = includePaths.map((folder) => folder.replace(/(?<=[^\\/])$/, "/"));
@@ -34,5 +33,5 @@ export function readThriftFiles(
     }
     return undefined;
   };
-  return parseFiles(files, find, warn);
+  return parseFiles(files, find);
 }

@@ -70,3 +70,17 @@ export const minBytes: Readonly<Record<"binary" | "compact", readonly number[]>>
   binary: [0, 0, 1, 1, 8, 0, 2, 0, 4, 0, 8, 4, 1, 6, 5, 5, 16],
   compact: [0, 0, 1, 1, 8, 0, 1, 0, 1, 0, 1, 1, 1, 1, 1, 1, 16],
 };
+
+const uuidAsText: ValuePlan = { kind: "scalar", wire: "uuid", type: "uuid" };
+const uuidAsBytes: ValuePlan = { kind: "scalar", wire: "uuid", type: "bytes" };
+
+/**
+ * Returns the plan that decodes a value of wire type `actual` for `plan`, or undefined if `plan` cannot read it. A
+ * string or binary also reads a uuid, because stored values have that wire type where a file has `typedef string uuid`.
+ */
+export function planForWireType(plan: ValuePlan, actual: WireType): ValuePlan | undefined {
+  const wanted = wireTypeOf(plan);
+  if (actual === wanted) return plan;
+  if (actual !== WireType.uuid || wanted !== WireType.string) return undefined;
+  return plan.kind === "scalar" && plan.type === "bytes" ? uuidAsBytes : uuidAsText;
+}

@@ -2,7 +2,7 @@
 import { basename } from "node:path";
 import { decodeText, joinPath, type ReadFile } from "@pipit/idl/internal";
 import type { ThriftConstant, ThriftFile, ThriftType } from "@pipit/thrift";
-import { hiddenWarning, qualifiedName, readThriftFiles } from "@pipit/thrift/internal";
+import { describeHidden, qualifiedName, readThriftFiles } from "@pipit/thrift/internal";
 import { absolutePath } from "../../support/paths.ts";
 import { commented } from "../../text/source-text.ts";
 import type { ImportOptions } from "../contract-writer.ts";
@@ -19,10 +19,11 @@ export function generateThrift(paths: readonly string[], read: ReadFile, given: 
   const options = { ...given, int64: given.int64 ?? "bigint" };
   // With absolute paths, the search for includes does not depend on the working directory.
   const sorted = paths.map((path) => joinPath("", absolutePath(path))).sort();
-  const thrift = readThriftFiles(sorted, read, options.includePaths?.map(absolutePath), options.onWarning);
+  const thrift = readThriftFiles(sorted, read, options.includePaths?.map(absolutePath));
   const roots = thrift.files.filter(({ path }) => sorted.includes(path));
   assertDistinctServices(roots);
-  for (const warning of roots.flatMap((root) => hiddenIn(root, thrift.files))) options.onWarning?.(warning);
+  const hidden = roots.flatMap((root) => hiddenIn(root, thrift.files));
+  if (hidden.length > 0) throw new Error(hidden.join("\n"));
   // The declarations of the given files get their names first.
   const files = [...new Set([...roots, ...thrift.files])];
   const names = embeddedNames(files);
@@ -57,7 +58,7 @@ function assertDistinctServices(files: readonly ThriftFile[]): void {
 }
 
 /**
- * Returns the warnings for the declarations of an input that an earlier file hides. The module takes the first service
+ * Describes the declarations of an input that an earlier file hides. The module takes the first service
  * of a name, and the first struct of a name among the files of one name.
  */
 function hiddenIn(input: ThriftFile, files: readonly ThriftFile[]): readonly string[] {
@@ -66,7 +67,7 @@ function hiddenIn(input: ThriftFile, files: readonly ThriftFile[]): readonly str
   const types = earlier.filter(({ path }) => basename(path) === basename(input.path)).flatMap((file) => file.types);
   return [...input.services, ...input.types.filter(({ kind }) => kind !== "enum")].flatMap((meant) => {
     const used = (meant.kind === "service" ? services : types).find(({ name }) => name === meant.name);
-    return (used && hiddenWarning(used, meant)) ?? [];
+    return (used && describeHidden(used, meant)) ?? [];
   });
 }
 

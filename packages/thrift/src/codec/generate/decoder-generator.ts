@@ -10,7 +10,7 @@ import {
   withUnzigzag,
 } from "@pipit/codec/internal";
 import type { EnumPlan, ListPlan, MapPlan, ScalarPlan, StructPlan, ValuePlan } from "../../match/plan.ts";
-import { minBytes, type WireType, wireTypeOf } from "../../protocol/wire-type.ts";
+import { minBytes, WireType, wireTypeOf } from "../../protocol/wire-type.ts";
 import { fromHalves, isPlain } from "../values/integers.ts";
 import { costOf, inOrder, scalarWords, tableCost } from "../values/members.ts";
 import { unknownCase, UnknownFields } from "../values/unknown-fields.ts";
@@ -79,7 +79,11 @@ export class DecoderGenerator {
     const other = plan.keepsUnknown
       ? `p=${this.#keep}(B,p,E,t,x??=new ${source.external(UnknownFields)}());`
       : this.#dialect.skipField(this.#skip);
-    source.line(`default:${other}${nextField}}}}`);
+    // A string also reads a uuid. That is rare, and left to the interpreter.
+    const strings = plan.members.filter(({ value }) => wireTypeOf(value) === WireType.string);
+    const uuidCases = strings.flatMap(({ id }) => keysOf(id, WireType.uuid)).map((key) => `case ${key}:`);
+    const ifUuid = strings.length === 0 ? "" : `switch(t){${uuidCases.join("")}bad();}`;
+    source.line(`default:${ifUuid}${other}${nextField}}}}`);
   }
 
   #fieldValue(plan: ValuePlan): string {

@@ -18,7 +18,7 @@ import type { StructPlan } from "../../match/plan.ts";
 import { BinaryInput, BinaryOutput } from "../../protocol/binary.ts";
 import type { Input } from "../../protocol/input.ts";
 import type { Output } from "../../protocol/output.ts";
-import { wireTypeOf } from "../../protocol/wire-type.ts";
+import { planForWireType } from "../../protocol/wire-type.ts";
 import { byId } from "./members.ts";
 
 /** Collects the unknown fields of one struct while it is decoded. */
@@ -74,7 +74,7 @@ export function unknownWriter(
           return;
         }
         const declared = byId(plan).get(from.fieldId)?.member;
-        if (declared !== undefined && wireTypeOf(declared.value) === from.fieldType) failDeclaredField(from.fieldId);
+        if (declared !== undefined && planForWireType(declared.value, from.fieldType)) failDeclaredField(from.fieldId);
         from.skipField(out);
       }
     } catch (error) {
