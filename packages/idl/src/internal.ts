@@ -29,7 +29,8 @@ export {
   typedArrayItems,
   wrapsItself,
 } from "./match/schemas.ts";
-export { TypeMatcher } from "./match/type-matcher.ts";
+export { type ContractType, TypeMatcher } from "./match/type-matcher.ts";
+export type { Side, ValidatorUse } from "./match/validator-rules.ts";
 export { assertSize, decodeIdl, decodeText, type ReadFile, readText } from "./source/files.ts";
 export { folderOf, foldersAbove, isAbsolute, joinPath } from "./source/paths.ts";
 export { type Draft, failAt, type Reference, type Source, type Span } from "./source/source.ts";

@@ -106,7 +106,7 @@ test("a computed default is no difference between an entity and its toJSON", () 
 });
 
 test("a field that toJSON omits fails the call if it would arrive as zero, unless it is zero", async (t) => {
-  for (const type of [Zod, Implicit]) {
+  for (const type of [Zod.extend({ id: z.string().default("") }), Implicit]) {
     const users = await overGrpc(t, type);
     assert.deepEqual(await users.echo(new Document("")), { id: "" });
     const { code, handled, message } = await failure(users.echo(new Document("7")));

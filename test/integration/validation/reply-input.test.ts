@@ -111,8 +111,8 @@ for (const [name, transport] of Object.entries(transports)) {
 
   test(`${name}: a mask sees a field that the IDL lacks`, async (t) => {
     const Masked = z
-      .object({ name: z.string(), privacy: z.object({ hides: z.boolean() }).optional() })
-      .transform((row) => ({ name: row.privacy?.hides === true ? "**" : row.name }));
+      .looseObject({ name: z.string() })
+      .transform((row: Untyped) => ({ name: row.privacy?.hides === true ? "**" : row.name }));
     assert.deepEqual(await call(t, transport, Masked, { name: "Ada", privacy: { hides: true } }), { name: "**" });
   });
 
@@ -138,8 +138,8 @@ test("null for an optional Timestamp is absent, and is not coerced to 1970", asy
   assert.deepEqual(await call(t, () => grpc({ proto }), Dated, { at: null }), {});
 });
 
-test("null in a proto3 field without presence is zero before the schema can coerce or replace it", async (t) => {
-  const Rows = z.array(z.object({ name: z.string().nullable(), note: z.coerce.string() })).catch([]);
+test("null in an optional field without presence is zero before the schema can coerce or replace it", async (t) => {
+  const Rows = z.array(z.object({ name: z.string().nullish(), note: z.coerce.string() })).catch([]);
   const Stock = z.object({
     count: z.number().optional(),
     on: z.boolean().nullable().default(true),
@@ -163,7 +163,8 @@ test("a value that the schema turns into null or undefined fails if it would arr
       .nullable()
       .transform((count) => (count === sentinel ? null : count));
   const cause = /\$\.count: the schema turns a value into null or undefined/;
-  assert.match(await stock(nullFor(-1), -1), cause);
+  assert.match(await stock(nullFor(-1), -1), /\$\.count: expected i32, got null/);
+  assert.match(await stock(nullFor(-1).optional(), -1), cause);
   assert.match(await stock(z.number().nullable().catch(null), "many"), cause);
   assert.match(await stock(z.number().min(0).optional().catch(undefined), -1), cause);
   assert.deepEqual(await stock(nullFor(0), 0), { count: null });

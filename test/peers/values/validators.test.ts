@@ -44,14 +44,12 @@ for (const [version, [invalid, throws, rejects]] of Object.entries(effects)) {
   });
 }
 
-test("checked() names the fields of an ArkType schema that the codec lacks", async (t) => {
-  const warn = t.mock.method(process, "emitWarning", () => {});
+test("checked() names the fields of an ArkType schema that the codec lacks", () => {
   const Order = type({
     at: "Date",
     lines: type({ sku: "string", "note?": "string" }).array(),
     isPublic: "boolean = true",
   });
-  checked(struct({ at: date, lines: array(struct({ sku: string })) }), Order);
-  await nextTurn();
-  assert.match(String(warn.mock.calls[0]?.arguments[0]), /lacks \$\.isPublic, \$\.lines\[\]\.note,/);
+  const Stored = checked(struct({ at: date, lines: array(struct({ sku: string })) }), Order);
+  assert.throws(() => Stored.encode({ at: new Date(0), lines: [] }), /lacks \$\.isPublic, \$\.lines\[\]\.note,/);
 });

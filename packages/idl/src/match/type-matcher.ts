@@ -1,9 +1,10 @@
-import type { FieldSchema, Schema } from "@pipit/codec";
-import { isNullAbsent, type MemberBase, typeGraphOf } from "@pipit/codec/internal";
+import type { FieldSchema, Schema, StandardSchemaV1 } from "@pipit/codec";
+import { isNullAbsent, type MemberBase, pairValidator, typeGraphOf, type ValidatorInput } from "@pipit/codec/internal";
 import { describeSchema, type Mismatches } from "./mismatches.ts";
 import { ambiguous, type AnyEnum, findByName, findValues, type Named } from "./names.ts";
 import type { EnumPlan, ScalarPlan } from "./plan.ts";
 import { isKind } from "./schemas.ts";
+import { defaultsTo, describeAbsent, explainMissing, type ValidatorUse } from "./validator-rules.ts";
 
 /** An IDL declaration with fields: a message, a struct, or the argument list of a function. */
 export interface FieldOwner<Field> {
@@ -13,6 +14,16 @@ export interface FieldOwner<Field> {
   readonly required: readonly Field[];
   /** Returns a more specific error message, if there is one, for a contract field that this IDL declaration lacks. */
   readonly explainMissing?: (given: FieldSchema) => string | undefined;
+}
+
+/** A type of a contract: a request, a reply, the data of an error, or a message outside of calls. */
+export interface ContractType {
+  /** A codec, a Standard Schema, or `undefined` if any value is allowed. */
+  readonly source: unknown;
+  /** The name of the type in mismatches, such as `shop.Shop/find request`. */
+  readonly path: string;
+  /** Decides the rules for a validator's fields. Without it, a validator is matched as if it allowed any value. */
+  readonly use: ValidatorUse | undefined;
 }
 
 /** Matches one contract type against a `Type` of an IDL, by name, and builds the `Plan` for encoding its values. */
@@ -29,13 +40,24 @@ export abstract class TypeMatcher<Type, Plan> {
   /** Whether the contract's 64-bit integers also accept numbers. */
   readonly #acceptsNumbers: boolean;
   readonly #declarations: ReadonlyMap<Schema, { readonly kind: string; readonly typeName?: string }> | undefined;
+  readonly #use: ValidatorUse | undefined;
+  /** What the contract's validator accepts, by field of the inferred schema. */
+  readonly #inputs: ReadonlyMap<FieldSchema, ValidatorInput> | undefined;
   readonly #enumPlans = new Map<AnyEnum, Map<Schema, EnumPlan>>();
   readonly #plans = new Map<Schema, Map<Type, Plan>>();
 
-  /** Creates a matcher for the contract type `source`. If it is not a codec, `infer` derives a schema from the IDL. */
-  constructor(source: unknown, mismatches: Mismatches, infer: () => Schema) {
+  /** Creates a matcher for a contract type. If it is not a codec, `infer` derives a schema from the IDL. */
+  constructor({ source, path, use }: ContractType, mismatches: Mismatches, infer: () => Schema) {
     const graph = typeGraphOf(source);
-    this.schema = graph?.schema ?? infer();
+    const schema = graph?.schema ?? infer();
+    const isValidator = graph === undefined && source !== undefined && use !== undefined;
+    const paired = isValidator ? pairValidator(schema, source as StandardSchemaV1) : undefined;
+    for (const field of paired?.missing ?? []) {
+      mismatches.add(path + field.path, explainMissing(field), path + field.path);
+    }
+    this.schema = paired?.schema ?? schema;
+    this.#inputs = paired?.inputs;
+    this.#use = use;
     this.mismatches = mismatches;
     this.isInferred = graph === undefined;
     this.#defaults = graph?.defaults ?? new Map();
@@ -132,6 +154,37 @@ export abstract class TypeMatcher<Type, Plan> {
     const absent = isNullable ? "null" : optional === true ? "undefined" : "refused";
     const base = { name, absent, makeDefault: this.#defaults.get(given), skipsNull: isNullAbsent(given) } as const;
     return { base, of: isNullable ? of.of : of };
+  }
+
+  /** Whether the contract's validator requires a field of the inferred schema. */
+  protected isRequiredByValidator(given: FieldSchema): boolean {
+    return this.#inputs?.get(given)?.presence === "required";
+  }
+
+  /**
+   * Returns `plan`, the encoding of a field that cannot carry `null`. If a request's validator tells `null` from an
+   * absent value, the result refuses `null`: a caller that wants to clear a value must not succeed without doing so.
+   */
+  protected withNullRule<Member extends MemberBase>(given: FieldSchema, plan: Member): Member {
+    const input = this.#use === "message" ? undefined : this.#inputs?.get(given);
+    if (input?.presence !== "optional" || input.acceptsNull !== true) return plan;
+    const arrivesAsNull = plan.absent === "undefined" && defaultsTo(input, null);
+    return arrivesAsNull ? plan : { ...plan, skipsNull: false, refusesNull: true };
+  }
+
+  /**
+   * Reports an optional field of a served request's validator if a handler would get another value for its absence.
+   *
+   * @param decoded the value that the field decodes to if it is absent
+   * @param remedy how to change the file, so that the field can be absent
+   */
+  protected checkAbsence(given: FieldSchema, path: string, decoded: () => unknown, remedy: string): void {
+    const input = this.#use === "server request" ? this.#inputs?.get(given) : undefined;
+    if (input?.presence !== "optional") return;
+    const value = decoded();
+    if (defaultsTo(input, value)) return;
+    const text = `the field is optional, but arrives as ${describeAbsent(value)} if a caller omits it`;
+    this.mismatches.add(path, `${text}. Make that its default in the schema, or ${remedy}`, path);
   }
 
   /** Calls `match` for each field of a contract's struct and the field of the same name in the IDL type `owner`. */

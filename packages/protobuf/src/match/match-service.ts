@@ -8,6 +8,7 @@ import {
   type MatchResult,
   Mismatches,
   nameKey,
+  type Side,
 } from "@pipit/idl/internal";
 import type { Proto, ProtoMessage, ProtoMethod, ProtoService } from "../proto/model/proto.ts";
 import { language, planMessage } from "./match-message.ts";
@@ -42,8 +43,14 @@ export type ServiceMatch = MatchResult<ServicePlan | undefined>;
  * Matches a contract against the service with the same full name.
  *
  * @param others further files with the messages of declared errors, which the file of a service rarely imports
+ * @param side the end of the calls. Without it, validators are matched as if they allowed any value
  */
-export function matchService(contract: Contract, proto: Proto, others: readonly Proto[] = []): ServiceMatch {
+export function matchService(
+  contract: Contract,
+  proto: Proto,
+  others: readonly Proto[] = [],
+  side?: Side,
+): ServiceMatch {
   const mismatches = new Mismatches(language);
   const service = proto.services.get(contract.name);
   if (service === undefined) {
@@ -55,28 +62,35 @@ export function matchService(contract: Contract, proto: Proto, others: readonly 
     const expected = streams[given.kind];
     const actual = streamsOf(method);
     if (expected !== actual) mismatches.addConflict(path, expected, actual);
+    const use = side && "message";
     const errors = new Map<string, ErrorPlan>();
     for (const [name, source] of Object.entries(given.errors)) {
       const where = `${path} error ${name}`;
       const message = errorMessage(name, service, [proto]) ?? errorMessage(name, service, [proto, ...others]);
-      if (message !== undefined) errors.set(name, { message, value: planMessage(source, message, where, mismatches) });
-      else mismatches.add(where, "the .proto has no message of this name. `pipit export` adds it", name);
+      if (message === undefined) {
+        mismatches.add(where, "the .proto has no message of this name. `pipit export` adds it", name);
+      } else errors.set(name, { message, value: planMessage({ source, path: where, use }, message, mismatches) });
     }
-    const request = planMessage(given.request, method.request, `${path} request`, mismatches);
-    const response = planMessage(given.response, method.response, `${path} reply`, mismatches);
+    const request = planMessage(
+      { source: given.request, path: `${path} request`, use: side && `${side} request` },
+      method.request,
+      mismatches,
+    );
+    const response = planMessage({ source: given.response, path: `${path} reply`, use }, method.response, mismatches);
     return { method, request, response, errors };
   });
   return mismatches.result({ service, methods });
 }
 
 /**
- * Lists every incompatibility between a contract and a `.proto`. Assert in a test that the list is empty.
+ * Lists every incompatibility between a contract and a `.proto`. Assert in a test that the list is empty. A server
+ * also refuses an optional field of a request's validator that has no presence in the file.
  *
  * @example
  * assert.deepEqual(mismatches(Greeter, parseProto(readFileSync("greeter.proto", "utf8"))), []);
  */
 export function mismatches(contract: Contract, proto: Proto): readonly string[] {
-  return matchService(contract, proto).mismatches;
+  return matchService(contract, proto, [], "client").mismatches;
 }
 
 const streams: Readonly<Record<ContractMethod["kind"], string>> = {

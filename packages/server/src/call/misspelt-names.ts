@@ -1,4 +1,4 @@
-/** Warnings about names that are spelt as in a `.proto` file or a database, where the contract has another spelling. */
+/** Reports names that are spelt as in a `.proto` file or a database, where the contract has another spelling. */
 import { type MisspeltField, spellingKey } from "@pipit/codec/internal";
 import type { Method, Service } from "@pipit/core";
 import { emitWarning, methodPath } from "@pipit/core/internal";
@@ -23,12 +23,13 @@ export function warnOfMisspeltHandlers(contract: Service, implementation: object
   );
 }
 
-/** Warns that `ignoreExtraFields` dropped the data of declared fields. Names the keys, but never their values. */
-export function warnOfMisspeltFields(method: Method, found: readonly MisspeltField[]): void {
+/** Fails a reply from which `ignoreExtraFields` would drop declared data. Names the keys, but never their values. */
+export function refuseMisspeltFields(method: Method, found: readonly MisspeltField[]): never {
   const fixes = found.map(({ key, field, tag }) =>
     tag === undefined ? `"${key}" as "${field}"` : `"${key}" as ${field}: { type: "${tag}", value }`,
   );
-  emitWarning(
-    `ignoreExtraFields dropped data that ${methodPath(method)} declares under another name. Return ${fixes.join(", ")}`,
+  throw new TypeError(
+    `ignoreExtraFields would drop data that ${methodPath(method)} declares under another name. ` +
+      `Return ${[...new Set(fixes)].join(", ")}`,
   );
 }

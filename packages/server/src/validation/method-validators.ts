@@ -26,7 +26,7 @@ export function validatorsOf(method: Method): MethodValidators | undefined {
   const unvalidated = {
     ...method,
     request: request?.unvalidated ?? method.request,
-    declaredRequest: method.request,
+    declared: method,
     response: response?.unvalidated ?? method.response,
     errors: { ...method.errors, ...Object.fromEntries(Array.from(errors, ([name, one]) => [name, one.unvalidated])) },
   };

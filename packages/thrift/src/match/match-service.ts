@@ -1,5 +1,4 @@
-import type { Schema, StandardSchemaV1 } from "@pipit/codec";
-import { typeGraphOf } from "@pipit/codec/internal";
+import type { Schema } from "@pipit/codec";
 import type { Method } from "@pipit/core";
 import {
   type Contract,
@@ -13,11 +12,12 @@ import {
   matchMethods,
   type MatchResult,
   Mismatches,
+  type Side,
+  type ValidatorUse,
 } from "@pipit/idl/internal";
 import { functionsOf } from "../idl/functions-of.ts";
 import type { Thrift, ThriftFunction, ThriftService } from "../idl/model.ts";
 import { findThrown, inferredRequest, inferredSchema } from "./inferred-schema.ts";
-import { warnOfLostFields } from "./lost-fields.ts";
 import { type Field, language, ThriftMatcher, unknownFieldsOf } from "./match-value.ts";
 import type { MemberPlan, StructPlan } from "./plan.ts";
 
@@ -58,8 +58,12 @@ export function findService(contractName: string, thrift: Thrift): ThriftService
   return index.get(lastPart(contractName))?.[0];
 }
 
-/** Matches a contract against the service named by the last part of its name: `Orders` for `shop.v1.Orders`. */
-export function matchService(contract: Contract, thrift: Thrift): ServiceMatch {
+/**
+ * Matches a contract against the service named by the last part of its name: `Orders` for `shop.v1.Orders`.
+ *
+ * @param side the end of the calls. Without it, validators are matched as if they allowed any value
+ */
+export function matchService(contract: Contract, thrift: Thrift, side?: Side): ServiceMatch {
   const mismatches = new Mismatches(language);
   const name = lastPart(contract.name);
   const service = findService(name, thrift);
@@ -71,7 +75,7 @@ export function matchService(contract: Contract, thrift: Thrift): ServiceMatch {
   const functions = functionLists.get(service) ?? functionsOf(service);
   functionLists.set(service, functions);
   const methods = matchMethods(contract, { name, methods: functions }, mismatches, (method, found, path) =>
-    found.length === 1 ? matchMethod(method, found[0], path, mismatches) : undefined,
+    found.length === 1 ? matchMethod(method, found[0], path, mismatches, side) : undefined,
   );
   return mismatches.result({ service, methods });
 }
@@ -83,25 +87,30 @@ export function matchService(contract: Contract, thrift: Thrift): ServiceMatch {
  * assert.deepEqual(mismatches(Orders, parseThrift(readFileSync("orders.thrift", "utf8"))), []);
  */
 export function mismatches(contract: Contract, thrift: Thrift): readonly string[] {
-  return matchService(contract, thrift).mismatches;
+  return matchService(contract, thrift, "client").mismatches;
 }
 
 /** Creates the matcher for one type of a method. `infer` derives a schema from the `.thrift` if it has no codec. */
 type MatcherOf = (source: unknown, path: string, infer: () => Schema) => ThriftMatcher;
 
-function matchMethod(method: ContractMethod, found: ThriftFunction, path: string, mismatches: Mismatches): MethodPlan {
+function matchMethod(
+  method: ContractMethod,
+  found: ThriftFunction,
+  path: string,
+  mismatches: Mismatches,
+  side: Side | undefined,
+): MethodPlan {
   const { kind, idempotency } = method;
   if (kind !== "unary" && kind !== "oneway") mismatches.add(path, "Thrift has no streams");
   else if ((kind === "oneway") !== found.oneway)
     mismatches.addConflict(path, kind, found.oneway ? "oneway" : "a reply");
   if (idempotency === "once") mismatches.add(path, "Thrift cannot carry the idempotency key that a once method needs");
   const isGenerated = (method as Pick<Method, "idl">).idl !== undefined;
-  const matcherOf: MatcherOf = (source, where, infer) => {
-    const matcher = new ThriftMatcher(source, mismatches, infer, isGenerated);
-    const isValidator = source !== undefined && typeGraphOf(source) === undefined;
-    if (isValidator) warnOfLostFields(source as StandardSchemaV1, matcher.schema, where);
-    return matcher;
-  };
+  const matcherFor =
+    (use: ValidatorUse | undefined): MatcherOf =>
+    (source, where, infer) =>
+      new ThriftMatcher({ source, path: where, use }, mismatches, infer, isGenerated);
+  const matcherOf = matcherFor(side && "message");
   const errors = Object.entries(method.errors).flatMap(([name, source]): MemberPlan[] => {
     const where = `${path} error ${name}`;
     const field = findThrown(found.throws, name);
@@ -111,7 +120,7 @@ function matchMethod(method: ContractMethod, found: ThriftFunction, path: string
   });
   return {
     function: found,
-    request: matchRequest(method.request, found, `${path} request`, matcherOf),
+    request: matchRequest(method.request, found, `${path} request`, matcherFor(side && `${side} request`)),
     response: matchResponse(method, found, `${path} reply`, matcherOf),
     errors,
   };

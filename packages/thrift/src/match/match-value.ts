@@ -1,6 +1,7 @@
 import type { FieldSchema, Schema } from "@pipit/codec";
 import { unknownKey } from "@pipit/codec/internal";
 import {
+  type ContractType,
   fieldsOf,
   integerTypes,
   isKind,
@@ -35,7 +36,12 @@ export function matchType(source: unknown, type: ThriftType, path: string): Matc
 /** Like {@link matchType}. `isGenerated` says whether `pipit generate` or `loadThrift` made the contract type. */
 export function matchValue(source: unknown, type: ThriftType, path: string, isGenerated: boolean): Match {
   const mismatches = new Mismatches(language);
-  const matcher = new ThriftMatcher(source, mismatches, () => inferredSchema(type), isGenerated);
+  const matcher = new ThriftMatcher(
+    { source, path, use: "message" },
+    mismatches,
+    () => inferredSchema(type),
+    isGenerated,
+  );
   return mismatches.result(matcher.value(matcher.schema, type, path));
 }
 
@@ -61,8 +67,8 @@ export class ThriftMatcher extends TypeMatcher<ThriftStruct, ValuePlan> {
   /** Whether strings keep bytes that are not UTF-8: in generated contracts, and in any other `message`. */
   readonly #keepsBytes: boolean;
 
-  constructor(source: unknown, mismatches: Mismatches, infer: () => Schema, isGenerated: boolean) {
-    super(source, mismatches, infer);
+  constructor(type: ContractType, mismatches: Mismatches, infer: () => Schema, isGenerated: boolean) {
+    super(type, mismatches, infer);
     this.#keepsBytes = isGenerated || fieldsOf(this.schema)?.isStrict === true;
   }
 
@@ -96,7 +102,9 @@ export class ThriftMatcher extends TypeMatcher<ThriftStruct, ValuePlan> {
     const value = this.value(of, field.type, path);
     const usesFileDefault = base.makeDefault === undefined && absent === "refused";
     const makeDefault = usesFileDefault ? defaultMaker(field, value) : base.makeDefault;
-    return { ...base, id: field.id, value, isRequired: field.requiredness === "required", makeDefault };
+    if (makeDefault !== undefined) this.checkAbsence(given, path, makeDefault, "remove the default from the .thrift");
+    const isRequired = field.requiredness === "required";
+    return this.withNullRule(given, { ...base, id: field.id, value, isRequired, makeDefault });
   }
 
   #map(schema: Schema, type: ThriftMap, path: string): ValuePlan {

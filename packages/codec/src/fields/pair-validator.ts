@@ -1,0 +1,126 @@
+// Tested in test/integration/validation/idl-fields.test.ts and packages/codec/test/checked-fields.test.ts.
+import { fieldSegment } from "../bytes/codec-error.ts";
+import type { FieldSchema, Schema } from "../engine/schema.ts";
+import type { StandardSchemaV1 } from "../engine/types.ts";
+import { readInput } from "../validators/read-input.ts";
+import { type ObjectInput, opaqueInput, unionInput, type ValidatorInput } from "../validators/validator-input.ts";
+
+/** A struct that is inferred from an IDL. The value of a wrapper is that of its only field. */
+export type InferredStruct = Extract<Schema, { readonly type: "struct" }> & { readonly isWrapper?: boolean };
+type Union = Extract<Schema, { readonly type: "union" }>;
+
+/** A field that a validator declares, and that the schema of its messages lacks. */
+export interface MissingField {
+  readonly name: string;
+  /** The path within the message, such as `.lines[].note`. */
+  readonly path: string;
+  /** The type that the schema has where the validator has the object with this field. */
+  readonly owner: InferredStruct | Union;
+}
+
+/** The result of {@link pairValidator}. */
+export interface PairedValidator {
+  /** A copy of the schema, with a separate struct for each object of the validator that the struct encodes. */
+  readonly schema: Schema;
+  /** What the validator accepts for the fields of the copy that it declares. */
+  readonly inputs: ReadonlyMap<FieldSchema, ValidatorInput>;
+  readonly missing: readonly MissingField[];
+}
+
+/** These limits end the search in a validator whose getters create new schemas endlessly. */
+const maxDepth = 32;
+const maxCopies = 2000;
+
+/** Pairs the fields of a validator with the fields of the same name in the schema that encodes its values. */
+export function pairValidator(schema: Schema, validator: StandardSchemaV1): PairedValidator {
+  const inputs = new Map<FieldSchema, ValidatorInput>();
+  const missing: MissingField[] = [];
+  const copies = new Map<string, Schema>();
+  const ids = new Map<object, number>();
+  const idOf = (part: object): number => ids.get(part) ?? ids.set(part, ids.size).size - 1;
+  /** Fills the copies breadth first, so that the limits spare the outer fields. */
+  const pending: (() => void)[] = [];
+
+  function pair(type: Schema, input: ValidatorInput, path: string, depth: number): Schema {
+    if (typeof type === "string") return type;
+    if (type.type === "nullable") return { ...type, of: pair(type.of, input, path, depth) };
+    const key = [type, ...input.objects, ...input.items].map(idOf).join();
+    const known = copies.get(key);
+    if (known !== undefined) return known;
+    if (input === opaqueInput || depth > maxDepth || copies.size >= maxCopies) return type;
+    const copy = { ...type };
+    copies.set(key, copy);
+    pending.push(() => Object.assign(copy, partsOf(type, input, path, depth + 1)));
+    return copy;
+  }
+
+  function partsOf(type: Exclude<Schema, string>, input: ValidatorInput, path: string, depth: number): object {
+    switch (type.type) {
+      case "struct":
+        return { fields: fieldsOf(type, input, path, depth) };
+      case "union":
+        addMissing(type, ["type", "value"], input, path);
+        return {
+          of: type.of.map((one) => ({ ...one, of: pair(one.of, caseInput(input, one.tag), `${path}.value`, depth) })),
+        };
+      case "array":
+      case "set":
+      case "map":
+      case "record": {
+        // An object may list the keys of a record.
+        const listed = input.objects.flatMap((fields) => [...fields().values()]);
+        const item = unionInput([...input.items.map((read) => read()), ...listed]);
+        return { of: pair(type.of, item, `${path}[]`, depth) };
+      }
+      default:
+        return {};
+    }
+  }
+
+  function fieldsOf(type: InferredStruct, input: ValidatorInput, path: string, depth: number): FieldSchema[] {
+    const { fields, isWrapper } = type;
+    if (isWrapper === true && fields.length > 0)
+      return fields.map((field) => ({ ...field, of: pair(field.of, input, path, depth) }));
+    const names = fields.map(({ name }) => name);
+    addMissing(type, names, input, path);
+    return fields.map((field) => {
+      const declared = fieldInput(input.objects, field.name);
+      if (declared === undefined) return field;
+      const copy = { ...field, of: pair(field.of, declared, path + fieldSegment(field.name), depth) };
+      inputs.set(copy, declared);
+      return copy;
+    });
+  }
+
+  function addMissing(
+    owner: MissingField["owner"],
+    names: readonly string[],
+    input: ValidatorInput,
+    path: string,
+  ): void {
+    for (const [name, { isEmpty }] of input.objects.flatMap((fields) => [...fields()])) {
+      if (isEmpty === true || names.includes(name)) continue;
+      // An endless validator lacks the same field at every depth.
+      if (missing.some((one) => one.owner === owner && one.name === name)) continue;
+      missing.push({ name, path: path + fieldSegment(name), owner });
+    }
+  }
+
+  const root = pair(schema, readInput(validator), "", 0);
+  for (const fill of pending) fill();
+  return { schema: root, inputs, missing };
+}
+
+/** What the members of a union accept for a field. Only a field that all of them require is required. */
+function fieldInput(objects: readonly ObjectInput[], name: string): ValidatorInput | undefined {
+  const declared = objects.flatMap((fields) => fields().get(name) ?? []).filter(({ isEmpty }) => isEmpty !== true);
+  if (declared.length === 0) return undefined;
+  const input = unionInput(declared);
+  return declared.length < objects.length && input.presence === "required" ? { ...input, presence: "unknown" } : input;
+}
+
+/** What a validator of `{ type, value }` objects accepts as the value of one case. */
+function caseInput({ objects }: ValidatorInput, tag: string): ValidatorInput {
+  const members = objects.filter((fields) => fields().get("type")?.literal === tag);
+  return fieldInput(members, "value") ?? opaqueInput;
+}

@@ -1,0 +1,199 @@
+/*
+ * Standard Schema cannot describe a schema. This file reads the definitions of Zod 4, Zod 3 and Valibot, and the
+ * Standard JSON Schema of other validators, such as ArkType's.
+ */
+// Tested in test/integration/validation/idl-fields.test.ts and test/peers/values/validators.test.ts.
+import type { StandardSchemaV1 } from "../engine/types.ts";
+import {
+  intersectionInput,
+  objectInput,
+  opaqueInput,
+  scalarInput,
+  unionInput,
+  type ValidatorInput,
+} from "./validator-input.ts";
+import type { Members } from "./validator-parts.ts";
+
+type Read = (part: unknown) => ValidatorInput;
+
+/** Reads what a validator accepts. Runs none of its checks or transforms. */
+export function readInput(validator: StandardSchemaV1): ValidatorInput {
+  const { vendor, jsonSchema } = validator["~standard"] as { vendor: string; jsonSchema?: Members };
+  const hasDefinition = vendor === "zod" || (vendor === "valibot" && "kind" in validator);
+  if (hasDefinition) return reader(definitionInput)(validator);
+  try {
+    // ArkType otherwise throws for a type that JSON lacks.
+    const libraryOptions = { fallback: ({ base }: Members) => base, errorMode: "ignore" };
+    const convert = jsonSchema?.["input"] as ((options: object) => Members) | undefined;
+    const root = convert?.({ target: "draft-2020-12", libraryOptions });
+    return reader((part, read) => jsonSchemaInput(part, read, root))(root);
+  } catch {
+    // A validator that cannot describe itself can still validate.
+    return opaqueInput;
+  }
+}
+
+/** Returns a function that reads each part once, so that the cycles of a validator are cycles of its input. */
+function reader(inputOf: (part: Members, read: Read) => ValidatorInput): Read {
+  const inputs = new Map<unknown, ValidatorInput>();
+  return function read(part) {
+    if (typeof part !== "object" || part === null) return opaqueInput;
+    if (!inputs.has(part)) {
+      // This entry stays if the part is its own member, or refers to a declaration that is not yet initialized.
+      inputs.set(part, opaqueInput);
+      try {
+        inputs.set(part, inputOf(part as Members, read));
+      } catch {
+        return opaqueInput;
+      }
+    }
+    return inputs.get(part) as ValidatorInput;
+  };
+}
+
+function definitionOf(part: Members): Members {
+  return ((part["_zod"] as Members | undefined)?.["def"] ?? part["_def"] ?? part) as Members;
+}
+
+/** The kind of a schema as Zod 4 or Valibot names it, and Zod 3's in lower case without the prefix. */
+function kindOf(part: Members): string {
+  const { typeName, type } = definitionOf(part);
+  return typeof typeName === "string" ? typeName.slice("Zod".length).toLowerCase() : (type as string);
+}
+
+const valueOf = (member: unknown): unknown => (typeof member === "function" ? member() : member);
+
+function definitionInput(part: Members, read: Read): ValidatorInput {
+  const input = inputOfKind(part, read);
+  return "fallback" in part || kindOf(part) === "catch" ? { ...input, presence: "unknown" } : input;
+}
+
+function inputOfKind(part: Members, read: Read): ValidatorInput {
+  const def = definitionOf(part);
+  const isZod4 = "_zod" in part;
+  const wrapped = def["innerType"] ?? def["wrapped"];
+  const kind = kindOf(part);
+  switch (kind) {
+    case "object":
+    case "loose_object":
+    case "strict_object":
+    case "object_with_rest":
+      return objectInput(() => {
+        const fields = valueOf(def["shape"] ?? def["entries"]) as Members;
+        return Object.entries(fields).map(([name, field]) => [name, read(field)]);
+      });
+    case "array":
+    case "set":
+    case "map":
+    case "record": {
+      const item = def["element"] ?? def["valueType"] ?? def["item"] ?? def["value"] ?? def["type"];
+      return { ...opaqueInput, presence: "required", items: [() => read(item)] };
+    }
+    case "optional":
+    case "exact_optional":
+    case "undefinedable":
+    case "nullish": {
+      const inner = read(wrapped);
+      const own = def["default"] === undefined ? undefined : () => valueOf(def["default"]);
+      // Only Zod 4 applies a default that is inside of an optional schema.
+      const makeDefault = isZod4 ? inner.makeDefault : own;
+      return { ...inner, presence: "optional", makeDefault, acceptsNull: kind === "nullish" || inner.acceptsNull };
+    }
+    case "default":
+    case "prefault": {
+      // Zod 4's default is an output. If it skips a transform, no input is known to have the same result.
+      const isOutput = isZod4 && kind === "default" && kindOf(wrapped as Members) === "pipe";
+      const makeDefault = isOutput ? undefined : () => valueOf(def["defaultValue"]);
+      return { ...read(wrapped), presence: "optional", makeDefault };
+    }
+    case "nullable":
+      return { ...read(wrapped), acceptsNull: true, isEmpty: false };
+    case "nonoptional":
+    case "non_optional":
+      return { ...read(wrapped), presence: "required" };
+    case "non_nullable":
+      return { ...read(wrapped), acceptsNull: false };
+    case "non_nullish":
+      return { ...read(wrapped), presence: "required", acceptsNull: false };
+    case "readonly":
+    case "catch":
+      return read(wrapped);
+    case "branded":
+      return read(def["type"]);
+    case "pipe":
+    case "pipeline":
+      return read(def["in"]);
+    case "effects":
+      // A preprocessor may rename the fields before the inner schema sees them.
+      return (def["effect"] as Members)["type"] === "preprocess" ? opaqueInput : read(def["schema"]);
+    case "lazy": {
+      const getter = def["getter"] as () => unknown;
+      // Valibot's function may choose a schema by the input.
+      return getter.length > 0 ? opaqueInput : read(getter());
+    }
+    case "union":
+    case "discriminatedunion":
+    case "variant":
+      return unionInput((def["options"] as unknown[]).map(read));
+    case "intersection":
+    case "intersect":
+      return ((def["options"] ?? [def["left"], def["right"]]) as unknown[]).map(read).reduce(intersectionInput);
+    case "literal":
+      return unionInput(
+        ((def["values"] ?? ["literal" in def ? def["literal"] : def["value"]]) as []).map(literalInput),
+      );
+    case "null":
+      return literalInput(null);
+    case "undefined":
+    case "void":
+      return literalInput(undefined);
+    case "never":
+      return { ...scalarInput, isEmpty: true };
+    case "string":
+      // A coercion accepts `null` and `undefined` as text.
+      return def["coerce"] === true ? { ...scalarInput, presence: "unknown" } : scalarInput;
+    case "custom":
+      // `z.instanceof()` records its class.
+      return ((part["_zod"] as Members | undefined)?.["bag"] as Members | undefined)?.["Class"]
+        ? scalarInput
+        : opaqueInput;
+    case "any":
+    case "unknown":
+    case "transform":
+    case undefined:
+      return opaqueInput;
+    default:
+      return scalarInput;
+  }
+}
+
+function literalInput(literal: unknown): ValidatorInput {
+  if (literal === undefined) return { ...scalarInput, presence: "optional", isEmpty: true };
+  return { ...scalarInput, literal, acceptsNull: literal === null };
+}
+
+function jsonSchemaInput(schema: Members, read: Read, root: Members | undefined): ValidatorInput {
+  const { $ref, anyOf, oneOf, allOf, properties, type } = schema;
+  if (typeof $ref === "string") {
+    const keys = $ref.split("/").slice(1);
+    return read(keys.reduce((owner, key) => owner?.[key] as Members | undefined, root));
+  }
+  const members = anyOf ?? oneOf;
+  if (Array.isArray(members)) return unionInput(members.map(read));
+  if (Array.isArray(allOf) && type === undefined) return allOf.map(read).reduce(intersectionInput);
+  if ("const" in schema) return literalInput(schema["const"]);
+  if (type === undefined && schema["enum"] === undefined) return opaqueInput;
+  const acceptsNull = [type].flat().includes("null") || [schema["enum"]].flat().includes(null);
+  const item = schema["items"] ?? schema["additionalProperties"];
+  const items = typeof item === "object" ? [() => read(item)] : [];
+  if (properties === undefined) return { ...scalarInput, acceptsNull, items };
+  const required = (schema["required"] ?? []) as readonly string[];
+  const fieldOf = (name: string, field: Members): ValidatorInput => {
+    const makeDefault = field["default"] === undefined ? undefined : () => field["default"];
+    return required.includes(name) && makeDefault === undefined
+      ? read(field)
+      : { ...read(field), presence: "optional", makeDefault };
+  };
+  const fields = Object.entries(properties as Readonly<Record<string, Members>>);
+  return { ...objectInput(() => fields.map(([name, field]) => [name, fieldOf(name, field)])), acceptsNull, items };
+}

@@ -1,0 +1,75 @@
+// Tested in test/integration/validation/idl-fields.test.ts and packages/codec/test/checked-fields.test.ts.
+
+/** The fields of an object by name. They are read on demand, because a validator may contain itself. */
+export type ObjectInput = () => ReadonlyMap<string, ValidatorInput>;
+
+/** What a part of a validator accepts, as far as that is known without running it. */
+export interface ValidatorInput {
+  /** Whether the value may be absent. `unknown` if a function of the user decides, or a fallback replaces it. */
+  readonly presence: "required" | "optional" | "unknown";
+  readonly acceptsNull?: boolean | undefined;
+  /** Returns the input that has the same result as an absent value. May call a function of the user. */
+  readonly makeDefault?: (() => unknown) | undefined;
+  /** Set if the part accepts no value other than `undefined`. */
+  readonly isEmpty?: boolean | undefined;
+  /** The only value that the part accepts, such as the tag of a union's member. */
+  readonly literal?: unknown;
+  /** The objects that the part accepts: one for each member of a union. */
+  readonly objects: readonly ObjectInput[];
+  /** The items of the collections that the part accepts. */
+  readonly items: readonly (() => ValidatorInput)[];
+}
+
+/** A required value without parts, such as a string. */
+export const scalarInput: ValidatorInput = { presence: "required", objects: [], items: [] };
+
+/** A part that reveals nothing. It may accept an object with any fields. */
+export const opaqueInput: ValidatorInput = { presence: "unknown", objects: [() => new Map()], items: [] };
+
+/** The input of an object. If `readFields` throws, as for a reference to a later declaration, it reveals no fields. */
+export function objectInput(readFields: () => Iterable<readonly [string, ValidatorInput]>): ValidatorInput {
+  let fields: ReadonlyMap<string, ValidatorInput> | undefined;
+  const read: ObjectInput = () => {
+    try {
+      return (fields ??= new Map(readFields()));
+    } catch {
+      return new Map();
+    }
+  };
+  return { ...scalarInput, objects: [read] };
+}
+
+/** The input that one of `members` accepts. */
+export function unionInput(members: readonly ValidatorInput[]): ValidatorInput {
+  if (members.length === 1) return members[0] as ValidatorInput;
+  const optional = members.filter(({ presence }) => presence === "optional");
+  const isRequired = members.every(({ presence }) => presence === "required");
+  const makers = optional.map(({ makeDefault }) => makeDefault);
+  return {
+    presence: optional.length > 0 ? "optional" : isRequired ? "required" : "unknown",
+    acceptsNull: members.some(({ acceptsNull }) => acceptsNull),
+    makeDefault: makers.includes(undefined) ? undefined : makers[0],
+    isEmpty: members.every(({ isEmpty }) => isEmpty),
+    objects: [...new Set(members.flatMap(({ objects }) => objects))],
+    items: [...new Set(members.flatMap(({ items }) => items))],
+  };
+}
+
+/** The input that both `left` and `right` accept. */
+export function intersectionInput(left: ValidatorInput, right: ValidatorInput): ValidatorInput {
+  const merged = (a: ObjectInput, b: ObjectInput): readonly ObjectInput[] =>
+    objectInput(() => {
+      const fields = new Map(a());
+      for (const [name, field] of b()) {
+        const other = fields.get(name);
+        fields.set(name, other === undefined ? field : intersectionInput(other, field));
+      }
+      return fields;
+    }).objects;
+  return {
+    ...(left.presence === "required" || right.presence === "unknown" ? left : right),
+    acceptsNull: left.acceptsNull === true && right.acceptsNull === true,
+    objects: left.objects.flatMap((a) => right.objects.flatMap((b) => merged(a, b))),
+    items: [...left.items, ...right.items],
+  };
+}
