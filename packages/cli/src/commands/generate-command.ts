@@ -3,11 +3,11 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { decodeText } from "@pipit/idl/internal";
 import { type CommandOptions, UsageError } from "../shell/command-line.ts";
-import type { ImportOptions } from "../idl/contract-writer.ts";
+import { type ImportOptions, isGeneratedModule } from "../idl/contract-writer.ts";
 import { wildcard } from "../idl/java/class-path.ts";
 import { generateJava } from "../idl/java/generate-java.ts";
 import { isClassPath } from "../idl/java/java-services.ts";
-import { movedNamesWarning } from "../idl/java/moved-names.ts";
+import { movedNames } from "../idl/java/moved-names.ts";
 import { generateProto } from "../idl/proto/generate-proto.ts";
 import { generateThrift } from "../idl/thrift/generate-thrift.ts";
 import { readIfThere } from "../shell/node-files.ts";
@@ -59,8 +59,7 @@ export async function writeModule(text: string, { out, check }: CommandOptions, 
   // Git may check the file out with CRLF line endings.
   const oldText = old === undefined ? "" : decodeText(old).replaceAll("\r\n", "\n");
   const isSame = oldText === `${text}\n`;
-  const warning = movedNamesWarning(oldText, text);
-  if (warning !== undefined) terminal.printError(warning);
+  if (!isSame) assertReplaceable(out, oldText, text);
   if (check && !isSame) {
     terminal.printError(`${out} ${old ? "is out of date" : "does not exist"}. Run the same command without --check`);
     return false;
@@ -71,4 +70,16 @@ export async function writeModule(text: string, { out, check }: CommandOptions, 
   }
   await terminal.print(`${out} ${isSame ? "is up to date" : "was written"}`);
   return true;
+}
+
+/** @throws Error if replacing the file would lose handwritten code, or make its callers call other Java overloads */
+function assertReplaceable(out: string, oldText: string, text: string): void {
+  if (oldText.trim() !== "" && !isGeneratedModule(oldText)) {
+    throw new Error(`${out} was not written by pipit generate. Choose another --out, or delete the file`);
+  }
+  const moves = movedNames(oldText, text);
+  if (moves.length === 0) return;
+  const advice =
+    "Delete it, generate it again, and update the callers of these names and the contracts that use its idl:";
+  throw new Error([`${out} is kept, because names would mean other overloads. ${advice}`, ...moves].join("\n  "));
 }

@@ -1,7 +1,8 @@
 /** The IDL-independent part of `pipit import` and `generate`: it writes a module with types and contracts. */
 import type { LeafType } from "@pipit/codec";
 import type { SafeIntegerType } from "@pipit/codec/internal";
-import { choicesOf, fallbackOf, readableChoices } from "@pipit/idl/internal";
+import { choicesOf, fallbackOf, groupBy, readableChoices } from "@pipit/idl/internal";
+import type { OptionTable } from "@pipit/protobuf/internal";
 import { bracket, commented, format, type SourceText, surround } from "../text/source-text.ts";
 import type { Numbered } from "./names.ts";
 import { reachable } from "./reachable.ts";
@@ -34,10 +35,18 @@ export interface TypeModel<Type> {
   readonly partsOf: (type: Type) => readonly Type[];
   /** Whether a field of the type has a default value. */
   readonly hasDefaults: (type: Type) => boolean;
-  /** The type's name in warnings. */
+  /** The type's name in the IDL, with its package or file. */
   readonly fullName: (type: Type) => string;
   /** Set if modules share their types. Returns the expression for a type that another module declares. */
   readonly importedName?: (type: Type) => string | undefined;
+}
+
+/** An IDL declaration that needs the name of a constant. */
+export interface NameRequest {
+  /** In order of preference. */
+  readonly candidates: readonly string[];
+  /** The name in the IDL, with its package or file. It is the last resort. */
+  readonly fullName: string;
 }
 
 interface Enum<Value> {
@@ -60,9 +69,6 @@ export class ContractWriter<Type> {
   /** The namespace of each other module that is imported, by its specifier. */
   readonly #modules = new Map<string, string>();
   readonly #constants = new Set(takenNames);
-  /** The IDL declaration that each constant stands for. */
-  readonly #owners = new Map<string, string>();
-  readonly #collisions: string[] = [];
   readonly #declarations: string[] = [];
   /** The name of the constant generated for each IDL type. `isOpen` is true until its definition is complete. */
   readonly #types = new Map<Type, { readonly name: string; isOpen: boolean }>();
@@ -153,32 +159,45 @@ export class ContractWriter<Type> {
     return commented(comment, surround(before, text, after));
   }
 
-  /**
-   * Reserves a name for a constant: the first available candidate, or else the last candidate with a number.
-   *
-   * @param owner the IDL declaration that the constant stands for, for the warning about collisions
-   */
-  constant(candidates: readonly string[], owner?: string): string {
-    const names = candidates.map((candidate) => candidate.replace(/^(?=\d)|^$/, "_"));
+  /** Reserves a name for a constant: the first available candidate, or else the last candidate with a number. */
+  constant(candidates: readonly string[]): string {
+    const names = candidates.map(identifierOf);
     const last = names.at(-1) as string;
     let name = names.find((candidate) => !this.#constants.has(candidate)) ?? last;
     for (let count = 2; this.#constants.has(name); count++) name = `${last}${count}`;
     this.#constants.add(name);
-    if (owner === undefined) return name;
-    const first = this.#owners.get(names[0] as string);
-    if (first !== undefined) this.#collisions.push(`  ${names[0]} is ${first}, so ${owner} is ${name}`);
-    this.#owners.set(name, owner);
     return name;
   }
 
-  /** Reserves the names of types in this order, before other types can take them. */
+  /**
+   * Reserves a name for each of a module's declarations of one kind, such as its services. In a generated module, none
+   * gets a name that several want. A new declaration can then never take over a name that a program imports.
+   */
+  constants(requests: readonly NameRequest[]): readonly string[] {
+    if (!this.options.lossless) return requests.map(({ candidates }) => this.constant(candidates));
+    const lists = requests.map(({ candidates, fullName }) => [...candidates, spelledOut(fullName)].map(identifierOf));
+    for (let shared = this.#sharedNames(lists); shared.length > 0; shared = this.#sharedNames(lists)) {
+      for (const name of shared) this.#constants.add(name);
+    }
+    return lists.map((names) => this.constant(names));
+  }
+
+  /** The names that are the first available candidate of several lists. */
+  #sharedNames(lists: readonly (readonly string[])[]): readonly string[] {
+    const wanted = lists.flatMap((names) => names.find((name) => !this.#constants.has(name)) ?? []);
+    return [...groupBy(wanted, (name) => name)].flatMap(([name, same]) => (same.length > 1 ? name : []));
+  }
+
+  /** Reserves the names of types together, as {@link constants} does. */
   reserve(types: readonly Type[]): void {
-    for (const type of types) this.nameOf(type);
+    const { constantNames, fullName } = this.#model;
+    const names = this.constants(types.map((type) => ({ candidates: constantNames(type), fullName: fullName(type) })));
+    types.forEach((type, i) => this.#reserved.set(type, names[i] as string));
   }
 
   /** Returns the name of a type's constant. The first call reserves it. */
   nameOf(type: Type): string {
-    const name = this.#reserved.get(type) ?? this.constant(this.#model.constantNames(type), this.#model.fullName(type));
+    const name = this.#reserved.get(type) ?? this.constant(this.#model.constantNames(type));
     this.#reserved.set(type, name);
     return name;
   }
@@ -200,7 +219,7 @@ export class ContractWriter<Type> {
     this.#types.set(type, state);
     const text = this.#model.define(this, type);
     state.isOpen = false;
-    const { partsOf, fullName } = this.#model;
+    const { partsOf } = this.#model;
     const parts = reachable(partsOf(type), partsOf);
     // Without a named type, TypeScript writes `any` into the `.d.ts` where a type refers to itself.
     const isRecursive = parts.has(type);
@@ -208,10 +227,7 @@ export class ContractWriter<Type> {
     const constant = isAnnotated ? this.constant([isRecursive ? `${name}$` : `${name}Struct`]) : name;
     const open = `${isAnnotated ? "" : "export "}const ${constant} = `;
     const infer = `${this.#importType("Infer")}<typeof ${constant}>`;
-    const input =
-      isStruct && this.#hasInputTypes
-        ? this.constant([`${name}Input`, `${name}Init`], `the input of ${fullName(type)}`)
-        : undefined;
+    const input = isStruct && this.#hasInputTypes ? this.constant([`${name}Input`, `${name}Init`]) : undefined;
     const lines = [
       format(commented(this.#model.commentOf(type), surround(open, text, ";"))),
       isStruct ? `export interface ${name} extends ${infer} {}` : `export type ${name} = ${infer};`,
@@ -244,20 +260,22 @@ export class ContractWriter<Type> {
   embed(
     language: string,
     files: Iterable<readonly [name: string, text: string]>,
-    options?: readonly (readonly [key: string, values: object])[],
+    options?: OptionTable,
     namespaces: readonly string[] = [],
   ): void {
     const block = (key: string, members: readonly string[]): string =>
       `  ${key}: {${members.map((member) => `\n    ${member},`).join("")}${members.length > 0 ? "\n  " : ""}},`;
     const texts = Array.from(files, ([name, text]) => `${keyOf(name)}: ${templateOf(text)}`);
-    const values = options?.map(([key, value]) => `${keyOf(key)}: ${JSON.stringify(value)}`);
+    const membersOf = (entries: readonly (readonly [key: string, value: object])[]): string[] =>
+      entries.map(([key, value]) => `${keyOf(key)}: ${JSON.stringify(value)}`);
     this.#constants.add("idl").add("EmbeddedIdl");
     this.#idl = [
       "/** The schema that transports use, so that they need no file at run time. */",
       `export const idl: ${this.#importType("EmbeddedIdl")} = {`,
       `  format: "${language}",`,
       block("files", [...namespaces.map((namespace) => `...${namespace}.idl.files`), ...texts]),
-      ...(values === undefined ? [] : [block("options", values)]),
+      ...(options === undefined ? [] : [block("options", membersOf(options.entries))]),
+      ...(options?.unreadable.length ? [block("droppedOptions", membersOf(options.unreadable))] : []),
       "};",
     ].join("\n");
   }
@@ -270,10 +288,6 @@ export class ContractWriter<Type> {
 
   /** Returns the source of the complete generated module: imports, types, and then `contracts`. */
   module(fileName: string, contracts: readonly string[], generator = "pipit generate"): string {
-    if (this.#collisions.length > 0) {
-      const warning = "These names collide, so a new declaration can give them to other types:";
-      this.options.onWarning?.([warning, ...this.#collisions].join("\n"));
-    }
     // A line break in the name would end the comment.
     const name = fileName.replaceAll(/[\n\r\u2028\u2029]/g, " ");
     const comment = this.options.lossless
@@ -302,6 +316,22 @@ export class ContractWriter<Type> {
     if (!(this.#nested.has(type) || importedName) || this.options.optional) return false;
     return this.#hasInputTypes || ![type, ...parts].some(hasDefaults);
   }
+}
+
+/** Makes a name that is empty, or starts with a digit, valid. */
+function identifierOf(name: string): string {
+  return name.replace(/^(?=\d)|^$/, "_");
+}
+
+/** Converts `shop.Order.Line` to `Shop_Order_Line`. */
+function spelledOut(fullName: string): string {
+  const name = fullName.replaceAll(/\P{ID_Continue}+/gu, "_");
+  return name.charAt(0).toUpperCase() + name.slice(1);
+}
+
+/** Whether a file has the header of a module from `pipit generate` or its plugin. A license may precede it. */
+export function isGeneratedModule(text: string): boolean {
+  return /^\uFEFF?\/\/ Code generated by `(?:pipit generate|protoc-gen-pipit)`/m.test(text);
 }
 
 /** Returns the source of a property name in an object literal. A plain `__proto__` key would set the prototype. */

@@ -24,7 +24,8 @@ interface GeneratedMethod {
  *
  * @example
  * const role = customOptions(request.method)["acme.role"];
- * @throws TypeError for a contract of `loadProto`, or of a module that was generated without options
+ * @throws TypeError for a contract of `loadProto`, or of a module that was generated without options; and for a
+ * declaration with an option that was dropped, because it is invalid or its import was missing
  */
 export function customOptions(declaration: Contract | ContractMethod): Options;
 /** Returns the custom options of a generated message, or of its `field`. A case of a oneof is named `oneof.case`. */
@@ -62,5 +63,9 @@ function optionsAt(idl: EmbeddedProto | undefined, key: string): Options {
   if (idl?.format !== "protobuf") return {};
   // An empty result would tell an authorization check that the method is unrestricted.
   if (idl.options === undefined) throw new TypeError(`The options of ${key} are not embedded. Run \`pipit generate\``);
+  if (idl.droppedOptions !== undefined && Object.hasOwn(idl.droppedOptions, key)) {
+    const text = `Cannot read the options of ${key}: ${idl.droppedOptions[key]?.join(", ")} is invalid or was not imported`;
+    throw new TypeError(`${text}. Run \`pipit generate\` with -I for the file that defines it`);
+  }
   return (Object.hasOwn(idl.options, key) ? idl.options[key] : undefined) ?? {};
 }

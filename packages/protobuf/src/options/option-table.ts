@@ -15,8 +15,8 @@ export const encodedOptions = "(pipit.encoded)";
 export interface OptionTable {
   /** The entries for the `options` of an `EmbeddedIdl`. */
   readonly entries: readonly (readonly [key: string, options: Readonly<Record<string, unknown>>])[];
-  /** The names of the options whose definitions are missing, or whose values are invalid. */
-  readonly unreadable: ReadonlySet<string>;
+  /** The entries for its `droppedOptions`: the options whose definitions are missing, or whose values are invalid. */
+  readonly unreadable: readonly (readonly [key: string, names: readonly string[]])[];
 }
 
 /** A declaration. `kind` is the start of the name of its options message, such as `Field`. */
@@ -26,8 +26,7 @@ type Declared = readonly [kind: string, key: string, declaration: { readonly opt
 export function optionReader(proto: Proto): (file: ProtoFile, fileName: string) => OptionTable {
   const types = new JsonTypes([proto], undefined);
   return (file, fileName) => {
-    const unreadable = new Set<string>();
-    const read = ([kind, key, { options }]: Declared): OptionTable["entries"] => {
+    const read = ([kind, key, { options }]: Declared, unreadable: Set<string>): OptionTable["entries"] => {
       const custom = options.filter(({ name }) => name.startsWith("("));
       if (custom.length === 0) return [];
       const type = proto.types.get(`google.protobuf.${kind}Options`) as ProtoMessage | undefined;
@@ -57,7 +56,14 @@ export function optionReader(proto: Proto): (file: ProtoFile, fileName: string) 
         return [];
       }
     };
-    return { entries: [["File", fileName, file] as const, ...declarationsOf(file)].flatMap(read), unreadable };
+    const unreadable: [key: string, names: string[]][] = [];
+    const entries = [["File", fileName, file] as const, ...declarationsOf(file)].flatMap((declared) => {
+      const names = new Set<string>();
+      const found = read(declared, names);
+      if (names.size > 0) unreadable.push([declared[1], [...names]]);
+      return found;
+    });
+    return { entries, unreadable };
   };
 }
 

@@ -13,7 +13,7 @@ function optionsOf(values: string) {
     }
     ${values}`);
   const { entries, unreadable } = optionReader(proto)([...proto.files.values()][0]!, "options.proto");
-  return { values: Object.values(entries[0]?.[1] ?? {}), unreadable: [...unreadable] };
+  return { values: Object.values(entries[0]?.[1] ?? {}), unreadable: unreadable.flatMap(([, names]) => names) };
 }
 
 test("a negative option keeps its sign", () => {

@@ -6,6 +6,7 @@ export interface EmbeddedProto {
   readonly format?: string;
   readonly files: Readonly<Record<string, string>>;
   readonly options?: Readonly<Record<string, Readonly<Record<string, unknown>>>> | undefined;
+  readonly droppedOptions?: Readonly<Record<string, readonly string[]>> | undefined;
   readonly proto?: Proto;
 }
 

@@ -309,18 +309,29 @@ function moduleWithOverloads(...parameters: string[]): string {
   return generate(jar("overloads.jar", zip(files)), "a.Other", "a.Api");
 }
 
-/** Writes a module over an older one, and returns the lines about moved names. */
+/** Writes a module over an older one, and returns the lines about moved names. The file changes only if there are none. */
 async function movedNames(oldText: string, newText: string, check = false): Promise<string[]> {
   const out = join(folder, "api.gen.ts");
   writeFileSync(out, oldText);
-  const lines: string[] = [];
-  const terminal: Partial<Terminal> = { async print() {}, printError: (text) => void lines.push(...text.split("\n")) };
-  assert.equal(await writeModule(newText, { out, check } as CommandOptions, terminal as Terminal), !check);
-  assert.equal(readFileSync(out, "utf8"), check ? oldText : `${newText}\n`);
-  return lines.filter((line) => line.startsWith("  ")).map((line) => line.trim());
+  const terminal: Partial<Terminal> = { async print() {} };
+  const lines = await writeModule(newText, { out, check } as CommandOptions, terminal as Terminal).then(
+    () => [],
+    (error: Error) => error.message.split("\n  ").slice(1),
+  );
+  assert.equal(readFileSync(out, "utf8"), lines.length > 0 ? oldText : `${newText}\n`);
+  return lines;
 }
 
-for (const [change, older, newer, warning] of [
+test("neither of two interfaces with one simple name gets that name", () => {
+  const text = generate(
+    jar("twins.jar", zip({ "a/Api.class": api(["find", "()V"]), "b/Api.class": api(["find", "()V"]) })),
+    "a.Api",
+    "b.Api",
+  );
+  assert.deepEqual(text.match(/\w+(?= = service\()/g), ["AApi", "BApi"]);
+});
+
+for (const [change, older, newer, move] of [
   ["adds a shorter overload", ["I"], ["I", ""], "find(). find(int) is now findWithInt"],
   ["reorders its overloads", ["I", "J"], ["J", "I"], "find(long). find(int) is now findWithInt"],
   ["removes the shortest overload", ["I", "IJ"], ["IJ"], "find(int, long). find(int) is gone"],
@@ -329,13 +340,13 @@ for (const [change, older, newer, warning] of [
   ["changes a method's parameters", ["I"], ["IJ"], undefined],
   ["changes nothing", ["I", ""], ["I", ""], undefined],
 ] as const) {
-  test(`${warning ? "warns" : "does not warn"} of a moved name if Java ${change}`, async () => {
+  test(`${move ? "keeps" : "replaces"} the module if Java ${change}`, async () => {
     const lines = await movedNames(moduleWithOverloads(...older), moduleWithOverloads(...newer));
-    assert.deepEqual(lines, warning ? [`a.Api.find now calls ${warning}`] : []);
+    assert.deepEqual(lines, move ? [`a.Api.find now calls ${move}`] : []);
   });
 }
 
-test("warns of a moved name with --check, and after Git or a formatter has changed the old module", async () => {
+test("finds a moved name with --check, and after Git or a formatter has changed the old module", async () => {
   const [older, newer] = [moduleWithOverloads("I"), moduleWithOverloads("I", "")];
   const expected = ["a.Api.find now calls find(). find(int) is now findWithInt"];
   assert.deepEqual(await movedNames(older, newer, true), expected);
@@ -346,7 +357,6 @@ test("warns of a moved name with --check, and after Git or a formatter has chang
   ]) {
     assert.deepEqual(await movedNames(changed, newer), expected);
   }
-  assert.deepEqual(await movedNames("export {};", newer), []);
 });
 
 test("warns once of the streams whose Java name is overloaded, and of no other method", () => {

@@ -7,17 +7,14 @@ type Signatures = ReadonlyMap<string, string>;
 const embeddedFile = /^[ \t]*["']?([^\s"']+)["']?:\s*`(\{[^`]*)`/gm;
 
 /**
- * Returns a warning if a method name now means another overload. Names depend on the other overloads, so this happens
- * when Java adds, removes or reorders one. Undefined for any other change, and for modules of other IDLs.
+ * Describes each method name that would mean another overload. Names depend on the other overloads, so this happens
+ * when Java adds, removes or reorders one. Empty for any other change, and for modules of other IDLs.
  */
-export function movedNamesWarning(oldModule: string, newModule: string): string | undefined {
+export function movedNames(oldModule: string, newModule: string): readonly string[] {
   const services = servicesIn(newModule);
-  const lines = [...servicesIn(oldModule)].flatMap(([service, before]) =>
-    describeMoves(before, services.get(service) ?? new Map()).map((move) => `  ${service}.${move}`),
+  return [...servicesIn(oldModule)].flatMap(([service, before]) =>
+    describeMoves(before, services.get(service) ?? new Map()).map((move) => `${service}.${move}`),
   );
-  const text =
-    "These names now mean other overloads. Update their callers, and the contracts that use this module's idl:";
-  return lines.length === 0 ? undefined : [text, ...lines].join("\n");
 }
 
 function describeMoves(before: Signatures, after: Signatures): string[] {

@@ -28,6 +28,7 @@ import {
   type TypeModel,
   zeroOf,
 } from "../contract-writer.ts";
+import { reachable } from "../reachable.ts";
 import { declaredIn, type DeclaredType, kindOf, partsOf } from "./proto-model.ts";
 
 type Writer = ContractWriter<DeclaredType>;
@@ -36,7 +37,7 @@ type Writer = ContractWriter<DeclaredType>;
 interface Embedding {
   readonly inputs: readonly ProtoFile[];
   readonly files: readonly (readonly [name: string, text: string])[];
-  readonly options: OptionTable["entries"] | undefined;
+  readonly options: OptionTable | undefined;
   /** Set if every other file has a module of its own, from which its types and its schema are imported. */
   readonly modules?: {
     readonly specifierOf: (path: string) => string;
@@ -68,7 +69,7 @@ export function importProto(proto: Proto, fileName: string, options: ImportOptio
     options,
   );
   if (embedding) writer.embed("protobuf", embedding.files, embedding.options, modules?.imports.map(namespaceOf));
-  const constants = reserveNames(writer, inputs, embedding !== undefined);
+  const constants = reserveNames(writer, inputs, embedding !== undefined, modules ? types : usedTypes(inputs, options));
   for (const type of types) if (!hasBuiltInCodec(type, options)) codecOf(writer, type);
   const contracts = services.map((service, i) => {
     const names = methodNames(service.methods, namerOf(writer));
@@ -84,19 +85,31 @@ function declaredTypes(files: readonly ProtoFile[], { lossless }: ImportOptions)
   return lossless ? [...types, ...types.flatMap((type) => (type.kind === "enum" ? [] : declaredIn(type)))] : types;
 }
 
-/** Reserves the names of the services, which it returns, and then those of the types. */
-function reserveNames(writer: Writer, files: readonly ProtoFile[], isEmbedded: boolean): readonly string[] {
+/** The types that get a constant if no other module declares them: those of the files, and the imported ones they use. */
+function usedTypes(files: readonly ProtoFile[], options: ImportOptions): readonly DeclaredType[] {
+  const methods = files.flatMap((file) => file.services).flatMap((service) => service.methods);
+  const roots = [...declaredTypes(files, options), ...methods.flatMap(({ request, response }) => [request, response])];
+  const withConstant = (types: readonly DeclaredType[]) => types.filter((type) => !hasBuiltInCodec(type, options));
+  return [...reachable(withConstant(roots), (type) => withConstant(partsOf(type)))];
+}
+
+/** Reserves the names of the services, which it returns, and then those of `types`. */
+function reserveNames(
+  writer: Writer,
+  files: readonly ProtoFile[],
+  isEmbedded: boolean,
+  types: readonly DeclaredType[],
+): readonly string[] {
   const typeNames = new Set(files.flatMap((file) => file.types.map(({ name }) => lastPart(name))));
-  const constants = files
+  const requests = files
     .flatMap((file) => file.services)
     .map(({ name }) => {
       const names = isEmbedded ? constantNames(name, 0) : [lastPart(name)];
-      return writer.constant(
-        names.map((local) => (typeNames.has(lastPart(name)) ? `${local}Service` : local)),
-        name,
-      );
+      const candidates = names.map((local) => (typeNames.has(lastPart(name)) ? `${local}Service` : local));
+      return { candidates, fullName: name };
     });
-  if (writer.options.lossless) writer.reserve(declaredTypes(files, writer.options));
+  const constants = writer.constants(requests);
+  if (writer.options.lossless) writer.reserve(types);
   return constants;
 }
 
@@ -110,7 +123,7 @@ function exportedName(type: DeclaredType, proto: Proto, options: ImportOptions):
   if (namer === undefined) {
     namers.set(file, (namer = new ContractWriter(modelOf(proto, options), [], options)));
     namer.embed("protobuf", []);
-    reserveNames(namer, [file], true);
+    reserveNames(namer, [file], true, declaredTypes([file], options));
   }
   return namer.nameOf(type);
 }

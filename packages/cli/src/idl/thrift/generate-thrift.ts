@@ -1,13 +1,15 @@
 /** The Thrift side of `pipit generate`: the types and services of `import`, plus typedefs, constants and the IDL. */
 import { basename } from "node:path";
 import { decodeText, joinPath, type ReadFile } from "@pipit/idl/internal";
-import type { ThriftConstant, ThriftFile, ThriftType } from "@pipit/thrift";
+import type { ThriftConstant, ThriftFile, ThriftType, ThriftTypedef } from "@pipit/thrift";
 import { describeHidden, qualifiedName, readThriftFiles } from "@pipit/thrift/internal";
 import { absolutePath } from "../../support/paths.ts";
 import { commented } from "../../text/source-text.ts";
 import type { ImportOptions } from "../contract-writer.ts";
 import { expression } from "./defaults.ts";
 import { codecOf, commentOf, constantNames, createWriter, reserveServices, type Writer } from "./import-thrift.ts";
+
+type Statement = ThriftTypedef | ThriftConstant;
 
 /** Names that a Thrift constant may have, but that the module imports or JavaScript reserves. */
 const takenNames = `array bool bytes f64 i8 i16 i32 int int64 int64String map message oneway openEnumeration optional
@@ -24,7 +26,7 @@ export function generateThrift(paths: readonly string[], read: ReadFile, given: 
   assertDistinctServices(roots);
   const hidden = roots.flatMap((root) => hiddenIn(root, thrift.files));
   if (hidden.length > 0) throw new Error(hidden.join("\n"));
-  // The declarations of the given files get their names first.
+  // The given files get their embedded names first.
   const files = [...new Set([...roots, ...thrift.files])];
   const names = embeddedNames(files);
   const writer = createWriter(thrift, options, (type) =>
@@ -38,9 +40,11 @@ export function generateThrift(paths: readonly string[], read: ReadFile, given: 
   const services = roots.map((file) => reserveServices(writer, file));
   const types = files.flatMap((file) => file.types);
   writer.reserve(types);
-  const statements = files.flatMap((file) => reserveStatements(writer, file));
+  const aliases = reserveMembers(writer, files, "typedefs", constantNames);
+  const constants = reserveMembers(writer, files, "constants", valueNames);
   for (const type of types) codecOf(writer, type);
-  for (const write of statements) write();
+  const statementNames = new Map([...aliases, ...constants]);
+  for (const file of files) declareStatements(writer, file, statementNames);
   return writer.module(
     roots.map(({ path }) => basename(path)).join(", "),
     services.flatMap((write) => write()),
@@ -100,24 +104,40 @@ function embeddedText({ path, includes }: ThriftFile, names: ReadonlyMap<string,
     .trimStart();
 }
 
-/** Reserves the names of a file's typedefs and constants. Returns the functions that write them, after the types. */
-function reserveStatements(writer: Writer, { path, typedefs, constants }: ThriftFile): readonly (() => void)[] {
-  const aliases = typedefs.map((typedef) => {
-    const name = writer.constant(constantNames(typedef.name, path));
-    return () => {
-      const type = `export type ${name} = ${valueTypeOf(writer, typedef.type)};`;
-      writer.declare(
-        commented(commentOf(typedef), `export const ${name} = ${codecOf(writer, typedef.type)};\n${type}`),
-      );
-    };
-  });
-  const values = constants.map((constant) => {
-    const candidates = [constant.name, `${basename(path, ".thrift")}_${constant.name}`];
-    const name = writer.constant(candidates.map((one) => one.replaceAll(/\W/g, "_")));
-    return () =>
-      writer.declare(commented(commentOf(constant), `export const ${name}${initializerOf(writer, constant)};`));
-  });
-  return [...aliases, ...values];
+/** Reserves the names of the files' typedefs, or of their constants. */
+function reserveMembers(
+  writer: Writer,
+  files: readonly ThriftFile[],
+  kind: "typedefs" | "constants",
+  candidatesOf: (name: string, path: string) => readonly string[],
+): ReadonlyMap<Statement, string> {
+  const requests = files.flatMap(({ path, [kind]: statements }) =>
+    statements.map((statement) => ({
+      statement,
+      candidates: candidatesOf(statement.name, path),
+      fullName: `${basename(path, ".thrift")}.${statement.name}`,
+    })),
+  );
+  const names = writer.constants(requests);
+  return new Map(requests.map(({ statement }, i) => [statement, names[i] as string]));
+}
+
+/** Returns candidate names for a Thrift constant: `LIMIT`, then `shared_LIMIT`. */
+function valueNames(name: string, path: string): readonly string[] {
+  return [name, `${basename(path, ".thrift")}_${name}`].map((one) => one.replaceAll(/\W/g, "_"));
+}
+
+/** Writes a file's typedefs and constants. */
+function declareStatements(writer: Writer, file: ThriftFile, names: ReadonlyMap<Statement, string>): void {
+  for (const typedef of file.typedefs) {
+    const name = names.get(typedef) as string;
+    const type = `export type ${name} = ${valueTypeOf(writer, typedef.type)};`;
+    writer.declare(commented(commentOf(typedef), `export const ${name} = ${codecOf(writer, typedef.type)};\n${type}`));
+  }
+  for (const constant of file.constants) {
+    const name = names.get(constant) as string;
+    writer.declare(commented(commentOf(constant), `export const ${name}${initializerOf(writer, constant)};`));
+  }
 }
 
 /** Returns what follows a constant's name: its type, if TypeScript cannot infer it, and its value. */

@@ -60,10 +60,12 @@ export function createWriter(
 
 /** Reserves the names of a file's services. Returns the function that writes them, after the types. */
 export function reserveServices(writer: Writer, file: ThriftFile): () => readonly string[] {
-  const constants = file.services.map(({ name }) => {
+  const requests = file.services.map(({ name }) => {
     const local = constantName(name);
-    return writer.constant([file.types.some((type) => constantName(type.name) === local) ? `${local}Service` : local]);
+    const isTypeName = file.types.some((type) => constantName(type.name) === local);
+    return { candidates: [isTypeName ? `${local}Service` : local], fullName: name };
   });
+  const constants = writer.constants(requests);
   return () =>
     file.services.map((service, i) =>
       writer.service(
