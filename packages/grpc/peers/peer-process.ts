@@ -8,9 +8,12 @@ export interface PeerServer extends Disposable {
   stop(): void;
 }
 
-/** Starts a server that prints its port, and ends when its input does. It runs in this folder. */
-export async function startPeer(program: string, args: readonly string[]): Promise<PeerServer> {
-  const cwd = fileURLToPath(new URL(".", import.meta.url));
+/** Starts a server that prints its port, and ends when its input does. By default, it runs in this folder. */
+export async function startPeer(
+  program: string,
+  args: readonly string[],
+  cwd: string = fileURLToPath(new URL(".", import.meta.url)),
+): Promise<PeerServer> {
   const server = spawn(program, args, { cwd, stdio: ["pipe", "pipe", "inherit"] });
   const [line] = (await once(server.stdout, "data")) as [Buffer];
   const stop = (): void => void server.stdin.end();

@@ -1,6 +1,6 @@
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { delimiter, join } from "node:path";
+import { delimiter, join, resolve } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { run } from "../../../tooling/run.ts";
 import { installedFromConda, installedPython, installedTool, installOnce } from "../../../tooling/tools.ts";
@@ -48,14 +48,15 @@ export async function installPythonPeer(): Promise<Record<"PYTHON" | "THRIFT_PYT
   return { PYTHON: python, THRIFT_PYTHON: await generate(join(folder, "python"), "py") };
 }
 
-/** Runs Thrift's compiler on a file of this folder, and returns `to`. */
+/** Runs Thrift's compiler on a file, whose path may be relative to this folder, and returns `to`. */
 type Generate = (to: string, generator: string, file?: string) => Promise<string>;
 
-async function installedCompiler(): Promise<Generate> {
+/** Installs Apache Thrift's compiler. */
+export async function installedCompiler(): Promise<Generate> {
   const programs = await installedFromConda(`thrift-compiler-${version}`, [`thrift-compiler=${version}`]);
   return async (to, generator, file = "uuids.thrift") => {
     mkdirSync(to, { recursive: true });
-    await runOrFail(join(programs, "thrift"), ["-r", "-out", to, "--gen", generator, here(file)]);
+    await runOrFail(join(programs, "thrift"), ["-r", "-out", to, "--gen", generator, resolve(here("."), file)]);
     return to;
   };
 }

@@ -2,6 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { array, checked, createClient, createServer, date, service, string, struct, unary } from "pipit";
+import { grpc } from "pipit/grpc";
+import { parseProto } from "pipit/protobuf";
 import { failure } from "../../../packages/conformance/test/support/outcome.ts";
 import { load, type Untyped } from "./libraries.ts";
 
@@ -52,4 +54,22 @@ test("checked() names the fields of an ArkType schema that the codec lacks", () 
   });
   const Stored = checked(struct({ at: date, lines: array(struct({ sku: string })) }), Order);
   assert.throws(() => Stored.encode({ at: new Date(0), lines: [] }), /lacks \$\.isPublic, \$\.lines\[\]\.note,/);
+});
+
+test("an ArkType schema is matched with a .proto by its JSON Schema", async () => {
+  const proto = parseProto(`syntax = "proto3"; package t; service Users { rpc Update(Patch) returns (Patch); }
+    message Patch { int32 age = 1; optional string email = 2; repeated Patch others = 3; }`);
+  async function call(request: object, patch: object): Promise<Untyped> {
+    const Users = service("t.Users", { update: unary(type(request), type({ age: "number" })) });
+    await using server = createServer().handle(Users, { update: (given: unknown) => given } as never);
+    const { port } = await server.listen({ host: "127.0.0.1", transport: grpc({ proto }) });
+    await using client = createClient({ target: `127.0.0.1:${port}`, transport: grpc({ proto }) });
+    return await (client.service(Users) as Untyped).update(patch);
+  }
+  assert.equal((await call({ age: "number = 0", "email?": "string | null" }, {})).age, 0);
+  await assert.rejects(call({ others: type({ "dryRun?": "boolean" }).array() }, {}), /request\.others\[\]\.dryRun/);
+  await assert.rejects(call({ age: "number = 18" }, {}), /request\.age: .* arrives as 0/);
+  await assert.rejects(call({ "age?": "number" }, {}), /request\.age: .* arrives as 0/);
+  await assert.rejects(call({ age: "number" }, {}), /\$\.age: expected/);
+  await assert.rejects(call({ "email?": "string | null" }, { email: null }), /cannot carry null/);
 });
