@@ -17,7 +17,10 @@ test("hints name flags, not options in code", async (t) => {
     [["health", secure], /speaks TLS; pass --tls/],
     [["status", `pipit://${secure}`], /speaks TLS; pass --tls/],
     [["health", secure, "--tls"], /pass --ca FILE/],
-    [["health", secure, "--ca", certificateFile("authority.pem"), "--server-name", "other"], /--server-name overrides/],
+    [
+      ["health", secure, "--ca", certificateFile("authority.pem"), "--server-name", "other"],
+      /not other; --server-name sets the name/,
+    ],
     [["health", plain, "--tls"], /connect without --tls/],
     [["health", `127.0.0.1:${await freePort()}`], /connection refused/],
     [["instances", "consul:agent.invalid:8500"], /PIPIT_REGISTRY_TOKEN.* --allow-plaintext/],

@@ -68,7 +68,7 @@ for (let seed = 0; seed < seeds / 2; seed++) {
     assert.deepEqual(await observe(answers, grpcJsPeer, grpcJsPeer, true), expected);
     const faults = all.filter(({ code }) => faultCodes.includes(code));
     for (const { message, details } of (await observe(faults, grpcJsPeer, grpcJsPeer, true)).outcomes) {
-      assert.match(message, /^A nested call failed, error id \w+$/);
+      assert.match(message, /^The handler failed, error id \w+$/);
       assert.equal(details, undefined);
     }
   });

@@ -85,7 +85,7 @@ test("the error of a token service that a client interceptor has called is a fau
   const gateway = createServer({ onError: (error) => logged.push(error) }).handle(Shop, forward(backend, Shop));
   const shop = (await connect(t, gateway)).service(Shop);
 
-  await assert.rejects(shop.price("unauthenticated"), { code: "internal", serverMessage: /^A nested call failed/ });
+  await assert.rejects(shop.price("unauthenticated"), { code: "internal", serverMessage: /^The handler failed/ });
   for (const code of ["unauthenticated", "unavailable"])
     assert.equal((await collect(shop.watch(code))).error?.code, "unavailable");
   assert.equal(String(logged).match(/gw-7/g)?.length, 3);

@@ -9,7 +9,7 @@ const flagHints: readonly (readonly [advice: string, flags: string])[] = [
   ["connect without the tls option", "connect without --tls and --ca"],
   ["(option tls.ca)", "(pass --ca FILE)"],
   ["(options tls.cert and tls.key)", "(pass --cert FILE and --key FILE)"],
-  ["option tls.serverName", "--server-name"],
+  ["createClient's option serverName", "--server-name"],
   ["use TLS or allowPlaintext", "use TLS or --allow-plaintext"],
   ["needs the option keys", "needs GOSSIP_KEY"],
   ["pass allowPlaintext: true", "pass --allow-plaintext"],

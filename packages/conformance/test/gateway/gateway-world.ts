@@ -6,14 +6,12 @@ import {
   isRpcError,
   Metadata,
   type PipitClient,
-  type RpcError,
   type Server,
   type ServerOptions,
   type Service,
   type Transport,
 } from "pipit";
 import { seededRandom } from "@pipit/simulation";
-import { errorIdIn } from "../support/outcome.ts";
 import type { World } from "../support/world.ts";
 import { hops } from "./hops.ts";
 import { forwardOverFetch, replaceSystemClock } from "./over-fetch.ts";
@@ -49,15 +47,13 @@ export function gatewayWorld(route: GatewayRoute): World {
   const restoreClock = route.back === "fetch" ? replaceSystemClock(front.clock) : undefined;
   const pairs = new Map<Server, Pair>();
   const clients: PipitClient[] = [];
-  /** The backends' errors in the logs of the gateways, by the gateways' error ids. */
-  const nestedErrors = new Map<string | undefined, RpcError>();
 
   function createPair(options: ServerOptions = {}): Server {
     const users = new Map<string | undefined, User>();
     const namedUser = (request: IdentifyRequest): User | undefined => users.get(request.metadata.text(userHeader));
     const ofBackend = backendOptions(options, hasMetadata ? options.identify && namedUser : undefined);
     const backend = front.server(route.back === "fetch" ? mountable({ clock: front.clock, ...ofBackend }) : ofBackend);
-    const gateway = front.server(gatewayOptions(options, nestedErrors));
+    const gateway = front.server(gatewayOptions(options));
     const contracts: Service[] = [];
     let client: PipitClient | undefined;
 
@@ -136,7 +132,6 @@ export function gatewayWorld(route: GatewayRoute): World {
   return {
     ...front,
     hasGateways: true,
-    loggedId: (error) => errorIdIn(nestedErrors.get(errorIdIn(error))),
     server: createPair,
     async listen(server, port) {
       const { gateway, connect } = pairs.get(server) as Pair;
@@ -151,7 +146,7 @@ export function gatewayWorld(route: GatewayRoute): World {
 }
 
 /** Callers find the gateway, connect to it and log in at it. */
-function gatewayOptions(options: ServerOptions, nestedErrors: Map<string | undefined, RpcError>): ServerOptions {
+function gatewayOptions(options: ServerOptions): ServerOptions {
   const { id, registry, tag, maxConnections, limits, authenticate, callerKey, identify, publicMethods, strict } =
     options;
   return {
@@ -168,8 +163,7 @@ function gatewayOptions(options: ServerOptions, nestedErrors: Map<string | undef
     observer: { unknownMethod: (call) => options.observer?.unknownMethod?.(call) },
     onError(error, failure) {
       // The backend has logged its own faults.
-      if (isRpcError(error) && error.record !== undefined) nestedErrors.set(failure.id, error);
-      else options.onError?.(error, failure);
+      if (!isRpcError(error) || error.record === undefined) options.onError?.(error, failure);
     },
   };
 }

@@ -237,7 +237,7 @@ export const metadataGuarantee: Guarantee = (it) => {
     assert.deepEqual([declared.error, declared.data], ["notFound", { id: 7 }]);
     for (const text of ["thrown", "copied", "unsent"]) {
       const error = await call(text);
-      assert.match(error.serverMessage ?? "", /^(?:A nested call failed, error id \w+|Failed)$/);
+      assert.match(error.serverMessage ?? "", /^(?:The handler failed, error id \w+|Failed)$/);
       assert.equal(error.details, undefined);
     }
   });

@@ -120,8 +120,7 @@ export function testLargeErrors(startProxy: StartProxy): void {
           const reported = issuesOf(error).map(({ path }) => path[0]);
           assert.deepEqual(reported, fields.slice(0, Math.max(least, reported.length)));
         }
-        const fault = backend === undefined ? /^The handler failed/ : /^A nested call failed/;
-        assert.match((await connect(t, protocol, proxyPort)([], "")).message, fault);
+        assert.match((await connect(t, protocol, proxyPort)([], "")).message, /^The handler failed/);
       });
     }
   }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { string } from "@pipit/codec";
-import { bidi, clientStream, oneway, serverStream, unary } from "./contract.ts";
+import { bidi, clientStream, oneway, serverStream, service, unary } from "./contract.ts";
 
 test("only unary methods may be once, since replies of streams are not stored", () => {
   const options = { idempotency: "once" } as const;
@@ -44,4 +44,30 @@ test("fields without struct() are rejected with the advice to wrap them", () => 
     assert.throws(declare, { name: "TypeError", message });
   }
   assert.throws(() => unary(string, undefined as never), /Standard Schema, got undefined$/);
+});
+
+test("maxRequestBytes must be a positive integer", () => {
+  for (const maxRequestBytes of [0, -1, 1.5, Number.NaN, Number.POSITIVE_INFINITY, "1000" as never, null as never]) {
+    assert.throws(() => unary(string, string, { maxRequestBytes }), /^RangeError: Option maxRequestBytes: expected an/);
+  }
+  assert.equal(oneway({ maxRequestBytes: 20e6 }).maxRequestBytes, 20e6);
+});
+
+test("meta must be an object", () => {
+  for (const meta of ["admin", false, null] as never[]) {
+    assert.throws(() => unary(string, string, { meta }), /^TypeError: Option meta: expected/);
+  }
+});
+
+test("if one method of a service has meta, all must, in any order", () => {
+  const meta = { role: "admin" };
+  const [erase, move] = [unary(string, string, { meta }), unary(string, string)];
+  for (const methods of [
+    { erase, move },
+    { move, erase },
+  ]) {
+    assert.throws(() => service("test.Files", methods), /^TypeError: Method "move" of service "test.Files".* meta/);
+  }
+  const { methods } = service("test.Files", { erase, move: { ...move, meta: {} } });
+  assert.deepEqual([methods.erase.meta, methods.move.meta], [meta, {}]);
 });

@@ -37,11 +37,11 @@ export class AfterCallContext implements CallContext {
     return this.#call.tag;
   }
 
-  // In a handler, `currentContext()` is the handler's `Context`. Helpers that ask it who is calling work here too.
-
   get user(): unknown {
     return this.#call.user;
   }
+
+  // In a handler, `currentContext()` is the handler's `Context`. Helpers that ask it who is calling work here too.
 
   get metadata(): Metadata {
     return this.#call.metadata;

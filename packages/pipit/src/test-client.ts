@@ -1,0 +1,88 @@
+import { createClient } from "@pipit/client";
+import type { Client, Implementation, Observer, Service } from "@pipit/core";
+import { assertContract, errorIdOf } from "@pipit/core/internal";
+import { createTransport } from "@pipit/protocol";
+import { createServer, memoryReplyStore, type Server, type ServerOptions } from "@pipit/server";
+import { memoryTransport, type VirtualClock } from "@pipit/simulation";
+
+/**
+ * Serves some or all methods of a contract in memory, and returns its client. Calls are encoded and validated as in
+ * production. A missing method fails with `unimplemented`, and a handler's unexpected error is the `cause` of the
+ * caller's. Disposing of the client closes its server too. Left open, neither keeps the process alive.
+ *
+ * @param options those of `createServer`. `replyStore` defaults to a `memoryReplyStore`, which has no transaction
+ * @example
+ * ```ts
+ * await using shop = await testClient(Shop, { buy: () => ({ id: 1 }) }, { identify: () => ada });
+ * ```
+ * @throws TypeError as `createServer` and `server.handle` do, or for the option `observer`
+ */
+export function testClient<S extends Service, U = unknown>(
+  contract: S,
+  handlers: Partial<Implementation<S, { readonly user: NoInfer<U> }>>,
+  options?: Omit<ServerOptions<U>, "observer">,
+): Promise<Client<S> & AsyncDisposable>;
+/** Connects to your own server in memory. Disposing of the client leaves that server open. */
+export function testClient<S extends Service>(
+  contract: S,
+  server: Pick<Server, "listen" | "attach">,
+): Promise<Client<S> & AsyncDisposable>;
+export async function testClient(contract: Service, served: object, options?: ServerOptions): Promise<object> {
+  assertContract(contract);
+  const causes = linkCauses();
+  const isOwn = !isServer(served, contract);
+  if (!isOwn && options !== undefined) {
+    throw new TypeError("testClient takes no options with a server. Pass them to createServer");
+  }
+  const server = isOwn ? serve(contract, served, options ?? {}, causes) : (served as Server);
+  const streams = memoryTransport();
+  const transport = createTransport(streams);
+  await server.listen({ transport });
+  const client = createClient({
+    target: streams.address,
+    transport,
+    clock: options?.clock,
+    limits: options?.limits,
+    observer: causes,
+    // A test may provoke any number of failures.
+    breaker: false,
+  });
+  async function close(): Promise<void> {
+    await client.close({ graceMs: 0 });
+    // With 0, the server would not wait for the functions of `afterCall`.
+    if (isOwn) await server.close({ graceMs: 1 });
+  }
+  // On a fake clock, closing needs time to pass.
+  const clock: Partial<VirtualClock> | undefined = options?.clock;
+  // Jest on Node 20 lacks the symbol, and compilers then look up this one.
+  const dispose = Symbol.asyncDispose ?? Symbol.for("Symbol.asyncDispose");
+  return { ...client.service(contract), [dispose]: () => clock?.runUntil?.(close()) ?? close() };
+}
+
+/** Tells a server from handlers, whose contract may also have methods with a server's names. */
+function isServer(served: object, { methods }: Service): boolean {
+  const names = ["listen", "attach", "handle", "drain"];
+  return names.every((name) => name in Object(served)) && !names.every((name) => name in methods);
+}
+
+function serve(contract: Service, handlers: object, options: ServerOptions, observer: Observer): Server {
+  if (options.observer !== undefined) {
+    throw new TypeError("testClient has no option observer. Pass it a server that has one, or use observeProcess");
+  }
+  const replyStore = options.replyStore ?? memoryReplyStore({ clock: options.clock });
+  return createServer({ ...options, replyStore, observer }).handle(contract, handlers as never);
+}
+
+/** An observer for both sides. It gives a caller's error the cause that the server has reported under its error id. */
+function linkCauses(): Observer {
+  const causes = new Map<string | undefined, unknown>();
+  return {
+    serverCall: () => ({ onError: (cause, id) => void causes.set(id, cause) }),
+    clientCall: () => ({
+      onEnd(_, error) {
+        const id = error && errorIdOf(error);
+        if (error !== undefined && causes.has(id)) error.cause = causes.get(id);
+      },
+    }),
+  };
+}
