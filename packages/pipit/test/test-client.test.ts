@@ -92,7 +92,7 @@ test("the clock and the limits apply to both sides, and disposal moves the clock
     { clock, limits: { maxMessageBytes: 6e6 } },
   );
   assert.equal((await clock.runUntil(shop.list(""))).length, large.length);
-  await clock.runUntil(assert.rejects(shop.buy("", { timeoutMs: 3_600_000 }), { code: "deadline_exceeded" }));
+  await clock.runUntil(assert.rejects(shop.buy("", { timeoutMs: 300_000 }), { code: "deadline_exceeded" }));
 });
 
 test("disposal does not wait for a handler that never ends", async () => {
