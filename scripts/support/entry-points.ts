@@ -7,6 +7,9 @@ import { publicPackages, root } from "../../tooling/repository.ts";
 /** The export conditions that omit code from a bundle (docs/bundles.md). */
 const ownConditions = ["pipit-no-default-transport", "pipit-json-only", "pipit-json-server"];
 
+/** Packages that add to another one. In `pipit`, which has both, they share its subpath. */
+const extended: Readonly<Record<string, string>> = { "registry-drivers": "registry", "reply-stores": "server" };
+
 /** The expected content of each derived file, by its path from the root. */
 export function derivedFiles(): Map<string, string> {
   const files = new Map<string, string>();
@@ -22,9 +25,10 @@ export function derivedFiles(): Map<string, string> {
   for (const { folder, entries } of siblings) {
     derive(folder, siblingFields);
     for (const entry of entries.filter((name) => !name.endsWith("/internal"))) {
-      const stem = entry.replace("@pipit/", "");
+      const stem = subpathOf(entry);
+      const path = `packages/pipit/src/${stem}.ts`;
       subpaths.set(`./${stem}`, stem);
-      files.set(`packages/pipit/src/${stem}.ts`, `export * from "${entry}";\n`);
+      files.set(path, `${files.get(path) ?? ""}export * from "${entry}";\n`);
     }
   }
   derive("packages/pipit", () => entryFields(subpaths, ".", "dist/modules"));
@@ -34,6 +38,12 @@ export function derivedFiles(): Map<string, string> {
     bundleDependencies: siblings.map(({ name }) => name),
   }));
   return files;
+}
+
+/** The subpath of `pipit` that exports a package's entry point: `@pipit/registry-drivers/etcd` → `registry/etcd`. */
+export function subpathOf(entry: string): string {
+  const [name = "", ...rest] = entry.split("/").slice(1);
+  return [extended[name] ?? name, ...rest].join("/");
 }
 
 function siblingFields(manifest: Manifest): object {

@@ -7,7 +7,7 @@ import { installPostgres } from "../../tooling/postgres.ts";
 import { root } from "../../tooling/repository.ts";
 import { run } from "../../tooling/run.ts";
 import { hashOf, installOnce } from "../../tooling/tools.ts";
-import { install as installRegistries } from "../../packages/registry/peers/servers/install.ts";
+import { install as installRegistries } from "../../packages/registry-drivers/peers/servers/install.ts";
 import { buildPackages, buildPrograms, programFiles } from "./build.ts";
 import { commits } from "./sources.ts";
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
-import { managementToken, startConsul } from "../../packages/registry/peers/servers/consul-server.ts";
-import { startEtcd } from "../../packages/registry/peers/servers/etcd-server.ts";
-import { startZooKeeper } from "../../packages/registry/peers/servers/zookeeper-server.ts";
-import { FakeNacos } from "../../packages/registry/test/remote/fake-nacos.ts";
+import { managementToken, startConsul } from "../../packages/registry-drivers/peers/servers/consul-server.ts";
+import { startEtcd } from "../../packages/registry-drivers/peers/servers/etcd-server.ts";
+import { startZooKeeper } from "../../packages/registry-drivers/peers/servers/zookeeper-server.ts";
+import { FakeNacos } from "../../packages/registry-drivers/test/remote/fake-nacos.ts";
 import { Releases } from "./releases.ts";
 import { pairs, peer, releasesSince } from "./sources.ts";
 

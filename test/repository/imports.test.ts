@@ -28,9 +28,10 @@ for (const { name, folder, dependencies, peers } of publicPackages()) {
   });
 }
 
-test("no package depends on the client, the server or pipit, except the command line and pipit itself", () => {
+test("no package depends on the client, the server or pipit, except the command line, the reply stores and pipit itself", () => {
   const top = ["@pipit/client", "@pipit/server", "pipit"];
-  for (const { name, dependencies } of publicPackages().filter(({ name }) => !["pipit", "@pipit/cli"].includes(name))) {
+  const above = ["pipit", "@pipit/cli", "@pipit/reply-stores"];
+  for (const { name, dependencies } of publicPackages().filter(({ name }) => !above.includes(name))) {
     assert.deepEqual(
       dependencies.filter((one) => top.includes(one)),
       [],

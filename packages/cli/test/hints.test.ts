@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { tcp } from "@pipit/transport-tcp";
 import { createServer } from "pipit";
 import { freePort } from "../../../tooling/free-port.ts";
-import { certificateFile } from "../../registry/peers/servers/certificates.ts";
+import { certificateFile } from "../../registry-drivers/peers/servers/certificates.ts";
 import { pipit } from "./pipit.ts";
 
 test("hints name flags, not options in code", async (t) => {

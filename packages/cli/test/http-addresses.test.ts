@@ -8,7 +8,7 @@ import { fileURLToPath } from "node:url";
 import { createServer, Health, Reflection } from "pipit";
 import { http, httpHandler } from "pipit/http";
 import { Admin, serveAdmin } from "pipit/server/admin";
-import { certificateFile } from "../../registry/peers/servers/certificates.ts";
+import { certificateFile } from "../../registry-drivers/peers/servers/certificates.ts";
 import { Calendar } from "./calendar.ts";
 import { pipit } from "./pipit.ts";
 

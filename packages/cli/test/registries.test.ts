@@ -4,7 +4,7 @@ import { createServer, gossipRegistry, service, string, struct, tcp, unary } fro
 import { grpc } from "pipit/grpc";
 import { parseProto } from "pipit/protobuf";
 import { nacosRegistry } from "pipit/registry/nacos";
-import { FakeNacos } from "../../registry/test/remote/fake-nacos.ts";
+import { FakeNacos } from "../../registry-drivers/test/remote/fake-nacos.ts";
 import { isRegistry, openRegistry, type RegistryOptions } from "../src/shell/registries.ts";
 import type { Terminal } from "../src/shell/terminal.ts";
 import { pipit } from "./pipit.ts";

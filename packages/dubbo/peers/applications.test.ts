@@ -3,7 +3,7 @@ import { TestRegistry, servedBy } from "./test-registry.ts"; // before everythin
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { openZooKeeper } from "@pipit/registry/internal";
+import { openZooKeeper } from "@pipit/registry-drivers/internal";
 import { JavaPeer } from "./java-peer.ts";
 import { host } from "./own-network.ts";
 import { leaseScene, removalSuite } from "../../registry/test/removal-suite.ts";

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { after, describe, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { dubbo } from "@pipit/dubbo";
-import { openZooKeeper } from "@pipit/registry/internal";
+import { openZooKeeper } from "@pipit/registry-drivers/internal";
 import {
   any,
   bool,

@@ -6,7 +6,7 @@ import { once } from "node:events";
 import { after, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { openZooKeeper } from "@pipit/registry/internal";
+import { openZooKeeper } from "@pipit/registry-drivers/internal";
 import { JavaPeer } from "./java-peer.ts";
 import { host } from "./own-network.ts";
 

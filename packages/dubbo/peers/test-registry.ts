@@ -5,7 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { dubbo } from "@pipit/dubbo";
 import { type DubboRegistryOptions, dubboRegistry } from "@pipit/dubbo/zookeeper";
 import { createClient, createServer, type PipitClient, type Registry, type Server } from "pipit";
-import { startZooKeeper, type ZooKeeperServer } from "../../registry/peers/servers/zookeeper-server.ts";
+import { startZooKeeper, type ZooKeeperServer } from "../../registry-drivers/peers/servers/zookeeper-server.ts";
 import { handlers, overloads, Users } from "./user-service.ts";
 
 /** A ZooKeeper for the tests of a file, and the ends in TypeScript that use it. */

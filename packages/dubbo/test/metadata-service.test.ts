@@ -4,9 +4,9 @@ import { any, string } from "@pipit/codec";
 import { service, unary } from "@pipit/core";
 import { dubbo } from "@pipit/dubbo";
 import { dubboNacosRegistry } from "@pipit/dubbo/nacos";
-import { nacosRegistry } from "@pipit/registry/nacos";
+import { nacosRegistry } from "@pipit/registry-drivers/nacos";
 import { createServer } from "@pipit/server";
-import { FakeNacos } from "../../registry/test/remote/fake-nacos.ts";
+import { FakeNacos } from "../../registry-drivers/test/remote/fake-nacos.ts";
 
 const MetadataService = service("org.apache.dubbo.metadata.MetadataService", { getMetadataInfo: unary(string, any) });
 const users = { name: "org.acme.Users", protocol: "tri" };

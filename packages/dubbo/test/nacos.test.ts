@@ -4,10 +4,10 @@ import { type TestContext, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type DubboNacosRegistryOptions, dubboNacosRegistry } from "@pipit/dubbo/nacos";
 import type { InstanceView, Registration, Registry } from "@pipit/registry";
-import { nacosRegistry } from "@pipit/registry/nacos";
+import { nacosRegistry } from "@pipit/registry-drivers/nacos";
 import { suiteService } from "../../registry/test/registry-suite.ts";
-import { FakeNacos } from "../../registry/test/remote/fake-nacos.ts";
-import { untilListed } from "../../registry/test/remote/reader-suite.ts";
+import { FakeNacos } from "../../registry-drivers/test/remote/fake-nacos.ts";
+import { untilListed } from "../../registry-drivers/test/remote/reader-suite.ts";
 import { leaseScene, removalSuite, stoppedClock, untilCalled } from "../../registry/test/removal-suite.ts";
 
 const timeout = 120_000;

@@ -1,7 +1,7 @@
 import { test } from "node:test";
 import { dubboRegistry } from "@pipit/dubbo/zookeeper";
-import { startFakeZooKeeper } from "../../registry/test/remote/fake-zookeeper.ts";
-import { untilListed } from "../../registry/test/remote/reader-suite.ts";
+import { startFakeZooKeeper } from "../../registry-drivers/test/remote/fake-zookeeper.ts";
+import { untilListed } from "../../registry-drivers/test/remote/reader-suite.ts";
 
 const service = "org.acme.Users";
 

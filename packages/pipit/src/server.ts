@@ -1,1 +1,2 @@
+export * from "@pipit/reply-stores";
 export * from "@pipit/server";

@@ -16,7 +16,7 @@ async function optionalFilesIn(names: string): Promise<string[]> {
   });
   const inputs = Object.values(metafile.outputs).flatMap((output) => Object.entries(output.inputs));
   const paths = inputs.filter(([, { bytesInOutput }]) => bytesInOutput > 0).map(([path]) => path);
-  return paths.flatMap((path) => /(?<=server\/src\/once\/)(?:database\/.*|step-key\.ts)/.exec(path) ?? []);
+  return paths.flatMap((path) => /(?<=reply-stores\/src\/).*|step-key\.ts/.exec(path) ?? []);
 }
 
 test("a server bundles databaseReplyStore and stepKey only if it uses them", async () => {

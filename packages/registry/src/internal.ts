@@ -1,17 +1,25 @@
 /// <reference types="node" preserve="true" />
-/** For Pipit packages that build on a registry server. Not public API: any release may change it. */
-export { type ConfigKey, NacosConfiguration } from "./nacos/configuration.ts";
-export { addressOf, type NacosInstance, type NacosNaming } from "./nacos/naming.ts";
-export { nacosServerOptionNames, type NacosServerOptions, openNacos } from "./nacos/open-client.ts";
-export { Removals } from "./nacos/removals.ts";
-export { checkRemoteOptions } from "./remote/options.ts";
-export { RecordList } from "./remote/record-list.ts";
-export { listServices, listUnder } from "./remote/remote-registry.ts";
-export type { ZooKeeperClient } from "./zookeeper/client.ts";
-export { hasCode, zooKeeperCodes } from "./zookeeper/connection.ts";
+/** For `@pipit/registry-drivers`. Not public API: any release may change it. */
+export { decodeInstance, encodeInstance } from "./gossip-shell/instance-record.ts";
+export { EmptyProtection, resolveEmptyProtection } from "./instances/empty-protection.ts";
+export { assertReachable, createInstance, withState } from "./instances/instance.ts";
 export {
-  type OpenedZooKeeper,
-  openZooKeeper,
-  type ZooKeeperServerOptions,
-  zooKeeperServerOptionNames,
-} from "./zookeeper/open-client.ts";
+  assertNewer,
+  createLease,
+  type LeaseEntry,
+  type LeasePort,
+  lostLeaseError,
+  viewOf,
+} from "./instances/lease.ts";
+export { limitWarning } from "./instances/limit-warning.ts";
+export { nameIn, type ServiceNames } from "./instances/service-names.ts";
+export { SnapshotHub } from "./instances/snapshot-hub.ts";
+export { ipVersion, isLocal, parseAddress } from "./support/address.ts";
+export { bindContext } from "./support/bind-context.ts";
+export { withDebugLog } from "./support/debug-log.ts";
+export { FrameReader } from "./support/frame-reader.ts";
+export { shuffle } from "./support/shuffle.ts";
+export { callWithTimeout, guardListener } from "./support/user-function.ts";
+export { builtin } from "./system/builtin.ts";
+export { afterReads, systemClock } from "./system/system-clock.ts";
+export { holdProcess } from "./system/system-hold.ts";

@@ -18,7 +18,10 @@ const Note = struct({
 const Notes = service("t.Notes", { get: unary(Note, Note), find: unary(Note, Note) });
 
 test("ProtoJSON has the zeros that the OpenAPI document requires, but only on a path of that document", async (t) => {
-  const server = createServer({ identify: () => undefined, publicMethods: [Notes] }).handle(Notes, { get: (note) => note, find: (note) => note });
+  const server = createServer({ identify: () => undefined, publicMethods: [Notes] }).handle(Notes, {
+    get: (note) => note,
+    find: (note) => note,
+  });
   t.after(() => server.close());
   const handler = httpHandler(server, { proto });
   const echo = async (name: string, note: object): Promise<unknown> => {

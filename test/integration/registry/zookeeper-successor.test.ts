@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { dubboRegistry } from "pipit/dubbo/zookeeper";
-import { startFakeZooKeeper } from "../../../packages/registry/test/remote/fake-zookeeper.ts";
+import { startFakeZooKeeper } from "../../../packages/registry-drivers/test/remote/fake-zookeeper.ts";
 
 test("a Dubbo provider that leaves late keeps the znode of its successor at the same address", async () => {
   using zooKeeper = await startFakeZooKeeper(false);

@@ -8,28 +8,28 @@ import { dubbo } from "@pipit/dubbo";
 import { dubboNacosRegistry } from "@pipit/dubbo/nacos";
 import { dubboRegistry } from "@pipit/dubbo/zookeeper";
 import { dnsRegistry, gossipRegistry, type GossipRegistryOptions, type Registry } from "@pipit/registry";
-import { consulRegistry } from "@pipit/registry/consul";
-import { etcdRegistry } from "@pipit/registry/etcd";
-import { kubernetesRegistry } from "@pipit/registry/kubernetes";
-import { nacosRegistry, type NacosRegistryOptions } from "@pipit/registry/nacos";
-import { zookeeperRegistry, type ZookeeperRegistryOptions } from "@pipit/registry/zookeeper";
+import { consulRegistry } from "@pipit/registry-drivers/consul";
+import { etcdRegistry } from "@pipit/registry-drivers/etcd";
+import { kubernetesRegistry } from "@pipit/registry-drivers/kubernetes";
+import { nacosRegistry, type NacosRegistryOptions } from "@pipit/registry-drivers/nacos";
+import { zookeeperRegistry, type ZookeeperRegistryOptions } from "@pipit/registry-drivers/zookeeper";
 import { any, createServer as createPipitServer, service as defineService, string, unary } from "pipit";
 import { freePort } from "../../../tooling/free-port.ts";
 import { eventually } from "../../../tooling/until.ts";
-import { clientTls } from "../../../packages/registry/peers/servers/certificates.ts";
+import { clientTls } from "../../../packages/registry-drivers/peers/servers/certificates.ts";
 import { answerQuery } from "../../../packages/registry/test/dns-server.ts";
 import { quickTiming } from "../../../packages/registry/test/gossip-nodes.ts";
-import { startFakeConsul } from "../../../packages/registry/test/remote/fake-consul.ts";
-import { startFakeEtcd } from "../../../packages/registry/test/remote/fake-etcd.ts";
-import { startFakeKubernetes } from "../../../packages/registry/test/remote/fake-kubernetes.ts";
-import { FakeNacos } from "../../../packages/registry/test/remote/fake-nacos.ts";
-import { startFakeZooKeeper } from "../../../packages/registry/test/remote/fake-zookeeper.ts";
+import { startFakeConsul } from "../../../packages/registry-drivers/test/remote/fake-consul.ts";
+import { startFakeEtcd } from "../../../packages/registry-drivers/test/remote/fake-etcd.ts";
+import { startFakeKubernetes } from "../../../packages/registry-drivers/test/remote/fake-kubernetes.ts";
+import { FakeNacos } from "../../../packages/registry-drivers/test/remote/fake-nacos.ts";
+import { startFakeZooKeeper } from "../../../packages/registry-drivers/test/remote/fake-zookeeper.ts";
 import {
   listenOnLoopback,
   type LoopbackServer,
   serverTls,
-} from "../../../packages/registry/test/remote/loopback-server.ts";
-import { untilListed } from "../../../packages/registry/test/remote/reader-suite.ts";
+} from "../../../packages/registry-drivers/test/remote/loopback-server.ts";
+import { untilListed } from "../../../packages/registry-drivers/test/remote/reader-suite.ts";
 import { gossipLife, type LifeOptions, type Open, readerLife, service, writerLife } from "./registry-lives.ts";
 import { polling, type ResetRow } from "./reset-table.ts";
 

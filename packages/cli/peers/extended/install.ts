@@ -1,1 +1,1 @@
-export { installNacos as install } from "../../../registry/peers/extended/nacos-server.ts";
+export { installNacos as install } from "../../../registry-drivers/peers/extended/nacos-server.ts";

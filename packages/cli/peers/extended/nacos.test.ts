@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { nacosRegistry } from "pipit/registry/nacos";
-import { startNacos } from "../../../registry/peers/extended/nacos-server.ts";
+import { startNacos } from "../../../registry-drivers/peers/extended/nacos-server.ts";
 import { pipit } from "../../test/pipit.ts";
 import { checkCommands, serveName } from "../../test/registry-commands.ts";
 

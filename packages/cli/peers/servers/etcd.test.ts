@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { after, test } from "node:test";
 import { createClient } from "pipit";
 import { grpc } from "pipit/grpc";
-import { startEtcd } from "../../../registry/peers/servers/etcd-server.ts";
+import { startEtcd } from "../../../registry-drivers/peers/servers/etcd-server.ts";
 import { generated } from "../../test/idl/generated.ts";
 import { modulesFolder } from "../modules-folder.ts";
 

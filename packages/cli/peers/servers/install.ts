@@ -2,8 +2,8 @@ import { join } from "node:path";
 import { run } from "../../../../tooling/run.ts";
 import { installOnce } from "../../../../tooling/tools.ts";
 import { install as installOpenTelemetry } from "../../../opentelemetry/peers/install.ts";
-import { install as installKubernetes } from "../../../registry/peers/kubernetes/install.ts";
-import { install as installRegistries } from "../../../registry/peers/servers/install.ts";
+import { install as installKubernetes } from "../../../registry-drivers/peers/kubernetes/install.ts";
+import { install as installRegistries } from "../../../registry-drivers/peers/servers/install.ts";
 
 /** Downloads a package of npm without its dependencies, and returns its folder. */
 async function unpacked(name: string, wanted: string): Promise<string> {

@@ -8,11 +8,11 @@ import { consulRegistry } from "pipit/registry/consul";
 import { etcdRegistry } from "pipit/registry/etcd";
 import { zookeeperRegistry } from "pipit/registry/zookeeper";
 import { freePort } from "../../../../tooling/free-port.ts";
-import { adminToken, createApiServer, KubernetesApi } from "../../../registry/peers/kubernetes/api-server.ts";
-import { certificateFile } from "../../../registry/peers/servers/certificates.ts";
-import { startConsul } from "../../../registry/peers/servers/consul-server.ts";
-import { startEtcd } from "../../../registry/peers/servers/etcd-server.ts";
-import { startZooKeeper } from "../../../registry/peers/servers/zookeeper-server.ts";
+import { adminToken, createApiServer, KubernetesApi } from "../../../registry-drivers/peers/kubernetes/api-server.ts";
+import { certificateFile } from "../../../registry-drivers/peers/servers/certificates.ts";
+import { startConsul } from "../../../registry-drivers/peers/servers/consul-server.ts";
+import { startEtcd } from "../../../registry-drivers/peers/servers/etcd-server.ts";
+import { startZooKeeper } from "../../../registry-drivers/peers/servers/zookeeper-server.ts";
 import { pipit } from "../../test/pipit.ts";
 import { checkCommands, serveName } from "../../test/registry-commands.ts";
 

@@ -7,7 +7,7 @@ import {
   type InstanceView,
   type Registry,
 } from "@pipit/registry";
-import type { RegistryTlsOptions, RemoteRegistryEvent } from "@pipit/registry/etcd";
+import type { RegistryTlsOptions, RemoteRegistryEvent } from "@pipit/registry-drivers/etcd";
 import { readSecret } from "./secrets.ts";
 import { UsageError, withUsageErrors } from "../support/usage-error.ts";
 import type { Terminal } from "./terminal.ts";
@@ -53,30 +53,30 @@ const schemes: Readonly<Record<string, (settings: Settings) => Promise<OpenRegis
     return { registry, services: async () => registry.services() };
   },
   async etcd({ parts, user, password, tls, allowPlaintext, prefix, onEvent }) {
-    const { etcdRegistry } = await import("@pipit/registry/etcd");
+    const { etcdRegistry } = await import("@pipit/registry-drivers/etcd");
     const endpoints = parts.map((part) => toUrl(part, tls));
     return remote(parts, () => etcdRegistry({ endpoints, user, password, tls, allowPlaintext, prefix, onEvent }));
   },
   async zookeeper({ parts, user, password, tls, allowPlaintext, prefix, onEvent }) {
-    const { zookeeperRegistry } = await import("@pipit/registry/zookeeper");
+    const { zookeeperRegistry } = await import("@pipit/registry-drivers/zookeeper");
     const options = { servers: parts, user, password, tls, allowPlaintext, root: prefix, onEvent };
     return remote(parts, () => zookeeperRegistry(options));
   },
   async consul({ parts, token, tls, allowPlaintext, onEvent }) {
-    const { consulRegistry } = await import("@pipit/registry/consul");
+    const { consulRegistry } = await import("@pipit/registry-drivers/consul");
     if (parts.length > 1) throw new UsageError("consul: takes the address of one agent");
     return renaming(parts, () =>
       consulRegistry({ agent: toUrl(parts.join(), tls), token, tls, allowPlaintext, onEvent }),
     );
   },
   async nacos({ parts, user, password, tls, allowPlaintext, prefix, loginUrl, onEvent }) {
-    const { nacosRegistry } = await import("@pipit/registry/nacos");
+    const { nacosRegistry } = await import("@pipit/registry-drivers/nacos");
     const [namespace, nacosGroup] = prefix?.split(/\/(.*)/s) ?? [];
     const options = { servers: parts, namespace, nacosGroup, user, password, tls, allowPlaintext, onEvent };
     return renaming(parts, () => nacosRegistry({ ...options, loginUrls: loginUrl?.split(",") }));
   },
   async kubernetes({ parts, apiServer: server, serviceLabel, token, tls, allowPlaintext, onEvent }) {
-    const { kubernetesRegistry } = await import("@pipit/registry/kubernetes");
+    const { kubernetesRegistry } = await import("@pipit/registry-drivers/kubernetes");
     const options = { server, namespace: server && "default", serviceLabel, token, tls, allowPlaintext, onEvent };
     const registry = withUsageErrors(() => kubernetesRegistry({ ...options, listsUnready: true }));
     return { registry, services: async () => parts, hasOwnNames: true };
@@ -117,7 +117,7 @@ export function parseRegistry(address: string): { readonly scheme: string; reado
 
 /** Opens a registry on servers. Its client moves to the next server after a failure, so each gets one try. */
 async function remote(servers: readonly string[], create: () => Registry): Promise<OpenRegistry> {
-  const { listServices } = await import("@pipit/registry/internal");
+  const { listServices } = await import("@pipit/registry-drivers/internal");
   const registry = withUsageErrors(create);
   const services = (tries = servers.length): Promise<readonly string[]> =>
     tries > 1 ? listServices(registry).catch(() => services(tries - 1)) : listServices(registry);
@@ -126,7 +126,7 @@ async function remote(servers: readonly string[], create: () => Registry): Promi
 
 /** Opens a registry whose servers may register under other names, by the option `names`. */
 async function renaming(servers: readonly string[], create: () => Registry): Promise<OpenRegistry> {
-  const { listUnder } = await import("@pipit/registry/internal");
+  const { listUnder } = await import("@pipit/registry-drivers/internal");
   const opened = await remote(servers, create);
   return { ...opened, listUnder: (name) => listUnder(opened.registry, name) };
 }

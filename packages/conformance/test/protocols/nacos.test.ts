@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { dubboRegistry } from "@pipit/dubbo/zookeeper";
 import { gossipRegistry } from "@pipit/registry";
-import { etcdRegistry } from "@pipit/registry/etcd";
-import { zookeeperRegistry } from "@pipit/registry/zookeeper";
+import { etcdRegistry } from "@pipit/registry-drivers/etcd";
+import { zookeeperRegistry } from "@pipit/registry-drivers/zookeeper";
 import { createClient } from "pipit";
 
 test("a nacos:// address is refused by name wherever an address is accepted", () => {

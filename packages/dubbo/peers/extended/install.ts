@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { run } from "../../../../tooling/run.ts";
 import { installOnce } from "../../../../tooling/tools.ts";
-import { installNacos } from "../../../registry/peers/extended/nacos-server.ts";
+import { installNacos } from "../../../registry-drivers/peers/extended/nacos-server.ts";
 import { install as installDubbo } from "../install.ts";
 
 const projectFile = fileURLToPath(new URL("pom.xml", import.meta.url));

@@ -14,7 +14,7 @@ import {
   nacosUser,
   slowLoginClock,
   startNacos,
-} from "../../../registry/peers/extended/nacos-server.ts";
+} from "../../../registry-drivers/peers/extended/nacos-server.ts";
 import { JavaPeer } from "../java-peer.ts";
 import { servedBy } from "../test-registry.ts";
 import { handlers, overloads, Users } from "../user-service.ts";

@@ -1,5 +1,5 @@
 import { getOrInsert } from "@pipit/core/internal";
-import type { WatchListener, RemoteEntry } from "@pipit/registry/driver";
+import type { WatchListener, RemoteEntry } from "@pipit/registry-drivers/driver";
 import type { Override } from "./override.ts";
 import { decodeProvider, type ConsumerSettings, filterReason } from "./provider-url.ts";
 

@@ -1,4 +1,4 @@
-import type { WatchListener } from "@pipit/registry/driver";
+import type { WatchListener } from "@pipit/registry-drivers/driver";
 import type { ApplicationInstance } from "./application-instance.ts";
 import type { Override } from "./override.ts";
 

@@ -1,7 +1,7 @@
 import { setMaxListeners } from "node:events";
 import { getOrInsert } from "@pipit/core/internal";
-import { RegistryRefusal, type WatchListener } from "@pipit/registry/driver";
-import { Removals } from "@pipit/registry/internal";
+import { RegistryRefusal, type WatchListener } from "@pipit/registry-drivers/driver";
+import { Removals } from "@pipit/registry-drivers/internal";
 import { applicationsIn } from "./application-instance.ts";
 import { ApplicationProviders, type ApplicationState } from "./application-providers.ts";
 import { DisabledProviders, type EnabledAddresses } from "./disabled-providers.ts";

@@ -1,1 +1,1 @@
-export * from "@pipit/registry/consul";
+export * from "@pipit/registry-drivers/consul";

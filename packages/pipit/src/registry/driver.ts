@@ -1,1 +1,1 @@
-export * from "@pipit/registry/driver";
+export * from "@pipit/registry-drivers/driver";

@@ -1,1 +1,1 @@
-export * from "@pipit/registry/etcd";
+export * from "@pipit/registry-drivers/etcd";

@@ -1,1 +1,1 @@
-export * from "@pipit/registry/kubernetes";
+export * from "@pipit/registry-drivers/kubernetes";

@@ -1,1 +1,1 @@
-export * from "@pipit/registry/nacos";
+export * from "@pipit/registry-drivers/nacos";

@@ -1,1 +1,1 @@
-export * from "@pipit/registry/zookeeper";
+export * from "@pipit/registry-drivers/zookeeper";

@@ -1,1 +1,1 @@
-export * from "@pipit/server/postgres";
+export * from "@pipit/reply-stores/postgres";

@@ -1,4 +1,4 @@
-// Tested in packages/server/src/once/database/stored-schemas.test.ts.
+// Tested in packages/reply-stores/src/database/stored-schemas.test.ts.
 import { type Codec, codecFromSchema } from "@pipit/codec";
 import { typeGraphOf } from "@pipit/codec/internal";
 import { decodeMessageBytes, encodeMessage, type Method, RpcError } from "@pipit/core";

@@ -1,4 +1,4 @@
-// Tested in packages/server/src/once/database/stored-schemas.test.ts.
+// Tested in packages/reply-stores/src/database/stored-schemas.test.ts.
 import type { FieldSchema, Schema } from "@pipit/codec";
 
 const numberType = /^([uif]\d+|u?int)$/;

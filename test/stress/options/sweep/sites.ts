@@ -11,7 +11,7 @@ import { nacosRegistry } from "pipit/registry/nacos";
 import { zookeeperRegistry } from "pipit/registry/zookeeper";
 import { loadThrift, thrift } from "pipit/thrift";
 import { udp } from "pipit/transport-udp";
-import { serverTls } from "../../../../packages/registry/test/remote/loopback-server.ts";
+import { serverTls } from "../../../../packages/registry-drivers/test/remote/loopback-server.ts";
 import type { Option } from "./table.ts";
 import type { Use } from "./trial.ts";
 import { balancing } from "./uses/balancers.ts";

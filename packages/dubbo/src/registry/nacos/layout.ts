@@ -1,5 +1,5 @@
-import { RegistryRefusal } from "@pipit/registry/driver";
-import type { ConfigKey, NacosConfiguration, NacosNaming } from "@pipit/registry/internal";
+import { RegistryRefusal } from "@pipit/registry-drivers/driver";
+import type { ConfigKey, NacosConfiguration, NacosNaming } from "@pipit/registry-drivers/internal";
 import type { ServiceSelector } from "../dubbo-url.ts";
 import type { ServiceSettings } from "../provider-options.ts";
 import { drainingCategory } from "../provider-url.ts";

@@ -1,5 +1,5 @@
-import { addressOf, type NacosInstance, RecordList } from "@pipit/registry/internal";
-import { RegistryRefusal } from "@pipit/registry/driver";
+import { addressOf, type NacosInstance, RecordList } from "@pipit/registry-drivers/internal";
+import { RegistryRefusal } from "@pipit/registry-drivers/driver";
 import { wildcard } from "../../calls/provider-target.ts";
 import { readInstance } from "../application-instance.ts";
 import { encodeUrl } from "../dubbo-url.ts";

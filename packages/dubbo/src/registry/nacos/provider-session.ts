@@ -1,5 +1,5 @@
-import type { EntrySession, RemoteEntry } from "@pipit/registry/driver";
-import type { NacosInstance } from "@pipit/registry/internal";
+import type { EntrySession, RemoteEntry } from "@pipit/registry-drivers/driver";
+import type { NacosInstance } from "@pipit/registry-drivers/internal";
 import { describeInstance, mappingWith } from "../application-instance.ts";
 import { mappedParameter } from "../disabled-providers.ts";
 import type { DubboUrl } from "../dubbo-url.ts";

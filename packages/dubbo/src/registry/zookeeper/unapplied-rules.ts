@@ -1,4 +1,4 @@
-import { hasCode, type ZooKeeperClient, zooKeeperCodes } from "@pipit/registry/internal";
+import { hasCode, type ZooKeeperClient, zooKeeperCodes } from "@pipit/registry-drivers/internal";
 import { decodeUrl, matchesSelector } from "../dubbo-url.ts";
 import { isActiveRule, unappliedPart, unappliedRuleError } from "../override.ts";
 import type { ServiceSettings } from "../provider-options.ts";

@@ -1,4 +1,4 @@
-import { hasCode, type ZooKeeperClient, zooKeeperCodes } from "@pipit/registry/internal";
+import { hasCode, type ZooKeeperClient, zooKeeperCodes } from "@pipit/registry-drivers/internal";
 import type { ApplicationInstance } from "../application-instance.ts";
 import { type Override, readOverrides } from "../override.ts";
 import type { ServiceSettings } from "../provider-options.ts";

@@ -10,7 +10,7 @@ import { thrift } from "pipit/thrift";
 import { thriftHttp } from "pipit/thrift/http";
 import { tcpStreams } from "pipit/transport-tcp";
 import { udp } from "pipit/transport-udp";
-import { listenOnLoopback } from "../../../../../packages/registry/test/remote/loopback-server.ts";
+import { listenOnLoopback } from "../../../../../packages/registry-drivers/test/remote/loopback-server.ts";
 import type { Trial } from "../trial.ts";
 import { codeOf, count, empty, idl, proto, Shop, Streams, Unary } from "./fixtures.ts";
 

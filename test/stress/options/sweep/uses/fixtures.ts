@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { isRpcError, oneway, serverStream, service, string, struct, unary } from "pipit";
 import { parseProto } from "pipit/protobuf";
 import { parseThrift } from "pipit/thrift";
-import { certificateFile } from "../../../../../packages/registry/peers/servers/certificates.ts";
+import { certificateFile } from "../../../../../packages/registry-drivers/peers/servers/certificates.ts";
 
 export const Text = struct({ text: string });
 export const empty = { text: "" };

@@ -9,12 +9,12 @@ import { etcdRegistry } from "pipit/registry/etcd";
 import { kubernetesRegistry } from "pipit/registry/kubernetes";
 import { nacosRegistry } from "pipit/registry/nacos";
 import { zookeeperRegistry } from "pipit/registry/zookeeper";
-import { startFakeConsul } from "../../../../../packages/registry/test/remote/fake-consul.ts";
-import { startFakeEtcd } from "../../../../../packages/registry/test/remote/fake-etcd.ts";
-import { startFakeKubernetes } from "../../../../../packages/registry/test/remote/fake-kubernetes.ts";
-import { FakeNacos } from "../../../../../packages/registry/test/remote/fake-nacos.ts";
-import { startFakeZooKeeper } from "../../../../../packages/registry/test/remote/fake-zookeeper.ts";
-import type { LoopbackServer } from "../../../../../packages/registry/test/remote/loopback-server.ts";
+import { startFakeConsul } from "../../../../../packages/registry-drivers/test/remote/fake-consul.ts";
+import { startFakeEtcd } from "../../../../../packages/registry-drivers/test/remote/fake-etcd.ts";
+import { startFakeKubernetes } from "../../../../../packages/registry-drivers/test/remote/fake-kubernetes.ts";
+import { FakeNacos } from "../../../../../packages/registry-drivers/test/remote/fake-nacos.ts";
+import { startFakeZooKeeper } from "../../../../../packages/registry-drivers/test/remote/fake-zookeeper.ts";
+import type { LoopbackServer } from "../../../../../packages/registry-drivers/test/remote/loopback-server.ts";
 import type { Trial, Use } from "../trial.ts";
 import { ca } from "./fixtures.ts";
 

@@ -1,8 +1,8 @@
 // Reply stores that answer a repeated call, or whose mock database shows how long they keep a reply.
 import { databaseReplyStore, memoryReplyStore, type ReplyStore } from "pipit/server";
 import { postgresReplyStore, transactionGuard } from "pipit/server/postgres";
-import { ModelDatabase } from "../../../../../packages/server/test/support/model-database.ts";
-import { scriptedPool } from "../../../../../packages/server/test/support/scripted-pool.ts";
+import { ModelDatabase } from "../../../../../packages/reply-stores/test/support/model-database.ts";
+import { scriptedPool } from "../../../../../packages/reply-stores/test/support/scripted-pool.ts";
 import type { Trial, Use } from "../trial.ts";
 import { calls } from "./calls.ts";
 

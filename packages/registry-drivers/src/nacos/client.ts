@@ -1,0 +1,155 @@
+import { getOrInsert } from "@pipit/core/internal";
+import { RegistryRefusal } from "../driver/index.ts";
+import type { TlsSettings } from "../remote/tls.ts";
+import type { Clock } from "@pipit/registry";
+import { hasNacosCode, NacosConnection, nacosCodes } from "./connection.ts";
+import type { NacosLogin } from "./login.ts";
+import type { Payload } from "./payload.ts";
+
+/** Options of {@link NacosClient}. */
+export interface NacosClientOptions {
+  /** The gRPC addresses of equivalent servers. */
+  readonly servers: readonly { readonly host: string; readonly port: number }[];
+  readonly tls: (() => Promise<TlsSettings>) | undefined;
+  readonly login: NacosLogin | undefined;
+  readonly clock: Clock;
+}
+
+/** Sends requests on one connection. They throw a `RegistryRefusal` if Nacos rejects the user or a parameter. */
+export interface NacosSession {
+  /** Resolves when the connection has closed. */
+  readonly ended: Promise<void>;
+  request<T>(type: string, fields: object): Promise<T>;
+  close(): void;
+}
+
+/** A subscription to a service or a configuration. */
+export interface Subscription {
+  /** Subscriptions with the same key share one at the server. */
+  readonly key: string;
+  /** Subscribes at the server, or unsubscribes after the last subscription with this key. */
+  set(session: NacosSession, isOn: boolean): Promise<void>;
+  /** Receives every request of the server. */
+  onPush(push: Payload, session: NacosSession): void | Promise<void>;
+}
+
+/** Holds the connection to a Nacos cluster. After it closes, the next use connects to the next server. */
+export class NacosClient {
+  readonly #options: NacosClientOptions;
+  /** The subscriptions on the current connection. */
+  readonly #subscribers = new Set<{ onPush(push: Payload): void; fail(reason: Error): void }>();
+  /** For each subscription key: the number of users, and the last change, which the next one must follow. */
+  readonly #shared = new Map<string, { users: number; change: Promise<unknown> }>();
+  #connection: NacosConnection | undefined;
+  #session: Promise<NacosSession> | undefined;
+  #attempts = 0;
+  #isClosed = false;
+
+  constructor(options: NacosClientOptions) {
+    this.#options = options;
+  }
+
+  /** Returns the current session, and connects if there is none. */
+  session(): Promise<NacosSession> {
+    this.#session ??= this.#connect().catch((error: unknown) => {
+      this.#session = undefined;
+      throw error;
+    });
+    return this.#session;
+  }
+
+  /** Keeps a subscription until `signal` aborts. Rejects if it fails or the connection closes. */
+  async subscribe(subscription: Subscription, signal: AbortSignal): Promise<void> {
+    const session = await this.session();
+    if (signal.aborted) return;
+    const shared = getOrInsert(this.#shared, subscription.key, () => ({ users: 0, change: Promise.resolve() }));
+    const set = (isOn: boolean): Promise<void> => {
+      const change = shared.change.then(() => subscription.set(session, isOn));
+      shared.change = change.catch(() => {});
+      return change;
+    };
+    shared.users++;
+    let end: () => void = () => {};
+    let fail: (error: unknown) => void = () => {};
+    const done = new Promise<void>((resolve, reject) => {
+      end = () => resolve();
+      fail = reject;
+    });
+    // Async, so that an exception fails the subscription as a rejection does.
+    const deliver = async (push: Payload): Promise<void> => subscription.onPush(push, session);
+    const onPush = (push: Payload): void => {
+      deliver(push).catch(fail);
+    };
+    const subscriber = { onPush, fail };
+    this.#subscribers.add(subscriber);
+    signal.addEventListener("abort", end);
+    set(true).catch(fail);
+    try {
+      await done;
+    } finally {
+      signal.removeEventListener("abort", end);
+      this.#subscribers.delete(subscriber);
+      if (--shared.users === 0) {
+        void set(false).catch(() => {});
+        const last = shared.change;
+        void last.then(() => shared.change === last && this.#shared.delete(subscription.key));
+      }
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#connection?.close();
+    this.#options.login?.close();
+  }
+
+  /** Logs in, and tries each server once. */
+  async #connect(): Promise<NacosSession> {
+    const { servers, clock } = this.#options;
+    await this.#options.login?.token();
+    const onPush = (push: Payload): void => this.#subscribers.forEach((subscriber) => subscriber.onPush(push));
+    for (let left = servers.length - 1; ; left--) {
+      const turn = Math.floor(this.#attempts / servers.length);
+      const server = servers[this.#attempts++ % servers.length] as (typeof servers)[number];
+      const tls = await this.#options.tls?.();
+      if (this.#isClosed) throw new Error("The registry was closed");
+      const connection = new NacosConnection({ ...server, turn, tls, clock, onPush });
+      this.#connection = connection;
+      try {
+        await connection.setUp();
+      } catch (error) {
+        connection.close();
+        if (left === 0) throw error;
+        continue;
+      }
+      return {
+        ended: connection.ended.then((reason) => {
+          this.#session = undefined;
+          for (const { fail } of this.#subscribers) fail(reason);
+        }),
+        request: (type, fields) => this.#request(connection, type, fields),
+        close: () => connection.close(),
+      };
+    }
+  }
+
+  async #request<T>(connection: NacosConnection, type: string, fields: object): Promise<T> {
+    const { login } = this.#options;
+    try {
+      const token = await login?.token();
+      return await connection.request<T>(type, fields, token).catch(async (error: unknown) => {
+        if (login === undefined || !hasNacosCode(error, nacosCodes.forbidden)) throw error;
+        return connection.request<T>(type, fields, await login.token(token));
+      });
+    } catch (error) {
+      if (hasNacosCode(error, nacosCodes.notSetUp)) connection.close(error);
+      throw isRefusal(error) ? new RegistryRefusal((error as Error).message, { cause: error }) : error;
+    }
+  }
+}
+
+function isRefusal(error: unknown): boolean {
+  // Alibaba's server uses the same code for reading a document during a write, which succeeds when it is retried.
+  if (hasNacosCode(error, nacosCodes.invalidParameter)) return !error.message.includes("being modified");
+  return hasNacosCode(error, nacosCodes.forbidden);
+}

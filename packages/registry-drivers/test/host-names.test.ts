@@ -1,0 +1,62 @@
+import assert from "node:assert/strict";
+import dns from "node:dns";
+import { once } from "node:events";
+import { createServer } from "node:net";
+import { type TestContext, test } from "node:test";
+import { setTimeout } from "node:timers/promises";
+import { createServer as createTlsServer } from "node:tls";
+import { nacosRegistry } from "../src/nacos/index.ts";
+import { zookeeperRegistry } from "../src/zookeeper/index.ts";
+import { fakeClock } from "../../registry/test/fake-clock.ts";
+import { listenOnLoopback } from "./remote/loopback-server.ts";
+
+const skip = process.platform === "darwin" && "macOS has one loopback address";
+
+for (const [name, open, portOffset] of [
+  ["ZooKeeper", zookeeperRegistry, 0],
+  ["Nacos", nacosRegistry, 1000],
+] as const) {
+  test(`${name} tries a host's next address if the first accepts connections and closes them`, { skip }, async (t) => {
+    using first = await listenOnLoopback(createServer((socket) => socket.once("data", () => socket.destroy())));
+    const second = createServer((socket) => socket.destroy());
+    const onConnection = t.mock.fn();
+    await once(second.on("connection", onConnection).listen(first.port, "127.0.0.2"), "listening");
+    t.after(() => second.close());
+    resolveTo(t, ["127.0.0.1", "127.0.0.2"]);
+    const clock = fakeClock();
+    const registry = open({ servers: [`registry.test:${first.port - portOffset}`], clock, onEvent() {} });
+    void registry.watch("quotes")[Symbol.asyncIterator]().next();
+    for (let step = 0; step < 500 && onConnection.mock.callCount() === 0; step++) {
+      await setTimeout(5);
+      await clock.advance(500);
+    }
+    await registry.close();
+    assert.ok(onConnection.mock.callCount() > 0);
+  });
+}
+
+test("ZooKeeper's TLS handshake names the host, unless it is no valid SNI name or serverName is set", async (t) => {
+  const names = new Set<string>();
+  using server = await listenOnLoopback(
+    createTlsServer({
+      SNICallback(name, done) {
+        names.add(name);
+        done(new Error("no certificate"));
+      },
+    }),
+  );
+  resolveTo(t, ["127.0.0.1"]);
+  for (const [host, serverName] of [["a.test"], ["127.0.0.1"], ["d.test."], ["zoo_1"], ["b.test", "c.test"]]) {
+    const registry = zookeeperRegistry({ servers: [`${host}:${server.port}`], tls: { serverName }, onEvent() {} });
+    await assert.rejects(registry.list("quotes"));
+    await registry.close();
+  }
+  assert.deepEqual([...names], ["a.test", "c.test"]);
+});
+
+function resolveTo(t: TestContext, addresses: string[]): void {
+  const found = addresses.map((address) => ({ address, family: 4 }));
+  t.mock.method(dns, "lookup", (_host: string, _options: object, done: (error: null, found: object) => void) =>
+    setImmediate(done, null, found),
+  );
+}
