@@ -2,7 +2,7 @@
 import type { ZodSchema } from "@pipit/codec/internal";
 import type { ValidatorSchema } from "../messages/validator-schema.ts";
 import type { Finding } from "./finding.ts";
-import { renumberedValue } from "./risks.ts";
+import { renamedNumber, renumberedValue, without } from "./risks.ts";
 import type { MessageSnapshot, NumericEnum } from "./snapshot.ts";
 
 /** Holds an enum's members during a conversion. It is never stored. */
@@ -24,18 +24,23 @@ export function numericEnumsOf(part: ValidatorSchema): NumericEnum[] {
 }
 
 /**
- * Warns of each member that has different numbers in two versions of a message.
+ * Warns of each member that has different numbers in two versions of a message, or else of each number that has
+ * different names.
  *
- * It may miss an enum after `.pipe()`, in a map or set, or in a schema that a message uses twice and that is recursive
- * or has an `id`.
+ * It may miss an enum in a schema that a message uses twice, and that is recursive or has an `id`.
  */
 export function compareNumericEnums(written: MessageSnapshot, read: MessageSnapshot, root: string): Finding[] {
   return Object.entries(written.numericEnums ?? {}).flatMap(([path, writtenEnums]) => {
     const readEnums = read.numericEnums?.[path] ?? [];
     const names = new Set(writtenEnums.flatMap((members) => Object.keys(members)));
-    return [...names]
-      .filter((name) => isRenumbered(numbersOf(name, writtenEnums), numbersOf(name, readEnums)))
-      .map((name) => renumberedValue(root + path.slice(1), name));
+    const renumbered = [...names].filter((name) =>
+      isRenumbered(numbersOf(name, writtenEnums), numbersOf(name, readEnums)),
+    );
+    const at = root + path.slice(1);
+    if (renumbered.length > 0) return renumbered.map((name) => renumberedValue(at, name));
+    return [...new Set(writtenEnums.flatMap((members) => Object.values(members)))]
+      .filter((number) => isRenamed(namesOf(number, writtenEnums), namesOf(number, readEnums)))
+      .map((number) => renamedNumber(at, number));
   });
 }
 
@@ -47,6 +52,15 @@ function isRenumbered(written: readonly number[], read: readonly number[]): bool
   const isLost = (number: number): boolean => countOf(number, written) > countOf(number, read);
   const isGained = (number: number): boolean => countOf(number, read) > countOf(number, written);
   return [...new Set(written)].some(isLost) && read.some(isGained);
+}
+
+/** Whether a number has lost one name and gained another. An alias that only comes or goes renames nothing. */
+function isRenamed(written: readonly string[], read: readonly string[]): boolean {
+  return without(written, read).length > 0 && without(read, written).length > 0;
+}
+
+function namesOf(number: number, enums: readonly NumericEnum[]): string[] {
+  return enums.flatMap((members) => Object.keys(members).filter((name) => members[name] === number));
 }
 
 function countOf(number: number, numbers: readonly number[]): number {

@@ -71,7 +71,6 @@ function changeLimits(
     "what a catch makes of an absent value": library === "zod" && sent === undefined && hasCatch(read) && mayCatch,
     "whether a struct's empty list or map arrives as absent or null":
       library !== "zod" && arrivedEmpty && isEmpty(sent),
-    "the default of a reply's removed list or map": !isRequest && isUnwritten === true && arrivedEmpty,
   };
 }
 

@@ -51,10 +51,20 @@ test("a moved member of a numeric enum fails the check, wherever the enum is", (
     assert.deepEqual(renumbered(place(state), place(swapped)), ["Open", "Paid"], String(place));
 });
 
-test("a numeric enum may gain or rename members, if the others keep their numbers", () => {
-  const harmless = [enumOf("Open", "Paid", "Sent"), enumOf("Open", "toString"), z.enum({ Paid: 1, Open: 0, Done: 1 })];
+test("a numeric enum may gain members and aliases, if the others keep their numbers", () => {
+  const harmless = [
+    enumOf("Open", "Paid", "Sent"),
+    enumOf("Open", "Paid", "toString"),
+    z.enum({ Paid: 1, Open: 0, Done: 1 }),
+  ];
   for (const now of harmless) assert.deepEqual(renumbered(request(state), request(now)), []);
   assert.deepEqual(renumbered(request(state), request(enumOf("Open", "Held", "Paid"))), ["Paid"]);
+});
+
+test("a number of a numeric enum must not get another name", () => {
+  for (const place of [request, (type: z.ZodType): Method => unary(string, type)]) {
+    assert.match(renumbered(place(state), place(enumOf("Open", "Refunded"))).join(), /^the number 1 has another name/);
+  }
 });
 
 test("the enum of another case of a union neither hides nor causes a finding", () => {

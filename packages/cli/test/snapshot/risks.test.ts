@@ -152,13 +152,18 @@ test("a once request's new default warns of retries through a gateway, unless ol
   assert.deepEqual([warns(z.object({})), warns(field(text))], [true, false]);
 });
 
-test("a reply's removed field with a default warns that old clients get the default", () => {
+test("a reply's removed field fails the check only if old clients would get its default", () => {
   const versions = [
     [field(text.default("a")), z.object({})],
     [p.struct({ a: p.optional(p.u8, { default: 0 }) }), p.struct({})],
   ] as const;
   for (const [old, now] of versions)
-    assert.equal(findingsOf(reply(old), reply(now))[0]?.text, "was removed, so old clients always get its default");
+    assert.match(
+      failureLines(reply(old), reply(now)).join(),
+      /reply\.a: was removed, so old clients always get its default/,
+    );
+  assert.deepEqual(failureLines(reply(field(text.optional())), reply(z.object({}))), []);
+  assert.deepEqual(failureLines(request(field(text.default("a"))), request(z.object({}))), []);
 });
 
 test("the harmful edits that are known to pass the check are among its printed limits", () => {
@@ -167,9 +172,7 @@ test("the harmful edits that are known to pass the check are among its printed l
   const union = (a: z.ZodType, b: z.ZodType) => either(tagged("a").extend({ v: a }), tagged("b").extend({ v: b }));
   const edits = [
     [/moves to another object/, request, z.object({ zip, a: z.object({}) }), field(z.object({ zip }))],
-    [/removed field that has a default/, reply, field(text.default("a")), z.object({})],
     [/numeric enums other than z.enum/, request, field(z.literal([0, 1])), field(z.literal([0, 1, 2]))],
-    [/new name for an enum's number/, request, field(z.enum({ paid: 0 })), field(z.enum({ refunded: 0 }))],
     [/between a union's cases/, request, union(text.trim(), text), union(text, text.trim())],
     [/schema with an id/, request, z.object({ a: address, b: field(text) }), z.object({ a: address, b: address })],
     [/schema with an id/, request, z.object({ b: field(text) }), z.object({ a: address.optional(), b: address })],
