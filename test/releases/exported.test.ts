@@ -52,6 +52,7 @@ function testExportedFiles(release: Release, contract: string, protoFlags: reado
   const pipit = commandFor(`${contract}.js`);
   const [snapshot, proto] = [`${contract}-${release}.json`, `${contract}-${release}.proto`];
   const original = join(releases.folder(release), proto);
+  const anew = join(project, `new-${proto}`);
 
   before(async () => {
     for (const file of [snapshot, proto]) {
@@ -67,19 +68,34 @@ function testExportedFiles(release: Release, contract: string, protoFlags: reado
     for (const file of [snapshot, proto]) await succeeds(pipit("today", ["check", file, "--against", "HEAD"]));
   });
 
-  test("today's export writes the same .proto, over the earlier file and anew", async () => {
-    for (const file of [proto, `new-${proto}`]) {
-      await succeeds(pipit("today", ["export", file, ...protoFlags]));
-      assert.equal(readFileSync(join(project, file), "utf8"), readFileSync(original, "utf8"));
-    }
+  test("today's export leaves the earlier .proto unchanged, and a new one differs only in presence", async () => {
+    for (const file of [proto, anew]) await succeeds(pipit("today", ["export", file, ...protoFlags]));
+    const text = readFileSync(original, "utf8");
+    assert.equal(readFileSync(join(project, proto), "utf8"), text);
+    assert.equal(readFileSync(anew, "utf8").replaceAll("optional ", ""), text.replaceAll("optional ", ""));
   });
 
-  return { pipit, snapshot, proto, original };
+  test("today's new snapshot has no changes since the earlier one", async () => {
+    await succeeds(pipit("today", ["export", snapshot]));
+    await succeeds(pipit("today", ["check", snapshot, "--against", "HEAD"]));
+  });
+
+  if (release === peer) {
+    test(`the check of ${peer} accepts today's new files, and its export leaves the .proto unchanged`, async () => {
+      const text = readFileSync(anew, "utf8");
+      assert.notEqual(text, readFileSync(original, "utf8"));
+      for (const file of [anew, join(project, snapshot)]) await succeeds(pipit(peer, ["check", file]));
+      await succeeds(pipit(peer, ["export", anew, ...protoFlags]));
+      assert.equal(readFileSync(anew, "utf8"), text);
+    });
+  }
+
+  return { pipit, snapshot, proto, original, anew };
 }
 
 for (const release of earlier) {
   describe(`the files that ${release} exported`, () => {
-    const { pipit, snapshot, original } = testExportedFiles(release, "exported-api");
+    const { pipit, snapshot, original, anew } = testExportedFiles(release, "exported-api");
 
     test("today's check finds a change that breaks the clients of the snapshot", async () => {
       const change = { MAX_NAME: "20" };
@@ -103,14 +119,16 @@ for (const release of earlier) {
         sizes: [{ label: "" }],
         query: { name: "Tee 🐦", limit: 20, sort: "Price", note: null, tags: ["green"] },
       };
-      assert.deepEqual(await callEachOther(release, "exported", original), [product, product]);
+      for (const file of release === peer ? [original, anew] : [original]) {
+        assert.deepEqual(await callEachOther(release, "exported", file), [product, product]);
+      }
     });
   });
 }
 
 for (const release of releasesSince("1.4")) {
   describe(`the files with marks that ${release} exported`, () => {
-    const { original } = testExportedFiles(release, "marked-api");
+    const { original, anew } = testExportedFiles(release, "marked-api");
 
     test("the .proto has every kind of mark", () => {
       assert.deepEqual(
@@ -125,7 +143,9 @@ for (const release of releasesSince("1.4")) {
 
     test("processes keep null, absent and empty values apart over gRPC", async () => {
       const expected = { requests: patches, replies: patches, titles: [null, [], ["", "Tee 🐦"]], reset: "undefined" };
-      assert.deepEqual(await callEachOther(release, "marked", original), [expected, expected]);
+      for (const file of release === peer ? [original, anew] : [original]) {
+        assert.deepEqual(await callEachOther(release, "marked", file), [expected, expected]);
+      }
     });
   });
 }
@@ -181,4 +201,22 @@ for (const release of earlier) {
 
 test(`the check of ${peer} accepts today's snapshot of numeric enums`, async () => {
   await succeeds(numbered(peer, (await publishNumbered("today")).check));
+});
+
+test(`a snapshot of ${peer} without inner schemas has no false change, and ${peer} reads one with them`, async () => {
+  const pipit = commandFor("piped-api.js");
+  const snapshot = join(project, "piped-api.json");
+  const check = ["check", snapshot, "--against", "HEAD", "--strict"] as const;
+  await git("init");
+  for (const exporter of [peer, "today"] as const) {
+    await succeeds(pipit(exporter, ["export", snapshot]));
+    assert.equal(readFileSync(snapshot, "utf8").includes('"innerSchemas"'), exporter === "today");
+    if (exporter === "today") await succeeds(pipit("today", check));
+    await git("add", snapshot);
+    await git("commit", "--no-verify", "--message", exporter);
+    for (const release of [peer, "today"] as const) await succeeds(pipit(release, check));
+  }
+  const { ok, output } = await pipit("today", check, { MAX_PAGE: "5" });
+  assert.match(output, /breaking: earlier\.Search\/find request\.page\(pipe 1\): server requires maximum 5/u);
+  assert.equal(ok, false);
 });

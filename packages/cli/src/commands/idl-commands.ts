@@ -73,7 +73,9 @@ export async function checkFile(
     against === undefined ? undefined : judgeChanges({ contract, module, path, matches, against }, options);
   const passes = matches && changes?.passes !== false;
   for (const line of [...mismatches, ...(changes?.lines ?? [])]) await terminal.print(line);
-  const unverified = format.unverified(module, path, readIfThere);
+  // Without a revision, the file may be a third party's, of whose services the contracts use only some.
+  const uncovered = against === undefined ? format.uncovered(module, path, readIfThere) : [];
+  const unverified = [...uncovered, ...format.unverified(module, path, readIfThere)];
   for (const line of unverified) await terminal.print(`Not verified: ${line}`);
   const reservation = unverified.length === 0 ? "" : ", as far as it was verified";
   if (passes) await terminal.print(`${basename(contract)} matches ${path}${reservation}`);
@@ -121,8 +123,9 @@ function judgeChanges(
   const isBroken = breaks.some(isOpen);
   const permanent = risksSince(readIfThere);
   const asRisk = (text: string): IdlFinding => ({ text, kind: permanent.includes(text) ? "always" : "strict" });
+  const uncovered = format.uncovered(module, path, readIfThere).map((text): IdlFinding => ({ text, kind: "always" }));
   // Risks are listed also beside a break, so that one command can accept everything.
-  const findings = [...breaks, ...risksSince(readOld).map(asRisk)];
+  const findings = [...breaks, ...risksSince(readOld).map(asRisk), ...uncovered];
   const failures = findings.filter(isOpen);
   const lines = [
     ...findings.filter(isAccepted).map(({ text }) => `accepted: ${text}`),

@@ -30,7 +30,7 @@ export interface ExportedFile {
 }
 
 /** An export in progress: its input, the pending edits, and the warnings and errors so far. */
-export interface Draft extends ContractModule, ContractPackage, ExportOptions {
+export interface Draft extends ContractModule, Pick<ContractPackage, "packageName">, ExportOptions {
   /** The content of the file before the edits, with `\n` line endings. */
   readonly text: string;
   readonly edits: TextEdits;
@@ -65,10 +65,10 @@ export function exportContracts<Idl>(
   parse: (text: string) => Idl,
   { servicePrefix = false }: ExportOptions = {},
 ): ExportedFile {
-  const { packageName, contracts } = contractsIn(old === undefined ? undefined : parse(old), all);
+  const { packageName, contracts, skipped } = contractsIn(old === undefined ? undefined : parse(old), all);
   const { text, lineEnd } = normalizeLineEnds(old ?? emptyFile(packageName));
   const edits = new TextEdits(text);
-  const draft: Draft = { packageName, contracts, names, servicePrefix, text, edits, notes: [], problems: [] };
+  const draft: Draft = { packageName, contracts, names, servicePrefix, text, edits, notes: [...skipped], problems: [] };
   const written = write(draft, parse(text));
   const { notes, problems } = draft;
   if (problems.length === 0) {

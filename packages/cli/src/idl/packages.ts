@@ -4,6 +4,8 @@ import type { Service } from "@pipit/core";
 export interface ContractPackage {
   readonly packageName: string;
   readonly contracts: readonly Service[];
+  /** A line for each contract that does not belong in the file. */
+  readonly skipped: readonly string[];
 }
 
 /**
@@ -27,7 +29,10 @@ export function selectContracts(
   }
   const packageName = file?.package ?? packages[0] ?? "";
   const contracts = all.filter((contract) => isDeclared(contract) || packageOf(contract) === packageName);
-  if (contracts.length > 0) return { packageName, contracts };
+  const skipped = all
+    .filter((contract) => !contracts.includes(contract))
+    .map(({ name }) => `${name}: was skipped, because the file's ${term} is "${packageName}"`);
+  if (contracts.length > 0) return { packageName, contracts, skipped };
   throw new Error(`${file?.path} declares ${term} "${packageName}", but the contracts use ${names}`);
 }
 

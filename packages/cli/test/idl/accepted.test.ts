@@ -110,6 +110,8 @@ for (const [name, subject, id, renumberedId] of [
 
 test("a lost zero that every revision shows stays accepted, unlike later changes of its field", async (t) => {
   const { publish, commit, check, edit, accept } = await project(t, "api.proto");
+  edit("optional int32 id", "int32 id");
+  commit();
   await publish(`id: p.optional(p.i32), ${optional("note")}`);
   await accept();
   commit();
@@ -119,7 +121,8 @@ test("a lost zero that every revision shows stays accepted, unlike later changes
 });
 
 test("no earlier acceptance of a field hides its lost zero", async (t) => {
-  const { run, publish, commit, check } = await project(t, "api.proto");
+  const { run, publish, commit, check, edit } = await project(t, "api.proto");
+  edit("optional int32 id", "int32 id");
   await run(0, "export", "--accept", "shop.Order.id", "--accept", "strict:shop.Order.id");
   commit();
   await publish(`id: p.optional(p.i32), ${optional("note")}`);

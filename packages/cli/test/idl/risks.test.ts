@@ -4,7 +4,6 @@ import { test } from "node:test";
 import type { MessageSource, Method } from "@pipit/core";
 import * as p from "pipit";
 import * as z from "zod";
-import { notJudgedInIdl } from "../../src/commands/not-judged.ts";
 import type { IdlFormat } from "../../src/idl/format.ts";
 import { protoFormat } from "../../src/idl/proto/proto-format.ts";
 import { thriftFormat } from "../../src/idl/thrift/thrift-format.ts";
@@ -87,14 +86,17 @@ for (const format of [protoFormat, thriftFormat]) {
   });
 }
 
-test("a request's zero is lost once its field is optional or nullable, unless it is implicit", () => {
-  const old = request(p.struct({ stock: p.u32 }));
+test("a request's zero without presence is lost once its field is optional or nullable, unless it is implicit", () => {
+  const old = exported(protoFormat, request(p.struct({ stock: p.implicit(p.u32) })));
+  const risks = (stock: p.Codec<number | null> | p.OptionalField<typeof p.u32>): string => {
+    const methods = request(p.struct({ stock }));
+    return risksOfFile(protoFormat, methods, old, protoFormat.exportFile(moduleOf(methods), "api", reader(old)).text);
+  };
   for (const stock of [p.optional(p.u32), p.nullable(p.u32)])
-    assert.match(
-      risksOf(protoFormat, old, request(p.struct({ stock }))),
-      /^RunRequest.stock = 1: .*zero.*implicit\(\)/,
-    );
-  assert.equal(risksOf(protoFormat, old, request(p.struct({ stock: p.implicit(p.u32) }))), "");
+    assert.match(risks(stock), /^RunRequest.stock = 1: .*zero.*implicit\(\)/);
+  assert.equal(risksOfFile(protoFormat, request(p.struct({ stock: p.implicit(p.u32) })), old, old), "");
+  const versions = [p.struct({ stock: p.u32 }), p.struct({ stock: p.optional(p.u32) })].map(request);
+  assert.equal(risksOf(protoFormat, ...versions), "");
 });
 
 test("a new method may send a message that old clients only read", () => {
@@ -149,9 +151,12 @@ test("a Thrift exception must keep its id, and no other may take it", () => {
   assert.equal(risksOf(thriftFormat, old, throwing("late", "paid", "gone")), "");
 });
 
-test("a validator's field that is made optional by hand is printed as not judged", () => {
-  const old = exported(protoFormat, request(z.object({ n: z.number() })));
-  const now = old.replace("double n", "optional double n");
-  assert.equal(risksOfFile(protoFormat, request(z.object({ n: z.number().default(5) })), old, now), "");
-  assert.match(notJudgedInIdl("Protobuf"), /made optional by hand/);
+test("writing optional before a request's field is a risk, unless its zero is invalid or the default", () => {
+  const now = exported(protoFormat, request(z.object({ n: z.number() })));
+  const old = now.replace("optional double n", "double n");
+  const risks = (n: z.ZodType): string => risksOfFile(protoFormat, request(z.object({ n })), old, now);
+  for (const n of [z.number(), z.number().optional(), z.number().default(5)]) {
+    assert.match(risks(n), /^RunRequest.n = 1: old clients do not send its zero value.*arrives as absent/);
+  }
+  for (const n of [z.number().positive(), z.number().default(0)]) assert.equal(risks(n), "");
 });

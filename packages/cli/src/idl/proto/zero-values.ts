@@ -8,14 +8,8 @@ type Zero = string | 0 | false;
 /** The value that a validator gets for an absent scalar or enum field without presence. Empty bytes are `""`. */
 export function zeroOf({ type }: ProtoField): Zero {
   if (typeof type === "object") return type.kind === "enum" ? (choicesOf(type)[0] as string) : "";
-  return zeroOfType(type);
-}
-
-/** The same for a type in `.proto` syntax: a scalar, or the name of an enum that the export declares. */
-export function zeroOfType(type: string): Zero {
   if (type === "bool") return false;
-  if (type === "string" || type === "bytes") return "";
-  return /^(?:double|float|[us]?(?:int|fixed)(?:32|64))$/.test(type) ? 0 : "unspecified";
+  return type === "string" || type === "bytes" ? "" : 0;
 }
 
 /** Whether an absent value gives the same result as `zero`. */

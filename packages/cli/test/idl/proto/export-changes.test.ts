@@ -14,6 +14,9 @@ const exported = (contract: Service, old?: string, named?: object) =>
   protoFormat.exportFile(moduleOf(contract, named), "a.proto", reader(old));
 const mismatches = (contract: Service, text: string) =>
   protoFormat.mismatches(moduleOf(contract), "a.proto", reader(text));
+/** Removes the presence of the field `name`, which a required field of a deployed file may lack. */
+const withoutPresence = (text: string, name = "x"): string =>
+  text.replace(new RegExp(`optional (\\w+ ${name} =)`), "$1");
 const edited = (old: z.ZodType, now: z.ZodType) => exported(contractOf(now), exported(contractOf(old)).text);
 
 test("a field does not become optional if its zero value is valid, until the user writes optional", () => {
@@ -30,12 +33,12 @@ test("a field does not become optional if its zero value is valid, until the use
     [z.enum(["", "A"]), (old) => old.optional()],
   ];
   for (const [i, [old, edit]] of cases.entries()) {
-    const [{ text }, contract] = [exported(contractOf(old)), contractOf(edit(old))];
+    const [text, contract] = [withoutPresence(exported(contractOf(old)).text), contractOf(edit(old))];
     assert.match(exported(contract, text).problems.join(), /^PutRequest\.x cannot become optional.+write "optional"/);
     const byHand = text.replace(/\w+ x = 1/, "optional $&");
     assert.deepEqual([exported(contract, byHand).problems, mismatches(contract, byHand)], [[], []], `case ${i}`);
   }
-  const stale = exported(contractOf(z.boolean())).text;
+  const stale = withoutPresence(exported(contractOf(z.boolean())).text);
   assert.match(mismatches(contractOf(z.boolean().default(true)), stale).join(), /absent value arrives as zero/);
 });
 
@@ -58,8 +61,13 @@ test("a field becomes optional if its zero value is the default, or invalid", ()
     z.enum(["a", "b"]),
   ].map((x) => x.optional());
   for (const [i, x] of [...withDefaults, ...withoutZero].entries()) {
-    const { text, problems } = edited(x.unwrap(), x);
-    assert.deepEqual(problems, [], `case ${i}`);
+    const old = withoutPresence(exported(contractOf(x.unwrap())).text);
+    const { text, problems } = exported(contractOf(x), old);
+    assert.deepEqual(
+      [...problems, ...protoFormat.risks(moduleOf(contractOf(x)), "a.proto", reader(text), reader(old))],
+      [],
+      `case ${i}`,
+    );
     assert.match(text, /optional \w+ x = 1/);
   }
 });
@@ -73,7 +81,7 @@ test("a shared message gets presence only if no method loses a zero value, which
     const edit = (x: z.ZodType, now: z.ZodRawShape, added: z.ZodRawShape = {}) => {
       const Task = z.object({ x });
       const { text } = exported(contract(Task, Task), undefined, { Task });
-      return exported(contract(Task.extend(added), z.object(now)), text, { Task });
+      return exported(contract(Task.extend(added), z.object(now)), withoutPresence(text), { Task });
     };
     assert.match(edit(z.boolean(), { x: z.boolean().optional() }).problems.join(), /methods that still require/);
     assert.match(edit(z.string(), { x: z.string().min(1).optional() }).problems.join(), /cannot become optional/);
@@ -113,7 +121,7 @@ test("a field keeps its marks and its wrapper", () => {
 
 test("a hand-written message inside an exported one is only listed", () => {
   const { text } = exported(contractOf(z.object({ a: z.int() })));
-  const taken = text.replace(/\/\/ Maintained by pipit export.\n(?=message PutRequestX)/, "");
+  const taken = withoutPresence(text, "a").replace(/\/\/ Maintained by pipit export.\n(?=message PutRequestX)/, "");
   const { problems, notes } = exported(contractOf(z.object({ a: z.int().optional() })), taken);
   assert.deepEqual(problems, []);
   assert.match(notes.join(), /^Not verified: .+x\.a: an absent value arrives as zero/);
@@ -176,36 +184,51 @@ function sharedEmptyMessage(): string {
   return exported(sharing(Task, Task), undefined, { Task }).text;
 }
 
-test("a new field of a shared message has presence only if a method needs it, and the warning says what follows", () => {
+test("a new field of a shared message breaks old clients if any of its methods requires it", () => {
+  const old = sharedEmptyMessage();
   const cases = [
-    [z.string(), z.string().default(""), /\n {2}string y/, /so it defaults to zero/],
-    [z.int().min(1), z.int().default(0), /\n {2}int64 y/, /so it defaults to zero/],
-    [z.string().min(1), z.string().optional(), /optional string y/, /so their calls fail/],
-    [z.string().optional(), z.string().min(1), /optional string y/, /so their calls fail/],
+    [z.boolean(), z.boolean().optional(), true],
+    [z.boolean().optional(), z.boolean(), true],
+    [z.string(), z.string().default(""), true],
+    [z.boolean().default(false), z.boolean().optional(), false],
   ] as const;
-  for (const [a, b, field, warning] of cases) {
-    const { text, problems, notes } = exported(sharingField(a, b), sharedEmptyMessage());
+  for (const [a, b, isBreaking] of cases) {
+    const contract = sharingField(a, b);
+    const { text, problems, notes } = exported(contract, old);
     assert.deepEqual(problems, []);
-    assert.match(text, field);
-    assert.match(notes.join(), warning);
-    assert.equal(exported(sharingField(a, b), text).text, text);
+    assert.match(text, /optional \w+ y/);
+    assert.equal(/so their calls fail/.test(notes.join()), isBreaking);
+    assert.equal(
+      protoFormat.breaks(moduleOf(contract), "a.proto", reader(text), reader(old)).length,
+      Number(isBreaking),
+    );
+    assert.equal(exported(contract, text).text, text);
   }
 });
 
-test("a new field of a shared message is refused if one method needs its zero value, and another its absence", () => {
-  const contract = sharingField(z.boolean(), z.boolean().optional());
-  assert.match(exported(contract, sharedEmptyMessage()).problems.join(), /^Task\.y is new.*Make it optional in all/);
-  const reversed = sharingField(z.boolean().optional(), z.boolean());
-  assert.match(exported(reversed, sharedEmptyMessage()).problems.join(), /^Task\.y is new/);
-  for (const y of [z.literal([0, 1]), z.literal(false), z.enum(["", "X"]), z.enum(["unspecified", "a"])])
-    assert.match(exported(sharingField(y, y.optional()), sharedEmptyMessage()).problems.join(), /^Task\.y is new/);
-  const { text, problems } = exported(
-    sharingField(z.boolean().default(false), z.boolean().optional()),
-    sharedEmptyMessage(),
-  );
-  assert.deepEqual(problems, []);
-  assert.match(text, /optional bool y/);
-  assert.deepEqual(exported(contract, text).problems, []);
+test("a required field gets presence when it is new, and never later", () => {
+  const { text } = exported(contractOf(z.number()));
+  assert.match(text, /optional double x = 1/);
+  assert.deepEqual(edited(z.number(), z.number().optional()), { text, notes: [], problems: [] });
+  const deployed = withoutPresence(text);
+  assert.equal(exported(contractOf(z.number()), deployed).text, deployed);
+});
+
+test("the check reports each new field that a request's validator requires", () => {
+  const breaks = (old: Service, now: Service): string => {
+    const before = exported(old).text;
+    const after = exported(now, before).text;
+    return protoFormat.breaks(moduleOf(now), "a.proto", reader(after), reader(before)).join();
+  };
+  const [old, list] = [contractOf(z.object({})), contractOf(z.array(z.object({})))];
+  for (const b of [z.number(), z.date(), z.enum(["a"])]) {
+    assert.match(breaks(old, contractOf(z.object({ b }))), /^a\.PutRequestX\.b = 1: is new, and old clients do not/);
+    assert.match(breaks(list, contractOf(z.array(z.object({ b })))), /\.b = 1: is new/);
+    assert.equal(breaks(replying(z.object({})), replying(z.object({ b }))), "");
+  }
+  for (const b of [z.number().default(1), z.number().catch(1), z.object({ c: z.number() }).optional()]) {
+    assert.equal(breaks(old, contractOf(z.object({ b }))), "");
+  }
 });
 
 test("a preprocessor around an exported field or request passes the check as unverified, but stops the export", () => {

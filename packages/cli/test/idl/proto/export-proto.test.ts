@@ -17,6 +17,7 @@ import {
   i16,
   i32,
   i64,
+  implicit,
   int,
   lazy,
   map,
@@ -88,12 +89,12 @@ service Orders {
 }
 
 message FindRequest {
-  uint32 id = 1;
+  optional uint32 id = 1;
 }
 
 message Order {
-  uint32 id = 1;
-  Status status = 2;
+  optional uint32 id = 1;
+  optional Status status = 2;
   repeated Line lines = 3;
   optional string note = 4;
   google.protobuf.Timestamp at = 5;
@@ -107,20 +108,20 @@ enum Status {
 // One thing
 // that was bought.
 message Line {
-  string sku = 1;
-  double price = 2;
+  optional string sku = 1;
+  optional double price = 2;
 }
 
 message NotFound {
-  uint32 id = 1;
+  optional uint32 id = 1;
 }
 
 message WatchRequest {
-  string value = 1;
+  optional string value = 1;
 }
 
 message LogRequest {
-  string value = 1;
+  optional string value = 1;
 }
 `;
 
@@ -224,14 +225,14 @@ message Item {
 message Reply {}
 
 message ItemFree {
-    string why = 1;
+    optional string why = 1;
 }
 
 // One thing
 // that was bought.
 message ItemLine {
-    string sku = 1;
-    double price = 2;
+    optional string sku = 1;
+    optional double price = 2;
 }
 `,
   );
@@ -287,7 +288,7 @@ test("what new fields mean for old clients is said", () => {
     /double total = 2;\n {2}PutRequestLine line = 3;\n {2}optional uint32 more = 4;\n {2}repeated uint32 all = 5;\n/,
   );
   assert.deepEqual(notes, [
-    "PutRequest.total is new and required: old clients omit it, so it defaults to zero or empty. Make it optional",
+    "PutRequest.total is new and required: old clients omit it, so their calls fail. Make it optional",
     "PutRequest.line is new and required: old clients omit it, so their calls fail. Make it optional",
   ]);
 });
@@ -296,7 +297,10 @@ test("nothing is removed from what methods beside the contract use", () => {
   const partial = { Orders: service("shop.v1.Orders", { watch: serverStream(string, struct({ id: u32 })) }) };
   assert.equal(write(partial, written).text, written);
   const alone = written.replace(/ {2}\/\/ Errors[^]*?\}\n/, "");
-  assert.match(write(partial, alone).text, /message Order \{\n {2}uint32 id = 1;\n {2}reserved 2; reserved "status";/);
+  assert.match(
+    write(partial, alone).text,
+    /message Order \{\n {2}optional uint32 id = 1;\n {2}reserved 2; reserved "status";/,
+  );
 });
 
 test("contracts of other packages are left out of an existing file", () => {
@@ -317,17 +321,18 @@ test("a method that the contract lacks stays", () => {
 
 test("every type of a contract has its type in a .proto", () => {
   const rows: readonly (readonly [codec: unknown, field: string])[] = [
-    [bool, "bool x = 1;"],
-    [string, "string x = 1;"],
-    [uuid, "string x = 1;"],
-    [bytes, "bytes x = 1;"],
-    [typedArray(Uint8Array), "bytes x = 1;"],
-    [f64, "double x = 1;"],
-    [f32, "float x = 1;"],
-    ...[u8, u16, u32].map((codec) => [codec, "uint32 x = 1;"] as const),
-    ...[i8, i16, i32].map((codec) => [codec, "int32 x = 1;"] as const),
-    ...[uint, u64].map((codec) => [codec, "uint64 x = 1;"] as const),
-    ...[int, i64].map((codec) => [codec, "int64 x = 1;"] as const),
+    [bool, "optional bool x = 1;"],
+    [string, "optional string x = 1;"],
+    [uuid, "optional string x = 1;"],
+    [bytes, "optional bytes x = 1;"],
+    [typedArray(Uint8Array), "optional bytes x = 1;"],
+    [f64, "optional double x = 1;"],
+    [f32, "optional float x = 1;"],
+    ...[u8, u16, u32].map((codec) => [codec, "optional uint32 x = 1;"] as const),
+    ...[i8, i16, i32].map((codec) => [codec, "optional int32 x = 1;"] as const),
+    ...[uint, u64].map((codec) => [codec, "optional uint64 x = 1;"] as const),
+    ...[int, i64].map((codec) => [codec, "optional int64 x = 1;"] as const),
+    [implicit(u32), "uint32 x = 1;"],
     [date, "google.protobuf.Timestamp x = 1;"],
     [any, "google.protobuf.Value x = 1;"],
     [record(any), "google.protobuf.Struct x = 1;"],
@@ -337,7 +342,7 @@ test("every type of a contract has its type in a .proto", () => {
     [typedArray(Float64Array), "repeated double x = 1;"],
     [record(u32), "map<string, uint32> x = 1;"],
     [map(u8, string), "map<uint32, string> x = 1;"],
-    [enumeration(["a"]), "PutRequestX x = 1;"],
+    [enumeration(["a"]), "optional PutRequestX x = 1;"],
     [optional(u32), "optional uint32 x = 1;"],
     [optional(u32, { default: 5 }), "optional uint32 x = 1;"],
     [nullable(u32), "optional uint32 x = 1;"],
@@ -385,7 +390,10 @@ test("types that Protobuf lacks get messages", () => {
     [array(array(f64)), "repeated PutRequestValue values = 1;"],
     [struct({ rows: array(array(f64)) }), "repeated PutRequestRow rows = 1;"],
     [struct({ names: array(nullable(string)) }), "message PutRequestName {\n  optional string value = 1;\n}"],
-    [struct({ pair: tuple([string, u32]) }), "message PutRequestPair {\n  string item1 = 1;\n  uint32 item2 = 2;\n}"],
+    [
+      struct({ pair: tuple([string, u32]) }),
+      "message PutRequestPair {\n  optional string item1 = 1;\n  optional uint32 item2 = 2;\n}",
+    ],
     [
       struct({ a: map(i64, string), b: map(date, string) }),
       "map<int64, string> a = 1;\n  repeated PutRequestBEntry b = 2;",
@@ -440,7 +448,7 @@ test("what a .proto cannot have is refused", () => {
   assert.throws(() => write({ other }, written), { message: /declares package "shop\.v1", but the contracts use "b"/ });
   assert.throws(() => write({ odd: service("my-shop.A", {}) }), { message: /Cannot export the name "my-shop\.A"/ });
   assert.throws(() => write({ A: service("a.A", { put: unary() }) }), { message: /PutRequest has no codec/ });
-  const full = written.replace("uint32 id = 1;\n  Status", "uint32 id = 1;\n  reserved 9 to max;\n  Status");
+  const full = written.replace("optional Status", "reserved 9 to max;\n  optional Status");
   const More = struct({ id: u32, a: string, b: string, c: string, d: string });
   assert.throws(() => write({ Orders: service("shop.v1.Orders", { watch: serverStream(string, More) }) }, full), {
     message: /all numbers from 9 up are reserved/,
@@ -449,7 +457,7 @@ test("what a .proto cannot have is refused", () => {
 
 test("proto2 and editions get fields as they write them", () => {
   const head = "package a; service A { rpc Put(M) returns (M); } message M {}";
-  const codec = struct({ a: u32, b: optional(u32), c: array(u32) });
+  const codec = struct({ a: implicit(u32), b: u32, c: array(u32) });
   const put = (syntax: string): string => {
     const { text, problems } = write({ A: service("a.A", { put: unary(codec, codec) }) }, `${syntax} ${head}\n`);
     assert.deepEqual(problems, []);
@@ -459,9 +467,9 @@ test("proto2 and editions get fields as they write them", () => {
     put('syntax = "proto2";'),
     "message M {\n  optional uint32 a = 1;\n  optional uint32 b = 2;\n  repeated uint32 c = 3;\n}\n",
   );
-  const implicit =
+  const editions =
     "message M {\n  uint32 a = 1 [features.field_presence = IMPLICIT];\n  uint32 b = 2;\n  repeated uint32 c = 3;\n}\n";
-  assert.equal(put('edition = "2023";'), implicit);
+  assert.equal(put('edition = "2023";'), editions);
 });
 
 test("a new value of an enum gets a name that nothing beside the enum has", () => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { parseProto } from "@pipit/protobuf";
+import { parseProto, type Proto } from "@pipit/protobuf";
 import { protoBreaks } from "../../../src/idl/proto/proto-breaks.ts";
 
 /** What breaks if the members of a message change. */
@@ -71,4 +71,25 @@ test("a message that becomes an enum of the same name breaks its fields", () => 
   assert.deepEqual(breaks("message K {} K a = 1;", "enum K { K_A = 0; } K a = 1;"), [
     "M.a = 1: was message M.K, now enum M.K",
   ]);
+});
+
+test("a field cannot move to another oneof, but a oneof may be renamed and grow", () => {
+  const old = "oneof pay { string card = 1; string voucher = 2; } oneof ship { string street = 3; }";
+  assert.deepEqual(
+    breaks(old, "oneof pay { string card = 1; } oneof ship { string street = 3; string voucher = 2; }"),
+    ["M.voucher = 2: is now in the oneof ship, so setting another field of the oneof clears it"],
+  );
+  assert.deepEqual(breaks(old, old.replace("pay {", "payment { string cash = 4;")), []);
+});
+
+test("a field may leave its oneof in a request, but not in a reply", () => {
+  const files = (rpc: string) =>
+    [
+      "oneof pay { string card = 1; string voucher = 2; }",
+      "oneof pay { string card = 1; } optional string voucher = 2;",
+    ].map((members) =>
+      parseProto(`syntax = "proto3"; message M { ${members} } message E {} service S { rpc Run${rpc}; }`),
+    ) as [Proto, Proto];
+  assert.deepEqual(protoBreaks(...files("(M) returns (E)")), []);
+  assert.match(protoBreaks(...files("(E) returns (M)")).join(), /^M\.voucher = 2: left the oneof pay/);
 });
