@@ -74,8 +74,8 @@ test("a consumer in Java meets the edges of a Pipit server", { timeout }, async 
       "timeout: true",
       "attachments: {x-tenant=acme, x-seal-bin=3} pipit 2",
       "missing: RpcException UNIMPLEMENTED : No method /org.acme.triple.EdgeService/missing here",
-      "other version: RpcException UNIMPLEMENTED : This server has version 2.0.0 of org.acme.triple.EdgeService, not 3.0.0",
-      "other group: RpcException UNIMPLEMENTED : This server has group eu of org.acme.triple.EdgeService, not us",
+      "other version: RpcException UNIMPLEMENTED : This server has version 2.0.0 of org.acme.triple.EdgeService, and the call asks for version 3.0.0. See dubbo({ version })",
+      "other group: RpcException UNIMPLEMENTED : This server has group eu of org.acme.triple.EdgeService, and the call asks for group us. See dubbo({ group })",
     ],
   );
   await server.close();

@@ -14,5 +14,5 @@ export function frame(flags: string, id: number, body: string): Buffer {
 export const head = (version: string): string => ascii("2.0.2") + ascii("demo.Greeter") + ascii(version);
 
 /** A request for `sayHello("you")` as Dubbo 2.7 writes it. */
-export const hello = (version = "1.0.0"): string =>
+export const hello = (version = "0.0.0"): string =>
   `${head(version)}${ascii("sayHello")}${ascii("Ljava/lang/String;")}${ascii("you")}48${ascii("timeout")}${ascii("1000")}5a`;

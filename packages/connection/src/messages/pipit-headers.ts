@@ -12,6 +12,13 @@ import { isTraceparent } from "./traceparent.ts";
 /** Headers that carry Pipit's call fields over gRPC and Dubbo. Third-party peers ignore them. */
 export const PipitHeader = {
   idempotencyKey: "pipit-key",
+  /**
+   * Header with the `service/method` that a Dubbo client calls. Java copies its caller's headers to its own calls, so a
+   * server that finds another method here knows that the call fields were not meant for it.
+   */
+  method: "pipit-method",
+  /** Header in which a Dubbo client repeats its idempotency key, to tell a copied key from one that Java has set. */
+  originalKey: "pipit-original-key",
   /** Header with the {@link RetryMark} of an attempt that repeats a `once` call. */
   retryMark: "pipit-retry-mark",
   /** Header for the retry budget: how many retries the server's handler may spend on its own outgoing calls. */

@@ -4,8 +4,28 @@ import { type Attachments, readReplyAttachments, readRequestAttachments } from "
 
 const attachments = (entries: Record<string, string>): Attachments => new Map(Object.entries(entries));
 
-test("only the attachments that exceed the size limit are dropped", () => {
-  const sent = attachments({ user: "ann", baggage: "x".repeat(100), tenant: "acme", zone: "eu" });
-  for (const metadata of [readRequestAttachments(sent, 30).metadata, readReplyAttachments(sent, 30).trailers])
-    assert.deepEqual(Object.fromEntries(metadata ?? []), { user: "ann", tenant: "acme" });
+const sent = (): Attachments => attachments({ user: "ann", baggage: "x".repeat(100), tenant: "acme", zone: "eu" });
+const charge = { service: "demo.Bank", name: "charge" };
+
+test("a request whose attachments exceed the size limit is refused", () => {
+  assert.throws(() => readRequestAttachments(sent(), charge, 30), { code: "resource_exhausted", handled: "no" });
+  assert.equal(readRequestAttachments(sent(), charge, 200).metadata?.size, 4);
+});
+
+test("of a reply, only the attachments that exceed the size limit are dropped", () => {
+  const { trailers } = readReplyAttachments(sent(), 30);
+  assert.deepEqual(Object.fromEntries(trailers ?? []), { user: "ann", tenant: "acme" });
+});
+
+test("the call fields that were meant for another method are ignored, except the tag and the criticality", () => {
+  const read = (more: Record<string, string>): unknown[] => {
+    const own = { pipit: "1", "pipit-key": "k", "pipit-attempt": "2", "pipit-tag": "gray", "pipit-criticality": "2" };
+    const fields = readRequestAttachments(attachments({ ...own, ...more }), charge);
+    return [fields.isPipitClient, fields.idempotencyKey, fields.attempt, fields.tag, fields.criticality];
+  };
+  const copied = { "pipit-method": "demo.Shop/pay", "pipit-original-key": "k" };
+  assert.deepEqual(read({}), [true, "k", 2, "gray", 2]);
+  assert.deepEqual(read({ ...copied, "pipit-method": "demo.Bank/charge" }), [true, "k", 2, "gray", 2]);
+  assert.deepEqual(read(copied), [false, undefined, 1, "gray", 2]);
+  assert.deepEqual(read({ ...copied, "pipit-key": "own" }), [false, "own", 1, "gray", 2]);
 });

@@ -2,7 +2,6 @@ import { type CallAcceptor, type Method, RpcError } from "@pipit/core";
 import { JavaList, JavaMap } from "../hessian/java-values.ts";
 import type { DubboContext } from "./dubbo-context.ts";
 import { echoMethod, echoName } from "./echo.ts";
-import { type VersionAndGroup, wildcard } from "./provider-target.ts";
 import { genericMethod, typesOfDescriptor } from "./signatures.ts";
 
 /** The method and arguments of a request, over either Dubbo protocol. */
@@ -32,35 +31,46 @@ export function unwrapGeneric(invocation: Invocation): Invocation {
 /**
  * Finds the server's method for an invocation.
  *
- * @throws RpcError `unimplemented` if there is none, and `invalid_argument` if the arguments are for another overload
+ * @throws RpcError `unimplemented` if there is none, and as {@link assertArguments}
  */
-export function findMethod(
-  context: DubboContext,
-  acceptor: CallAcceptor,
-  { service, name, types, given }: Invocation,
-  asked: VersionAndGroup,
-): Method {
-  assertVersionAndGroup(context, service, asked);
+export function findMethod(context: DubboContext, acceptor: CallAcceptor, invocation: Invocation): Method {
+  const { service, name, types, given } = invocation;
   if (name === echoName) return echoMethod(acceptor, service);
-  const found = context.signatures.find(acceptor.lookup.bind(acceptor), service, name, types?.map(typeOfName));
-  const [method] = found;
+  const [method] = context.signatures.find(acceptor.lookup.bind(acceptor), service, name, types?.map(typeOfName));
   if (method === undefined) throw new RpcError("unimplemented", `No method ${service}.${name} here`, { handled: "no" });
-  if (types === undefined && found.length > 1 && dropsArguments(context, found, given)) {
-    const problem = `${service}.${name} is overloaded, and this generic call of ${given.length} argument(s) has no types`;
-    const remedy = "Send the parameter types. A Pipit client lists them in dubbo({ overloads })";
-    throw new RpcError("invalid_argument", `${problem}. ${remedy}`, { handled: "no" });
-  }
+  assertArguments(context, method, types, given);
   return method;
 }
 
 /**
- * Whether the first overload has no parameters, and would ignore arguments that another overload takes. Without such
- * an overload, the arguments may come from an old consumer that still sends a removed parameter.
+ * Checks that a call is not meant for another overload of the method, which the server may lack.
+ *
+ * @param sent the parameter types that the caller names, if any
+ * @throws RpcError `unimplemented` for types that differ from the method's signature, and `invalid_argument` for surplus
+ *   arguments
  */
-function dropsArguments(context: DubboContext, overloads: readonly Method[], given: readonly unknown[]): boolean {
-  const counts = overloads.map((one) => context.signatures.of(one).types?.length ?? context.typesOf(one).argumentCount);
-  return counts[0] === 0 && counts.includes(given.length) && !meansNoArguments(given);
+export function assertArguments(
+  context: DubboContext,
+  method: Method,
+  sent: readonly string[] | undefined,
+  given: readonly unknown[],
+): void {
+  const { name, types } = context.signatures.of(method);
+  // Over Triple, a caller that knows no types sends an empty list.
+  const isTyped = sent !== undefined && (sent.length > 0 || given.length === 0);
+  if (isTyped && types !== undefined) {
+    const asked = sent.map(typeOfName);
+    if (context.signatures.accepts(method, asked)) return;
+    const problem = `No method ${method.service}.${name}(${asked.join(", ").slice(0, 200)}) here`;
+    throw new RpcError("unimplemented", `${problem}, but ${name}(${types.join(", ")}). ${remedy}`, { handled: "no" });
+  }
+  const count = types?.length ?? context.typesOf(method).argumentCount;
+  if (given.length <= count || (!isTyped && meansNoArguments(given))) return;
+  const problem = `${method.service}.${name} takes ${count} argument(s), but the call has ${given.length}`;
+  throw new RpcError("invalid_argument", `${problem}. ${remedy}`, { handled: "no" });
 }
+
+const remedy = "List the caller's parameter types in dubbo({ overloads }), on Pipit clients and servers";
 
 /** A Pipit client sends one argument for every validator, so `z.void()` arrives as null, and `z.object({})` as a map. */
 function meansNoArguments(given: readonly unknown[]): boolean {
@@ -71,19 +81,4 @@ function meansNoArguments(given: readonly unknown[]): boolean {
 /** Converts the result of `Class.getName` to a type name: `[Ljava.lang.String;` to `java.lang.String[]`. */
 function typeOfName(name: string): string {
   return name.startsWith("[") ? (typesOfDescriptor(name.replaceAll(".", "/"))[0] ?? name) : name;
-}
-
-/** Checks the requested service version and group. @throws RpcError `unimplemented` if the server's differ */
-export function assertVersionAndGroup({ version, group }: DubboContext, service: string, asked: VersionAndGroup): void {
-  assertSame("version", service, version, asked.version);
-  assertSame("group", service, group, asked.group);
-}
-
-/** Throws `unimplemented` if the requested version or group differs from the server's. An unset value matches any. */
-function assertSame(what: string, service: string, here: string | undefined, asked: string | undefined): void {
-  if (here === undefined || asked === undefined || asked === "" || asked === "0.0.0" || asked === here) return;
-  if (here === wildcard || asked === wildcard) return;
-  throw new RpcError("unimplemented", `This server has ${what} ${here} of ${service}, not ${asked.slice(0, 100)}`, {
-    handled: "no",
-  });
 }

@@ -34,6 +34,11 @@ export class Signatures {
     return this.#overloads.has(`${service}/${name}`) || this.#overloads.has(name);
   }
 
+  /** Whether the option `overloads` or the generated contract gives the method these parameter types. */
+  accepts(method: Method, types: readonly string[]): boolean {
+    return hasTypes(this.of(method), types) || hasTypes(embeddedIn(method)?.get(method.name), types);
+  }
+
   /** Lists a server's methods that may match a Java method, best first. `types` is undefined if not known. */
   find(lookup: Lookup, service: string, name: string, types: readonly string[] | undefined): readonly Method[] {
     const found: string[] = [];
@@ -41,10 +46,17 @@ export class Signatures {
     for (const [key, signature] of embedded === undefined ? this.#overloads : [...this.#overloads, ...embedded]) {
       const isHere = !key.includes("/") || key.startsWith(`${service}/`);
       if (!isHere || signature.name !== name) continue;
-      if (types === undefined || signature.types?.join() === types.join()) found.push(key.slice(key.indexOf("/") + 1));
+      if (types === undefined || hasTypes(signature, types)) found.push(key.slice(key.indexOf("/") + 1));
     }
-    return [...found, name].map((one) => lookup(service, one)).filter((method) => method !== undefined);
+    const listed = found.map((one) => lookup(service, one)).filter((method) => method !== undefined);
+    const named = lookup(service, name);
+    // A method that has another name in Java is no overload of those that have this one.
+    return named === undefined || (listed.length > 0 && this.of(named).name !== name) ? listed : [...listed, named];
   }
+}
+
+function hasTypes(signature: Signature | undefined, types: readonly string[]): boolean {
+  return signature?.types?.length === types.length && signature.types.every((type, i) => type === types[i]);
 }
 
 /** Finds a server's method by its name in the contract. */

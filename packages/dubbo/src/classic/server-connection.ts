@@ -2,10 +2,11 @@ import { shouldStayEncoded } from "@pipit/core/internal";
 import type { Writer } from "@pipit/codec";
 import { Keepalive, type KeepaliveTarget, UnaryServerConnection } from "@pipit/connection/unstable";
 import { type ByteStream, type CallAcceptor, type Code, RpcError, type ServeOptions } from "@pipit/core";
-import { readRequestAttachments } from "../calls/attachments.ts";
+import { readRequestAttachments, traceparentOf } from "../calls/attachments.ts";
 import type { DubboContext } from "../calls/dubbo-context.ts";
 import { echoName } from "../calls/echo.ts";
 import { findMethod } from "../calls/find-method.ts";
+import { assertExactVersionAndGroup } from "../calls/version-and-group.ts";
 import { HessianWriter } from "../hessian/hessian-writer.ts";
 import { EchoTypes } from "./echo-types.ts";
 import { cancelEvent, drainedEvent, readOnlyEvent, receiveEvent, sendEvent, sendHeartbeat } from "./events.ts";
@@ -90,8 +91,18 @@ export class ClassicServerConnection
     } catch (thrown) {
       const error = RpcError.from(thrown);
       if (hasReply) this.refuse(id, error);
-      this.reportIfUnknown(error, "dubbo", request && readRequestAttachments(request.attachments).traceparent);
+      // The sender of a one-way call never learns of its failure, so observers do.
+      if (error.code === "unimplemented" || !hasReply) this.#reportRefusal(error, request);
     }
+  }
+
+  #reportRefusal({ message }: RpcError, request: ReadRequest | undefined): void {
+    this.options.acceptor.onUnknownMethod?.({
+      protocol: "dubbo",
+      address: this.peer.address,
+      message,
+      traceparent: request && traceparentOf(request.attachments),
+    });
   }
 
   get maxMetadataBytes(): number | undefined {
@@ -138,25 +149,25 @@ export class ClassicServerConnection
     super.endCalls(reason, awaited);
   }
 
-  /** Dispatches the call of a request. @throws RpcError if the method is unknown */
+  /** Dispatches the call of a request. @throws RpcError if the method is unknown, or the attachments are too large */
   #onRequest(frame: Frame, request: ReadRequest, hasReply: boolean): void {
     const { acceptor, clock } = this.options;
     const { attachments, version } = request;
     const group = attachments.get("group");
     const asked = { version, group: typeof group === "string" ? group : undefined };
-    const method = findMethod(this.context, acceptor, request.invocation, asked);
+    assertExactVersionAndGroup(this.context, request.invocation.service, asked);
+    const method = findMethod(this.context, acceptor, request.invocation);
     const route = {
       method,
       types: method.name === echoName && !request.isGeneric ? new EchoTypes(request) : this.context.typesOf(method),
-      facts: readRequestAttachments(attachments, this.maxMetadataBytes),
+      facts: readRequestAttachments(attachments, request.invocation, this.maxMetadataBytes),
       hasReply,
     };
-    const nowMs = clock.now();
     this.#isPipit = route.facts.isPipitClient;
     if (hasReply) this.keepalive.start();
     // One-way calls get the grace period too, because their client would not learn of a refusal.
     const isInGrace = this.isInGrace && !(this.#isPipit && hasReply);
-    const call = new ClassicServerCall(this, frame.id, route, request, nowMs);
+    const call = new ClassicServerCall(this, frame.id, route, request, clock);
     call.requestSize = frame.end - frame.start;
     this.dispatch(call, isInGrace);
     if (shouldStayEncoded(call.requestSize)) call.keepEncoded(frame, acceptor);

@@ -1,7 +1,7 @@
 import type { Writer } from "@pipit/codec";
 import { appendBytes } from "@pipit/codec/internal";
 import type { Method, OutgoingCall } from "@pipit/core";
-import { requestAttachments, writeAttachments } from "../calls/attachments.ts";
+import { methodPathOf, requestAttachments, writeAttachments } from "../calls/attachments.ts";
 import type { DubboContext } from "../calls/dubbo-context.ts";
 import { chooseName, registeredTarget } from "../calls/provider-target.ts";
 import { descriptorOf, genericDescriptor, genericMethod } from "../calls/signatures.ts";
@@ -47,7 +47,7 @@ export function writeRequest(out: Writer, context: DubboContext, call: OutgoingC
   const version = chooseName(context.version, target?.version);
   const group = chooseName(context.group, target?.group);
   const { name, types } = context.signatures.of(method);
-  const attachments = requestAttachments(call, maxMetadataBytes);
+  const attachments = requestAttachments(call, methodPathOf(method.service, name), maxMetadataBytes);
   attachments.set("interface", method.service);
   if (types === undefined) attachments.set("generic", "true");
   if (version !== undefined) attachments.set("version", version);

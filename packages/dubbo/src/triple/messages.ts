@@ -1,11 +1,14 @@
 import type { Reader } from "@pipit/codec";
 import { toCodecError } from "@pipit/codec/internal";
 import type { MessageFormat } from "@pipit/connection/internal";
-import type { RpcError } from "@pipit/core";
+import type { Method, RpcError } from "@pipit/core";
+import { streamsInput } from "@pipit/core/internal";
 import { readReplyAttachments } from "../calls/attachments.ts";
+import type { DubboContext } from "../calls/dubbo-context.ts";
 import { isException, toRpcError, writeException } from "../calls/exceptions.ts";
+import { assertArguments } from "../calls/find-method.ts";
 import type { MethodTypes } from "../calls/method-types.ts";
-import { descriptorOf, genericTypes, type Signature } from "../calls/signatures.ts";
+import { descriptorOf, genericTypes } from "../calls/signatures.ts";
 import { HessianReader } from "../hessian/hessian-reader.ts";
 import { HessianWriter } from "../hessian/hessian-writer.ts";
 import { encodeText, readWrapper, type Span, writeField, writeSerialization, writeText } from "./wrappers.ts";
@@ -70,7 +73,9 @@ export function javaRequests(isLossless: boolean): MessageFormat {
 }
 
 /** The request format of a method. */
-export function requestFormat(types: MethodTypes, signature: Signature): MessageFormat {
+export function requestFormat(context: DubboContext, method: Method): MessageFormat {
+  const types = context.typesOf(method);
+  const signature = context.signatures.of(method);
   const { isGeneric } = types;
   const typeNames = (isGeneric ? genericTypes : (signature.types ?? [])).map((type) => encodeText(classNameOf(type)));
   return {
@@ -92,7 +97,9 @@ export function requestFormat(types: MethodTypes, signature: Signature): Message
       for (const name of typeNames) writeText(out, 3, name);
     },
     decodeFrom(reader) {
-      const { given, messageBytes } = readValues(reader, types.isLossless);
+      const { given, types: sent, messageBytes } = readValues(reader, types.isLossless);
+      // The types of a stream's items do not select a method.
+      if (!streamsInput(method)) assertArguments(context, method, sent, given);
       return types.toRequest(given, messageBytes);
     },
   };
