@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Codec, lazy, optional, service, string, struct, unary } from "pipit";
+import * as z from "zod";
 import { thriftFormat } from "../../../src/idl/thrift/thrift-format.ts";
 
 const file = (argument = "query"): string => `struct Search { 1: optional string category, 2: optional string shop }
@@ -36,4 +37,13 @@ test("both forms of a request may grow", () => {
     struct({ query: struct({ ...fields, query: text }) }),
   ];
   for (const request of requests) assert.equal(problemsOf(request), "");
+});
+
+test("the check fails if the file lacks a field of a validator", () => {
+  const mismatchesOf = (request: z.ZodType): readonly string[] => {
+    const module = { contracts: [service("Shop", { search: unary(request, string) })], names: new Map() };
+    return thriftFormat.mismatches(module, "a.thrift", () => Buffer.from(file()));
+  };
+  assert.deepEqual(mismatchesOf(z.object({ shop: z.string() })), []);
+  assert.match(mismatchesOf(z.object({ page: z.int().optional() })).join(), /request\.page: Search has no field/);
 });
