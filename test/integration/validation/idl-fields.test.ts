@@ -326,3 +326,18 @@ test("a checked codec that lacks a field of its validator is neither served nor 
       /lacks \$\.note/,
     );
 });
+
+for (const [name, transport] of Object.entries(transports)) {
+  test(`${name}: a record in place of a message carries the keys that are its fields, and refuses others`, async () => {
+    const Patch = z.object({ lines: z.array(z.record(z.string(), z.string())) });
+    const served = usersOf(Patch, Patch);
+    const known = { lines: [{ sku: "a", giftNote: "b" }] };
+    const other = { lines: [{ sku: "a", color: "red" }] };
+    assert.deepEqual(await call(transport, { served }, known, (patch) => patch), known);
+    await assert.rejects(call(transport, { served }, other), { code: "invalid_argument", message: /field "color"/ });
+    await assert.rejects(
+      call(transport, { served }, known, () => other),
+      { code: "internal" },
+    );
+  });
+}

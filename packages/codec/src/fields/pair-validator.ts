@@ -24,6 +24,8 @@ export interface PairedValidator {
   readonly schema: Schema;
   /** What the validator accepts for the fields of the copy that it declares. */
   readonly inputs: ReadonlyMap<FieldSchema, ValidatorInput>;
+  /** The fields of the copy's structs in whose place the validator has a record. */
+  readonly recordKeys: ReadonlySet<FieldSchema>;
   readonly missing: readonly MissingField[];
 }
 
@@ -34,6 +36,7 @@ const maxCopies = 2000;
 /** Pairs the fields of a validator with the fields of the same name in the schema that encodes its values. */
 export function pairValidator(schema: Schema, validator: StandardSchemaV1): PairedValidator {
   const inputs = new Map<FieldSchema, ValidatorInput>();
+  const recordKeys = new Set<FieldSchema>();
   const missing: MissingField[] = [];
   const copies = new Map<string, Schema>();
   const ids = new Map<object, number>();
@@ -81,6 +84,11 @@ export function pairValidator(schema: Schema, validator: StandardSchemaV1): Pair
     const { fields, isWrapper } = type;
     if (isWrapper === true && fields.length > 0)
       return fields.map((field) => ({ ...field, of: pair(field.of, input, path, depth) }));
+    if (input.items.length > 0 && input.objects.every((declared) => declared().size === 0)) {
+      const keys = fields.map((field) => ({ ...field }));
+      for (const key of keys) recordKeys.add(key);
+      return keys;
+    }
     const names = fields.map(({ name }) => name);
     addMissing(type, names, input, path);
     return fields.map((field) => {
@@ -108,7 +116,7 @@ export function pairValidator(schema: Schema, validator: StandardSchemaV1): Pair
 
   const root = pair(schema, readInput(validator), "", 0);
   for (const fill of pending) fill();
-  return { schema: root, inputs, missing };
+  return { schema: root, inputs, recordKeys, missing };
 }
 
 /** What the members of a union accept for a field. Only a field that all of them require is required. */

@@ -43,6 +43,7 @@ export abstract class TypeMatcher<Type, Plan> {
   readonly #use: ValidatorUse | undefined;
   /** What the contract's validator accepts, by field of the inferred schema. */
   readonly #inputs: ReadonlyMap<FieldSchema, ValidatorInput> | undefined;
+  readonly #recordKeys: ReadonlySet<FieldSchema> | undefined;
   readonly #enumPlans = new Map<AnyEnum, Map<Schema, EnumPlan>>();
   readonly #plans = new Map<Schema, Map<Type, Plan>>();
 
@@ -57,6 +58,7 @@ export abstract class TypeMatcher<Type, Plan> {
     }
     this.schema = paired?.schema ?? schema;
     this.#inputs = paired?.inputs;
+    this.#recordKeys = paired?.recordKeys;
     this.#use = use;
     this.mismatches = mismatches;
     this.isInferred = graph === undefined;
@@ -153,7 +155,7 @@ export abstract class TypeMatcher<Type, Plan> {
     }
     const absent = isNullable ? "null" : optional === true ? "undefined" : "refused";
     const base = { name, absent, makeDefault: this.#defaults.get(given), skipsNull: isNullAbsent(given) } as const;
-    return { base, of: isNullable ? of.of : of };
+    return { base: this.#recordKeys?.has(given) ? { ...base, isRecordKey: true } : base, of: isNullable ? of.of : of };
   }
 
   /** Whether the contract's validator requires a field of the inferred schema. */
