@@ -52,30 +52,38 @@ function siblingFields(manifest: Manifest): object {
   return entryFields(new Map([...entrySources(manifest)].map(([path, file]) => [path, stemOf(file)])), ".", "dist");
 }
 
-/** `stems` has the file name of each subpath. `modules` is the folder in `base` for bundlers. */
+/** `stems` has the file name of each subpath. `modules` is the folder of the ES modules in `base`. */
 function entryFields(stems: ReadonlyMap<string, string>, base: string, modules: string): object {
-  const hasNodeCopy = modules !== "dist";
-  const commonJs = hasNodeCopy ? `${base}/dist/pipit-node` : `${base}/dist`;
+  const nodeCopy = modules === "dist" ? undefined : `${base}/dist/pipit-node`;
   const exports: Record<string, Target> = {};
   const types: Record<string, string[]> = {};
   for (const [path, stem] of stems) {
-    const [forBundlers, declarations] = [`${base}/${modules}/${stem}.js`, `${base}/dist/types/${stem}.d.ts`];
+    const [module, declarations] = [`${base}/${modules}/${stem}.js`, `${base}/dist/types/${stem}.d.ts`];
     exports[path] = {
       "pipit-source": `${base}/src/${stem}.ts`,
       types: { require: declarations, default: `${base}/dist/${stem}.d.ts` },
-      module: forBundlers,
-      // esbuild omits `module` when it is given any other condition.
-      ...(hasNodeCopy ? Object.fromEntries(ownConditions.map((condition) => [condition, forBundlers])) : {}),
-      require: `${commonJs}/${stem}.cjs`,
-      ...(hasNodeCopy ? { "module-sync": `${commonJs}/${stem}.mjs`, node: `${commonJs}/${stem}.mjs` } : {}),
-      default: forBundlers,
+      ...(nodeCopy === undefined ? {} : copyConditions(module, `${nodeCopy}/${stem}`)),
+      default: module,
     };
     if (path !== ".") types[path.slice(2)] = [declarations];
   }
+  const main = nodeCopy === undefined ? `${base}/${modules}/index.js` : `${nodeCopy}/index.cjs`;
   return {
     exports: { ...exports, "./package.json": "./package.json" },
     // For TypeScript's `node10` resolution, the default of `"module": "commonjs"` before TypeScript 6.
-    ...(stems.has(".") ? { main: `${commonJs}/index.cjs`, types: `${base}/dist/types/index.d.ts` } : {}),
+    ...(stems.has(".") ? { main, types: `${base}/dist/types/index.d.ts` } : {}),
     ...(Object.keys(types).length > 0 ? { typesVersions: { "*": types } } : {}),
+  };
+}
+
+/** Sends bundlers to an ES module of `pipit`, and Node to its copy. `copy` has no extension. */
+function copyConditions(module: string, copy: string): Record<string, Target> {
+  return {
+    module,
+    // esbuild omits `module` when it is given any other condition.
+    ...Object.fromEntries(ownConditions.map((condition) => [condition, module])),
+    require: `${copy}.cjs`,
+    "module-sync": `${copy}.mjs`,
+    node: `${copy}.mjs`,
   };
 }

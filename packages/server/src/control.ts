@@ -7,5 +7,5 @@ export interface ServerControl {
   publishRotation(): Promise<boolean>;
 }
 
-/** The property of a server that has its {@link ServerControl}. Registered, so that ESM and CommonJS builds agree. */
+/** The property of a server that has its {@link ServerControl}. Registered, so that two copies of Pipit agree. */
 export const control: unique symbol = Symbol.for("pipit.server.control.1") as never;

@@ -91,7 +91,7 @@ async function tools(): Promise<void> {
   const converting = {
     ...nestTemplate.jest,
     testEnvironmentOptions: { customExportConditions: ["node", "pipit-no-default-transport"] },
-    transformIgnorePatterns: ["/node_modules/(?!pipit/)"],
+    transformIgnorePatterns: ["/node_modules/(?!@?pipit/)"],
     injectGlobals: false,
   };
   const importingTest = `import { expect, test } from "@jest/globals";\n${spec}`;

@@ -14,6 +14,7 @@ import {
   temporaryFolder,
   writeFiles,
 } from "../support/consumer.ts";
+import { subpathOf } from "../../../scripts/support/entry-points.ts";
 import { readManifest } from "../../../scripts/support/manifest.ts";
 import { packPackages, packPipit, withDependencies } from "../../../scripts/support/packing.ts";
 import { checkLayouts } from "../support/check-layouts.ts";
@@ -101,13 +102,20 @@ if (await report("pipit: install", install(project, [tarball]))) {
 }
 
 async function checkEntryPoints(): Promise<void> {
-  const entries = publicPackages().flatMap((one) => one.entries);
+  const subpaths: Record<string, string[]> = {};
+  for (const entry of packages.flatMap((one) => one.entries)) {
+    if (entry.startsWith("@") && !entry.endsWith("/internal"))
+      (subpaths[`pipit/${subpathOf(entry)}`] ??= []).push(entry);
+  }
   const single = emptyProject(join(folder, "single"));
   await report("single packages: install", install(single, tarballs, "--legacy-peer-deps"));
   linkPackages(single, ["@opentelemetry/api"]);
-  // Node before 20.19 cannot require an ES module.
+  // `pipit` also serves Node before 20.19, which cannot require an ES module.
   const flags = process.features.require_module ? ["--no-experimental-require-module"] : [];
-  await report("pipit: import and require", run("node", [...flags, "entry-points.mjs", ...entries], { cwd: project }));
+  await report(
+    "pipit: import and require",
+    run("node", [...flags, "entry-points.mjs", JSON.stringify(subpaths)], { cwd: project }),
+  );
   const loaded = await run("node", ["--print", 'require("pipit"); process.moduleLoadList.join()'], { cwd: project });
   await report(
     "pipit: loads no test runner",

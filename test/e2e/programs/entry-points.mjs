@@ -1,4 +1,4 @@
-// Runs in a project that has `pipit`. The arguments are the entry points of all packages, such as `@pipit/grpc`.
+// Runs in a project that has `pipit`. The argument has the packages' entry points for each subpath of `pipit`, as JSON.
 // The project `../single` has the single packages.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
@@ -8,13 +8,23 @@ import { test } from "node:test";
 import { pathToFileURL } from "node:url";
 
 const require = createRequire(import.meta.url);
-const requireSingle = createRequire(new URL("../single/", import.meta.url));
+const single = new URL("../single/", import.meta.url);
+const importSingle = (entry) => import(pathToFileURL(createRequire(single).resolve(entry)).href);
+const importAll = async (entries) => Object.assign({}, ...(await Promise.all(entries.map(importSingle))));
+const subpaths = JSON.parse(process.argv[2]);
 const names = (exported) => Object.keys(exported).sort();
 
-for (const entry of process.argv.slice(2).filter((name) => !name.endsWith("/internal"))) {
-  const subpath = entry.replace(/^@/, "");
-  test(`${subpath} has the exports of ${entry}, by import and by require`, async () => {
-    const expected = names(requireSingle(entry));
+test("each entry point of a single package can be required, and is the same copy as by import", () => {
+  const program = `for (const entry of ${JSON.stringify(Object.values(subpaths).flat())}) {
+    const required = require(entry);
+    import(entry).then((imported) => assert.deepStrictEqual({ ...required }, { ...imported }));
+  }`;
+  execFileSync(process.execPath, ["--eval", program], { cwd: single });
+});
+
+for (const [subpath, entries] of Object.entries(subpaths)) {
+  test(`${subpath} has the exports of ${entries.join(" and ")}, by import and by require`, async () => {
+    const expected = names(await importAll(entries));
     assert.notDeepEqual(expected, []);
     assert.deepEqual(names(await import(subpath)), expected);
     assert.deepEqual(names(require(subpath)), expected);
@@ -62,16 +72,16 @@ test("import and require give the same copy of pipit", async () => {
   assert.deepEqual({ ...(await import("pipit")) }, { ...require("pipit") });
 });
 
-test("CommonJS exports of variables stay live, as the CBOR decoder needs", () => {
+test("CommonJS exports of variables stay live, as the CBOR decoder needs", async () => {
   const value = { list: [1, "two", new Uint8Array([3])] };
-  for (const { any } of [require("pipit"), requireSingle("@pipit/codec")]) {
+  for (const { any } of [require("pipit"), await importSingle("@pipit/codec")]) {
     assert.deepEqual(any.decode(any.encode(value)), value);
   }
 });
 
 test("pipit and the single packages are two copies that share errors and the call context", async (t) => {
-  const packages = ["codec", "core", "client", "server"].map((name) => requireSingle(`@pipit/${name}`));
-  const copies = [await import("pipit"), Object.assign({}, ...packages)];
+  const packages = ["codec", "core", "client", "server"].map((name) => `@pipit/${name}`);
+  const copies = [await import("pipit"), await importAll(packages)];
   assert.notEqual(copies[0].RpcError, copies[1].RpcError);
   for (const [one, other] of [copies, copies.toReversed()]) {
     assert.ok(new one.RpcError("internal", "") instanceof other.RpcError);
