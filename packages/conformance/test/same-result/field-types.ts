@@ -63,7 +63,7 @@ const types = {
     likely: ["record", "recordWithUndefined", "date", "masked"],
   },
   user: {
-    zod: z.object({ name: z.string(), note: z.string().optional(), coupon_code: z.string().optional() }),
+    zod: z.object({ name: z.string(), note: z.string().optional() }),
     struct: p.struct({ name: p.string, note: p.optional(p.string), coupon_code: p.optional(p.string) }),
     likely: ["row", "rowWithUndefined", "rowInSnakeCase", "entity", "masked", "maskedLiteral", "getter", "renaming"],
   },
