@@ -108,7 +108,7 @@ test("a union keeps its fallback, with a marked placeholder where the schema doe
   assert.equal(source.match(/a placeholder/g)?.length, 1);
   const [described] = evaluate(source) as [Service];
   assert.deepEqual(shapeOf(described), shapeOf(Payments));
-  const reader = jsonCodec(described.methods["filled"]?.response as Codec<unknown>);
+  const reader = jsonCodec(described.methods["filled"]?.response);
   assert.deepEqual(reader.parse('{"type":"wallet"}'), { type: "other", value });
 });
 
