@@ -2,10 +2,8 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { type TestContext, test } from "node:test";
 import { any, string, struct } from "@pipit/codec";
-import { createClient } from "@pipit/client";
 import { issuesOf, type RpcError, serverStream, service, unary } from "@pipit/core";
 import { createServer, memoryReplyStore, type ServerOptions } from "@pipit/server";
-import { tcp } from "@pipit/transport-tcp";
 import * as z from "zod";
 import { createFetchClient } from "../src/client.ts";
 import { createLocalClient, http, httpHandler } from "../src/index.ts";
@@ -46,13 +44,13 @@ async function start(t: TestContext, options: ServerOptions = {}) {
     echo: (value) => value,
   });
   t.after(() => server.close({ graceMs: 0 }));
-  const target = `127.0.0.1:${(await server.listen({ transport: [tcp(), http()] })).port}`;
+  const target = `127.0.0.1:${(await server.listen({ transport: http() })).port}`;
   const url = `http://${target}`;
   const clients = {
     port: createFetchClient(Album, { url, timeoutMs }),
     "local client": createLocalClient(Album, httpHandler(server), { timeoutMs }),
   };
-  return { target, url, clients, album: clients.port };
+  return { url, clients, album: clients.port };
 }
 
 for (const way of ["port", "local client"] as const) {
@@ -130,16 +128,11 @@ test("a file that a request has twice is sent twice, and no request can name one
   assert.match(await response.text(), /files\[1\]: expected the index of an unused file/);
 });
 
-test("other clients and replies reject a file, and data that looks like a file's tag stays data", async (t) => {
+test("a reply cannot hold a file, and data that looks like a file's tag stays data", async (t) => {
   const logged: unknown[] = [];
-  const { album, target, url } = await start(t, { onError: (error) => logged.push(error) });
-  for (const options of [{ target }, { target: url, transport: http() }]) {
-    await using client = createClient(options);
-    const sent = client.service(Album).add({ photo: jpeg(1) }, { timeoutMs });
-    await assert.rejects(sent, { code: "invalid_argument", handled: "no", message: /\$\.photo: .* File/ });
-  }
+  const { album } = await start(t, { onError: (error) => logged.push(error) });
   await assert.rejects(album.echo(jpeg(1)), { code: "internal" });
-  assert.match(String(logged[0]), /only a fetch client's request can hold a File/);
+  assert.match(String(logged[0]), /only a single request can hold a File/);
   assert.deepEqual(await album.echo([{ $file: 0 }, new Date(5)]), [{ $file: 0 }, new Date(5)]);
 });
 

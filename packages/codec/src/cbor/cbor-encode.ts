@@ -10,6 +10,7 @@ import {
   tagDateSeconds,
   tagMap,
   tagNegativeBignum,
+  tagObject,
   tagSet,
   tagTypedArray,
   Tagged,
@@ -23,6 +24,7 @@ import { scratchBigints, scratchHalves } from "../lists/list-pairs.ts";
 import { valuesPerCall } from "../lists/lists.ts";
 import { readLatin1 } from "../bytes/text-encodings.ts";
 import { isBytes, rejectCollisions, decodedText } from "../engine/values.ts";
+import { bytesOfFile, type FileLike, isFile } from "../support/file-scope.ts";
 import { appendBytes, type Writer } from "../bytes/writer.ts";
 
 /** Options of `cbor`. */
@@ -183,12 +185,20 @@ function hasToJsonField(value: object): boolean {
 
 /** Encodes the result of an object's `toJSON` as CBOR, for library types such as ids, whose fields are private. */
 function writeJson(value: object, depth: number, node: KeyNode): void {
-  const toJson = toJsonOf(value) ?? expected("a serializable value", value);
+  const toJson = toJsonOf(value);
+  if (toJson === undefined)
+    return isFile(value) ? writeFile(value, depth, node) : expected("a serializable value", value);
   const data = toJson.call(value);
   if (data === value) return writeFields(value, depth, node, true);
   // The result may have a `toJSON` too, so the depth limit must apply.
   checkDepth(value, depth);
   writeItem(data, depth - 1, node);
+}
+
+/** Writes a file of a request (docs/spec/wire-protocol.md, "Files"). */
+function writeFile(file: FileLike, depth: number, node: KeyNode): void {
+  writeHead(writer, majorTag, tagObject);
+  writeArray(["File", file.name ?? null, file.type, bytesOfFile(file)], depth - 1, node);
 }
 
 /** Returns a primitive as it would be decoded. CBOR encodes the number 1 and the bigint 1n identically. */

@@ -5,6 +5,8 @@ export const tagDateText = 0;
 export const tagDateSeconds = 1;
 export const tagBignum = 2;
 export const tagNegativeBignum = 3;
+/** The CBOR tag of an object as its type's name and its constructor's arguments. A request's files have it. */
+export const tagObject = 27;
 /** The CBOR tag of a set: an array whose elements are all different. */
 export const tagSet = 258;
 /** The CBOR tag of a map whose keys may be of any type. It is decoded to a `Map` even if all keys are text. */

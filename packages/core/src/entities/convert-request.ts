@@ -34,9 +34,14 @@ export function requestToSend(method: Method, request: unknown): unknown {
   }
 }
 
+/** Returns a codec without the validators that `checked` has added to it. */
+export function uncheckedCodec(type: unknown): Codec<unknown, unknown> {
+  return ((type as { readonly "~checks"?: Checks })["~checks"]?.codec ?? type) as Codec<unknown, unknown>;
+}
+
 /** {@link assertSameMessage} for a codec, where an omitted field equals its default. Runs no validator. */
 function assertSameRequest(type: unknown, request: unknown, converted: unknown): void {
-  const codec = ((type as { readonly "~checks"?: Checks })["~checks"]?.codec ?? type) as Codec<unknown, unknown>;
+  const codec = uncheckedCodec(type);
   const withDefaults = (message: unknown): Uint8Array => codec.encode(codec.decode(codec.encode(message)));
   try {
     // Without defaults first, since a computed default may differ each time.

@@ -1,5 +1,6 @@
 import type { ByteTransport, Method, Transport } from "@pipit/core";
-import { encodeWhole } from "@pipit/connection/internal";
+import { withUnvalidatedRequest } from "@pipit/core/internal";
+import { encodeWhole, roundTrip } from "@pipit/connection/internal";
 import type { TransportContext } from "../calls/transport-context.ts";
 import type { Formats } from "../formats/formats.ts";
 import { isSendable } from "../rules/metadata.ts";
@@ -21,6 +22,7 @@ export function createClientTransport(streams: ByteTransport, context: Transport
     ...(protocol === "grpc" ? { wireName: (method) => protoName(formats, method) } : {}),
     encodeRequest: (method, request) => encodeWhole(formats.of(method).request, request),
     checkMethod: (method) => formats.checkMethod?.(method),
+    copyRequest: (method, request) => roundTrip(formats.of(withUnvalidatedRequest(method)).request, request),
     canSendMetadata: isSendable,
     listen: () => new Promise(cannotListen),
   };

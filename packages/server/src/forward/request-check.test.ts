@@ -5,15 +5,15 @@ import { type Method, service, unary } from "@pipit/core";
 import { z } from "zod";
 import { requestCheck } from "./request-check.ts";
 
-async function check(schema: unknown, request: unknown, carriesFiles = false): Promise<unknown> {
+async function check(schema: unknown, request: unknown): Promise<unknown> {
   const method: Method = service("test.Shop", { buy: unary(schema as typeof any, any) }).methods.buy;
-  return requestCheck(method, carriesFiles)(request);
+  return requestCheck(method)(request);
 }
 
 test("a request without a schema only loses its unknown fields", () => {
   const { buy } = service("test.Shop", { buy: unary() }).methods;
   const photo = new Blob([]);
-  assert.deepEqual(requestCheck(buy, false)({ photo, $unknown: Uint8Array.of(1) }), { photo });
+  assert.deepEqual(requestCheck(buy)({ photo, $unknown: Uint8Array.of(1) }), { photo });
 });
 
 test("a request passes if the backend gets a value that is encoded alike", async () => {
@@ -41,7 +41,7 @@ test("a refusal says what the backend's schema would do, also if that is asynchr
   await assert.rejects(check(Wrapped, { at: { ms: 5 } }), /would change it again/);
 });
 
-test("files pass in any collection, but only to a fetch client", async () => {
+test("files pass in any collection", async () => {
   const [file, blob] = [new File([], "a"), new Blob([])];
   const Blobs = z.set(z.instanceof(Blob));
   const Album = z.object({
@@ -51,7 +51,6 @@ test("files pass in any collection, but only to a fetch client", async () => {
     title: z.string(),
   });
   const album = { cover: file, at: new Date(5), byName: new Map([["a", [new Set([blob])]]]), title: "file 0" };
-  assert.equal(await check(Album, album, true), album);
-  await assert.rejects(check(Album, album), /no files unless forward has a fetch client/);
-  await assert.rejects(check(any, { file, load: Promise.resolve() }, true), /\$\.load/);
+  assert.equal(await check(Album, album), album);
+  await assert.rejects(check(any, { file, load: Promise.resolve() }), /\$\.load/);
 });

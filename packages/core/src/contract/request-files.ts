@@ -1,0 +1,68 @@
+// Tested in packages/conformance/test/protocols/files.test.ts, and in test/integration/client/files.test.ts.
+import { type FileLike, sharingFiles, withFileScope } from "@pipit/codec/internal";
+import { requestToSend, uncheckedCodec } from "../entities/convert-request.ts";
+import { RpcError } from "../errors/rpc-error.ts";
+import { getOrInsert } from "../support/get-or-insert.ts";
+import type { Transport } from "../transport/transport.ts";
+import type { Method } from "./contract.ts";
+import { typesOf } from "./message-type.ts";
+import { validatorOf } from "./validator.ts";
+
+/** A copy of a request, which later changes to the caller's object do not reach, and the files that both share. */
+export interface RequestWithFiles {
+  readonly request: unknown;
+  readonly files: readonly FileLike[];
+}
+
+/**
+ * Copies a request if it has files, and else returns undefined. The copy is made by encoding and decoding, so that it has
+ * exactly the data that would be sent.
+ *
+ * @throws RpcError if the request has a file, and an invalid value after it
+ */
+export function copyWithFiles(transport: Transport, method: Method, request: unknown): RequestWithFiles | undefined {
+  const files: FileLike[] = [];
+  try {
+    const copy = withFileScope(sharingFiles(files), () => {
+      const data = requestToSend(method, request);
+      const codec = uncheckedCodec(typesOf(method).request.codec);
+      return transport.copyRequest?.(method, data) ?? codec.decode(codec.encode(data));
+    });
+    return files.length > 0 ? { request: copy, files } : undefined;
+  } catch (error) {
+    if (files.length === 0) return undefined;
+    throw RpcError.from(error, "invalid_argument");
+  }
+}
+
+const unvalidated = /* @__PURE__ */ new WeakMap<Method, Method>();
+
+/** Returns `method` without its request's validator, which must not run in a {@link Transport.copyRequest}. Cached. */
+export function withUnvalidatedRequest(method: Method): Method {
+  const create = (): Method => ({ ...method, request: validatorOf(method.request)?.unvalidated ?? method.request });
+  return getOrInsert(unvalidated, method, create);
+}
+
+/**
+ * Reads a request's files, and resolves with the result of `encode`. Rejects with an `RpcError` if a file cannot be
+ * read, or without reading if the files exceed `maxBytes`.
+ */
+export async function encodeWithFiles(
+  { request, files }: RequestWithFiles,
+  maxBytes: number,
+  encode: (request: unknown) => Uint8Array,
+): Promise<Uint8Array> {
+  const size = files.reduce((sum, file) => sum + file.size, 0);
+  if (size > maxBytes) {
+    const text = `Files of ${size} bytes: at most ${maxBytes} can be sent (the method's maxRequestBytes)`;
+    throw new RpcError("resource_exhausted", text, { handled: "no" });
+  }
+  let contents: ArrayBuffer[];
+  try {
+    contents = await Promise.all(files.map((file) => file.arrayBuffer()));
+  } catch (cause) {
+    throw new RpcError("invalid_argument", "A file could not be read", { cause, handled: "no" });
+  }
+  const bytesOf = (file: FileLike): Uint8Array => new Uint8Array(contents[files.indexOf(file)] as ArrayBuffer);
+  return withFileScope({ bytesOf }, encode, request);
+}

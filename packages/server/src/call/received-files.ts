@@ -1,0 +1,34 @@
+// Tested in packages/conformance/test/protocols/files.test.ts.
+import { chargeMemory, checkFileCount, type FileScope, withFileScope } from "@pipit/codec/internal";
+
+/** The memory of an empty `File`, in machine words: 2.4 kB on Node 20. */
+const fileWords = 300;
+
+/** The bytes of a request's files, which a `Blob` itself gives only asynchronously. */
+export type FileContents = Map<object, Uint8Array>;
+
+// The state of the request that is being decoded. Decoding is synchronous, so all calls share one scope.
+let count = 0;
+let collected: FileContents | undefined;
+
+const receiving: FileScope = {
+  create(bytes, name, type) {
+    checkFileCount(++count);
+    chargeMemory(fileWords);
+    const parts = [bytes as Uint8Array<ArrayBuffer>];
+    const file = name === undefined ? new Blob(parts, { type }) : new File(parts, name, { type });
+    collected?.set(file, bytes);
+    return file;
+  },
+};
+
+/** Runs `decode(call)` for a single request, and creates its files. Adds their bytes to `contents`, if that is given. */
+export function decodeWithFiles<Call>(decode: (call: Call) => unknown, call: Call, contents?: FileContents): unknown {
+  count = 0;
+  collected = contents;
+  try {
+    return withFileScope(receiving, decode, call);
+  } finally {
+    collected = undefined;
+  }
+}
