@@ -5,6 +5,7 @@ import type { Api } from "../remote/api.ts";
 import { type CommandOptions, UsageError, withUsageErrors } from "../shell/command-line.ts";
 import { findMethod } from "../contracts/contracts.ts";
 import { fromJson, toJson } from "../messages/json-values.ts";
+import { readGivenFile, withFile } from "../messages/request-files.ts";
 import { readByShape } from "../messages/shape-reader.ts";
 import { shapeOfMessage } from "../messages/shapes.ts";
 import { parseMessage, roundedDecimalIn } from "../remote/message-json.ts";
@@ -27,7 +28,10 @@ export async function makeCall(
   const contracts = api.contracts?.(true);
   const messages = contracts === undefined && given[0] === standardInput ? [await terminal.inputText()] : given;
   const method = contracts === undefined ? genericMethod(name, messages[0]) : findMethod(contracts, name);
-  const parse = await parserOf(method, api, options.protojson, terminal);
+  const hasRequestStream = method.kind === "client_stream" || method.kind === "bidi";
+  if (hasRequestStream && options.files.length > 0)
+    throw new UsageError(`--file needs a single request, but ${method.name} takes a stream`);
+  const parse = await parserOf(method, api, options, terminal);
   const print = async (value: unknown): Promise<string> => {
     if (!options.protojson) return toJson(value, api.isInferred);
     const text = (value as () => string)();
@@ -40,7 +44,6 @@ export async function makeCall(
     ...(timeoutMs === undefined ? {} : { timeoutMs }),
     ...(verbose ? { onEnd: (end: CallEnd) => terminal.printError(describeEnd(end)) } : {}),
   };
-  const hasRequestStream = method.kind === "client_stream" || method.kind === "bidi";
   const request = hasRequestStream
     ? requestsOf(parse, messages, terminal)
     : await requestOf(method, parse, messages, terminal.inputText);
@@ -73,9 +76,11 @@ function genericMethod(fullName: string, message = "{}"): Method {
 }
 
 /** Requests are in the JSON form of the contract. Over gRPC, they may also be ProtoJSON, unless that is ambiguous. */
-async function parserOf(method: Method, api: Api, isProtoJson: boolean, terminal: Terminal): Promise<Parser> {
+async function parserOf(method: Method, api: Api, options: CommandOptions, terminal: Terminal): Promise<Parser> {
+  const isProtoJson = options.protojson;
+  const files = options.files.map((option) => readGivenFile(option, api.isInferred === true));
   const hasExactTimes = api.isInferred === true && api.protocol === "grpc";
-  const parse: Parser = (text) => fromJson(method.request, parseMessage(text), hasExactTimes);
+  const parse: Parser = (text) => fromJson(method.request, files.reduce(withFile, parseMessage(text)), hasExactTimes);
   if (api.protocol !== "grpc") {
     if (isProtoJson) throw new UsageError("--protojson needs gRPC. Pass --idl FILE.proto, or grpc://HOST:PORT");
     const shape = shapeOfMessage(method.request);
@@ -87,12 +92,15 @@ async function parserOf(method: Method, api: Api, isProtoJson: boolean, terminal
       return (api.protocol ?? "pipit") === "pipit" ? converted : json;
     };
   }
+  if (isProtoJson && files.length > 0)
+    throw new UsageError('With --protojson, give a file as { "name", "type", "content" } in place of --file');
   const { grpcRequests } = await import("../remote/grpc-json.ts");
   const { check, convertStrings, fromProtoJson, isAmbiguous } = grpcRequests(method, api.protos ?? []);
   return async (original) => {
     parseMessage(original); // explains mistakes in quoting
     await api.fetchTypes?.(original);
     const text = original.replace(/^\uFEFF/, "");
+    if (files.length > 0) return convertStrings(parse(text));
     if (isProtoJson) return withUsageErrors(() => fromProtoJson(text));
     if (isAmbiguous) return convertStrings(parse(text));
     const own = attempt(() => check(parse(text)));

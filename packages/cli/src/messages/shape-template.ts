@@ -22,7 +22,7 @@ const formatSamples: ReadonlyMap<unknown, string> = new Map([
 
 /**
  * A JSON message to fill in, with one item per list and all optional fields. It may violate a length, a pattern or a
- * refinement. Undefined if JSON has no such message, as for one that requires a file.
+ * refinement. It lacks the fields that are files. Undefined if JSON has no such message, as for a list that needs a file.
  *
  * @throws RangeError if the required parts are too many or too large
  */
@@ -99,6 +99,7 @@ class Template {
     const members: [string, unknown][] = [];
     for (const key of keys) {
       const member = memberOf(shape, key);
+      if (member["x-type"] === "file") continue;
       const value = required.has(key) ? this.value(member) : this.#optional(member);
       if (value !== undefined) members.push([key, value]);
       else if (required.has(key)) return undefined;

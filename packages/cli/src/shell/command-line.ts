@@ -52,6 +52,8 @@ Options; a command refuses those of other commands
                         describe, openapi and template
   --idl FILE            a gRPC, Thrift or Dubbo server's .proto, .thrift or .jar file; used like --contract
   --protojson           for call over gRPC: print canonical ProtoJSON, as grpcurl does; requests may always use it
+  --file FIELD=PATH     for call: send a file in a field, such as photo or pages.0; may be repeated. Add
+                        ;type=MEDIA_TYPE to set its type. FIELD is empty if the request is the file
   --thrift STYLE        comma-separated Thrift options: compact, buffered, multiplexed (default binary, framed)
   --metadata NAME=VALUE request metadata; may be repeated, and the last value of a name wins
   --tag TAG             routing tag of the call; with a REGISTRY, prefers instances with this tag
@@ -105,6 +107,7 @@ const optionTypes = {
   "timeout-ms": text,
   verbose: flag,
   protojson: flag,
+  file: { ...text, multiple: true },
   watch: flag,
   json: flag,
   "allow-plaintext": flag,
@@ -140,7 +143,7 @@ const connectionOptions: readonly OptionName[] = [
 ];
 
 const optionsOfCommands: Readonly<Record<Exclude<Command["type"], "help" | "version">, readonly OptionName[]>> = {
-  call: [...connectionOptions, "protojson", "verbose"],
+  call: [...connectionOptions, "protojson", "verbose", "file"],
   template: connectionOptions,
   describe: connectionOptions,
   openapi: connectionOptions,
@@ -170,6 +173,8 @@ export interface CommandOptions extends RegistryOptions {
   readonly verbose: boolean;
   /** Whether `call` prints responses as ProtoJSON, and takes requests in no other form. */
   readonly protojson: boolean;
+  /** The files that `call` sends, each as `FIELD=PATH`. */
+  readonly files: readonly string[];
   /** Whether `health` keeps polling. */
   readonly watch: boolean;
   /** Whether `status` prints JSON instead of a table. */
@@ -237,6 +242,7 @@ export function readCommandLine(args: readonly string[]): { command: Command; op
     timeoutMs: values["timeout-ms"] === undefined ? undefined : readTimeout(values["timeout-ms"]),
     verbose: values.verbose === true,
     protojson: values.protojson === true,
+    files: values.file ?? [],
     watch: values.watch === true,
     json: values.json === true,
     allowPlaintext: values["allow-plaintext"] === true,

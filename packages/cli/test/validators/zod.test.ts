@@ -244,8 +244,10 @@ describe("the CLI and reflection describe Zod contracts", () => {
     assert.deepEqual(echo.received, [{ name: "Ada" }, { name: "Ada" }]);
   });
 
-  test("template refuses a request that requires a file", async (t) => {
-    const { addresses } = await serveEcho(t, z.object({ photo: z.file() }));
+  test("template leaves out a file's field, and refuses a request that is a file", async (t) => {
+    const form = await serveEcho(t, z.object({ photo: z.file(), title: z.string() }));
+    assert.deepEqual(JSON.parse(await outputOf("template", form.addresses[0], "Echo/take")), { title: "" });
+    const { addresses } = await serveEcho(t, z.file());
     const { code, errors } = await pipit(["template", addresses[0], "Echo/take"]);
     assert.equal(code, 1);
     assert.match(errors, /such as a file/);

@@ -47,7 +47,7 @@ function requestFields(old: Proto, now: Proto, contracts: readonly Service[]): R
       const request = oldMethods.find(({ name }) => name === rpc?.name)?.request;
       if (role !== "request" || rpc === undefined || request === undefined) return [];
       const sent = [...reachable<DeclaredType>([request], partsOf)];
-      return compareValidator(source, rpc.request, path, true).pairs.flatMap((pair) => {
+      return compareValidator(source, rpc.request, path, contract.methods[method]).pairs.flatMap((pair) => {
         const { owner, declared } = pair;
         // Another message may have taken the place of an empty request.
         const message = owner === rpc.request ? request : sent.find(({ name }) => name === owner.name);
