@@ -114,6 +114,11 @@ function declare(kind: Source, somePlaces: readonly Place[], types: Types): Decl
   return { service: service("same.Values", methods), names };
 }
 
+/** The `.proto` that `pipit export` writes for a service. */
+export function exportedProto(contract: Service): Proto {
+  return parseProto(exported(protoFormat, { service: contract, names: new Map() }, "api.proto"));
+}
+
 function exported(format: IdlFormat, declared: Declared, path: string): string {
   const module = { contracts: [declared.service], names: declared.names };
   const { text, problems } = format.exportFile(module, path, () => undefined);
