@@ -6,10 +6,23 @@ import { open, rename, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
-import { bidi, bytes, channel, type Context, createServer, forward, RpcError, service, uint } from "pipit";
+import {
+  bidi,
+  bytes,
+  channel,
+  type Context,
+  createClient,
+  createServer,
+  forward,
+  RpcError,
+  service,
+  uint,
+  unary,
+} from "pipit";
 import { grpc } from "pipit/grpc";
 import { createFetchClient } from "pipit/http/client";
 import { parseProto } from "pipit/protobuf";
+import { z } from "zod";
 import { importCode } from "../../tooling/import-code.ts";
 import { codeBlock, replaced } from "../../tooling/manual.ts";
 import { until } from "../../tooling/until.ts";
@@ -20,7 +33,12 @@ async function startAlbum(t: TestContext) {
   const code = replaced(codeBlock("docs/uploads.md", "const Album"), /^const \{ port \}[^]*/m, "");
   const { server, photos, Album } = await importCode<Untyped>(code, { exports: ["server", "photos", "Album"] });
   const album: Untyped = createFetchClient(Album, { url: await listenForPages(t, server), timeoutMs: 60_000 });
-  return { photos, add: (content: Uint8Array<ArrayBuffer>) => album.add({ photo: new File([content], "pipit.jpg") }) };
+  return {
+    server,
+    Album,
+    photos,
+    add: (content: Uint8Array<ArrayBuffer>) => album.add({ photo: new File([content], "pipit.jpg") }),
+  };
 }
 
 test("file uploads: two users' photos of the same name are both stored unchanged", async (t) => {
@@ -38,6 +56,30 @@ test("file uploads: a photo above the schema's or the message's limit is not sto
   await assert.rejects(add(new Uint8Array(3_000_001)), { code: "invalid_argument" });
   await assert.rejects(add(new Uint8Array(5_000_000)), { code: "resource_exhausted" });
   assert.equal(photos.size, 0);
+});
+
+test("file uploads: a service sends a file from its disk, also through a gateway", async (t) => {
+  const { server, photos, Album } = await startAlbum(t);
+  const backend = connect(t, `127.0.0.1:${(await server.listen()).port}`);
+  const gateway = createServer().handle(Album, forward(backend, Album));
+  t.after(() => gateway.close({ graceMs: 0 }));
+  const target = `127.0.0.1:${(await gateway.listen()).port}`;
+  const content = randomBytes(100_000);
+  const given = { createClient, target, Album, readFile: async () => content };
+  const code = codeBlock("docs/uploads.md", "await readFile");
+  const { client, id } = await importCode<Untyped>(code, { given, exports: ["client", "id"] });
+  await client.close();
+  assert.deepEqual(Buffer.from(photos.get(id)), content);
+});
+
+test("file uploads: a method's own limit lets a page send a larger file", async (t) => {
+  const code = codeBlock("docs/uploads.md", "const Scans");
+  const { Scans } = await importCode<Untyped>(code, { given: { service, unary, z }, exports: ["Scans"] });
+  const server = createServer().handle(Scans, { add: ({ scan }: { scan: File }) => String(scan.size) } as never);
+  const scans: Untyped = createFetchClient(Scans, { url: await listenForPages(t, server) });
+  const add = (size: number) => scans.add({ scan: new File([new Uint8Array(size)], "scan.tiff") });
+  assert.equal(await add(11_000_000), "11000000");
+  await assert.rejects(add(12_000_000), { code: "resource_exhausted" });
 });
 
 /** Starts the handler for large files, with a limit of 1 MB for a file and of 300 kB for a chunk. */
