@@ -1,17 +1,9 @@
-import type { IdentifyRequest } from "pipit";
-import { Posts } from "./contract.ts";
+import { type IdentifyRequest, RpcError } from "pipit";
 import { userOf } from "./db.ts";
-import { allow, checkRole } from "./roles.ts";
-
-allow(Posts, {
-  get: "member",
-  add: "member",
-  rename: "member",
-  remove: "admin", // adminProcedure
-});
 
 export function identify({ method, metadata }: IdentifyRequest) {
   const user = userOf(metadata.text("authorization"));
-  if (user) checkRole(method, user.isAdmin ? ["member", "admin"] : ["member"]);
+  // A method without a role, such as a built-in one, is for admins.
+  if (user && !user.isAdmin && method.meta?.role !== "member") throw new RpcError("permission_denied", "Not allowed");
   return user;
 }

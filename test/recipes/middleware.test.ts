@@ -1,7 +1,18 @@
 // The manual's rate limit, and its recipe that passes the current user on, as printed.
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
-import { createServer, detached, Health, RpcError, serverStream, service, string, unary } from "pipit";
+import {
+  afterCall,
+  createServer,
+  detached,
+  forward,
+  Health,
+  RpcError,
+  serverStream,
+  service,
+  string,
+  unary,
+} from "pipit";
 import { importCode } from "../../tooling/import-code.ts";
 import { codeBlock, replaced } from "../../tooling/manual.ts";
 import { until } from "../../tooling/until.ts";
@@ -63,8 +74,11 @@ async function startGateway(t: TestContext, load: (token: string) => string | Pr
   const rateServer = createServer().handle(Rates, {
     load: (_, { metadata }) => load(metadata.text("authorization") ?? "no token"),
   });
-  const code = codeBlock("docs/middleware.md", "token.run(");
-  const { server, backend } = await importCode<Untyped>(replaced(code, "127.0.0.1:50051", await listen(t, rateServer)));
+  const code = codeBlock("docs/middleware.md", "currentContext()?.user");
+  const withPublic = replaced(code, "createServer({", "$& publicMethods: [Shop],");
+  const program = replaced(withPublic, "127.0.0.1:50051", await listen(t, rateServer));
+  const { server, backend, users } = await importCode<Untyped>(program, { given: { Shop }, exports: ["users"] });
+  users.set("Bearer bob", { id: "bob", token: "bob" });
   t.after(() => backend.close({ graceMs: 0 }));
   return { server, backend, shop: connect(t, await listen(t, server)).service(Shop) };
 }
@@ -98,14 +112,31 @@ test("the current user: nested calls carry their own user's token, also in retri
   );
 });
 
+test("the current user: forward and afterCall carry the token", async (t) => {
+  const tokens: string[] = [];
+  const { server, backend, shop } = await startGateway(t, (token) => (tokens.push(token), token));
+  server.handle(Rates, forward(backend, Rates, { replyMetadata: [] })).handle(Shop, {
+    price(_: string, context: Untyped) {
+      afterCall(context, () => backend.service(Rates).load("EUR"));
+      return "";
+    },
+  });
+  await shop.price("", bearer("bob"));
+  await until(() => tokens.length === 1);
+  await connect(t, await listen(t, server))
+    .service(Rates)
+    .load("EUR", bearer("ada"));
+  assert.deepEqual(tokens, ["Bearer bob", "Bearer ada"]);
+});
+
 test("the current user: a call that starts after the handler's call has ended has a token only in its own metadata", async (t) => {
   const { server, backend, shop } = await startGateway(t, (token) => token);
   const { load } = backend.service(Rates);
   const ended = deferred();
   let late: Promise<string[]> | undefined;
   server.handle(Shop, {
-    price(_: string, { metadata }: Untyped) {
-      const authorization = metadata.text("authorization");
+    price(_: string, { user }: Untyped) {
+      const authorization = `Bearer ${user.token}`;
       late = ended.promise.then(() => Promise.all([load("EUR"), load("EUR", { metadata: { authorization } })]));
       return load("EUR");
     },
