@@ -5,6 +5,7 @@ import { grpc } from "pipit/grpc";
 import { http } from "pipit/http";
 import { createFetchClient } from "pipit/http/client";
 import { parseProto } from "pipit/protobuf";
+import { memoryReplyStore } from "pipit/server";
 import { parseThrift, thrift } from "pipit/thrift";
 import type { Trial, Version } from "./verdict.ts";
 
@@ -97,7 +98,10 @@ export class Deployment implements AsyncDisposable {
   }
 
   async #listen({ route, server: version }: Link): Promise<{ server: Server; target: string }> {
-    const server = createServer({ onError: (error, { id }) => void this.#causes.set(id, error) });
+    const server = createServer({
+      replyStore: memoryReplyStore(),
+      onError: (error, { id }) => void this.#causes.set(id, error),
+    });
     const { port } = await server.listen({ host: "127.0.0.1", port: 0, transport: this.#transport(route, version) });
     return { server, target: `127.0.0.1:${port}` };
   }

@@ -37,7 +37,7 @@ export function excuseFor(
   const applies = {
     ...(change && changeLimits(change, library)),
     "integers that the file's type cannot hold":
-      needsNoEdit && /expected [a-z]+(?:32|64)\b.*, got (?:bigint|number) -?\d+(?![\d.e])/.test(text),
+      needsNoEdit && /expected [a-z]+(?:32|64)\b.*, got (?:bigint|number) -?\d+(?![\de]|\.\d)/.test(text),
     "what is not verified":
       (change !== undefined || needsNoEdit) && unverified.some((field) => field !== undefined && isWithin(path, field)),
     // A reply that the new server cannot send to anybody is still the edit's fault.

@@ -120,6 +120,7 @@ test("check --against fails with what breaks clients of a version in git", async
     code: 1,
     out: `shop.FindRequest.id = 1: its number is now 2. Old clients read and write 1
 shop.FindResponse.id = 1: its number is now 2. Old clients read and write 1
+shop.FindRequest.id = 2: is new, and old clients do not send it. Make it optional in the contract, or give it a default there
 shop.FindRequest.id = 1: ${lost}
 shop.FindResponse.id = 1: ${lost}
 This breaks Protobuf clients of HEAD. A number must not change: restore d.proto from git, and export again
