@@ -232,6 +232,7 @@ test("a server does not start if an omitted field of a request would arrive as a
     [z.object({ memo: z.object({ note: z.string().nullish() }) }), /request\.memo\.note: .* arrives as null/],
     [z.object({ first: Line, last: Line.partial() }), /incompatible with the \.proto: [^;]*request\.last\.sku[^;]*$/],
     [z3.object({ isAdmin: z3.boolean().default(false).optional() }), /request\.isAdmin: .* arrives as false/],
+    [z.union([0, 20].map((age) => z.object({ age: z.int().default(age) }))), /request\.age/],
     [v.object({ age: v.optional(v.number(), 20) }), /request\.age/],
     [v.object({ age: v.exactOptional(v.number()) }), /request\.age/],
   ] as const) {
@@ -252,7 +253,7 @@ test("a service that is added after the start refuses its calls for such a field
 
 test("an optional field may lack presence if its default is what arrives", async () => {
   const Zeros = z.object({
-    city: z.string().default(""),
+    city: z.string().default("").or(z.undefined()),
     age: z.int().default(0).optional(),
     isAdmin: z.boolean().prefault(false),
     lines: z.array(Line).default(() => []),

@@ -123,7 +123,8 @@ export function pairValidator(schema: Schema, validator: StandardSchemaV1): Pair
 function fieldInput(objects: readonly ObjectInput[], name: string): ValidatorInput | undefined {
   const declared = objects.flatMap((fields) => fields().get(name) ?? []).filter(({ isEmpty }) => isEmpty !== true);
   if (declared.length === 0) return undefined;
-  const input = unionInput(declared);
+  const input =
+    declared.length === 1 ? (declared[0] as ValidatorInput) : { ...unionInput(declared), alternatives: declared };
   return declared.length < objects.length && input.presence === "required" ? { ...input, presence: "unknown" } : input;
 }
 

@@ -14,6 +14,8 @@ export interface ValidatorInput {
   readonly isEmpty?: boolean | undefined;
   /** The only value that the part accepts, such as the tag of a union's member. */
   readonly literal?: unknown;
+  /** For a field that several members of a union declare: what each of them accepts. */
+  readonly alternatives?: readonly ValidatorInput[] | undefined;
   /** The objects that the part accepts: one for each member of a union. */
   readonly objects: readonly ObjectInput[];
   /** The items of the collections that the part accepts. */
@@ -39,16 +41,15 @@ export function objectInput(readFields: () => Iterable<readonly [string, Validat
   return { ...scalarInput, objects: [read] };
 }
 
-/** The input that one of `members` accepts. */
+/** The input that one of `members` accepts. The first optional member gets an absent value. */
 export function unionInput(members: readonly ValidatorInput[]): ValidatorInput {
   if (members.length === 1) return members[0] as ValidatorInput;
   const optional = members.filter(({ presence }) => presence === "optional");
   const isRequired = members.every(({ presence }) => presence === "required");
-  const makers = optional.map(({ makeDefault }) => makeDefault);
   return {
     presence: optional.length > 0 ? "optional" : isRequired ? "required" : "unknown",
     acceptsNull: members.some(({ acceptsNull }) => acceptsNull),
-    makeDefault: makers.includes(undefined) ? undefined : makers[0],
+    makeDefault: optional[0]?.makeDefault,
     isEmpty: members.every(({ isEmpty }) => isEmpty),
     objects: [...new Set(members.flatMap(({ objects }) => objects))],
     items: [...new Set(members.flatMap(({ items }) => items))],

@@ -186,7 +186,7 @@ export abstract class TypeMatcher<Type, Plan> {
     const value = decoded();
     if (defaultsTo(input, value)) return;
     const text = `the field is optional, but arrives as ${describeAbsent(value)} if a caller omits it`;
-    this.mismatches.add(path, `${text}. Make that its default in the schema, or ${remedy}`, path);
+    this.mismatches.add(path, `${text}. Make that its default in the schema, before any transform, or ${remedy}`, path);
   }
 
   /** Calls `match` for each field of a contract's struct and the field of the same name in the IDL type `owner`. */

@@ -28,7 +28,9 @@ export function explainMissing({ name, owner }: MissingField): string {
 }
 
 /** Whether a validator gives an absent field the same result as `value`. */
-export function defaultsTo({ makeDefault }: ValidatorInput, value: unknown): boolean {
+export function defaultsTo({ makeDefault, alternatives }: ValidatorInput, value: unknown): boolean {
+  if (alternatives !== undefined)
+    return alternatives.every((one) => one.presence !== "optional" || defaultsTo(one, value));
   if (makeDefault === undefined) return false;
   const made = makeDefault();
   // Valibot's default may be asynchronous. Nobody awaits it here, so its rejection would end the process.
