@@ -1,6 +1,7 @@
 // The interface of a balancer.
 export type {
   Balancer,
+  BaseEndpoint,
   Endpoint,
   EndpointState,
   LoadReport,

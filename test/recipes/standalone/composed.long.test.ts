@@ -3,17 +3,15 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test, type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Balancer, type Endpoint, roundRobin } from "@pipit/balancer";
+import { type Balancer, roundRobin } from "@pipit/balancer";
 import { gossipRegistry, type InstanceView, type Lease, type Registry } from "@pipit/registry";
 import { codeBlock } from "../../../tooling/manual.ts";
 import { exchange, type FramedServer, startFramedServer } from "./framed-server.ts";
 
-type Host = InstanceView & Endpoint;
-
 /** The block of the registry's README, repeated here so that the compiler checks it. */
-async function follow(registry: Registry, balancer: Balancer<Host>): Promise<void> {
+async function follow(registry: Registry, balancer: Balancer<InstanceView>): Promise<void> {
   for await (const { instances } of registry.watch("web")) {
-    balancer.update(instances.map((one) => ({ ...one, address: `${one.host}:${one.port}` })));
+    balancer.update(instances);
   }
 }
 
@@ -25,7 +23,7 @@ async function join(t: TestContext, id: string, seed: string): Promise<FramedSer
 }
 
 /** Sends a message, to another host after each failure. Returns the id of the host that answered, or "-". */
-async function send(balancer: Balancer<Host>, tried: readonly string[] = []): Promise<string> {
+async function send(balancer: Balancer<InstanceView>, tried: readonly string[] = []): Promise<string> {
   const pick = balancer.pick({ exclude: ({ id }) => tried.includes(id) });
   if (pick === undefined) return "-";
   const { id, port } = pick.endpoint;
@@ -45,7 +43,7 @@ test("the registry's README feeds a balancer as this file does", () => {
 test("messages are balanced among the servers that gossip finds, while they drain, join and crash", async (t) => {
   const registry = gossipRegistry({});
   const seed = `127.0.0.1:${(await registry.open()).port}`;
-  const balancer = roundRobin<Host>();
+  const balancer = roundRobin<InstanceView>();
   const following = follow(registry, balancer);
   t.after(() => Promise.all([registry.close(), following]));
 

@@ -1,4 +1,4 @@
-import type { Endpoint } from "../contract.ts";
+import type { BaseEndpoint, Endpoint } from "../contract.ts";
 import { HashRing, pointsPerWeightOf } from "./hash-ring.ts";
 import type { RingHashOptions } from "./ring-hash.ts";
 import { createBalancer, type PolicyBalancer } from "../selection/policy-balancer.ts";
@@ -10,7 +10,7 @@ import { assertAbove } from "../pool/options.ts";
 const defaultFactor = 1.25;
 
 /** Options of {@link boundedLoad}. */
-export interface BoundedLoadOptions<E extends Endpoint = Endpoint> extends RingHashOptions<E> {
+export interface BoundedLoadOptions<E extends BaseEndpoint = Endpoint> extends RingHashOptions<E> {
   /**
    * Limit on an endpoint's calls in flight, as a multiple of the mean, rounded up. Default 1.25, above 1. A lower value
    * spreads load more evenly, but sends more calls away from the endpoint that owns their key.
@@ -30,7 +30,7 @@ export interface BoundedLoadOptions<E extends Endpoint = Endpoint> extends RingH
  * Unreachable endpoints count as capacity. If they are over a fifth of the fleet, a busy client's picks examine every
  * endpoint. The ring is that of `ringHash`, and is rescaled in the same cases.
  */
-export function boundedLoad<E extends Endpoint = Endpoint>(options: BoundedLoadOptions<E> = {}): PolicyBalancer<E> {
+export function boundedLoad<E extends BaseEndpoint = Endpoint>(options: BoundedLoadOptions<E> = {}): PolicyBalancer<E> {
   const { factor = defaultFactor } = options;
   const pointsPerWeight = pointsPerWeightOf(options.pointsPerWeight);
   assertAbove("factor", factor, 1);
@@ -40,7 +40,7 @@ export function boundedLoad<E extends Endpoint = Endpoint>(options: BoundedLoadO
   );
 }
 
-class BoundedLoadSelector<E extends Endpoint> implements Selector<E> {
+class BoundedLoadSelector<E extends BaseEndpoint> implements Selector<E> {
   readonly #ring: HashRing<E>;
   readonly #factor: number;
   /** Total calls in flight at the most preferred backends. Bounded-load hashing limits each to a share of it. */
@@ -98,6 +98,6 @@ class BoundedLoadSelector<E extends Endpoint> implements Selector<E> {
   }
 }
 
-function isBelowLimit<E extends Endpoint>(backend: Backend<E>, limitPerWeight: number): boolean {
+function isBelowLimit<E extends BaseEndpoint>(backend: Backend<E>, limitPerWeight: number): boolean {
   return backend.inFlight < Math.ceil(limitPerWeight * backend.weight);
 }

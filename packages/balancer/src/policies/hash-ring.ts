@@ -1,4 +1,4 @@
-import type { Endpoint } from "../contract.ts";
+import type { BaseEndpoint } from "../contract.ts";
 import { Hasher } from "../numbers/hash.ts";
 import { type Backend, sortedByKey } from "../pool/backend.ts";
 import { assertAbove } from "../pool/options.ts";
@@ -26,7 +26,7 @@ export function pointsPerWeightOf(given: number = defaultPointsPerWeight): numbe
 }
 
 /** A consistent hash ring. A key maps to the backend that owns the first point at or after the key's hash. */
-export class HashRing<E extends Endpoint> implements Selector<E> {
+export class HashRing<E extends BaseEndpoint> implements Selector<E> {
   readonly #pointsPerWeight: number;
   readonly #hasher = new Hasher();
   #backends: readonly Backend<E>[] = [];

@@ -1,4 +1,4 @@
-import type { Endpoint } from "../contract.ts";
+import type { BaseEndpoint, Endpoint } from "../contract.ts";
 import { type BalancerOptions, createBalancer, type PolicyBalancer } from "../selection/policy-balancer.ts";
 import type { Backend } from "../pool/backend.ts";
 import { TwoChoicesSelector } from "./two-choices.ts";
@@ -13,10 +13,10 @@ import { TwoChoicesSelector } from "./two-choices.ts";
  * Among up to eight endpoints of a service, zone or subset, an unusable endpoint's turn can go to the next one in the
  * list, which then gets extra calls.
  */
-export function leastRequest<E extends Endpoint = Endpoint>(options?: BalancerOptions<E>): PolicyBalancer<E> {
+export function leastRequest<E extends BaseEndpoint = Endpoint>(options?: BalancerOptions<E>): PolicyBalancer<E> {
   return createBalancer({ createSelector: () => new TwoChoicesSelector<E>(isBetter) }, options);
 }
 
-function isBetter<E extends Endpoint>(one: Backend<E>, other: Backend<E>): boolean {
+function isBetter<E extends BaseEndpoint>(one: Backend<E>, other: Backend<E>): boolean {
   return (one.inFlight + 1) * other.weight < (other.inFlight + 1) * one.weight;
 }

@@ -1,4 +1,4 @@
-import type { Endpoint } from "../contract.ts";
+import type { BaseEndpoint, Endpoint } from "../contract.ts";
 import { Hasher } from "../numbers/hash.ts";
 import { type BalancerOptions, createBalancer, type PolicyBalancer } from "../selection/policy-balancer.ts";
 import { type PickCriteria, type Selector, firstAdmitted, hasEligible } from "../selection/selector.ts";
@@ -17,11 +17,11 @@ const emptyEntry = 0xffff_ffff;
  * weighted table of 65,537 entries, which is also the limit on endpoints. The most even and fastest hashing policy, but
  * adding or removing an endpoint also remaps up to 1 % of the other endpoints' keys.
  */
-export function maglev<E extends Endpoint = Endpoint>(options?: BalancerOptions<E>): PolicyBalancer<E> {
+export function maglev<E extends BaseEndpoint = Endpoint>(options?: BalancerOptions<E>): PolicyBalancer<E> {
   return createBalancer({ isSticky: true, createSelector: () => new MaglevSelector<E>() }, options);
 }
 
-class MaglevSelector<E extends Endpoint> implements Selector<E> {
+class MaglevSelector<E extends BaseEndpoint> implements Selector<E> {
   #backends: readonly Backend<E>[] = [];
   #table: Uint32Array = new Uint32Array(0);
 

@@ -1,4 +1,4 @@
-import type { Endpoint } from "../contract.ts";
+import type { BaseEndpoint, Endpoint } from "../contract.ts";
 import { type BalancerOptions, createBalancer, type PolicyBalancer } from "../selection/policy-balancer.ts";
 import { type PickCriteria, type Selector, firstAdmitted } from "../selection/selector.ts";
 import type { Backend } from "../pool/backend.ts";
@@ -10,11 +10,11 @@ import type { Backend } from "../pool/backend.ts";
  * Calls do not return to an endpoint because it has recovered. With `zone`, they stay in a zone whose endpoints all
  * fail, even with `ejection`.
  */
-export function pickFirst<E extends Endpoint = Endpoint>(options?: BalancerOptions<E>): PolicyBalancer<E> {
+export function pickFirst<E extends BaseEndpoint = Endpoint>(options?: BalancerOptions<E>): PolicyBalancer<E> {
   return createBalancer({ isOrdered: true, createSelector: () => new PickFirstSelector<E>() }, options);
 }
 
-class PickFirstSelector<E extends Endpoint> implements Selector<E> {
+class PickFirstSelector<E extends BaseEndpoint> implements Selector<E> {
   #backends: readonly Backend<E>[] = [];
   #current = 0;
 

@@ -1,4 +1,4 @@
-import type { Endpoint } from "../contract.ts";
+import type { BaseEndpoint, Endpoint } from "../contract.ts";
 import { Hasher, mixed } from "../numbers/hash.ts";
 import { negativeLog } from "../numbers/logarithm.ts";
 import { type BalancerOptions, createBalancer, type PolicyBalancer } from "../selection/policy-balancer.ts";
@@ -10,11 +10,11 @@ import { type Backend, sortedByKey } from "../pool/backend.ts";
  * its key. Adding or removing an endpoint remaps only that endpoint's keys, the spread is as even as a random one, and
  * no table is needed. A pick is O(n), so use it for up to about 100 endpoints.
  */
-export function rendezvous<E extends Endpoint = Endpoint>(options?: BalancerOptions<E>): PolicyBalancer<E> {
+export function rendezvous<E extends BaseEndpoint = Endpoint>(options?: BalancerOptions<E>): PolicyBalancer<E> {
   return createBalancer({ isSticky: true, createSelector: () => new RendezvousSelector<E>() }, options);
 }
 
-class RendezvousSelector<E extends Endpoint> implements Selector<E> {
+class RendezvousSelector<E extends BaseEndpoint> implements Selector<E> {
   #backends: readonly Backend<E>[] = [];
   #high = new Uint32Array(0);
   #low = new Uint32Array(0);

@@ -1,9 +1,9 @@
-import type { Endpoint } from "../contract.ts";
+import type { BaseEndpoint, Endpoint } from "../contract.ts";
 import { HashRing, pointsPerWeightOf } from "./hash-ring.ts";
 import { type BalancerOptions, createBalancer, type PolicyBalancer } from "../selection/policy-balancer.ts";
 
 /** Options of {@link ringHash}. */
-export interface RingHashOptions<E extends Endpoint = Endpoint> extends BalancerOptions<E> {
+export interface RingHashOptions<E extends BaseEndpoint = Endpoint> extends BalancerOptions<E> {
   /**
    * Ring points per unit of weight. Default 160, at which the busiest of 100 endpoints gets about 1.2 times the mean.
    * More points spread keys more evenly, but cost memory and build time. The ring is limited to about 65,000 points.
@@ -21,7 +21,7 @@ export interface RingHashOptions<E extends Endpoint = Endpoint> extends Balancer
  * The busiest of 100 endpoints gets about 1.2 times the mean, and the busiest of 2,000 about 1.9 times. Use `maglev`
  * for such a fleet.
  */
-export function ringHash<E extends Endpoint = Endpoint>(options: RingHashOptions<E> = {}): PolicyBalancer<E> {
+export function ringHash<E extends BaseEndpoint = Endpoint>(options: RingHashOptions<E> = {}): PolicyBalancer<E> {
   const pointsPerWeight = pointsPerWeightOf(options.pointsPerWeight);
   return createBalancer({ isSticky: true, createSelector: () => new HashRing<E>(pointsPerWeight) }, options);
 }

@@ -1,5 +1,5 @@
 import { AliasTable } from "../numbers/alias.ts";
-import type { Endpoint } from "../contract.ts";
+import type { BaseEndpoint } from "../contract.ts";
 import { type PickCriteria, type Selector, drawAdmitted, firstAdmitted, scanByWeight } from "../selection/selector.ts";
 import type { Backend } from "../pool/backend.ts";
 
@@ -16,14 +16,18 @@ const maxTries = 8;
 const maxShortList = 8;
 
 /** Whether `one` has a lower weighted cost than `other`. A boolean, since V8 may heap-allocate a returned cost. */
-export type IsBetter<E extends Endpoint> = (one: Backend<E>, other: Backend<E>, criteria: PickCriteria<E>) => boolean;
+export type IsBetter<E extends BaseEndpoint> = (
+  one: Backend<E>,
+  other: Backend<E>,
+  criteria: PickCriteria<E>,
+) => boolean;
 
 /**
  * Power of two choices (M. Mitzenmacher 1996): samples two distinct backends by weight and picks the cheaper. Balances
  * almost as evenly as comparing all backends, in constant time, and avoids herding among clients with the same view:
  * the best backend is sampled in at most 2 ÷ n of the picks.
  */
-export class TwoChoicesSelector<E extends Endpoint> implements Selector<E> {
+export class TwoChoicesSelector<E extends BaseEndpoint> implements Selector<E> {
   readonly #isBetter: IsBetter<E>;
   #backends: readonly Backend<E>[] = [];
   #table: AliasTable | undefined = undefined;

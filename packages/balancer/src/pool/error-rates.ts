@@ -1,4 +1,4 @@
-import type { Endpoint } from "../contract.ts";
+import type { BaseEndpoint } from "../contract.ts";
 import type { Backend } from "./backend.ts";
 import type { PoolCore } from "./pool.ts";
 
@@ -21,14 +21,14 @@ export class ErrorRates {
   /** Moving average of the fraction of all backends' responses that are errors. */
   #poolRate = 0;
 
-  record<E extends Endpoint>(backend: Backend<E>, isError: boolean): void {
+  record<E extends BaseEndpoint>(backend: Backend<E>, isError: boolean): void {
     const sample = isError ? 1 : 0;
     backend.errorRate += backendWeight * (sample - backend.errorRate);
     this.#poolRate += poolWeight * (sample - this.#poolRate);
   }
 
   /** Whether a backend that has just responded with `error` does so far more often than the others. */
-  isOutlier<E extends Endpoint>(backend: Backend<E>, error: "denied" | "application", pool: PoolCore<E>): boolean {
+  isOutlier<E extends BaseEndpoint>(backend: Backend<E>, error: "denied" | "application", pool: PoolCore<E>): boolean {
     if (error === "denied") return backend.errorRate >= Math.min(maxDeniedRate, minDeniedRate + 2 * this.#poolRate);
     if (backend.errorRate < minErrorExcess) return false;
     // A random sample of one keeps this independent of the pool's size.

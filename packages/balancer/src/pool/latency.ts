@@ -1,4 +1,4 @@
-import type { Endpoint } from "../contract.ts";
+import type { BaseEndpoint } from "../contract.ts";
 import { decay, decayAt } from "../numbers/decay.ts";
 import type { PoolCore } from "./pool.ts";
 import { type Backend, firstProbeInterval } from "./backend.ts";
@@ -78,7 +78,7 @@ export class LatencyEstimator {
   }
 
   /** Records the latency of an attempt that got a response. */
-  recordResponse<E extends Endpoint>(backend: Backend<E>, elapsedMs: number, nowMs: number): void {
+  recordResponse<E extends BaseEndpoint>(backend: Backend<E>, elapsedMs: number, nowMs: number): void {
     const responseMs = clamp(elapsedMs);
     const sampleMs = Math.min(responseMs, backend.lastResponseMs);
     backend.lastResponseMs = responseMs;
@@ -98,7 +98,7 @@ export class LatencyEstimator {
    * Records the duration of an attempt that got no response as a lower bound on latency. Consecutive bounds are
    * doubled; otherwise an endpoint that always loses to a hedged attempt would appear no slower than the hedging delay.
    */
-  recordLowerBound<E extends Endpoint>(backend: Backend<E>, elapsedMs: number, nowMs: number): void {
+  recordLowerBound<E extends BaseEndpoint>(backend: Backend<E>, elapsedMs: number, nowMs: number): void {
     const isLong = clamp(elapsedMs) >= this.typicalMs;
     // An attempt that was cancelled early says nothing about an endpoint without samples.
     if (!backend.hasLatency && !isLong) return;
@@ -111,7 +111,7 @@ export class LatencyEstimator {
   }
 
   /** Records a failed attempt by raising the backend's latency penalty, so that the backend gets fewer calls. */
-  recordFailure<E extends Endpoint>(backend: Backend<E>, elapsedMs: number, nowMs: number): void {
+  recordFailure<E extends BaseEndpoint>(backend: Backend<E>, elapsedMs: number, nowMs: number): void {
     const streak = backend.failureStreak + 1;
     if (streak === 1) backend.failingSinceMs = nowMs;
     backend.penaltyAtMs = nowMs;
@@ -132,7 +132,7 @@ export class LatencyEstimator {
    * Records an error response that counts against the backend, but for which no circuit breaker ejects it. Each call
    * that a decaying penalty lets through would fail, so the second in a row sets the full penalty for `decayMs`.
    */
-  recordError<E extends Endpoint>(backend: Backend<E>, elapsedMs: number, nowMs: number): void {
+  recordError<E extends BaseEndpoint>(backend: Backend<E>, elapsedMs: number, nowMs: number): void {
     this.recordFailure(backend, elapsedMs, nowMs);
     if (backend.failureStreak === 1) return;
     backend.penaltyMs = this.penaltyMs;
@@ -140,7 +140,7 @@ export class LatencyEstimator {
   }
 
   /** Drops the backend's estimate and penalty, so that it is measured again like a new backend. */
-  forget<E extends Endpoint>(backend: Backend<E>): void {
+  forget<E extends BaseEndpoint>(backend: Backend<E>): void {
     backend.hasLatency = false;
     backend.latencyMs = 0;
     backend.isPenalized = false;
@@ -150,7 +150,7 @@ export class LatencyEstimator {
   }
 
   /** Writes a measured backend's current latency estimate to the scratch array slot `pool.costs[index]`. */
-  estimate<E extends Endpoint>(backend: Backend<E>, pool: PoolCore<E>, index: number): void {
+  estimate<E extends BaseEndpoint>(backend: Backend<E>, pool: PoolCore<E>, index: number): void {
     const { costs } = pool;
     costs[index] = (pool.nowMs - backend.latencyAtMs) * this.#decayRate;
     decayAt(costs, index);
@@ -158,12 +158,12 @@ export class LatencyEstimator {
   }
 
   /** The estimated latency, without penalties; 0 before the first sample. */
-  estimateMs<E extends Endpoint>(backend: Backend<E>, nowMs: number): number {
+  estimateMs<E extends BaseEndpoint>(backend: Backend<E>, nowMs: number): number {
     return backend.hasLatency ? backend.latencyMs * decay((nowMs - backend.latencyAtMs) * this.#decayRate) : 0;
   }
 
   /** Returns the backend's failure penalty after decay. */
-  penaltyLeftMs<E extends Endpoint>(backend: Backend<E>, nowMs: number): number {
+  penaltyLeftMs<E extends BaseEndpoint>(backend: Backend<E>, nowMs: number): number {
     const ageMs = nowMs - backend.penaltyAtMs;
     // Cut off at `decayMs`: the remainder would still be many times the latency of a fast endpoint.
     if (!backend.isPenalized || ageMs >= this.#decayMs) return 0;
@@ -177,7 +177,7 @@ export function areSimilar(oneMs: number, otherMs: number): boolean {
   return oneMs <= (otherMs + similarMs) * similarFactor && otherMs <= (oneMs + similarMs) * similarFactor;
 }
 
-function recordShortest<E extends Endpoint>(backend: Backend<E>, responseMs: number): void {
+function recordShortest<E extends BaseEndpoint>(backend: Backend<E>, responseMs: number): void {
   backend.shortestMs = Math.min(backend.shortestMs, responseMs);
   backend.windowShortestMs = Math.min(backend.windowShortestMs, responseMs);
   backend.responseCount += 1;
@@ -186,7 +186,7 @@ function recordShortest<E extends Endpoint>(backend: Backend<E>, responseMs: num
   backend.windowShortestMs = Number.POSITIVE_INFINITY;
 }
 
-function setEstimate<E extends Endpoint>(backend: Backend<E>, latencyMs: number, nowMs: number): void {
+function setEstimate<E extends BaseEndpoint>(backend: Backend<E>, latencyMs: number, nowMs: number): void {
   backend.hasLatency = true;
   backend.latencyMs = latencyMs;
   backend.latencyAtMs = nowMs;

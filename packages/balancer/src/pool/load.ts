@@ -1,4 +1,4 @@
-import type { Endpoint, LoadReport } from "../contract.ts";
+import type { BaseEndpoint, LoadReport } from "../contract.ts";
 import type { Filled } from "./options.ts";
 import type { Backend } from "./backend.ts";
 
@@ -29,7 +29,7 @@ export class LoadTracker {
   #typicalInFlight = 0;
 
   /** Stores a server's report, clamped. Fields that are absent or not numbers keep their last value. */
-  record<E extends Endpoint>(backend: Backend<E>, report: LoadReport, nowMs: number): void {
+  record<E extends BaseEndpoint>(backend: Backend<E>, report: LoadReport, nowMs: number): void {
     backend.hasReportedLoad = true;
     const delayMs = clamped(report.eventLoopDelayMs, maxLoopDelayMs);
     if (delayMs >= 0) {
@@ -57,7 +57,7 @@ export class LoadTracker {
    * Returns a cost multiplier from 1 to 4: the square root of the server's calls in flight ÷ the average of all
    * servers. Never below 1, because a slow server that clients avoid reports few calls, and must not attract more.
    */
-  loadFactor<E extends Endpoint>(backend: Backend<E>, nowMs: number): number {
+  loadFactor<E extends BaseEndpoint>(backend: Backend<E>, nowMs: number): number {
     const inFlight = backend.serverLoad;
     if (inFlight <= this.#typicalInFlight || serverInFlight(backend, nowMs) < 0) return 1;
     return Math.min(maxLoadFactor, Math.sqrt((inFlight + 1) / (this.#typicalInFlight + 1)));
@@ -65,12 +65,12 @@ export class LoadTracker {
 }
 
 /** Returns the event loop delay that the server last reported, or 0 if the report has expired. */
-export function loopDelayMs<E extends Endpoint>(backend: Backend<E>, nowMs: number): number {
+export function loopDelayMs<E extends BaseEndpoint>(backend: Backend<E>, nowMs: number): number {
   return nowMs - backend.loopDelayAtMs < loadExpiryMs ? backend.loopDelayMs : 0;
 }
 
 /** Returns the number of calls in flight that the server last reported, or −1 if the report has expired. */
-export function serverInFlight<E extends Endpoint>(backend: Backend<E>, nowMs: number): number {
+export function serverInFlight<E extends BaseEndpoint>(backend: Backend<E>, nowMs: number): number {
   return nowMs - backend.serverInFlightAtMs < loadExpiryMs ? backend.serverInFlight : -1;
 }
 
@@ -87,7 +87,7 @@ export interface ReportedWeightOptions {
 }
 
 /** Returns calls per second ÷ (utilization + error rate × penalty), or 0 if there is no usable load report. */
-export function reportedWeight<E extends Endpoint>(
+export function reportedWeight<E extends BaseEndpoint>(
   backend: Backend<E>,
   nowMs: number,
   options: Filled<ReportedWeightOptions>,

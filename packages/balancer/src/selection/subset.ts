@@ -1,4 +1,4 @@
-import type { Endpoint } from "../contract.ts";
+import type { BaseEndpoint } from "../contract.ts";
 import { Hasher } from "../numbers/hash.ts";
 import type { Backend } from "../pool/backend.ts";
 import { assertOption } from "../pool/options.ts";
@@ -21,7 +21,7 @@ export const defaultSubsetSize = 20;
  * Returns the `size` backends with the highest hash of endpoint and seed (gRFC A68), in rank order. Adding or removing
  * a server changes at most one entry.
  */
-export function subsetOf<E extends Endpoint>(
+export function subsetOf<E extends BaseEndpoint>(
   backends: readonly Backend<E>[],
   size: number,
   seed: number,

@@ -1,6 +1,6 @@
 // `#debug` outside browsers: the client's lines in the debug log.
 // Tested in test/integration/client/debug-log.test.ts.
-import type { PolicyBalancer } from "@pipit/balancer";
+import type { Endpoint, Pool } from "@pipit/balancer";
 import type { CallFailure, Method, NoRetryReason, RpcError } from "@pipit/core";
 import { debugLog, messageOf } from "@pipit/core/internal";
 
@@ -35,7 +35,7 @@ export class ClientDebugLog {
   }
 
   /** Logs the start and end of each ejection from a built-in pool. */
-  observe(target: string, pool: PolicyBalancer["pool"] | undefined): void {
+  observe<E extends Endpoint>(target: string, pool: Pool<E> | undefined): void {
     if (pool === undefined || !("onEjection" in pool)) return;
     pool.onEjection = ({ address }, ejection) => {
       const what = ejection && `ejected for ${Math.round(ejection.remainingMs)} ms (${ejection.reason})`;
