@@ -24,17 +24,21 @@ export interface FileScope {
 /** The most files in one request. Even an empty file takes far more memory and time than the bytes that describe it. */
 const maxFiles = 100;
 
-/** The scope of the running {@link withFileScope}. */
-export let fileScope: FileScope | undefined;
+let current: FileScope = {};
+
+/** Returns the scope of the running {@link withFileScope}. Outside of one, it has neither function. */
+export function fileScope(): FileScope {
+  return current;
+}
 
 /** Runs `convert(input)` within `scope`. */
 export function withFileScope<T, Input>(scope: FileScope, convert: (input: Input) => T, input?: Input): T {
-  const outer = fileScope;
-  fileScope = scope;
+  const outer = current;
+  current = scope;
   try {
     return convert(input as Input);
   } finally {
-    fileScope = outer;
+    current = outer;
   }
 }
 
@@ -46,7 +50,7 @@ export function isFile(value: unknown): value is FileLike {
 
 /** Returns the bytes that an encoder writes for a file. @throws Fault outside of a scope */
 export function bytesOfFile(file: FileLike): Uint8Array {
-  return fileScope?.bytesOf?.(file) ?? refuseFile(file);
+  return current.bytesOf?.(file) ?? refuseFile(file);
 }
 
 /** @throws Fault for a file in a message that cannot hold one */
