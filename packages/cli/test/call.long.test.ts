@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { any, createServer, i32, i64, service, string, struct, tuple, unary } from "pipit";
+import { any, createServer, i32, i64, service, string, struct, tuple, u32, unary } from "pipit";
 import { dubbo } from "pipit/dubbo";
 import { thrift } from "pipit/thrift";
 import { modulesFolder } from "../peers/modules-folder.ts";
@@ -149,3 +149,13 @@ for (const [scheme, protocol] of [
     assert.match((await call("", "count", "[]", "--protojson")).errors, /^--protojson needs gRPC/);
   });
 }
+
+test("call and describe learn a method's maxRequestBytes from reflection, which omits meta", async () => {
+  const options = { maxRequestBytes: 6e6, meta: { role: "admin" } };
+  const Uploads = service("test.Uploads", { put: unary(string, u32, options) });
+  await using server = createServer({ reflection: true }).handle(Uploads, { put: (text) => text.length });
+  const address = `127.0.0.1:${(await server.listen()).port}`;
+  const result = await pipit(["call", address, "Uploads/put", "-"], JSON.stringify("x".repeat(5e6)));
+  assert.deepEqual(result, { code: 0, out: "5000000", errors: "" });
+  assert.match((await pipit(["describe", address])).out, /put: unary\(string, u32, \{ maxRequestBytes: 6000000 \}\)/);
+});

@@ -94,11 +94,12 @@ class SchemaSourceWriter {
     return format({ open, members, close: "});" });
   }
 
-  #method({ kind, request, response, errors, idempotency }: Method): SourceText {
+  #method({ kind, request, response, errors, idempotency, maxRequestBytes }: Method): SourceText {
     const declared = Object.entries(errors).map(([name, data]) =>
       surround(`${keyOf(name)}: `, this.#message(data), ""),
     );
     const options: SourceText[] = idempotency === "none" ? [] : [`idempotency: "${idempotency}"`];
+    if (maxRequestBytes !== undefined) options.push(`maxRequestBytes: ${maxRequestBytes}`);
     if (declared.length > 0) options.push({ open: "errors: {", members: declared, close: "}" });
     const sources = kind === "oneway" ? [request] : [request, response];
     const members = sources.some(schemaOf) ? sources.map((source) => this.#message(source)) : [];
