@@ -69,7 +69,9 @@ test("a consumer in Java calls streams of a Pipit server", { timeout }, async ()
     },
     ended: () => ended,
   });
-  const { port } = await server.listen({ transport: dubbo() });
+  // As in a generated contract, the types are without the observer, which Java names.
+  const overloads = { count: ["int"], watch: [], chat: ["java.lang.String"] };
+  const { port } = await server.listen({ transport: dubbo({ overloads }) });
   assert.deepEqual(await java.ask(`streams tri://${host}:${port}`), [
     "count: completed after 1000",
     "count slowly: completed after 1000",

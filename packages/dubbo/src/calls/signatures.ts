@@ -1,5 +1,5 @@
 import type { EmbeddedIdl, Method } from "@pipit/core";
-import { describeValue } from "@pipit/core/internal";
+import { describeValue, streamsOutput } from "@pipit/core/internal";
 
 /**
  * The Java signature of a contract's method: its parameter types, such as `["int", "java.lang.String"]`, or the full
@@ -36,7 +36,12 @@ export class Signatures {
 
   /** Whether the option `overloads` or the generated contract gives the method these parameter types. */
   accepts(method: Method, types: readonly string[]): boolean {
-    return hasTypes(this.of(method), types) || hasTypes(embeddedIn(method)?.get(method.name), types);
+    if (areSame(this.of(method).types, types)) return true;
+    // Java may name the observer of a stream of replies among the types.
+    const isOwn = (type: string): boolean => type !== streamObserver || !streamsOutput(method);
+    const matches = (known: Signature | undefined): boolean =>
+      areSame(known?.types?.filter(isOwn), types.filter(isOwn));
+    return matches(this.of(method)) || matches(embeddedIn(method)?.get(method.name));
   }
 
   /** Lists a server's methods that may match a Java method, best first. `types` is undefined if not known. */
@@ -46,7 +51,7 @@ export class Signatures {
     for (const [key, signature] of embedded === undefined ? this.#overloads : [...this.#overloads, ...embedded]) {
       const isHere = !key.includes("/") || key.startsWith(`${service}/`);
       if (!isHere || signature.name !== name) continue;
-      if (types === undefined || hasTypes(signature, types)) found.push(key.slice(key.indexOf("/") + 1));
+      if (types === undefined || areSame(signature.types, types)) found.push(key.slice(key.indexOf("/") + 1));
     }
     const listed = found.map((one) => lookup(service, one)).filter((method) => method !== undefined);
     const named = lookup(service, name);
@@ -55,8 +60,10 @@ export class Signatures {
   }
 }
 
-function hasTypes(signature: Signature | undefined, types: readonly string[]): boolean {
-  return signature?.types?.length === types.length && signature.types.every((type, i) => type === types[i]);
+const streamObserver = "org.apache.dubbo.common.stream.StreamObserver";
+
+function areSame(known: readonly string[] | undefined, types: readonly string[]): boolean {
+  return known?.length === types.length && known.every((type, i) => type === types[i]);
 }
 
 /** Finds a server's method by its name in the contract. */
