@@ -19,7 +19,7 @@ export const durationNames: Readonly<Record<Side, { readonly name: string; reado
 };
 
 /** Values of `rpc.system.name` that differ from the protocol's name. */
-const systems: Readonly<Record<string, string>> = { tri: "dubbo", connect: "connectrpc" };
+const systems: Readonly<Record<string, string>> = { tri: "dubbo", connect: "connectrpc", websocket: "pipit" };
 
 /** Most targets per method whose span attributes are cached, since an application may have a client per server. */
 const maxCachedTargets = 1000;
@@ -92,7 +92,7 @@ function createNames(side: Side, { method, wireName }: NamedCall, protocol: stri
     "rpc.system.name": systems[protocol] ?? protocol,
     "rpc.method": name,
     // The configured target rather than the endpoint that responded, to keep cardinality low.
-    ...(side === "client" ? addressAttributes("server", target) : {}),
+    ...(side === "client" ? addressAttributes("server", addressOfTarget(target)) : {}),
   };
   const kind = side === "client" ? SpanKind.CLIENT : SpanKind.SERVER;
   return { protocol, target, name, span: { kind, attributes }, attributes, outcomes: new Map(), tagged: undefined };
@@ -146,9 +146,19 @@ export function outcomeAttributes(side: Side, code: Code | undefined, base: Attr
   return { ...base, "rpc.status_code": status, ...(isError(side, code) ? { "error.type": status } : {}) };
 }
 
+/** Returns the `host:port` of a target that is one URL or `dns:` name, and any other target unchanged. */
+function addressOfTarget(target: string): string {
+  if (target.includes(",")) return target;
+  const name = /^dns:(?:\/\/\/|(?!\d+$))(.+)/.exec(target)?.[1];
+  if (name !== undefined) return /:\d+$/.test(name) ? name : `${name}:443`;
+  if (!/^(?:http|ws)s?:\/\//i.test(target) || !URL.canParse(target)) return target;
+  const { protocol, hostname, port } = new URL(target);
+  return `${hostname}:${port || (protocol === "https:" || protocol === "wss:" ? 443 : 80)}`;
+}
+
 /** Returns address and port attributes for `host:port`; only an address for a socket path, list or service name. */
 export function addressAttributes(prefix: "server" | "network.peer", address: string): Attributes {
   const [, host, port] = /^(?!unix:)([^,]+):(\d+)$/.exec(address) ?? [];
-  if (host === undefined) return { [`${prefix}.address`]: address.replace(/^unix:/, "") };
+  if (host === undefined) return { [`${prefix}.address`]: address.replace(/^unix:(?:\/\/(?=\/))?|^\[|\]$/g, "") };
   return { [`${prefix}.address`]: host.replaceAll(/[[\]]/g, ""), [`${prefix}.port`]: Number(port) };
 }

@@ -12,6 +12,9 @@ import { warn } from "@pipit/core/internal";
 import { addressAttributes, type CallNames, isError, outcomeAttributes, statusOf } from "./conventions.ts";
 import { epochMs } from "./system-time.ts";
 
+/** Most characters of a caller's text that a span gets. */
+export const maxUntrustedLength = 256;
+
 /** Starts a call's span. @param elapsedMs how long ago the call started */
 export function startSpan(tracer: Tracer, { name, span }: CallNames, caller: Scope, elapsedMs: number = 0): Span {
   const options = elapsedMs === 0 ? span : { ...span, startTime: epochMs() - elapsedMs };
@@ -74,7 +77,7 @@ export function recordAfterCallError(tracer: Tracer, { name }: CallNames, parent
 /** Ends a server span, which covers one attempt. */
 export function endServerSpan(
   span: Span,
-  call: { readonly peer: Pick<Context["peer"], "address"> } & Pick<Context, "attempt" | "tag">,
+  call: { readonly peer: Pick<Context["peer"], "address"> } & Pick<Context, "attempt" | "tag" | "authority">,
   code: Code | undefined,
   message?: string,
 ): void {
@@ -83,6 +86,8 @@ export function endServerSpan(
       ...outcomeAttributes("server", code),
       ...addressAttributes("network.peer", call.peer.address),
     });
+    // The caller chooses this value, so metrics do not get it.
+    if (call.authority) span.setAttributes(addressAttributes("server", call.authority.slice(0, maxUntrustedLength)));
     if (call.attempt > 1) span.setAttribute("pipit.attempt", call.attempt);
     if (call.tag !== undefined) span.setAttribute("pipit.tag", call.tag);
     if (isError("server", code))

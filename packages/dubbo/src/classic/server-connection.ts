@@ -2,7 +2,7 @@ import { shouldStayEncoded } from "@pipit/core/internal";
 import type { Writer } from "@pipit/codec";
 import { Keepalive, type KeepaliveTarget, UnaryServerConnection } from "@pipit/connection/unstable";
 import { type ByteStream, type CallAcceptor, type Code, RpcError, type ServeOptions } from "@pipit/core";
-import { readRequestAttachments, traceparentOf } from "../calls/attachments.ts";
+import { methodPathOf, readRequestAttachments, traceparentOf } from "../calls/attachments.ts";
 import type { DubboContext } from "../calls/dubbo-context.ts";
 import { echoName } from "../calls/echo.ts";
 import { findMethod } from "../calls/find-method.ts";
@@ -100,6 +100,7 @@ export class ClassicServerConnection
     this.options.acceptor.onUnknownMethod?.({
       protocol: "dubbo",
       address: this.peer.address,
+      wireName: request && methodPathOf(request.invocation.service, request.invocation.name),
       message,
       traceparent: request && traceparentOf(request.attachments),
     });

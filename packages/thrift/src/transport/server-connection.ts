@@ -1,4 +1,4 @@
-import { copyBytes } from "@pipit/codec/internal";
+import { copyBytes, readLatin1 } from "@pipit/codec/internal";
 import { encodeWhole, type MessageFormat } from "@pipit/connection/internal";
 import { LengthPrefixedSplitter, rawMessages, type Splitter, UnaryServerConnection } from "@pipit/connection/unstable";
 import { type ByteStream, isRpcError, type Method, RpcError, type ServeOptions } from "@pipit/core";
@@ -75,7 +75,7 @@ export class ThriftServerConnection extends UnaryServerConnection<ThriftServerCa
     const route = this.refusal(ignoresDrain) ?? this.#routeOf(bytes);
     if (isRpcError(route)) {
       this.#refuse(route, bytes);
-      return this.reportIfUnknown(route, "thrift");
+      return this.reportIfUnknown(route, "thrift", readLatin1(bytes, head.nameStart, head.nameEnd));
     }
     const call = new ThriftServerCall(this, ++this.#lastId, route.method, route.format, head, bytes, end);
     if (call.hasReply) call.position = this.#replies.add(call.seqid);
