@@ -50,7 +50,7 @@ const zooKeeper = new TestRegistry();
 let java = new JavaPeer({ version: "3.2" });
 const opened: { close(): Promise<unknown> }[] = [];
 const closeLater = <T extends (typeof opened)[number]>(one: T): T => (opened.push(one), one);
-const bothProtocols = () => protocols.map(({ protocol }) => dubbo({ protocol, overloads }));
+const bothProtocols = () => protocols.map(({ protocol }) => dubbo({ protocol, overloads, version: "*" }));
 
 /** A client that is told neither the provider's version, nor its path or token. */
 function connect(protocol: Protocol, types?: Record<string, string[]>): ReturnType<typeof createClient> {

@@ -33,17 +33,21 @@ type MetadataState = "own" | "shared" | "sealed";
 let stateOf: (metadata: Metadata) => MetadataState;
 let setState: (metadata: Metadata, state: MetadataState) => void;
 let hasHadBytes: (metadata: Metadata) => boolean;
+let spellingsIn: (metadata: Metadata) => ReadonlyMap<string, string> | undefined;
 let listsOf: (metadata: Metadata) => ReadonlyMap<string, readonly Value[]> | undefined;
 
 /**
  * Names and values that travel beside a message: request ids, tenants, tokens. Names are ASCII, case-insensitive, and
- * sent in lower case. A value is a string or bytes, and a name can have several. The size is checked when it is sent.
+ * sent in lower case, except that Dubbo gets them as they were set. A value is a string or bytes, and a name can have
+ * several. The size is checked when it is sent.
  */
 export class Metadata implements Iterable<[string, string | Uint8Array]> {
   /** The result of `get` for each name. Allocated on first use, since most `Metadata` objects stay empty. */
   #entries: Map<string, Value> | undefined = undefined;
   /** All values of the names that have several. Shared and copied together with the entries. */
   #lists: Map<string, Value[]> | undefined = undefined;
+  /** How the names that have capitals were set. Shared and copied together with the entries. */
+  #spellings: Map<string, string> | undefined = undefined;
   /** Whether the metadata's entries are its `own`, `shared` (copied on write), or `sealed` (sent, and immutable). */
   #state: MetadataState = "own";
   #original: Metadata | undefined = undefined;
@@ -64,6 +68,7 @@ export class Metadata implements Iterable<[string, string | Uint8Array]> {
     if (init.#entries === undefined) return;
     this.#entries = init.#entries;
     this.#lists = init.#lists;
+    this.#spellings = init.#spellings;
     this.#original = init.#original ?? init;
     this.#hasHadBytes = init.#hasHadBytes;
     this.#state = "shared";
@@ -102,6 +107,7 @@ export class Metadata implements Iterable<[string, string | Uint8Array]> {
   set(name: string, value: string | Uint8Array): this {
     const key = checkedName(name, value);
     this.#own(key).set(key, value);
+    this.#noteSpelling(key, name);
     this.#hasHadBytes ||= typeof value !== "string";
     this.#lists?.delete(key);
     return this;
@@ -112,6 +118,7 @@ export class Metadata implements Iterable<[string, string | Uint8Array]> {
     const key = checkedName(name, value);
     const entries = this.#own(key);
     const before = entries.get(key);
+    this.#noteSpelling(key, name);
     this.#hasHadBytes ||= typeof value !== "string";
     if (before === undefined) entries.set(key, value);
     else {
@@ -124,6 +131,11 @@ export class Metadata implements Iterable<[string, string | Uint8Array]> {
     return this;
   }
 
+  #noteSpelling(key: string, name: string): void {
+    if (key === name) this.#spellings?.delete(key);
+    else (this.#spellings ??= new Map()).set(key, name);
+  }
+
   /** Sets every name of `from` to its values there, and keeps the other names. @throws TypeError as {@link set} does */
   setAll(from: MetadataInit | undefined): this {
     if (from === undefined) return this;
@@ -131,7 +143,7 @@ export class Metadata implements Iterable<[string, string | Uint8Array]> {
     else if (from !== this) {
       let previous: string | undefined;
       // The values of one name are adjacent, also those of `set-cookie` in `Headers`.
-      for (const [name, value] of eachValue(from as Metadata)) {
+      for (const [name, value] of eachSpelledValue(from as Metadata)) {
         if (name === previous) this.append(name, value);
         else this.set(name, value);
         previous = name;
@@ -158,6 +170,7 @@ export class Metadata implements Iterable<[string, string | Uint8Array]> {
     if (this.#state === "shared") {
       this.#entries = new Map(this.#entries);
       this.#lists &&= new Map(Array.from(this.#lists, ([key, list]) => [key, list.slice()]));
+      this.#spellings &&= new Map(this.#spellings);
       this.#state = "own";
     }
     return (this.#entries ??= new Map());
@@ -173,6 +186,7 @@ export class Metadata implements Iterable<[string, string | Uint8Array]> {
       metadata.#state = state;
     };
     hasHadBytes = (metadata) => metadata.#hasHadBytes;
+    spellingsIn = (metadata) => (#spellings in metadata ? metadata.#spellings : undefined);
     listsOf = (metadata) => (#lists in metadata ? metadata.#lists : undefined);
   })();
 
@@ -232,7 +246,7 @@ export function copyMetadata(init: MetadataInit): Metadata {
   const metadata = new Metadata(init);
   if (!hasHadBytes(metadata)) return metadata;
   const copy = new Metadata();
-  for (const [name, value] of eachValue(metadata))
+  for (const [name, value] of eachSpelledValue(metadata))
     copy.append(name, typeof value === "string" ? value : new Uint8Array(value));
   return copy;
 }
@@ -244,6 +258,18 @@ export function eachValue(metadata: Metadata): Iterable<[string, Value]> {
   return [...metadata].flatMap(([name, one]) =>
     (lists.get(name) ?? [one]).map((value): [string, Value] => [name, value]),
   );
+}
+
+/** Like {@link eachValue}, but with the names as they were set, for a copy. */
+export function eachSpelledValue(metadata: Metadata): Iterable<[string, Value]> {
+  const values = eachValue(metadata);
+  if (spellingsIn(metadata) === undefined) return values;
+  return Array.from(values, ([name, value]) => [spellingOf(metadata, name), value]);
+}
+
+/** How a name, given in lower case, was last set. */
+export function spellingOf(metadata: Metadata, name: string): string {
+  return spellingsIn(metadata)?.get(name) ?? name;
 }
 
 /** The values of `name` if it has several; otherwise undefined. Unlike `getAll`, allocates nothing. */

@@ -63,5 +63,5 @@ export function writeRequest(out: Writer, context: DubboContext, call: OutgoingC
   to.text(types === undefined ? genericDescriptor : descriptorOf(types));
   if (requestBytes === undefined) writeArguments(out, context, method, request);
   else appendBytes(out, requestBytes);
-  writeAttachments(to, attachments, context.attachments);
+  writeAttachments(to, attachments, context.attachments, call.metadata);
 }

@@ -82,7 +82,8 @@ function readPairs(reader: Reader, maxBytes: number): Metadata {
   let later: (string | Uint8Array)[] | undefined;
   let lengths: Reader | undefined;
   while (reader.pos < reader.end) {
-    const name = readLatin1(bytes, skipBlock(reader, 128), reader.pos);
+    // A peer must not choose the spelling with which a gateway passes the name on to Java.
+    const name = readLatin1(bytes, skipBlock(reader, 128), reader.pos).toLowerCase();
     const kind = readByte(reader);
     const start = skipBlock(reader, maxBytes);
     const end = reader.pos;

@@ -1,0 +1,3 @@
+import { callsSuite } from "./calls-suite.ts";
+
+callsSuite("3.3", ["dubbo", "triple"]);
