@@ -246,7 +246,7 @@ test("a service that is added after the start refuses its calls for such a field
   const Users = usersOf(z.object({ city: text }));
   await using server = createServer({ onError() {} });
   const { port } = await server.listen({ host: "127.0.0.1", transport: overGrpc() });
-  server.handle(Users, { update: () => assert.fail("the handler ran") } as never);
+  server.handle(Users, { update: () => assert.fail("the handler ran") });
   await using client = createClient({ target: `127.0.0.1:${port}`, transport: overGrpc() });
   await assert.rejects((client.service(Users) as Untyped).update({}), { code: "failed_precondition" });
 });

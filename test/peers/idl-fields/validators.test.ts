@@ -18,7 +18,12 @@ const read = (name: string): string => readFileSync(new URL(name, import.meta.ur
 const overGrpc = (): Transport => grpc({ proto: parseProto(read("users.proto")) });
 const overThrift = (): Transport => thrift({ idl: parseThrift(read("users.thrift")) });
 const peers = [
-  { name: "grpc-js", program: process.execPath, args: ["--import", "tsx", "grpc-js-peer.ts"], transport: overGrpc },
+  {
+    name: "grpc-js",
+    program: process.execPath,
+    args: ["--import", "tsx", "programs/grpc-js-peer.ts"],
+    transport: overGrpc,
+  },
   { name: "grpcio", program: process.env["PYTHON_WITH_GRPC"] as string, args: ["grpc_peer.py"], transport: overGrpc },
   {
     name: "Apache Thrift",

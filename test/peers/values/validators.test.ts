@@ -61,7 +61,7 @@ test("an ArkType schema is matched with a .proto by its JSON Schema", async () =
     message Patch { int32 age = 1; optional string email = 2; repeated Patch others = 3; }`);
   async function call(request: object, patch: object): Promise<Untyped> {
     const Users = service("t.Users", { update: unary(type(request), type({ age: "number" })) });
-    await using server = createServer().handle(Users, { update: (given: unknown) => given } as never);
+    await using server = createServer().handle(Users, { update: (given: unknown) => given });
     const { port } = await server.listen({ host: "127.0.0.1", transport: grpc({ proto }) });
     await using client = createClient({ target: `127.0.0.1:${port}`, transport: grpc({ proto }) });
     return await (client.service(Users) as Untyped).update(patch);

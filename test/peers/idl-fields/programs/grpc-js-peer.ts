@@ -1,7 +1,7 @@
 // Like grpc_peer.py, with grpc-js and its own Protobuf library.
 import { createRequire } from "node:module";
 import { join } from "node:path";
-import type { Untyped } from "../values/libraries.ts";
+import type { Untyped } from "../../values/libraries.ts";
 
 const require = createRequire(join(process.env["GRPC_JS"] as string, "package.json"));
 const js: Untyped = require(process.env["GRPC_JS"] as string);
