@@ -35,6 +35,7 @@ export class TypeCollector<Struct extends { readonly kind: string; readonly name
   /** The IDL type names that each schema was already exported as, so that recursive types are visited only once. */
   readonly #visited = new Map<Schema, Set<string>>();
   /** What identifies each schema: a codec's declaration, or the name of a validator. No two messages share a key. */
+  readonly #fieldsWithDefault = new Set<FieldSchema>();
   readonly #declarations = new Map<Schema, unknown>();
 
   /**
@@ -60,7 +61,13 @@ export class TypeCollector<Struct extends { readonly kind: string; readonly name
   protected schemaOfCodec(source: unknown): Schema | undefined {
     const graph = typeGraphOf(source);
     this.addDeclarations(graph?.declarations ?? []);
+    for (const field of graph?.defaults.keys() ?? []) this.#fieldsWithDefault.add(field);
     return graph?.schema;
+  }
+
+  /** Whether a codec's field has a default. */
+  protected hasDefault(field: FieldSchema): boolean {
+    return this.#fieldsWithDefault.has(field);
   }
 
   /** Records what identifies each schema. Schemas with the same declaration or name are exported as one type. */

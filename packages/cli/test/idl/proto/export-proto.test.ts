@@ -347,7 +347,10 @@ test("every type of a contract has its type in a .proto", () => {
     [optional(u32, { default: 5 }), "optional uint32 x = 1;"],
     [nullable(u32), "optional uint32 x = 1;"],
     [optional(date), "google.protobuf.Timestamp x = 1;"],
-    [optional(array(u32)), "repeated uint32 x = 1;"],
+    [optional(array(u32)), "PutRequestX x = 1;\n}\n\nmessage PutRequestX {\n  repeated uint32 values = 1;"],
+    [nullable(record(u32)), "PutRequestX x = 1;\n}\n\nmessage PutRequestX {\n  map<string, uint32> values = 1;"],
+    [optional(array(u32), { default: [] }), "repeated uint32 x = 1;"],
+    [implicit(array(u32)), "repeated uint32 x = 1;"],
     [union({ a: u32 }), "oneof x {\n    uint32 a = 1;\n  }"],
   ];
   for (const [codec, field] of rows) {
