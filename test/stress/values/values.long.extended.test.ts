@@ -1,0 +1,3 @@
+import { testValues } from "./suite.ts";
+
+testValues(15_000);
