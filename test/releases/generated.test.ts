@@ -80,13 +80,16 @@ for (const { release, modules, sourceOf, generators } of prepared) {
   });
 
   if (release === peer) {
-    test(`regenerating the modules of ${release} keeps their exported names`, () => {
+    test(`regenerating the modules of ${release} keeps their exported names, unless they collide`, () => {
+      // This file and the one that it re-exports both declare these names.
+      const colliding: Record<string, string[]> = { "kinds-2023.proto": ["Everything", "EverythingInput", "Kinds"] };
       for (const input of [...idlFiles, "shop.jar"]) {
         const [before = [], now] = generators.map((generator) =>
           readFileSync(sourceOf(generator, input), "utf8").match(/(?<=^export \w+ )\w+/gmu),
         );
         assert.ok(before !== null && before.length > 0, input);
-        assert.deepEqual({ input, lost: before.filter((name) => now?.includes(name) !== true) }, { input, lost: [] });
+        const lost = [...new Set(before)].filter((name) => now?.includes(name) !== true);
+        assert.deepEqual({ input, lost }, { input, lost: colliding[input] ?? [] });
       }
     });
 

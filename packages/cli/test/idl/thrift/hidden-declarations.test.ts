@@ -63,7 +63,9 @@ test("an included declaration that changes no field id is accepted", async () =>
   })) {
     const { code, errors, out } = await generate(name, files);
     assert.equal(code, 0, errors);
-    const { Orders, Money } = (await importModule(out)) as Generated<"Orders"> & { readonly Money: AnyCodec };
+    const { Orders, Shop_Money: Money } = (await importModule(out)) as Generated<"Orders"> & {
+      readonly Shop_Money: AnyCodec;
+    };
     await using server = createServer().handle(Orders, { pay: () => ({}) });
     await server.listen({ transport: thrift() });
     assert.equal(thriftCodec(Money).encode({ cents: 5 })[2], 1, name);
