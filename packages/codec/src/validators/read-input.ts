@@ -159,6 +159,8 @@ function inputOfKind(part: Members, read: Read): ValidatorInput {
         : opaqueInput;
     case "any":
     case "unknown":
+      // Zod 3 makes such a key optional.
+      return { ...opaqueInput, needsKey: def["typeName"] === undefined };
     case "transform":
     case undefined:
       return opaqueInput;
@@ -182,7 +184,7 @@ function jsonSchemaInput(schema: Members, read: Read, root: Members | undefined)
   if (Array.isArray(members)) return unionInput(members.map(read));
   if (Array.isArray(allOf) && type === undefined) return allOf.map(read).reduce(intersectionInput);
   if ("const" in schema) return literalInput(schema["const"]);
-  if (type === undefined && schema["enum"] === undefined) return opaqueInput;
+  if (type === undefined && schema["enum"] === undefined) return { ...opaqueInput, needsKey: true };
   const acceptsNull = [type].flat().includes("null") || [schema["enum"]].flat().includes(null);
   const item = schema["items"] ?? schema["additionalProperties"];
   const items = typeof item === "object" ? [() => read(item)] : [];

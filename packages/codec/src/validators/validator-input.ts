@@ -12,6 +12,8 @@ export interface ValidatorInput {
   readonly makeDefault?: (() => unknown) | undefined;
   /** Set if the part accepts no value other than `undefined`. */
   readonly isEmpty?: boolean | undefined;
+  /** Set if the part accepts any value, including `undefined`, but an object must have its key unless it is optional. */
+  readonly needsKey?: boolean | undefined;
   /** The only value that the part accepts, such as the tag of a union's member. */
   readonly literal?: unknown;
   /** For a field that several members of a union declare: what each of them accepts. */
