@@ -26,21 +26,19 @@ import { JavaPeer } from "./java-peer.ts";
 const timeout = 300_000;
 const [setting = "", token = ""] = codeBlock("docs/dubbo.md", "YOUR-RANDOM-SECRET").trim().split("=");
 
-const Decimal = struct({ value: string }, { name: "java.math.BigDecimal" });
 /** Java's enum has no `NEW`. */
 const Status = enumeration(["ACTIVE", "NEW"], { name: "org.acme.Status" });
 const Tags = array(nullable(string), { name: "java.util.TreeSet" });
 const notes = record(string);
 
 const Orders = service("org.acme.Orders", {
-  byPrice: unary(struct({ price: Decimal, notes }, { name: "org.acme.ByPrice" }), string),
   byStatus: unary(struct({ status: Status, notes }, { name: "org.acme.ByStatus" }), string),
   byTags: unary(struct({ tags: Tags, notes }, { name: "org.acme.ByTags" }), string),
-  place: unary(Decimal, nullable(Decimal)),
+  endingInStatus: unary(struct({ status: Status }, { name: "org.acme.EndingInStatus" }), string),
   takeCalls: unary(struct({}), array(string)),
 });
 const list = "list(java.util.Map)";
-const overloads = { byPrice: list, byStatus: list, byTags: list, place: ["java.math.BigDecimal"], takeCalls: [] };
+const overloads = { byStatus: list, byTags: list, endingInStatus: list, takeCalls: [] };
 
 test("without a token, each value that Dubbo 2.7 cannot decode changes the user", { timeout }, async (t) => {
   const { orders, undecodableCalls } = await startGateway(t, {});
@@ -64,20 +62,19 @@ test("with the manual's token", { timeout }, async (t) => {
   await t.test("valid calls of two users run as those users", async () => {
     const notes = { user: "bob" };
     const replies = await Promise.all([
-      orders.byPrice({ price: { value: "12.30" }, notes }),
       orders.byStatus({ status: "ACTIVE", notes }, { metadata: { session: "cy" } }),
       orders.byTags({ tags: ["gift"], notes }),
     ]);
     assert.deepEqual(
       replies.map((reply) => reply.split(" as ")[1]),
-      ["ann", "cy", "ann"],
+      ["cy", "ann"],
     );
   });
 
-  await t.test("a malformed value at the end of a request still arrives as null", async () => {
+  await t.test("an undecodable value at the end of a request still arrives as null", async () => {
     await orders.takeCalls({});
-    await orders.place({ value: "12,30" });
-    assert.deepEqual(await orders.takeCalls({}), ["place(null) as ann"]);
+    await orders.endingInStatus({ status: "NEW" });
+    assert.deepEqual(await orders.takeCalls({}), ["list(null) as ann"]);
   });
 });
 
@@ -102,7 +99,6 @@ async function startGateway(t: TestContext, settings: Record<string, string>) {
 
   const orders = client.service(Orders);
   const undecodableCalls = (notes: Record<string, string>) => [
-    () => orders.byPrice({ price: { value: "12,30" }, notes }),
     () => orders.byStatus({ status: "NEW", notes }),
     () => orders.byTags({ tags: [null], notes }),
   ];

@@ -1,7 +1,23 @@
 // The maps and strings by which Java represents values in generic calls.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { any, bool, f64, i32, i64, int, nullable, optional, record, string, struct, tuple } from "@pipit/codec";
+import {
+  any,
+  bool,
+  checked,
+  f64,
+  i32,
+  i64,
+  int,
+  nullable,
+  optional,
+  record,
+  string,
+  struct,
+  tuple,
+} from "@pipit/codec";
+import * as v from "valibot";
+import { z } from "zod";
 import { MethodTypes } from "../src/calls/method-types.ts";
 import { hessian } from "../src/hessian/hessian.ts";
 import { HessianReader } from "../src/hessian/hessian-reader.ts";
@@ -46,6 +62,46 @@ test("a field without a getter fails the call, or warns if it may be absent", as
   await using warnings = await captureWarnings();
   assert.deepEqual(reply(struct({ size: nullable(i32) }), { ...page, other: 1 }), { size: null });
   assert.match(String(await warnings.messages()), missing);
+});
+
+test("a validator gets fields by their own names, wherever the object is", () => {
+  const sent = { ...page, deleted: true, uRL: "x" };
+  const expected = { isDeleted: true, URL: "x" };
+  const Page = z.strictObject({ isDeleted: z.boolean().default(false), URL: z.string().optional() });
+  const ValibotPage = v.object({ isDeleted: v.optional(v.boolean(), false), URL: v.optional(v.string()) });
+  for (const schema of [Page, ValibotPage, checked(any, Page), Page.or(z.string())]) {
+    assert.deepEqual(reply(schema, sent), expected);
+  }
+  const Nested = z.object({ list: z.array(Page), set: z.set(Page), byId: z.map(z.int(), Page.nullable()) });
+  const nest = (one: object) => ({ list: [one], set: new Set([one]), byId: new Map([[1, one]]) });
+  assert.deepEqual(reply(Nested, nest(sent)), nest(expected));
+});
+
+test("a validator keeps a getter's name if it declares that name, or renames fields itself", () => {
+  const sent = { ...page, deleted: true };
+  const Page = z.object({ isDeleted: z.boolean().optional() });
+  assert.deepEqual(reply(Page.extend({ deleted: z.boolean() }), sent), { deleted: true });
+  const rename = (given: { deleted: boolean }) => ({ isDeleted: given.deleted });
+  assert.deepEqual(reply(z.preprocess(rename, Page), sent), { isDeleted: true });
+  assert.deepEqual(reply(Page.loose(), { deleted: true }), { deleted: true }, "a map is no object");
+});
+
+test("a gateway, which validates later, gets the fields by their own names too", () => {
+  const declared = { request: undefined, response: z.object({ isDeleted: z.boolean() }), errors: {} };
+  const types = new MethodTypes({ ...declared, response: undefined, declared }, true);
+  assert.deepEqual(types.toReply(parsed({ ...page, deleted: true }), 100), { isDeleted: true });
+});
+
+test("an object without any getter fails the call, unless it is unused or known to be empty", () => {
+  const Optional = z.object({ size: z.int().optional() });
+  for (const type of [any, struct({ data: any }), z.object({ data: z.unknown() }), z.object({ data: Optional })]) {
+    assert.throws(() => reply(type, { data: page }), /org.acme.Page arrived without fields.*overloads/);
+  }
+  for (const type of [struct({ id: i32 }), z.object({ id: z.int() })]) {
+    assert.deepEqual(reply(type, { id: 7, data: page }), { id: 7 });
+  }
+  for (const type of [struct({}), z.object({}), Optional.or(z.object({}))]) assert.deepEqual(reply(type, page), {});
+  assert.deepEqual(reply(any, { class: "java.lang.Object" }), {});
 });
 
 test("an object without a schema does not show its class, but returns to Java with it", () => {

@@ -48,14 +48,14 @@ test("the wiretap finds a secret that a schema declares, in each place of each r
   }
 });
 
-test("only Dubbo may turn an undefined property into null, which would clear a field", () => {
+test("no route may turn an undefined property into null, which would clear a field", () => {
   const arrivals = [
     ["nullish", "undefined", null],
     ["optional", "undefined", null],
     ["table", "recordWithUndefined", { a: "1", b: null }],
     ["user", "rowWithUndefined", { name: "Ada", note: null }],
   ] as const;
-  for (const route of routes.filter(({ encoding }) => encoding !== "hessian")) {
+  for (const route of routes) {
     for (const [type, value, v] of arrivals) {
       const one = { place: "request", type, value, message: { v: values[value] } } as const;
       const outcome = { arrived: true, value: { v }, runs: 1, secretInRequest: false, secretInReply: false };

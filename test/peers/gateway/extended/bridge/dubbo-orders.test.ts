@@ -166,36 +166,34 @@ for (const { version, scheme, protocol } of dubboProviders) {
       },
     );
 
-    await t.test("a malformed BigDecimal is a fault or null, unless the gateway checks it", async () => {
-      if (version === "2.7") {
-        // This release only logs that it cannot decode an argument.
-        await orders.place(malformed);
-        assert.deepEqual(await orders.takeCalls(), ["place(null) as ann"]);
-      } else {
-        assert.doesNotMatch((await failureOf(orders.place(malformed))).serverMessage ?? "", /price|value|BigDecimal/);
-        assert.notEqual(bridge.takeLog(), "");
-      }
-      const Price = z.object({ value: z.string().regex(/^\d+(\.\d+)?$/) });
-      const { page } = await start(Orders, {
-        interceptor(request, next) {
-          if (!request.streaming && Price.safeParse(request.message).success) return next(request);
-          throw new RpcError("invalid_argument", "The price is malformed");
-        },
-      });
-      await assert.rejects(page.place(malformed), { code: "invalid_argument", message: /price/ });
-      await place(page);
-      assert.deepEqual(await orders.takeCalls(), ["place(12.30) as ann"]);
-    });
+    await t.test(
+      "a malformed BigDecimal is a fault that never reaches Java, unless the gateway checks it",
+      async () => {
+        await bridge.assertHidden(() => orders.place(malformed), /expected java.math.BigDecimal/);
+        assert.deepEqual(await orders.takeCalls(), []);
+        const Price = z.object({ value: z.string().regex(/^\d+(\.\d+)?$/) });
+        const { page } = await start(Orders, {
+          interceptor(request, next) {
+            if (!request.streaming && Price.safeParse(request.message).success) return next(request);
+            throw new RpcError("invalid_argument", "The price is malformed");
+          },
+        });
+        await assert.rejects(page.place(malformed), { code: "invalid_argument", message: /price/ });
+        await place(page);
+        assert.deepEqual(await orders.takeCalls(), ["place(12.30) as ann"]);
+      },
+    );
 
     await t.test(
-      "only Dubbo 2.7 takes the field after a malformed one for the attachments, as the manual warns",
+      "only Dubbo 2.7 takes the field after an undecodable one for the attachments, as the manual warns",
       async () => {
-        const Decimal = struct({ value: string }, { name: "java.math.BigDecimal" });
-        const Form = struct({ price: Decimal, filter: Filter }, { name: "org.acme.Form" });
+        // Java's enum has no `LOST`.
+        const State = enumeration(["PAID", "LOST"], { name: `${name}$State` });
+        const Form = struct({ state: State, filter: Filter }, { name: "org.acme.Form" });
         const { page } = await start(service(name, { listWithMap: unary(Form, string) }, { idl }));
-        await Promise.allSettled([page.listWithMap({ price: malformed, filter: bob })]);
+        await Promise.allSettled([page.listWithMap({ state: "LOST", filter: bob })]);
         assert.deepEqual(await orders.takeCalls(), version === "2.7" ? ["list(null) as bob"] : []);
-        assert.match(await page.listWithMap({ price, filter: bob }), / as ann$/);
+        assert.match(await page.listWithMap({ state: "PAID", filter: bob }), / as ann$/);
       },
     );
   });
