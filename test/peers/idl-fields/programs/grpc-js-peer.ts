@@ -3,9 +3,9 @@ import { createRequire } from "node:module";
 import { join } from "node:path";
 import type { Untyped } from "../../values/libraries.ts";
 
-const require = createRequire(join(process.env["GRPC_JS"] as string, "package.json"));
-const js: Untyped = require(process.env["GRPC_JS"] as string);
-const definition: unknown = require("@grpc/proto-loader").loadSync("users.proto", { defaults: true });
+const load = createRequire(join(process.env["GRPC_JS"] as string, "package.json"));
+const js: Untyped = load(process.env["GRPC_JS"] as string);
+const definition: unknown = load("@grpc/proto-loader").loadSync("users.proto", { defaults: true });
 const { Users } = js.loadPackageDefinition(definition).peers;
 const [role, port, patch = "{}"] = process.argv.slice(2);
 
