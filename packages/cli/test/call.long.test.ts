@@ -150,8 +150,8 @@ for (const [scheme, protocol] of [
   });
 }
 
-test("call and describe learn a method's maxRequestBytes from reflection, which omits meta", async () => {
-  const options = { maxRequestBytes: 6e6, meta: { role: "admin" } };
+test("call and describe learn a method's maxRequestBytes from reflection", async () => {
+  const options = { maxRequestBytes: 6e6 };
   const Uploads = service("test.Uploads", { put: unary(string, u32, options) });
   await using server = createServer({ reflection: true }).handle(Uploads, { put: (text) => text.length });
   const address = `127.0.0.1:${(await server.listen()).port}`;

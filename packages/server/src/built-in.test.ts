@@ -54,3 +54,10 @@ test("a health check of a draining server gives no reason", async (t) => {
     services: ["server.Scripts"],
   });
 });
+
+test("reflection describes a method's maxRequestBytes, but not its meta", async (t) => {
+  const get = unary({ maxRequestBytes: 100, meta: { role: "admin" } });
+  assert.deepEqual(await reflect(t, service("test.Shop", { get }), {}), [
+    { name: "get", kind: "unary", idempotency: "none", maxRequestBytes: 100, errors: {} },
+  ]);
+});
