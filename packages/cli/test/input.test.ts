@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { test } from "node:test";
 import { parseMessage, roundedDecimalIn } from "../src/remote/message-json.ts";
-import { linesOf, textOf } from "../src/shell/text-input.ts";
+import { linesOf, textOf } from "../src/shell/node-input.ts";
 
 /** A stream that delivers each byte separately. */
 function streamOf(bytes: Uint8Array): Readable {

@@ -32,7 +32,7 @@ export function innerSchemasOf(part: object, describe: (schema: object) => Messa
     }
     default: {
       // The content of a nullable is a member of `anyOf`, and so a part of its own.
-      const content = def.type === "nullable" ? undefined : (innerType ?? (def["innerType"] as object | undefined));
+      const content = def.type === "nullable" ? undefined : (innerType ?? def["innerType"]);
       return content === undefined ? [] : innerSchemasOf(content, describe);
     }
   }

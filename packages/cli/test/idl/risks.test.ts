@@ -88,12 +88,11 @@ for (const format of [protoFormat, thriftFormat]) {
 
 test("a request's zero without presence is lost once its field is optional or nullable, unless it is implicit", () => {
   const old = exported(protoFormat, request(p.struct({ stock: p.implicit(p.u32) })));
-  const risks = (stock: p.Codec<number | null> | p.OptionalField<typeof p.u32>): string => {
+  for (const stock of [p.optional(p.u32), p.nullable(p.u32)]) {
     const methods = request(p.struct({ stock }));
-    return risksOfFile(protoFormat, methods, old, protoFormat.exportFile(moduleOf(methods), "api", reader(old)).text);
-  };
-  for (const stock of [p.optional(p.u32), p.nullable(p.u32)])
-    assert.match(risks(stock), /^RunRequest.stock = 1: .*zero.*implicit\(\)/);
+    const now = protoFormat.exportFile(moduleOf(methods), "api", reader(old)).text;
+    assert.match(risksOfFile(protoFormat, methods, old, now), /^RunRequest.stock = 1: .*zero.*implicit\(\)/);
+  }
   assert.equal(risksOfFile(protoFormat, request(p.struct({ stock: p.implicit(p.u32) })), old, old), "");
   const versions = [p.struct({ stock: p.u32 }), p.struct({ stock: p.optional(p.u32) })].map(request);
   assert.equal(risksOf(protoFormat, ...versions), "");
