@@ -3,10 +3,10 @@ import { type FileLike, sharingFiles, withFileScope } from "@pipit/codec/interna
 import { requestToSend, uncheckedCodec } from "../entities/convert-request.ts";
 import { RpcError } from "../errors/rpc-error.ts";
 import { getOrInsert } from "../support/get-or-insert.ts";
-import type { Transport } from "../transport/transport.ts";
-import type { Method } from "./contract.ts";
-import { typesOf } from "./message-type.ts";
-import { validatorOf } from "./validator.ts";
+import type { Transport } from "./transport.ts";
+import type { Method } from "../contract/contract.ts";
+import { typesOf } from "../contract/message-type.ts";
+import { validatorOf } from "../contract/validator.ts";
 
 /** A copy of a request, which later changes to the caller's object do not reach, and the files that both share. */
 export interface RequestWithFiles {
