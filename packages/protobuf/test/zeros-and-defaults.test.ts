@@ -87,7 +87,7 @@ test("a file's default outside the contract's type fails only the message that n
   ] as const) {
     const proto = parseProto(`syntax = "proto2"; enum Role { ADMIN = 0; MEMBER = 1; }
       message M { optional ${type} x = 1 [default = ${value}]; }`);
-    const { encode, decode } = protobuf(struct({ x: codec as AnyCodec }), proto, "M");
+    const { encode, decode } = protobuf(struct({ x: codec }), proto, "M");
     assert.throws(() => decode(new Uint8Array()), { name: "CodecError", path: "$.x" }, value);
     assert.deepEqual(decode(encode({ x: sent })), { x: sent });
   }

@@ -1,5 +1,4 @@
 import {
-  type AnyCodec,
   array,
   bool,
   enumeration,
@@ -14,6 +13,7 @@ import {
   struct,
   unary,
 } from "pipit";
+import type { AnyCodec } from "pipit/codec";
 import { z } from "zod";
 import { choices, fallback, type Field, type Scenario, type Type } from "./model.ts";
 

@@ -27,5 +27,5 @@ export function choiceOf(value: unknown, { choices, fallback, isOpen }: EnumPlan
   if (choice !== undefined) return choice;
   if (isOpen === true) return value as number;
   const names = choices.map(({ name }) => name).join(", ");
-  return fail("variant", `is missing, and the file's default, enum number ${value}, is not one of ${names}`);
+  return fail("variant", `is missing, and the file's default, enum number ${String(value)}, is not one of ${names}`);
 }
