@@ -19,7 +19,7 @@ async function startProvider(t: TestContext, served: readonly string[], version 
     const server = createServer();
     if (served.includes(scheme)) server.handle(MetadataService, { getMetadataInfo: () => scheme });
     t.after(() => server.close({ graceMs: 0 }));
-    const transport = dubbo({ protocol: scheme === "tri" ? "triple" : "dubbo" });
+    const transport = dubbo({ protocol: scheme === "tri" ? "triple" : "dubbo", version: "1.0.0", group: "*" });
     return { protocol: scheme, port: (await server.listen({ host, transport })).port };
   };
   const [classic, triple] = [await listen("dubbo"), await listen("tri")];
