@@ -77,7 +77,7 @@ function serve(contract: Service, handlers: object, options: ServerOptions, obse
 function linkCauses(): Observer {
   const causes = new Map<string | undefined, unknown>();
   return {
-    serverCall: () => ({ onError: (cause, id) => void causes.set(id, cause) }),
+    serverCall: () => ({ onError: (cause, id) => causes.set(id, cause) }),
     clientCall: () => ({
       onEnd(_, error) {
         const id = error && errorIdOf(error);

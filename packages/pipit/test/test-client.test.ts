@@ -65,7 +65,11 @@ test("the causes of nested test clients form a chain", async () => {
 
 test("a handler that needs its store's transaction fails with the reason", async () => {
   const store = databaseReplyStore(memoryDatabase());
-  await using shop = await testClient(Shop, { buy: (_, context) => String(store.transactionOf(context)) }, quiet);
+  await using shop = await testClient(
+    Shop,
+    { buy: (_, context) => JSON.stringify(store.transactionOf(context)) },
+    quiet,
+  );
   await assert.rejects(shop.buy("tea"), ({ cause }: Error) => /its server must use this store/.test(String(cause)));
 });
 
