@@ -8,7 +8,7 @@ const packages = readdirSync(packagesFolder).filter((name) => !["conformance", "
 const data = `string number boolean undefined null unknown true false readonly in N Name Readonly Record Partial Uint8Array
   CallRecord Code Criticality E ErrorDetail GossipTiming Handled Idempotency Metadata MetadataInit ServerIdentity
   SessionLimits Signal Overload Proto ProtoSource ThriftSource P T V Omit object Method MethodOverrides Service Schema
-  RuleName`;
+  RuleName MethodMeta`;
 /** Their functions have nothing to do with who runs them. */
 const tools = "AbortSignal AnyCodec BalancerRandom CallContext Clock Compression GossipRandom HasDef Pool Random";
 /** Implemented by Pipit itself. */
