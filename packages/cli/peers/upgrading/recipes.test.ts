@@ -60,6 +60,12 @@ export const Shop = p.service("shop.Shop", { find: p.unary(Query, Product) });`;
       write("api.ts", contractOf(query, product));
       await exportFiles();
     },
+    /** Deploys a `.proto` in which a required field has no presence. */
+    deployWithoutPresence(field: string): void {
+      write("api.proto", replaced(read("api.proto"), `optional ${field}`, field));
+      git("commit -qam deployed", "push -q origin main");
+      moveTag();
+    },
     async merge(): Promise<void> {
       git("commit -qam change");
       assert.equal(await failureOfJob(), "");
@@ -85,6 +91,7 @@ for (const [dialect, { object, number, optional, zeroByDefault, choice }] of Obj
   test(`with ${dialect}, a team replaces a field, retires an enum value and accepts a false alarm`, async (t) => {
     const colors = `color: ${choice('"red", "green"')}`;
     const team = await createTeam(t, object, `{ price: ${number}, ${colors} }`, `{ price: ${number} }`);
+    const color = /\w*GREEN/.exec(team.read("api.proto"))?.[0];
     const cents = `cents: ${optional}`;
     const product = `{ cents: ${number} }`;
 
@@ -95,14 +102,17 @@ for (const [dialect, { object, number, optional, zeroByDefault, choice }] of Obj
         const amount = Number(query["cents"] ?? Number(query["price"]) * 100);
         return { price: amount / 100, cents: amount };
       };
-      assert.deepEqual(await team.call(find, { price: 4.5 }, { price: 0 }), [{ price: 4.5 }, { price: 0 }]);
+      assert.deepEqual(await team.call(find, { price: 4.5, color }, { price: 0, color }), [
+        { price: 4.5 },
+        { price: 0 },
+      ]);
     });
 
     await t.test("the job stops the removal of the old field while its clients remain", async () => {
       await team.propose(`{ ${cents}, ${colors} }`, `{ price: ${number}, cents: ${number} }`);
       assert.match(await team.failureOfJob(), /^.* oldest-deployed\n[^]*^breaking: .*price/m);
       const find = (query: Message): Message => ({ price: Number(query["cents"] ?? 0) / 100, cents: 0 });
-      assert.deepEqual(await team.call(find, { price: 4.5 }), [{ price: 0 }], "the alarm is true");
+      assert.deepEqual(await team.call(find, { price: 4.5, color }), [{ price: 0 }], "the alarm is true");
     });
 
     await t.test("the old field is removed once they are gone", async () => {
@@ -111,14 +121,13 @@ for (const [dialect, { object, number, optional, zeroByDefault, choice }] of Obj
       assert.match(await team.failureOfJob(), /^breaking: .*reply\.price/m);
       await team.run(acceptInSnapshot);
       await team.merge();
-      assert.deepEqual(await team.call(echo, { cents: 450 }), [{ price: 0, cents: 450 }]);
+      assert.deepEqual(await team.call(echo, { cents: 450, color }), [{ cents: 450 }]);
     });
 
     const green = `color: ${choice('"green"')}`;
     const callForGreen = async (): Promise<void> => {
       const find = (query: Message): Message => ({ cents: query["color"] === "green" ? query["cents"] : -1 });
-      const color = /\w*GREEN/.exec(team.read("api.proto"))?.[0];
-      assert.deepEqual(await team.call(find, { cents: 450, color }), [{ price: 0, cents: 450 }]);
+      assert.deepEqual(await team.call(find, { cents: 450, color }), [{ cents: 450 }]);
     };
 
     await t.test("a retired enum value leaves the others their numbers", async () => {
@@ -142,7 +151,7 @@ for (const [dialect, { object, number, optional, zeroByDefault, choice }] of Obj
       await callForGreen();
       // protoc takes the file with its comment.
       team.moveTag();
-      assert.deepEqual(await team.call(echo, { cents: 0 }), [{ cents: 0 }]);
+      assert.deepEqual(await team.call(echo, { cents: 0, color }), [{ cents: 0 }]);
     });
   });
 }
@@ -157,13 +166,14 @@ test("a team renames a field with an alias, and the job keeps the alias from bei
 
   team.moveTag();
   await team.propose("{ newName: p.u32 }", product);
-  assert.match(await team.failureOfJob(), /^.* api\.proto .*\n.*old_name/);
-  assert.deepEqual(await team.call(find, { old_name: 450 }), [{ id: 0 }], "the alarm is true");
+  assert.match(await team.failureOfJob(), /^.* api\.proto .*\n[^]*old_name/);
+  await assert.rejects(team.call(find, { old_name: 450 }), /newName: is missing/, "the alarm is true");
 });
 
-test("the job stops a field that becomes optional without a default, until the team accepts its lost zero", async (t) => {
+test("the job stops a field without presence that becomes optional, until the team accepts its lost zero", async (t) => {
   const product = "{ isAbsent: p.bool }";
   const team = await createTeam(t, "p.struct", "{ price: p.u32 }", product);
+  team.deployWithoutPresence("uint32 price");
   await team.propose("{ price: p.optional(p.u32) }", product);
   assert.match(await team.failureOfJob(), /shop\.Query\.price = 1: .*write "optional"/);
   const find = (query: Message): Message => ({ isAbsent: query["price"] === undefined });
