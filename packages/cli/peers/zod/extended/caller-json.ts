@@ -15,10 +15,21 @@ export function callerJson(type: ProtoType, value: unknown): unknown {
 function messageJson({ doc, fields }: ProtoMessage, value: unknown): object {
   const entries = fields.flatMap((field) => {
     const part = doc.includes("stands for its only field") ? value : (value as Record<string, unknown>)[keyOf(field)];
-    const isAbsent = part === undefined || (part === null && field.doc.includes("absent means null"));
+    const isAbsent = part === undefined || (part === null && !holdsNull(field));
     return isAbsent ? [] : [[field.name, fieldJson(field, part)] as const];
   });
   return Object.fromEntries(entries);
+}
+
+/** Whether a field carries `null` as a value. Any other is absent for it, by its mark or by its default. */
+function holdsNull({ doc, cardinality, type }: ProtoField): boolean {
+  if (doc.includes("absent means null") || cardinality !== "one" || typeof type === "string") return false;
+  if (type.kind !== "message") return false;
+  const isWrapper = type.doc.includes("stands for its only field");
+  return (
+    type.name === "google.protobuf.Value" ||
+    (isWrapper && type.fields.some((field) => field.doc.includes("absent means null")))
+  );
 }
 
 function keyOf({ doc, name, jsonName }: ProtoField): string {

@@ -40,9 +40,17 @@ const calls = samples.flatMap(({ text, schema, examples, values }, i) => {
   return all.map((value) => ({ i, text, value, parsed: schema.parse(value) }));
 });
 
+/** Removes each property that is `undefined`, which a server treats as absent. */
+function withoutUndefined(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(withoutUndefined);
+  if (typeof value !== "object" || value === null || Object.getPrototypeOf(value) !== Object.prototype) return value;
+  const entries = Object.entries(value).filter(([, part]) => part !== undefined);
+  return Object.fromEntries(entries.map(([key, part]) => [key, withoutUndefined(part)]));
+}
+
 let received: unknown[] = [];
 function echo(request: unknown): unknown {
-  // The reply is the value as the caller wrote it, without the defaults that the server has applied.
+  // The handler returns the value as the caller wrote it. The server adds the defaults to the reply.
   const { value } = calls[received.length] as (typeof calls)[number];
   received.push(structuredClone(request));
   return value;
@@ -58,9 +66,9 @@ before(async () => {
   );
   assert.deepEqual(problems, []);
   const rpcs = (parseProto(text).services.get(Shapes.name) as ProtoService).methods;
-  const inJson = calls.map(({ i, value }) => {
+  const inJson = calls.map(({ i, value, parsed }) => {
     const { name, request, response } = rpcs[i] as (typeof rpcs)[number];
-    return { method: name, request: callerJson(request, value), reply: callerJson(response, value) };
+    return { method: name, request: callerJson(request, value), reply: callerJson(response, parsed) };
   });
   const proto = join(folder, "shapes.proto");
   writeFileSync(proto, text);
@@ -74,7 +82,8 @@ for (const [language, run] of Object.entries({ Python: runPython, Go: runGo })) 
   test(`${language}: values of each shape arrive intact, and absent, null, [] and zero stay distinct`, async (t) => {
     received = [];
     assert.equal(await run(address), "");
-    for (const [i, { text, parsed }] of calls.entries()) assert.deepEqual([text, received[i]], [text, parsed]);
+    for (const [i, { text, parsed }] of calls.entries())
+      assert.deepEqual([text, received[i]], [text, withoutUndefined(parsed)]);
     assert.equal(received.length, calls.length);
     t.diagnostic(`${calls.length} calls of ${samples.length} methods`);
   });
