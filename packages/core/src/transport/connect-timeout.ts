@@ -1,5 +1,5 @@
 import { startPeerTimeout } from "../system/peer-timeout.ts";
-import type { ConnectOptions } from "./transport.ts";
+import type { ConnectOptions } from "./client-transport.ts";
 
 /**
  * The time that a slow DNS lookup may get beyond the connect timeout, in milliseconds. Resolvers repeat a lost query

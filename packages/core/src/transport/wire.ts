@@ -1,6 +1,6 @@
 import type { ByteStream } from "./byte-stream.ts";
 import type { RpcError } from "../errors/rpc-error.ts";
-import type { CallAcceptor, ListenOptions } from "./transport.ts";
+import type { CallAcceptor, ListenOptions } from "./server-transport.ts";
 
 /** The server side of a protocol over byte streams. It lets a {@link Transport} share a port with other transports. */
 export interface Wire {
