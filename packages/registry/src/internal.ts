@@ -23,3 +23,4 @@ export { callWithTimeout, guardListener } from "./support/user-function.ts";
 export { builtin } from "./system/builtin.ts";
 export { afterReads, systemClock } from "./system/system-clock.ts";
 export { holdProcess } from "./system/system-hold.ts";
+export { rejectNacos } from "./support/reject-nacos.ts";

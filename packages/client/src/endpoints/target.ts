@@ -1,5 +1,5 @@
 import type { InstanceView, Registry } from "@pipit/core";
-import { describeValue, formatAddress, syncResult, rejectNacos } from "@pipit/core/internal";
+import { describeValue, formatAddress, syncResult } from "@pipit/core/internal";
 import type { ResolvedEndpoint } from "./route.ts";
 
 /** The servers that a client calls: an address, a list of addresses, or a registry that resolves service names. */
@@ -83,7 +83,6 @@ export function addressOf(host: string, port: number): string {
 
 /** Parses an address, a URL, or a gRPC name such as `dns:///host:port`, whose port defaults to 443. */
 function parseEndpoint(id: string, isHttp: boolean, toHttpUrl?: (target: string) => string): ResolvedEndpoint {
-  rejectNacos(id);
   const url = typeof id === "string" ? (toHttpUrl?.(id) ?? id) : "";
   if (!/^https?:\/\//i.test(url)) {
     const name = /^dns:(?:\/\/\/|(?!\d+$))(.+)/.exec(id)?.[1];

@@ -6,10 +6,9 @@ import { etcdRegistry } from "@pipit/registry-drivers/etcd";
 import { zookeeperRegistry } from "@pipit/registry-drivers/zookeeper";
 import { createClient } from "pipit";
 
-test("a nacos:// address is refused by name wherever an address is accepted", () => {
+test("a nacos:// address is refused by name wherever a registry takes an address, and without its password", () => {
   const address = "nacos://user:secret@127.0.0.1:8848";
   for (const use of [
-    () => createClient({ target: address }),
     () => dubboRegistry({ servers: [address] }),
     () => zookeeperRegistry({ servers: [address] }),
     () => etcdRegistry({ endpoints: [address] }),
@@ -17,4 +16,5 @@ test("a nacos:// address is refused by name wherever an address is accepted", ()
   ]) {
     assert.throws(use, /^TypeError: Nacos is not supported(?!.*secret)/);
   }
+  assert.throws(() => createClient({ target: address }), /^TypeError: Client target "nacos:(?!.*secret)/);
 });

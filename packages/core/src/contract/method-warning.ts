@@ -1,4 +1,4 @@
-import { printWarning } from "../runtime/system-runtime.ts";
+import { printWarning } from "../system/system-runtime.ts";
 import type { Method } from "./contract.ts";
 
 /** A process warning that is emitted at most once per method. */

@@ -1,5 +1,5 @@
 /** Implements `aead.ts` with AES-256-GCM and HKDF-SHA-256 from `node:crypto`. */
-import { loadBuiltin } from "../runtime/system-runtime.ts";
+import { loadBuiltin } from "../system/system-runtime.ts";
 import { aeadTagBytes, type Aead, type PacketKey } from "./aead.ts";
 
 const nonceBytes = 12;

@@ -1,6 +1,6 @@
 import { isError } from "./is-error.ts";
 import { messageOf } from "./rpc-error.ts";
-import { printWarning } from "../runtime/system-runtime.ts";
+import { printWarning } from "../system/system-runtime.ts";
 import { isThenable } from "../support/iteration.ts";
 
 /*

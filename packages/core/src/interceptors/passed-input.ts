@@ -11,7 +11,7 @@ import {
   usedRequestsError,
 } from "../streams/item-source.ts";
 import { ScopedItems } from "../streams/scoped-items.ts";
-import { keepScope } from "../support/async-scope.ts";
+import { keepScope } from "../system/async-scope.ts";
 import { isThenable } from "../support/iteration.ts";
 import type { Interceptor, InterceptorRequest } from "./interceptor.ts";
 

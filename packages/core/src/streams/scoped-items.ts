@@ -1,4 +1,4 @@
-import { type AsyncScope, keepScope } from "../support/async-scope.ts";
+import { type AsyncScope, keepScope } from "../system/async-scope.ts";
 
 type AnyIterator = AsyncIterator<unknown> | Iterator<unknown>;
 

@@ -1,6 +1,6 @@
-import { eventLoop } from "../runtime/system-runtime.ts";
-import { keepScope } from "../support/async-scope.ts";
-import type { Clock, TimerOptions } from "./clock.ts";
+import { eventLoop } from "./system-runtime.ts";
+import { keepScope } from "./async-scope.ts";
+import type { Clock, TimerOptions } from "../time/clock.ts";
 
 const { clearImmediate, clearTimeout, nextTick, now, setImmediate, setTimeout } = eventLoop;
 

@@ -1,4 +1,4 @@
-import type { Random } from "./random.ts";
+import type { Random } from "../time/random.ts";
 
 /**
  * How many 32-bit numbers are drawn from the system at once, since one system call costs as much as drawing a hundred.

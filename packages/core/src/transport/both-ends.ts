@@ -1,6 +1,6 @@
 // What the client and the server of a transport have in common.
-import type { Clock } from "../system/clock.ts";
-import type { Random } from "../system/random.ts";
+import type { Clock } from "../time/clock.ts";
+import type { Random } from "../time/random.ts";
 import type { SessionLimits } from "./limits.ts";
 
 /** Options common to clients and servers. */

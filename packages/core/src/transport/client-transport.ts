@@ -1,6 +1,6 @@
 // For those who write `Transport.connect`: its options, the connection, and a call on it.
 import type { ByteConnectOptions, StreamPeer } from "./byte-stream.ts";
-import type { AsyncScope } from "../support/async-scope.ts";
+import type { AsyncScope } from "../system/async-scope.ts";
 import type { Method } from "../contract/contract.ts";
 import type { Metadata } from "../metadata/metadata.ts";
 import type { Handled, RpcError } from "../errors/rpc-error.ts";

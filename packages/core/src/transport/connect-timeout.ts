@@ -1,4 +1,4 @@
-import { startPeerTimeout } from "../system/peer-timeout.ts";
+import { startPeerTimeout } from "../time/peer-timeout.ts";
 import type { ConnectOptions } from "./client-transport.ts";
 
 /**

@@ -1,7 +1,7 @@
 // For those who write `Transport.listen`: its options, the listener, and a call that arrives.
 import type { Outline } from "@pipit/codec/internal";
 import type { StreamPeer } from "./byte-stream.ts";
-import type { AsyncScope } from "../support/async-scope.ts";
+import type { AsyncScope } from "../system/async-scope.ts";
 import type { Context } from "../contract/context.ts";
 import type { Method, Service } from "../contract/contract.ts";
 import type { Metadata } from "../metadata/metadata.ts";

@@ -1,6 +1,6 @@
-import { rejectNacos, startPeerTimeout } from "@pipit/core/internal";
+import { builtin, rejectNacos } from "@pipit/registry/internal";
+import { startPeerTimeout } from "@pipit/core/internal";
 import type { Agent, IncomingHttpHeaders, IncomingMessage } from "node:http";
-import { builtin } from "@pipit/registry/internal";
 import type { Clock } from "@pipit/registry";
 import { RetryAfterError } from "./backoff.ts";
 import { socketLookup } from "./look-up.ts";

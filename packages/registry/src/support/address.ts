@@ -1,4 +1,5 @@
-import { isLoopback, rejectNacos } from "@pipit/core/internal";
+import { isLoopback } from "@pipit/core/internal";
+import { rejectNacos } from "./reject-nacos.ts";
 import { builtin } from "../system/builtin.ts";
 
 /**

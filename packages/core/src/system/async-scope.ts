@@ -1,10 +1,4 @@
-import {
-  asyncHooks,
-  type AsyncScope,
-  type AsyncStorage,
-  isWorkerd,
-  runtimeVersions,
-} from "../runtime/system-runtime.ts";
+import { asyncHooks, type AsyncScope, type AsyncStorage, isWorkerd, runtimeVersions } from "./system-runtime.ts";
 
 export type { AsyncScope };
 

@@ -1,4 +1,4 @@
-import { escapeLine } from "./escape-line.ts";
+import { escapeLine } from "../support/escape-line.ts";
 
 const host = globalThis as {
   readonly process?: { readonly pid: number; readonly env?: Record<string, string | undefined> };

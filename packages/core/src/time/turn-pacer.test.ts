@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { systemClock } from "./system-clock.ts";
+import { systemClock } from "../system/system-clock.ts";
 import { TurnPacer } from "./turn-pacer.ts";
 
 function nextTurn(): Promise<void> {
