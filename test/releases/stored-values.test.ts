@@ -14,7 +14,7 @@ const releases = new Releases(earlierReleases);
 after(() => releases[Symbol.asyncDispose]());
 
 /** Each prints what it stores, and then reads what it is sent. */
-type Program = "stored" | "precompiled" | "versioned" | "migrated" | "framed";
+type Program = "stored" | "precompiled" | "versioned" | "migrated" | "framed" | "hessian-values";
 
 async function storedBy<Stored = object>(release: Release, name: Program): Promise<Stored> {
   const program = await releases.start(release, name);
@@ -106,3 +106,12 @@ for (const writer of releasesSince("1.7")) {
     assert.equal((own as StoredFrames).hash, stored.hash);
   });
 }
+
+test(`today and ${peer} read each other's Hessian records with defaults`, async () => {
+  const [earlier, { reader, own }] = [await releases.start(peer, "hessian-values"), await todays("hessian-values")];
+  const stored = earlier.last as object;
+  const defaults = { limit: 10, tags: ["new"], max: "Infinity", note: "" };
+  const plan = { ...defaults, owners: { zeta: "Zoe", mid: "Max" }, steps: ["pay", "pack"] };
+  assert.deepEqual(await reader.request(stored), [plan, plan]);
+  assert.deepEqual(await earlier.request(own as object), [plan, plan]);
+});
