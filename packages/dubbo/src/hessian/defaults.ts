@@ -1,6 +1,6 @@
 // The defaults of fields in Hessian. Tested in packages/dubbo/src/hessian/values.test.ts.
 import type { FieldSchema } from "@pipit/codec";
-import type { TypeGraph } from "@pipit/codec/internal";
+import { isNullAbsent, type TypeGraph } from "@pipit/codec/internal";
 import { type SentDefaults, ValueEncoder } from "./encode-value.ts";
 import { HessianWriter } from "./hessian-writer.ts";
 
@@ -33,15 +33,18 @@ function canEncode(graph: TypeGraph, field: FieldSchema, value: unknown): boolea
  * Checks that `null` has one meaning in each field of a handwritten contract. Stored values and older peers have `null`
  * for an omitted field, so it cannot be told from Java's `null`.
  *
- * @throws TypeError for a nullable field whose default is not `null`
+ * @throws TypeError for a nullable or `any` field whose default is not `null`
  */
 export function assertNullIsUnambiguous({ defaults }: TypeGraph): void {
-  for (const [{ name, of }, makeDefault] of defaults) {
-    const isNullable = typeof of === "object" && of.type === "nullable";
-    if (!isNullable || (makeDefault.isConstant && makeDefault() === null)) continue;
+  for (const [field, makeDefault] of defaults) {
+    if (isNullAbsent(field) || (makeDefault.isConstant && makeDefault() === null)) continue;
+    const [kind, step] =
+      field.of === "any"
+        ? ["of type any", "Declare a type without null, such as record(any)"]
+        : ["nullable", "Remove nullable"];
     throw new TypeError(
-      `The field "${name}" is nullable and has a default, but Hessian cannot tell its null from an omitted value. ` +
-        "Remove nullable, so that null reads as the default, or make the default null. A generated type needs its generated service",
+      `The field "${field.name}" is ${kind} and has a default, but Hessian cannot tell its null from an omitted value. ` +
+        `${step}, so that null reads as the default, or make the default null. A generated type needs a service with the idl of its module`,
     );
   }
 }

@@ -59,6 +59,24 @@ test("a nullable field may have no default but null", () => {
   }
 });
 
+test("a field of any type may have no default but null", () => {
+  const Plan = hessian(struct({ extra: optional(any, { default: 10 }) }, { name }));
+  assert.throws(() => Plan.encode({}), { name: "TypeError", message: /"extra" is of type any and has a default/ });
+  const Open = hessian(struct({ extra: optional(any, { default: null }) }, { name }));
+  assert.deepEqual(Open.decode(Open.encode({})), { extra: null });
+});
+
+test("null is a value of an optional field that allows it, except in a Java object, which has every field", () => {
+  const fields = { note: optional(nullable(string)), extra: optional(any), age: optional(i32) };
+  const Patch = hessian(struct(fields));
+  const nulls = { note: null, extra: null, age: null };
+  assert.deepEqual(Patch.decode(hessian(any).encode(nulls)), { note: null, extra: null });
+  for (const patch of [{}, { note: null }, { extra: null }]) assert.deepEqual(Patch.decode(Patch.encode(patch)), patch);
+
+  assert.deepEqual(Patch.decode(hessian(struct(fields, { name })).encode({})), {});
+  assert.deepEqual(Patch.decode(hessian(any).encode({ class: name, ...nulls })), {}, "an object in a generic call");
+});
+
 test("an Instant is sent only from ISO 8601", () => {
   const Instant = textClass("java.time.Instant");
   for (const [value, sent] of [
