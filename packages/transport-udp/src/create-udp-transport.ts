@@ -1,5 +1,4 @@
-import { assertNoRequestLimit } from "@pipit/connection/unstable";
-import { encodeMessage, type Method, type Transport } from "@pipit/core";
+import { encodeMessage, type Transport } from "@pipit/core";
 import { UdpConnection } from "./client/connection.ts";
 import type { Settings } from "./format/settings.ts";
 import { UdpListener } from "./server/listener.ts";
@@ -11,18 +10,12 @@ export function createUdpTransport(sockets: DatagramSockets, settings: Settings)
     name: "udp",
     protocol: "udp",
     encodeRequest: (method, request) => encodeMessage(method, "request", request, { copy: false }),
-    checkMethod,
     connect: (address, options) => new UdpConnection(sockets, address, options, settings),
     async listen(where, options) {
-      options.acceptor.checkMethods?.(checkMethod);
       const listener = new UdpListener(options, settings);
       // A request from the millisecond in which the listener was created may have gone to an earlier server.
       await new Promise<void>((resolve) => options.clock.after(2, resolve));
       return listener.bind(sockets, where);
     },
   };
-}
-
-function checkMethod(method: Method): void {
-  assertNoRequestLimit("UDP", method);
 }

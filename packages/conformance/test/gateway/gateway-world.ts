@@ -95,7 +95,7 @@ export function gatewayWorld(route: GatewayRoute): World {
         return this;
       },
       listen: (listenOptions) => gateway.listen(listenOptions),
-      attach: (open) => gateway.attach(open),
+      attach: (open, protocol) => gateway.attach(open, protocol),
       drain: () => gateway.drain(),
       // In the order of a deployment, so that the backend serves all calls that the gateway has accepted.
       async close(closeOptions) {

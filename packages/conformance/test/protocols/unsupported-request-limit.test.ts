@@ -17,9 +17,12 @@ import { dubbo } from "pipit/dubbo";
 import { grpc } from "pipit/grpc";
 import { http, httpHandler } from "pipit/http";
 import { parseProto } from "pipit/protobuf";
+import { memory } from "pipit/testing";
 import { parseThrift, thrift, thriftUdp } from "pipit/thrift";
 import { thriftHttp } from "pipit/thrift/http";
+import { tcpStreams } from "pipit/transport-tcp";
 import { udp } from "pipit/transport-udp";
+import { textProtocol } from "./text-protocol.ts";
 
 const Line = struct({ text: string });
 const Logs = service("example.Logs", { add: oneway(Line, { maxRequestBytes: 1000 }) });
@@ -37,6 +40,7 @@ const transports: Readonly<Record<string, () => Transport>> = {
   "dubbo://": () => dubbo({ protocol: "dubbo" }),
   triple: () => dubbo(),
   udp: () => udp(),
+  "a custom protocol": () => textProtocol(tcpStreams()),
 };
 
 function serverOf(t: TestContext) {
@@ -68,6 +72,27 @@ test("Thrift is refused on a shared port, inside http(), and in a mounted handle
   }
   const mounted = createServer({ identify: () => "ada" }).handle(Logs, handlers);
   assert.throws(() => httpHandler(mounted, { thrift: thriftHttp({ idl }) }), refusal);
+});
+
+test("a custom protocol is refused on a shared port, and as an attached listener", async (t) => {
+  const server = createServer({ identify: () => "ada" }).handle(Logs, handlers);
+  t.after(() => server.close());
+  await assert.rejects(server.listen({ host, transport: [tcp(), textProtocol(tcpStreams())] }), refusal);
+  assert.throws(() => server.attach(() => assert.fail("opened")), refusal);
+});
+
+test("the default transport, memory() and a mounted handler accept the contract", async (t) => {
+  const server = createServer({ identify: () => "ada" }).handle(Logs, handlers);
+  t.after(() => server.close());
+  const link = memory();
+  await server.listen({ transport: link });
+  const { port } = await server.listen({ host });
+  httpHandler(server);
+  for (const options of [{ target: link.address, transport: link }, { target: `${host}:${port}` }]) {
+    const client = createClient(options);
+    t.after(() => client.close());
+    await assert.rejects(client.service(Logs).add({ text: "x".repeat(2000) }), /1000 .*maxRequestBytes/);
+  }
 });
 
 test("a server may have the option in a service that Thrift does not serve", async (t) => {

@@ -1,5 +1,4 @@
-import { type Method, RpcError, type SessionLimits } from "@pipit/core";
-import { methodPath } from "@pipit/core/internal";
+import { RpcError, type SessionLimits } from "@pipit/core";
 
 /** The options that limit the size of received messages, for error messages. */
 export const receiveLimitName = "limits.maxMessageBytes or maxReceiveMessageBytes";
@@ -14,20 +13,6 @@ export const methodLimitName = "the method's maxRequestBytes";
 export function tooLongToSend(size: number, maxBytes: number, limitName: string = sendLimitName): RpcError {
   const limit = `at most ${maxBytes} can be sent (${limitName})`;
   return new RpcError("resource_exhausted", `Message of ${size} bytes: ${limit}`, { handled: "no" });
-}
-
-/**
- * Refuses a method that has `maxRequestBytes`, for a protocol that has one size limit for all methods.
- *
- * @param protocol the protocol's name, for the error message
- * @throws TypeError if the method has the option
- */
-export function assertNoRequestLimit(protocol: string, method: Method): void {
-  if (method.maxRequestBytes === undefined) return;
-  throw new TypeError(
-    `${protocol} cannot apply the maxRequestBytes of ${methodPath(method)}. ` +
-      "Use another transport for this service, or remove the option and set limits.maxMessageBytes",
-  );
 }
 
 /** The largest message that may be sent, in bytes. */

@@ -28,8 +28,8 @@ export interface CallAcceptor {
   /** All user services, for protocols with their own method names, health checks or reflection. */
   services?(): readonly Service[];
   /**
-   * Runs `check` for each method that has a handler, now and in every later `server.handle`. It throws if the protocol
-   * cannot serve the method.
+   * @internal Runs `check` for each method that has a handler, now and in every later `server.handle`. It throws if the
+   * protocol cannot serve the method.
    */
   checkMethods?(check: (method: Method) => void): void;
   /** Functions that the server calls after it has added a service, or changed which are in rotation. @internal */

@@ -1,6 +1,5 @@
-import { assertNoRequestLimit } from "@pipit/connection/unstable";
 import { Writer } from "@pipit/codec";
-import type { ByteTransport, Method, Transport, Wire } from "@pipit/core";
+import type { ByteTransport, Transport, Wire } from "@pipit/core";
 import { openPort } from "@pipit/connection";
 import { isReservedName } from "../calls/attachments.ts";
 import type { DubboContext } from "../calls/dubbo-context.ts";
@@ -18,7 +17,6 @@ export function createClassicTransport(streams: ByteTransport, context: DubboCon
     protocol: "dubbo",
     recognises: beginsAsDubbo,
     silenceMs,
-    prepare: (acceptor) => acceptor.checkMethods?.(checkMethod),
     serve: (stream, options) => new ClassicServerConnection(stream, options, context),
   };
   return {
@@ -31,12 +29,7 @@ export function createClassicTransport(streams: ByteTransport, context: DubboCon
       writeArguments(out, context, method, request);
       return out.take();
     },
-    checkMethod,
     canSendMetadata: (name) => !isReservedName(name),
     listen: (where, options) => openPort(streams, [wire], where, options),
   };
-}
-
-function checkMethod(method: Method): void {
-  assertNoRequestLimit("dubbo://", method);
 }

@@ -21,7 +21,7 @@ export function createClientTransport(streams: ByteTransport, context: Transport
     connect: (address, options) => new GrpcClientConnection(streamsFor(options.url), address, options, context),
     ...(protocol === "grpc" ? { wireName: (method) => protoName(formats, method) } : {}),
     encodeRequest: (method, request) => encodeWhole(formats.of(method).request, request),
-    checkMethod: (method) => formats.checkMethod?.(method),
+    ...(formats.checkMethod ? { checkMethod: formats.checkMethod.bind(formats) } : { appliesMaxRequestBytes: true }),
     copyRequest: (method, request) => roundTrip(formats.of(withUnvalidatedRequest(method)).request, request),
     canSendMetadata: isSendable,
     listen: () => new Promise(cannotListen),
