@@ -28,10 +28,12 @@ const Ledger = service("org.acme.Calls$Ledger", { name: unary(none, string) });
 const Store = service("org.acme.Calls$Store", {
   pay: unary(string, string, once),
   payWithKeys: unary(string, string, once),
+  split: unary(string, string, once),
+  splitGenerically: unary(string, string, once),
   buy: unary(string, string, { errors: { soldOut } }),
   attachment: unary(string, string),
 });
-const overloads = { purge: ["long"], buy: ["java.lang.String"] };
+const overloads = { purge: ["long"], buy: ["java.lang.String"], split: ["java.lang.String"] };
 
 const schemes = { dubbo: "dubbo", triple: "tri" } as const;
 const javaPorts = { dubbo: 20880, triple: 50051 } as const;
@@ -166,6 +168,20 @@ export function callsSuite(version: DubboVersion, protocols: readonly Protocol[]
           await using strict = await startBank(nested);
           assert.match(await client.service(Store).pay(strict.url), /^threw .*idempotency key/);
           assert.deepEqual(strict.runs, []);
+        });
+
+        test(`Java's nested calls of the same method over ${nested} do not share the key either`, async () => {
+          let runs = 0;
+          const strict = { except: ["once-key" as const] };
+          const Next = service(Store.name, { split: unary(string, string, once) });
+          await using next = createServer({ replyStore: memoryReplyStore(), strict });
+          next.handle(Next, { split: () => `run ${++runs}` });
+          const { port } = await next.listen({ transport: dubbo({ protocol: nested }) });
+          const url = `${schemes[nested]}://${host}:${port}`;
+          await using client = connect(protocol);
+          const store = client.service(Store);
+          const results = [await store.split(url), await store.splitGenerically(url)];
+          assert.deepEqual(results, ["run 1, run 2", "run 3, run 4"]);
         });
 
         test(`the keys that Java sets for its nested calls over ${nested} apply`, async () => {

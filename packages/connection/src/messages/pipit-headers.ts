@@ -9,6 +9,9 @@ import {
 import { callRetryBudget } from "@pipit/core/internal";
 import { isTraceparent } from "./traceparent.ts";
 
+/** The attachment in which a Java Dubbo consumer names its application, in every call. */
+export const javaApplicationHeader = "remote.application";
+
 /** Headers that carry Pipit's call fields over gRPC and Dubbo. Third-party peers ignore them. */
 export const PipitHeader = {
   idempotencyKey: "pipit-key",
@@ -19,6 +22,11 @@ export const PipitHeader = {
   method: "pipit-method",
   /** Header in which a Dubbo client repeats its idempotency key, to tell a copied key from one that Java has set. */
   originalKey: "pipit-original-key",
+  /**
+   * Header in which a Dubbo client repeats the {@link javaApplicationHeader} that its metadata passes on, if any. With
+   * another application there, the call fields are a copy too, even if Java calls the same method.
+   */
+  originalApplication: "pipit-original-application",
   /** Header with the {@link RetryMark} of an attempt that repeats a `once` call. */
   retryMark: "pipit-retry-mark",
   /** Header for the retry budget: how many retries the server's handler may spend on its own outgoing calls. */

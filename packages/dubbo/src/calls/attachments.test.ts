@@ -12,8 +12,8 @@ test("a request whose attachments exceed the size limit is refused", () => {
   assert.equal(readRequestAttachments(sent(), charge, 200).metadata?.size, 4);
 });
 
-test("of a reply, only the attachments that exceed the size limit are dropped", () => {
-  const { trailers } = readReplyAttachments(sent(), 30);
+test("of an exception, only the attachments that exceed the size limit are dropped", () => {
+  const { trailers } = readReplyAttachments(sent(), 30, true);
   assert.deepEqual(Object.fromEntries(trailers ?? []), { user: "ann", tenant: "acme" });
 });
 
@@ -28,4 +28,14 @@ test("the call fields that were meant for another method are ignored, except the
   assert.deepEqual(read({ ...copied, "pipit-method": "demo.Bank/charge" }), [true, "k", 2, "gray", 2]);
   assert.deepEqual(read(copied), [false, undefined, 1, "gray", 2]);
   assert.deepEqual(read({ ...copied, "pipit-key": "own" }), [false, "own", 1, "gray", 2]);
+});
+
+test("the call fields are a copy if Java has named its application, also for the same method", () => {
+  const keyOf = (more: Record<string, string>): string | undefined => {
+    const own = { pipit: "1", "pipit-method": "demo.Bank/charge", "pipit-key": "k", "pipit-original-key": "k" };
+    return readRequestAttachments(attachments({ ...own, ...more }), charge).idempotencyKey;
+  };
+  assert.equal(keyOf({ "remote.application": "shop" }), undefined);
+  assert.equal(keyOf({ "remote.application": "shop", "pipit-original-application": "front" }), undefined);
+  assert.equal(keyOf({ "remote.application": "shop", "pipit-original-application": "shop" }), "k");
 });

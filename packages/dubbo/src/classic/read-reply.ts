@@ -58,6 +58,7 @@ function readResult(
   const facts = readReplyAttachments(
     toAttachments(kind >= withAttachments && !from.isAtEnd ? from.read() : undefined),
     maxMetadataBytes,
+    result === Result.exception,
   );
   if (result === Result.exception) return { ...facts, error: toRpcError(value, facts, types, messageBytes) };
   // Not a spread, which with further properties would take a fifteenth of the call's time.

@@ -15,6 +15,7 @@ import org.apache.dubbo.config.ServiceConfig;
 import org.apache.dubbo.config.bootstrap.DubboBootstrap;
 import org.apache.dubbo.rpc.RpcContext;
 import org.apache.dubbo.rpc.RpcException;
+import org.apache.dubbo.rpc.service.GenericService;
 
 /**
  * The Java side of `calls-suite.ts`. Each line of the input is a command, and each answer ends with the line {@code .}
@@ -58,6 +59,12 @@ public class Calls {
 
     String payWithKeys(String bank);
 
+    /** Calls the same method of another store twice. */
+    String split(String store);
+
+    /** The same by generic calls. */
+    String splitGenerically(String store);
+
     String buy(String bank) throws SoldOutException;
 
     String attachment(String name);
@@ -81,6 +88,20 @@ public class Calls {
         charges.append(bank(bank).charge("5")).append(";");
       }
       return charges.toString();
+    }
+
+    public String split(String store) {
+      Store next = reference(Store.class, store).get();
+      return outcome(() -> next.split("half")) + ", " + outcome(() -> next.split("half"));
+    }
+
+    public String splitGenerically(String store) {
+      ReferenceConfig<GenericService> reference = reference(GenericService.class, store);
+      reference.setInterface(Store.class.getName());
+      reference.setGeneric("true");
+      GenericService next = reference.get();
+      Peer.Call half = () -> next.$invoke("split", new String[] {"java.lang.String"}, new Object[] {"half"});
+      return outcome(half) + ", " + outcome(half);
     }
 
     public String buy(String bank) throws SoldOutException {
