@@ -106,8 +106,7 @@ export class Metadata implements Iterable<[string, string | Uint8Array]> {
    */
   set(name: string, value: string | Uint8Array): this {
     const key = checkedName(name, value);
-    this.#own(key).set(key, value);
-    this.#noteSpelling(key, name);
+    this.#own(key, name).set(key, value);
     this.#hasHadBytes ||= typeof value !== "string";
     this.#lists?.delete(key);
     return this;
@@ -116,9 +115,8 @@ export class Metadata implements Iterable<[string, string | Uint8Array]> {
   /** Adds a value to those that `name` already has. @throws TypeError as {@link set} does */
   append(name: string, value: string | Uint8Array): this {
     const key = checkedName(name, value);
-    const entries = this.#own(key);
+    const entries = this.#own(key, name);
     const before = entries.get(key);
-    this.#noteSpelling(key, name);
     this.#hasHadBytes ||= typeof value !== "string";
     if (before === undefined) entries.set(key, value);
     else {
@@ -131,11 +129,6 @@ export class Metadata implements Iterable<[string, string | Uint8Array]> {
     return this;
   }
 
-  #noteSpelling(key: string, name: string): void {
-    if (key === name) this.#spellings?.delete(key);
-    else (this.#spellings ??= new Map()).set(key, name);
-  }
-
   /** Sets every name of `from` to its values there, and keeps the other names. @throws TypeError as {@link set} does */
   setAll(from: MetadataInit | undefined): this {
     if (from === undefined) return this;
@@ -143,9 +136,10 @@ export class Metadata implements Iterable<[string, string | Uint8Array]> {
     else if (from !== this) {
       let previous: string | undefined;
       // The values of one name are adjacent, also those of `set-cookie` in `Headers`.
-      for (const [name, value] of eachSpelledValue(from as Metadata)) {
-        if (name === previous) this.append(name, value);
-        else this.set(name, value);
+      for (const [name, value] of eachValue(from as Metadata)) {
+        const spelling = spellingOf(from as Metadata, name);
+        if (name === previous) this.append(spelling, value);
+        else this.set(spelling, value);
         previous = name;
       }
     }
@@ -155,13 +149,13 @@ export class Metadata implements Iterable<[string, string | Uint8Array]> {
   delete(name: string): boolean {
     if (!this.has(name)) return false;
     const key = name.toLowerCase();
-    this.#own(key).delete(key);
+    this.#own(key, key).delete(key);
     this.#lists?.delete(key);
     return true;
   }
 
-  /** Returns the metadata's map for writing, copied first if shared. Throws, quoting `name`, if it was already sent. */
-  #own(name: string): Map<string, Value> {
+  /** Returns the map in which to change `name`, copied first if shared, and notes its spelling. Throws if it was sent. */
+  #own(name: string, spelling: string): Map<string, Value> {
     if (this.#state === "sealed") {
       throw new Error(
         `Cannot change metadata "${name}": it was already sent with the first reply or by sendMetadata(). With the option flushHeaders, a stream sends it at the handler's first await`,
@@ -173,6 +167,8 @@ export class Metadata implements Iterable<[string, string | Uint8Array]> {
       this.#spellings &&= new Map(this.#spellings);
       this.#state = "own";
     }
+    if (spelling === name) this.#spellings?.delete(name);
+    else (this.#spellings ??= new Map()).set(name, spelling);
     return (this.#entries ??= new Map());
   }
 
@@ -246,8 +242,8 @@ export function copyMetadata(init: MetadataInit): Metadata {
   const metadata = new Metadata(init);
   if (!hasHadBytes(metadata)) return metadata;
   const copy = new Metadata();
-  for (const [name, value] of eachSpelledValue(metadata))
-    copy.append(name, typeof value === "string" ? value : new Uint8Array(value));
+  for (const [name, value] of eachValue(metadata))
+    copy.append(spellingOf(metadata, name), typeof value === "string" ? value : new Uint8Array(value));
   return copy;
 }
 
@@ -258,13 +254,6 @@ export function eachValue(metadata: Metadata): Iterable<[string, Value]> {
   return [...metadata].flatMap(([name, one]) =>
     (lists.get(name) ?? [one]).map((value): [string, Value] => [name, value]),
   );
-}
-
-/** Like {@link eachValue}, but with the names as they were set, for a copy. */
-export function eachSpelledValue(metadata: Metadata): Iterable<[string, Value]> {
-  const values = eachValue(metadata);
-  if (spellingsIn(metadata) === undefined) return values;
-  return Array.from(values, ([name, value]) => [spellingOf(metadata, name), value]);
 }
 
 /** How a name, given in lower case, was last set. */
