@@ -13,10 +13,11 @@ for (const protocol of ["dubbo", "triple"] as const) {
     });
     const { port } = await server.listen({ transport: dubbo({ protocol }) });
     await using client = createClient({ target: `127.0.0.1:${port}`, transport: dubbo({ protocol }) });
+    const name = protocol === "dubbo" ? "remote.application" : "tri-consumer-appname";
     for (const metadata of [
-      { "remote.application": "shop" },
-      { "Remote.Application": " shop " },
-      new Metadata().append("remote.application", "shop").append("remote.application", "front"),
+      { [name]: "shop" },
+      { [name.toUpperCase()]: " shop " },
+      new Metadata().append(name, "shop").append(name, "front"),
     ]) {
       assert.equal(await client.service(Bank).charge("5", { metadata, idempotencyKey: "order-7" }), "run 1");
     }

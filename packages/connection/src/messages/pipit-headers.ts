@@ -9,8 +9,8 @@ import {
 import { callRetryBudget } from "@pipit/core/internal";
 import { isTraceparent } from "./traceparent.ts";
 
-/** The attachment in which a Java Dubbo consumer names its application, in every call. */
-export const javaApplicationHeader = "remote.application";
+/** The header in which a Java Dubbo consumer names its application in every Triple call. */
+export const tripleApplicationHeader = "tri-consumer-appname";
 
 /** Headers that carry Pipit's call fields over gRPC and Dubbo. Third-party peers ignore them. */
 export const PipitHeader = {
@@ -23,8 +23,8 @@ export const PipitHeader = {
   /** Header in which a Dubbo client repeats its idempotency key, to tell a copied key from one that Java has set. */
   originalKey: "pipit-original-key",
   /**
-   * Header in which a Dubbo client repeats the {@link javaApplicationHeader} that its metadata passes on, if any. With
-   * another application there, the call fields are a copy too, even if Java calls the same method.
+   * Header in which a Dubbo client repeats the name of a Java application that its metadata passes on. Java names its
+   * own in every call, so with any other name, the call fields are a copy, even if Java calls the same method.
    */
   originalApplication: "pipit-original-application",
   /** Header with the {@link RetryMark} of an attempt that repeats a `once` call. */
