@@ -17,6 +17,8 @@ export interface Handshake {
   readonly metadata: Metadata | undefined;
   /** The names of all headers, including those whose values are not valid metadata. */
   readonly names: ReadonlySet<string>;
+  /** The host that the client addressed. */
+  readonly authority?: string | undefined;
   /** Whether calls may choose their routing tag. */
   readonly acceptTag: boolean;
   /** Creates the environment of a call, if the application has passed the handshake in. */
@@ -29,7 +31,7 @@ export interface Handshake {
  */
 export function webSocketAcceptor(
   acceptor: CallAcceptor,
-  { metadata, names, acceptTag, newEnvironment }: Handshake,
+  { metadata, names, authority, acceptTag, newEnvironment }: Handshake,
 ): CallAcceptor {
   const inherited = new Metadata(metadata);
   for (const [name] of metadata ?? []) {
@@ -40,7 +42,7 @@ export function webSocketAcceptor(
     ready: () => acceptor.ready(),
     load: () => acceptor.load(),
     onIncompatibleCall: (method) => acceptor.onIncompatibleCall?.(method),
-    onUnknownMethod: (call) => acceptor.onUnknownMethod?.(call, newEnvironment?.()),
+    onUnknownMethod: (call) => acceptor.onUnknownMethod?.({ ...call, authority }, newEnvironment?.()),
     onCall(call) {
       // These properties hide the getters of the native protocol's call.
       const own = call.metadata;
@@ -50,7 +52,7 @@ export function webSocketAcceptor(
       if (hasOtherNames) Object.defineProperty(call, "trustedMetadata", { value: trustedPart(inherited, merged) });
       if (!acceptTag && call.tag !== undefined) Object.defineProperty(call, "tag", { value: undefined });
       withholdCookies(call);
-      acceptor.onCall(call, newEnvironment?.());
+      acceptor.onCall(Object.assign(call, { authority }), newEnvironment?.());
     },
   };
 }
