@@ -24,8 +24,6 @@ export class KnownSchema {
   #fingerprint: string | undefined;
   /** Caches, per local codec, the decoder for messages written with this schema, or the incompatibility error. */
   readonly #decoders = new WeakMap<OwnCodec, Decoder<unknown> | Error>();
-  /** Caches, per sender's schema, the error if this schema cannot read its messages, or undefined if it can. */
-  readonly #obstacles = new WeakMap<KnownSchema, Error | undefined>();
 
   constructor(id: number, bytes: Uint8Array) {
     this.id = id;
@@ -33,29 +31,37 @@ export class KnownSchema {
   }
 
   get fingerprint(): string {
-    return (this.#fingerprint ??= fingerprintOf({ schema: this.#parse() }));
+    return (this.#fingerprint ??= fingerprintOf({ schema: this.parse() }));
   }
 
   /** A decoder from this schema to the type of `codec`. @throws CodecError that names the incompatibility */
   decoderFor(codec: OwnCodec): Decoder<unknown> {
-    const decoder = getOrInsert(this.#decoders, codec, () => resultOf(() => readerOf(codec, this.#parse())));
+    const decoder = getOrInsert(this.#decoders, codec, () => resultOf(() => readerOf(codec, this.parse())));
     if (decoder instanceof Error) throw decoder;
     return decoder;
   }
 
-  /** Checks schema compatibility. @throws CodecError if this schema cannot read messages written with `writer` */
-  assertReads(writer: KnownSchema): void {
-    if (!this.#obstacles.has(writer)) {
-      const reader = resultOf(() => readerOf(codecFromSchema(this.#parse()), writer.#parse()));
-      this.#obstacles.set(writer, reader instanceof Error ? reader : undefined);
-    }
-    const obstacle = this.#obstacles.get(writer);
-    if (obstacle !== undefined) throw obstacle;
-  }
-
-  #parse(): Schema {
+  parse(): Schema {
     return any.decode(this.bytes) as Schema;
   }
+}
+
+/** Caches, per reader's and writer's schema, the error if the one cannot read the other's messages, or else undefined. */
+const obstacles = /* @__PURE__ */ new WeakMap<KnownSchema, WeakMap<KnownSchema, Error | undefined>>();
+
+/**
+ * Checks schema compatibility. Only servers need this, so it is not a method, which a page's bundle would include.
+ *
+ * @throws CodecError if `reader` cannot read messages written with `writer`
+ */
+export function assertReads(reader: KnownSchema, writer: KnownSchema): void {
+  const byWriter = getOrInsert(obstacles, reader, () => new WeakMap<KnownSchema, Error | undefined>());
+  if (!byWriter.has(writer)) {
+    const decoder = resultOf(() => readerOf(codecFromSchema(reader.parse()), writer.parse()));
+    byWriter.set(writer, decoder instanceof Error ? decoder : undefined);
+  }
+  const obstacle = byWriter.get(writer);
+  if (obstacle !== undefined) throw obstacle;
 }
 
 function resultOf<T>(make: () => T): T | Error {

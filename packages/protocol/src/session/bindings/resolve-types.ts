@@ -2,7 +2,7 @@ import { CodecError, type Decoder } from "@pipit/codec";
 import { type Method, RpcError } from "@pipit/core";
 import { type MethodTypes, typesOf } from "@pipit/core/internal";
 import { type BindFrame, describeType, type ReplyDescriptions, type TypeDescription } from "./binding-frames.ts";
-import type { KnownSchema } from "./known-schema.ts";
+import { assertReads, type KnownSchema } from "./known-schema.ts";
 import { type WireMethod, wireMethodOf } from "./wire-method.ts";
 
 /*
@@ -104,7 +104,7 @@ function decoderOf(
 function checkWritten(own: KnownSchema | undefined, theirs: TypeDescription, what: string): KnownSchema | undefined {
   const foreign = otherSchema(own, theirs, what);
   try {
-    foreign?.assertReads(own as KnownSchema);
+    if (foreign !== undefined) assertReads(foreign, own as KnownSchema);
   } catch (error) {
     throw mismatch(`${what}: ${text(error)}`, error);
   }
