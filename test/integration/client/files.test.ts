@@ -17,6 +17,7 @@ import {
   Tagged,
   unary,
 } from "pipit";
+import { parseThrift, thrift } from "pipit/thrift";
 import { z } from "zod";
 
 interface Upload {
@@ -168,4 +169,18 @@ test("only a single request decodes tag 27 as a file, and only if it has a file'
   assert.deepEqual(await album.first([tagged]), tagged);
   for (const other of [parts.slice(0, 3), [...parts, 1], parts.with(0, "Photo"), parts.with(3, "tea"), "File"])
     assert.deepEqual(await album.echo(new Tagged(27, other)), new Tagged(27, other));
+});
+
+test("Thrift refuses a file for a binary field, unsent", async (t) => {
+  const idl = parseThrift("struct Upload { 1: binary file } service Album { string add(1: Upload upload) }");
+  const Uploads = service("Album", { add: unary<Upload, string>() });
+  const server = createServer().handle(Uploads, { add: () => "added" });
+  const { port } = await server.listen({ transport: thrift({ idl }) });
+  const client = createClient({ target: `127.0.0.1:${port}`, transport: thrift({ idl }) });
+  t.after(async () => {
+    await client.close({ graceMs: 0 });
+    await server.close({ graceMs: 0 });
+  });
+  const refused = { code: "invalid_argument", handled: "no", message: /^\$\.file: expected bytes, got File/ };
+  await assert.rejects(client.service(Uploads).add({ file: fileOf("tea") }, { timeoutMs }), refused);
 });
