@@ -1,5 +1,6 @@
 /** Messages that have a validator or only a TypeScript type. `matchService` accepts any declaration for them. */
 import type { Service } from "@pipit/core";
+import type { MatchResult, Side } from "@pipit/idl/internal";
 
 /** The result of comparing such a message with an IDL file. Each line starts with a path. */
 export interface Comparison {
@@ -11,6 +12,19 @@ export interface Comparison {
   readonly unverified: readonly string[];
   /** The unverified parts that the export can no longer keep up to date. They stop the export, but pass the check. */
   readonly unexportable?: readonly string[];
+}
+
+/**
+ * Lists what a client or server refuses in a contract's validators. A refusal that concerns only servers passes the
+ * check, because the contract may describe a third party's service.
+ */
+export function refusedValidators(match: (side?: Side) => MatchResult<unknown>): Comparison {
+  const added = (side: Side, base?: Side): readonly string[] => {
+    const known = new Set(match(base).mismatches);
+    return match(side).mismatches.filter((line) => !known.has(line));
+  };
+  const unverified = added("server", "client").map((line) => `${line}. Until then, a Pipit server refuses to listen`);
+  return { isHandWritten: true, contradictions: added("client"), unverified };
 }
 
 interface Message {

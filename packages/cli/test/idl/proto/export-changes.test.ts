@@ -125,6 +125,13 @@ test("a hand-written message inside an exported one is only listed", () => {
   const { problems, notes } = exported(contractOf(z.object({ a: z.int().optional() })), taken);
   assert.deepEqual(problems, []);
   assert.match(notes.join(), /^Not verified: .+x\.a: an absent value arrives as zero/);
+  assert.match(notes.join(), /x\.a: the field is optional, .* a Pipit server refuses to listen/);
+});
+
+test("the check fails if a hand-written message lacks a field of a union's member", () => {
+  const text = exported(contractOf(z.object({ a: z.int() }))).text.replaceAll("// Maintained by pipit export.\n", "");
+  const Either = z.union([z.object({ a: z.int() }), z.object({ b: z.int() })]);
+  assert.match(mismatches(contractOf(Either), text).join(), /x\.b: .* has no field of this name/);
 });
 
 test("the check reports a request field whose absence now means null", () => {
