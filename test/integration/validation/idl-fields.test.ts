@@ -1,6 +1,7 @@
 // A validator's fields are matched with the `.proto` or `.thrift`: a value arrives as it was sent, or the call fails.
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { inspect } from "node:util";
 import {
   checked,
   createClient,
@@ -234,6 +235,8 @@ test("a server does not start if an omitted field of a request would arrive as a
     [z3.object({ isAdmin: z3.boolean().default(false).optional() }), /request\.isAdmin: .* arrives as false/],
     [z.union([0, 20].map((age) => z.object({ age: z.int().default(age) }))), /request\.age/],
     [v.object({ age: v.optional(v.number(), 20) }), /request\.age/],
+    [z.object({ city: text.catch(undefined) }), /request\.city/],
+    [z.object({ city: z.preprocess((city) => city, text) }), /request\.city/],
     [v.object({ age: v.exactOptional(v.number()) }), /request\.age/],
   ] as const) {
     await assert.rejects(listen(overGrpc, usersOf(request)), { code: "failed_precondition", message: refusal });
@@ -302,6 +305,52 @@ test("a field that only one member of a union requires may be omitted for the ot
   assert.deepEqual(await received(overGrpc, Patch, { city: "b" }), { city: "b" });
 });
 
+test("an omitted field with a fallback or a preprocessor is not sent as zero", async () => {
+  for (const Patch of [
+    z.object({ age: z.int().catch(20) }),
+    v.object({ age: v.fallback(v.number(), 20) }),
+    z.object({ age: z.preprocess((age) => age ?? 20, z.int()) }),
+  ]) {
+    await assert.rejects(call(overGrpc, { served: usersOf(Patch) }, {}), /\$\.age: expected/);
+    assert.deepEqual(await received(overGrpc, Patch, { age: 0 }), { age: 0 });
+  }
+  await assert.rejects(
+    call(overGrpc, { served: usersOf(z.object({ city: z.coerce.string() })) }, {}),
+    /\$\.city: expected/,
+  );
+  const Reply = z.object({ age: z.int().catch(20) });
+  assert.deepEqual(await call(overGrpc, { served: usersOf(Empty, Reply) }, {}, () => ({ age: null })), { age: 20 });
+});
+
+test("a field is not sent as zero if a member of a union that requires it may apply", async () => {
+  const refusal = { code: "invalid_argument", message: /\$\.age: is missing/ };
+  for (const Patch of [
+    z.discriminatedUnion("city", [
+      z.object({ city: z.enum(["a", "c"]), age: z.int() }),
+      z.object({ city: z.literal("b") }),
+    ]),
+    z3.union([z3.object({ city: z3.enum(["a"]), age: z3.number() }), z3.object({ city: z3.literal("b") })]),
+    v.variant("city", [v.object({ city: v.picklist(["a"]), age: v.number() }), v.object({ city: v.literal("b") })]),
+  ]) {
+    await assert.rejects(call(overGrpc, { served: usersOf(Patch) }, { city: "a" }), refusal);
+    for (const patch of [{ city: "a", age: 0 }, { city: "b" }])
+      assert.deepEqual(await received(overGrpc, Patch, patch), patch);
+  }
+  // The receiver would choose the first member, and drop the name.
+  const Untagged = z.union([z.object({ age: z.int() }), z.object({ displayName: z.string() })]);
+  await assert.rejects(call(overGrpc, { served: usersOf(Untagged) }, { displayName: "Ada" }), refusal);
+});
+
+test("the fields of a tuple's items are matched", () => {
+  assert.deepEqual(missingPaths(z.object({ lines: z.tuple([Line, Line.extend({ a: text })]) })), [".lines[].a"]);
+  assert.deepEqual(missingPaths(v.object({ lines: v.tuple([v.object({ a: v.string() })]) })), [".lines[].a"]);
+});
+
+test("a record behind a wrapper that has lost its mark does not arrive empty", async () => {
+  const served = usersOf(z.object({ bare: z.record(z.string(), z.unknown()).nullish() }));
+  await assert.rejects(call(overGrpc, { served }, { bare: { color: "red" } }), /field "color"/);
+});
+
 test("the rules hold after a message's encoder is compiled", async () => {
   const Users = usersOf(z.object({ age: z.int(), displayName: z.string().nullish() }));
   for (const transport of [overGrpc, overThrift]) {
@@ -329,6 +378,34 @@ test("a checked codec that lacks a field of its validator is neither served nor 
 });
 
 for (const [name, transport] of Object.entries(transports)) {
+  test(`${name}: a key that the file lacks fails the call if the validator would keep or read it`, async () => {
+    const known = { next: { displayName: "Ada", lines: [{ sku: "a" }] } };
+    const other = { next: { displayName: "Ada", lines: [{ sku: "a", color: "red" }] } };
+    for (const next of [
+      z.unknown(),
+      z.custom(() => true),
+      z.preprocess((patch) => patch, z.object({ displayName: text })),
+      z.looseObject({ displayName: text }),
+      z.record(z.string(), z.unknown()),
+    ]) {
+      const served = usersOf(z.object({ next }));
+      assert.match(inspect(await received(transport, z.object({ next }), known)), /Ada/);
+      await assert.rejects(call(transport, { served }, other), { code: "invalid_argument", message: /field "color"/ });
+    }
+  });
+
+  test(`${name}: a reply may have keys that its schema removes, also behind a preprocessor`, async () => {
+    const Name = z.object({ displayName: text });
+    for (const Reply of [Name, z.preprocess((row) => row, Name)]) {
+      const reply = await call(transport, { served: usersOf(Empty, Reply) }, {}, () => ({
+        displayName: "Ada",
+        age: 1,
+        hash: "x",
+      }));
+      assert.deepEqual(reply, { displayName: "Ada" });
+    }
+  });
+
   test(`${name}: a record in place of a message carries the keys that are its fields, and refuses others`, async () => {
     const Patch = z.object({ lines: z.array(z.record(z.string(), z.string())) });
     const served = usersOf(Patch, Patch);

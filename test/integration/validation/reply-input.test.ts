@@ -165,7 +165,7 @@ test("a value that the schema turns into null or undefined fails if it would arr
   const cause = /\$\.count: the schema turns a value into null or undefined/;
   assert.match(await stock(nullFor(-1), -1), /\$\.count: expected i32, got null/);
   assert.match(await stock(nullFor(-1).optional(), -1), cause);
-  assert.match(await stock(z.number().nullable().catch(null), "many"), cause);
+  assert.match(await stock(z.number().nullable().catch(null), "many"), /\$\.count: expected i32, got null/);
   assert.match(await stock(z.number().min(0).optional().catch(undefined), -1), cause);
   assert.deepEqual(await stock(nullFor(0), 0), { count: null });
   assert.deepEqual(await stock(z.number().nullable().default(null), undefined), { count: 0 });

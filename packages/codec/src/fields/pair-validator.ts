@@ -3,7 +3,13 @@ import { fieldSegment } from "../bytes/codec-error.ts";
 import type { FieldSchema, Schema } from "../engine/schema.ts";
 import type { StandardSchemaV1 } from "../engine/types.ts";
 import { readInput } from "../validators/read-input.ts";
-import { type ObjectInput, opaqueInput, unionInput, type ValidatorInput } from "../validators/validator-input.ts";
+import {
+  type ObjectInput,
+  opaqueInput,
+  openInput,
+  unionInput,
+  type ValidatorInput,
+} from "../validators/validator-input.ts";
 
 /** A struct that is inferred from an IDL. The value of a wrapper is that of its only field. */
 export type InferredStruct = Extract<Schema, { readonly type: "struct" }> & { readonly isWrapper?: boolean };
@@ -24,8 +30,10 @@ export interface PairedValidator {
   readonly schema: Schema;
   /** What the validator accepts for the fields of the copy that it declares. */
   readonly inputs: ReadonlyMap<FieldSchema, ValidatorInput>;
-  /** The fields of the copy's structs in whose place the validator has a record. */
+  /** The fields of the copy's structs in whose place the validator has a record, or takes undeclared keys. */
   readonly recordKeys: ReadonlySet<FieldSchema>;
+  /** For a field that only some members of a union require: whether such a member may apply to an object. */
+  readonly conditions: ReadonlyMap<FieldSchema, (object: object) => boolean>;
   readonly missing: readonly MissingField[];
 }
 
@@ -37,6 +45,7 @@ const maxCopies = 2000;
 export function pairValidator(schema: Schema, validator: StandardSchemaV1): PairedValidator {
   const inputs = new Map<FieldSchema, ValidatorInput>();
   const recordKeys = new Set<FieldSchema>();
+  const conditions = new Map<FieldSchema, (object: object) => boolean>();
   const missing: MissingField[] = [];
   const copies = new Map<string, Schema>();
   const ids = new Map<object, number>();
@@ -47,7 +56,7 @@ export function pairValidator(schema: Schema, validator: StandardSchemaV1): Pair
   function pair(type: Schema, input: ValidatorInput, path: string, depth: number): Schema {
     if (typeof type === "string") return type;
     if (type.type === "nullable") return { ...type, of: pair(type.of, input, path, depth) };
-    const key = [type, ...input.objects, ...input.items].map(idOf).join();
+    const key = [input.isOpen, ...[type, ...input.objects, ...input.items].map(idOf)].join();
     const known = copies.get(key);
     if (known !== undefined) return known;
     if (input === opaqueInput || depth > maxDepth || copies.size >= maxCopies) return type;
@@ -72,7 +81,7 @@ export function pairValidator(schema: Schema, validator: StandardSchemaV1): Pair
       case "record": {
         // An object may list the keys of a record.
         const listed = input.objects.flatMap((fields) => [...fields().values()]);
-        const item = unionInput([...input.items.map((read) => read()), ...listed]);
+        const item = unionInput([...undeclaredInputs(input), ...listed]);
         return { of: pair(type.of, item, `${path}[]`, depth) };
       }
       default:
@@ -84,18 +93,20 @@ export function pairValidator(schema: Schema, validator: StandardSchemaV1): Pair
     const { fields, isWrapper } = type;
     if (isWrapper === true && fields.length > 0)
       return fields.map((field) => ({ ...field, of: pair(field.of, input, path, depth) }));
-    if (input.items.length > 0 && input.objects.every((declared) => declared().size === 0)) {
-      const keys = fields.map((field) => ({ ...field }));
-      for (const key of keys) recordKeys.add(key);
-      return keys;
-    }
+    const others = undeclaredInputs(input);
     const names = fields.map(({ name }) => name);
     addMissing(type, names, input, path);
     return fields.map((field) => {
       const declared = fieldInput(input.objects, field.name);
-      if (declared === undefined) return field;
-      const copy = { ...field, of: pair(field.of, declared, path + fieldSegment(field.name), depth) };
+      if (declared === undefined && others.length === 0) return field;
+      const of = pair(field.of, declared ?? unionInput(others), path + fieldSegment(field.name), depth);
+      const copy = { ...field, of };
+      if (others.length > 0) recordKeys.add(copy);
+      if (declared === undefined) return copy;
       inputs.set(copy, declared);
+      const requiring = input.objects.filter((member) => member().get(field.name)?.presence === "required");
+      if (requiring.length > 0 && declared.presence !== "required")
+        conditions.set(copy, mayMatchOneOf(requiring, field.name));
       return copy;
     });
   }
@@ -116,7 +127,25 @@ export function pairValidator(schema: Schema, validator: StandardSchemaV1): Pair
 
   const root = pair(schema, readInput(validator), "", 0);
   for (const fill of pending) fill();
-  return { schema: root, inputs, recordKeys, missing };
+  return { schema: root, inputs, recordKeys, conditions, missing };
+}
+
+/** What a validator accepts as items, or as the values of keys that it does not declare. */
+function undeclaredInputs({ items, isOpen }: ValidatorInput): readonly ValidatorInput[] {
+  return isOpen === true ? [openInput] : items.map((read) => read());
+}
+
+/** Returns a function that reports whether an object has the tags of one of `members`. Ignores the field `except`. */
+function mayMatchOneOf(members: readonly ObjectInput[], except: string): (object: object) => boolean {
+  const tagLists = members.map((fields) => [...fields()].filter(([name, { literals }]) => literals && name !== except));
+  return (object) =>
+    tagLists.some((tags) =>
+      tags.every(([name, { literals, presence, acceptsNull }]) => {
+        const value: unknown = object[name as never];
+        if (value === undefined || value === null) return presence !== "required" || (value === null && acceptsNull);
+        return literals?.includes(value);
+      }),
+    );
 }
 
 /** What the members of a union accept for a field. Only a field that all of them require is required. */
@@ -130,6 +159,6 @@ function fieldInput(objects: readonly ObjectInput[], name: string): ValidatorInp
 
 /** What a validator of `{ type, value }` objects accepts as the value of one case. */
 function caseInput({ objects }: ValidatorInput, tag: string): ValidatorInput {
-  const members = objects.filter((fields) => fields().get("type")?.literal === tag);
+  const members = objects.filter((fields) => fields().get("type")?.literals?.includes(tag));
   return fieldInput(members, "value") ?? opaqueInput;
 }

@@ -8,6 +8,7 @@ import {
   intersectionInput,
   objectInput,
   opaqueInput,
+  openInput,
   scalarInput,
   unionInput,
   type ValidatorInput,
@@ -64,11 +65,6 @@ function kindOf(part: Members): string {
 const valueOf = (member: unknown): unknown => (typeof member === "function" ? member() : member);
 
 function definitionInput(part: Members, read: Read): ValidatorInput {
-  const input = inputOfKind(part, read);
-  return "fallback" in part || kindOf(part) === "catch" ? { ...input, presence: "unknown" } : input;
-}
-
-function inputOfKind(part: Members, read: Read): ValidatorInput {
   const def = definitionOf(part);
   const isZod4 = "_zod" in part;
   const wrapped = def["innerType"] ?? def["wrapped"];
@@ -77,17 +73,28 @@ function inputOfKind(part: Members, read: Read): ValidatorInput {
     case "object":
     case "loose_object":
     case "strict_object":
-    case "object_with_rest":
-      return objectInput(() => {
+    case "object_with_rest": {
+      const rest = (def["catchall"] ?? def["rest"]) as Members | undefined;
+      const isLoose = kind === "loose_object" || def["unknownKeys"] === "passthrough";
+      const input = objectInput(() => {
         const fields = valueOf(def["shape"] ?? def["entries"]) as Members;
         return Object.entries(fields).map(([name, field]) => [name, read(field)]);
       });
+      return { ...input, isOpen: isLoose || (rest !== undefined && kindOf(rest) !== "never") };
+    }
     case "array":
     case "set":
     case "map":
     case "record": {
       const item = def["element"] ?? def["valueType"] ?? def["item"] ?? def["value"] ?? def["type"];
       return { ...opaqueInput, presence: "required", items: [() => read(item)] };
+    }
+    case "tuple":
+    case "loose_tuple":
+    case "strict_tuple":
+    case "tuple_with_rest": {
+      const items = [def["items"], def["rest"] ?? []].flat();
+      return { ...scalarInput, items: items.map((item) => () => read(item)) };
     }
     case "optional":
     case "exact_optional":
@@ -122,14 +129,15 @@ function inputOfKind(part: Members, read: Read): ValidatorInput {
       return read(def["type"]);
     case "pipe":
     case "pipeline":
-      return read(def["in"]);
+      return kindOf(def["in"] as Members) === "transform" ? preprocessed(read(def["out"])) : read(def["in"]);
     case "effects":
-      // A preprocessor may rename the fields before the inner schema sees them.
-      return (def["effect"] as Members)["type"] === "preprocess" ? opaqueInput : read(def["schema"]);
+      return (def["effect"] as Members)["type"] === "preprocess"
+        ? preprocessed(read(def["schema"]))
+        : read(def["schema"]);
     case "lazy": {
       const getter = def["getter"] as () => unknown;
       // Valibot's function may choose a schema by the input.
-      return getter.length > 0 ? opaqueInput : read(getter());
+      return getter.length > 0 ? openInput : read(getter());
     }
     case "union":
     case "discriminatedunion":
@@ -142,6 +150,13 @@ function inputOfKind(part: Members, read: Read): ValidatorInput {
       return unionInput(
         ((def["values"] ?? ["literal" in def ? def["literal"] : def["value"]]) as []).map(literalInput),
       );
+    case "enum":
+    case "nativeenum":
+    case "picklist":
+      return {
+        ...scalarInput,
+        literals: Object.values((def["entries"] ?? def["options"] ?? def["values"]) as Members),
+      };
     case "null":
       return literalInput(null);
     case "undefined":
@@ -150,18 +165,18 @@ function inputOfKind(part: Members, read: Read): ValidatorInput {
     case "never":
       return { ...scalarInput, isEmpty: true };
     case "string":
-      // A coercion accepts `null` and `undefined` as text.
-      return def["coerce"] === true ? { ...scalarInput, presence: "unknown" } : scalarInput;
+      return def["coerce"] === true ? { ...scalarInput, coercesToText: true } : scalarInput;
     case "custom":
       // `z.instanceof()` records its class.
       return ((part["_zod"] as Members | undefined)?.["bag"] as Members | undefined)?.["Class"]
         ? scalarInput
-        : opaqueInput;
+        : openInput;
     case "any":
     case "unknown":
       // Zod 3 makes such a key optional.
-      return { ...opaqueInput, needsKey: def["typeName"] === undefined };
+      return { ...openInput, needsKey: def["typeName"] === undefined };
     case "transform":
+      return openInput;
     case undefined:
       return opaqueInput;
     default:
@@ -169,9 +184,14 @@ function inputOfKind(part: Members, read: Read): ValidatorInput {
   }
 }
 
+/** A preprocessor may rename keys, so the inner schema decides only whether the value may be absent or `null`. */
+function preprocessed({ presence, acceptsNull, makeDefault }: ValidatorInput): ValidatorInput {
+  return { ...openInput, presence, acceptsNull, makeDefault };
+}
+
 function literalInput(literal: unknown): ValidatorInput {
   if (literal === undefined) return { ...scalarInput, presence: "optional", isEmpty: true };
-  return { ...scalarInput, literal, acceptsNull: literal === null };
+  return { ...scalarInput, literals: [literal], acceptsNull: literal === null };
 }
 
 function jsonSchemaInput(schema: Members, read: Read, root: Members | undefined): ValidatorInput {
@@ -184,11 +204,12 @@ function jsonSchemaInput(schema: Members, read: Read, root: Members | undefined)
   if (Array.isArray(members)) return unionInput(members.map(read));
   if (Array.isArray(allOf) && type === undefined) return allOf.map(read).reduce(intersectionInput);
   if ("const" in schema) return literalInput(schema["const"]);
-  if (type === undefined && schema["enum"] === undefined) return { ...opaqueInput, needsKey: true };
+  if (type === undefined && schema["enum"] === undefined) return { ...openInput, needsKey: true };
   const acceptsNull = [type].flat().includes("null") || [schema["enum"]].flat().includes(null);
-  const item = schema["items"] ?? schema["additionalProperties"];
-  const items = typeof item === "object" ? [() => read(item)] : [];
-  if (properties === undefined) return { ...scalarInput, acceptsNull, items };
+  const parts = [schema["prefixItems"], schema["items"] ?? schema["additionalProperties"]].flat();
+  const items = parts.filter((item) => typeof item === "object").map((item) => () => read(item));
+  const literals = schema["enum"] as readonly unknown[] | undefined;
+  if (properties === undefined) return { ...scalarInput, acceptsNull, literals, items };
   const required = (schema["required"] ?? []) as readonly string[];
   const fieldOf = (name: string, field: Members): ValidatorInput => {
     const makeDefault = field["default"] === undefined ? undefined : () => field["default"];

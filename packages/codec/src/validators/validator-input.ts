@@ -5,7 +5,7 @@ export type ObjectInput = () => ReadonlyMap<string, ValidatorInput>;
 
 /** What a part of a validator accepts, as far as that is known without running it. */
 export interface ValidatorInput {
-  /** Whether the value may be absent. `unknown` if a function of the user decides, or a fallback replaces it. */
+  /** Whether the value may be absent. `unknown` if the part does not reveal it. */
   readonly presence: "required" | "optional" | "unknown";
   readonly acceptsNull?: boolean | undefined;
   /** Returns the input that has the same result as an absent value. May call a function of the user. */
@@ -14,8 +14,12 @@ export interface ValidatorInput {
   readonly isEmpty?: boolean | undefined;
   /** Set if the part accepts any value, including `undefined`, but an object must have its key unless it is optional. */
   readonly needsKey?: boolean | undefined;
-  /** The only value that the part accepts, such as the tag of a union's member. */
-  readonly literal?: unknown;
+  /** Set if the part converts any value to a string, even `null`. */
+  readonly coercesToText?: boolean | undefined;
+  /** Set if the part may keep or read keys that it does not declare, at any depth. */
+  readonly isOpen?: boolean | undefined;
+  /** The only values that the part accepts, such as the tag of a union's member. */
+  readonly literals?: readonly unknown[] | undefined;
   /** For a field that several members of a union declare: what each of them accepts. */
   readonly alternatives?: readonly ValidatorInput[] | undefined;
   /** The objects that the part accepts: one for each member of a union. */
@@ -29,6 +33,9 @@ export const scalarInput: ValidatorInput = { presence: "required", objects: [], 
 
 /** A part that reveals nothing. It may accept an object with any fields. */
 export const opaqueInput: ValidatorInput = { presence: "unknown", objects: [() => new Map()], items: [] };
+
+/** A part that reveals no fields, and for which every key counts, such as `z.unknown()`. */
+export const openInput: ValidatorInput = { ...opaqueInput, isOpen: true };
 
 /** The input of an object. If `readFields` throws, as for a reference to a later declaration, it reveals no fields. */
 export function objectInput(readFields: () => Iterable<readonly [string, ValidatorInput]>): ValidatorInput {
@@ -53,6 +60,8 @@ export function unionInput(members: readonly ValidatorInput[]): ValidatorInput {
     acceptsNull: members.some(({ acceptsNull }) => acceptsNull),
     makeDefault: optional[0]?.makeDefault,
     isEmpty: members.every(({ isEmpty }) => isEmpty),
+    isOpen: members.some(({ isOpen }) => isOpen),
+    literals: members.every(({ literals }) => literals) ? members.flatMap(({ literals }) => literals) : undefined,
     objects: [...new Set(members.flatMap(({ objects }) => objects))],
     items: [...new Set(members.flatMap(({ items }) => items))],
   };
@@ -72,6 +81,7 @@ export function intersectionInput(left: ValidatorInput, right: ValidatorInput): 
   return {
     ...(left.presence === "required" || right.presence === "unknown" ? left : right),
     acceptsNull: left.acceptsNull === true && right.acceptsNull === true,
+    isOpen: left.isOpen === true || right.isOpen === true,
     objects: left.objects.flatMap((a) => right.objects.flatMap((b) => merged(a, b))),
     items: [...left.items, ...right.items],
   };

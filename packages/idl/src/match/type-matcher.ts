@@ -44,6 +44,7 @@ export abstract class TypeMatcher<Type, Plan> {
   /** What the contract's validator accepts, by field of the inferred schema. */
   readonly #inputs: ReadonlyMap<FieldSchema, ValidatorInput> | undefined;
   readonly #recordKeys: ReadonlySet<FieldSchema> | undefined;
+  readonly #conditions: ReadonlyMap<FieldSchema, (object: object) => boolean> | undefined;
   readonly #enumPlans = new Map<AnyEnum, Map<Schema, EnumPlan>>();
   readonly #plans = new Map<Schema, Map<Type, Plan>>();
 
@@ -59,6 +60,7 @@ export abstract class TypeMatcher<Type, Plan> {
     this.schema = paired?.schema ?? schema;
     this.#inputs = paired?.inputs;
     this.#recordKeys = paired?.recordKeys;
+    this.#conditions = paired?.conditions;
     this.#use = use;
     this.mismatches = mismatches;
     this.isInferred = graph === undefined;
@@ -158,9 +160,12 @@ export abstract class TypeMatcher<Type, Plan> {
     return { base: this.#recordKeys?.has(given) ? { ...base, isRecordKey: true } : base, of: isNullable ? of.of : of };
   }
 
-  /** Whether the contract's validator requires a field of the inferred schema. */
-  protected isRequiredByValidator(given: FieldSchema): boolean {
-    return this.#inputs?.get(given)?.presence === "required";
+  /** When the contract's validator lets a sender omit a field of the inferred schema. */
+  protected omissionOf(given: FieldSchema): Pick<MemberBase, "mayBeOmitted" | "isRequiredIn"> {
+    const input = this.#inputs?.get(given);
+    // A reply's `null` must become "" before the validator turns it into "null".
+    const isCoerced = this.#use === "message" && input?.coercesToText === true;
+    return { mayBeOmitted: input?.presence !== "required" || isCoerced, isRequiredIn: this.#conditions?.get(given) };
   }
 
   /**
