@@ -1,16 +1,15 @@
 /**
  * Loads the code that `compileToSource` has saved. Its text must not change, so it neither counts colliding map keys nor
  * checks wide rows. It therefore hands a large request that may have those to the interpreter, which does both.
- * Nor does it check the text of an `int64String`, so the interpreter decodes every type that has one.
  */
 import { minKeys } from "../bytes/colliding-keys.ts";
 import { chargeMemory, decodedSize, entryWords } from "../bytes/decoded-size.ts";
 import { isSmallIndex } from "../support/own-properties.ts";
 import { needsRowCheck } from "../support/wide-rows.ts";
 import type { Compiled, Factory } from "./compile.ts";
-import { interpretDecode } from "./interpreter.ts";
 import type { Node } from "./node.ts";
 import type { Plan } from "./plan.ts";
+import { decimalCheckOf } from "./saved-decimals.ts";
 
 /** The machine words that saved code decodes of a request with costly keys: 1,600 map entries, or 1,000 structs. */
 const maxWordsWithCostlyKeys = 8192;
@@ -19,9 +18,23 @@ const maxWordsWithCostlyKeys = 8192;
 export function loadSavedCode(plan: Plan, create: Factory, externals: readonly unknown[]): Compiled {
   const nodes = new Set([plan.node]);
   for (const { children } of nodes) for (const child of children) nodes.add(child);
-  if ([...nodes].some(({ kind, received }) => kind === "string" && received !== undefined)) {
-    return { ...create(externals), decode: (...message) => interpretDecode(plan, ...message) };
-  }
+  const code = withRequestLimits(nodes, create, externals);
+  const hasValidDecimals = decimalCheckOf(plan.node, nodes);
+  if (hasValidDecimals === undefined) return code;
+  return {
+    ...code,
+    decode(bytes, view, start, end, views) {
+      const { wordsLeft } = decodedSize;
+      const value = code.decode(bytes, view, start, end, views);
+      if (hasValidDecimals(value)) return value;
+      decodedSize.wordsLeft = wordsLeft;
+      throw new RangeError("The interpreter decodes this message");
+    },
+  };
+}
+
+/** Creates code that bails out of a large request with costly keys or rows. */
+function withRequestLimits(nodes: ReadonlySet<Node>, create: Factory, externals: readonly unknown[]): Compiled {
   let minCostlyCharge = Infinity;
   for (const node of nodes) minCostlyCharge = Math.min(minCostlyCharge, minCostlyChargeOf(node));
   if (minCostlyCharge === Infinity && ![...nodes].some(hasCheckedRows)) return create(externals);

@@ -24,7 +24,11 @@ export const int64: Codec<bigint, bigint | number> = /* @__PURE__ */ acceptingNu
 /** Like `u64`, and encoding also accepts a safe integer `number`. Decodes to a `bigint`. */
 export const uint64: Codec<bigint, bigint | number> = /* @__PURE__ */ acceptingNumbers("u64", u64, u64List);
 
+/** Matches nearly all 64-bit integers as `String` prints them. This is several times faster than parsing a bigint. */
+const commonDecimal = /^(?:[1-9]\d{0,18}|0|-[1-9]\d{0,17}|-[1-8]\d{18}|1[0-7]\d{18})$/;
+
 function toDecimal(value: unknown): string {
+  if (typeof value === "string" && commonDecimal.test(value)) return value;
   return String(parseInt64(value) ?? expected("int64String", value));
 }
 
