@@ -79,10 +79,9 @@ export class DecoderGenerator {
     const other = plan.keepsUnknown
       ? `p=${this.#keep}(B,p,E,t,x??=new ${source.external(UnknownFields)}());`
       : this.#dialect.skipField(this.#skip);
-    // A string also reads a uuid. That is rare, and left to the interpreter.
-    const strings = plan.members.filter(({ value }) => wireTypeOf(value) === WireType.string);
-    const uuidCases = strings.flatMap(({ id }) => keysOf(id, WireType.uuid)).map((key) => `case ${key}:`);
-    const ifUuid = strings.length === 0 ? "" : `switch(t){${uuidCases.join("")}bad();}`;
+    // A uuid in a field of another type is rare. The interpreter converts or refuses it.
+    const uuidCases = plan.members.flatMap(({ id }) => keysOf(id, WireType.uuid)).map((key) => `case ${key}:`);
+    const ifUuid = uuidCases.length === 0 ? "" : `switch(t){${uuidCases.join("")}bad();}`;
     source.line(`default:${ifUuid}${other}${nextField}}}}`);
   }
 
