@@ -46,13 +46,35 @@ test("an imported Protobuf type competes for its name only if the module has it"
 test("no Thrift type, typedef or constant gets a name that several want", async () => {
   const text = "struct Line {} typedef i64 Id const i32 LIMIT = 1";
   assert.deepEqual(await exportsOf({ "shop.thrift": text }), ["Id", "LIMIT", "Line"]);
-  const both = await exportsOf({ "shop.thrift": `include "lib/base.thrift" ${text}`, "lib/base.thrift": text });
+  const both = await exportsOf({
+    "shop.thrift": `include "lib/base.thrift" ${text}`,
+    "lib/base.thrift": "struct Line {} typedef i32 Id const i32 LIMIT = 2",
+  });
   assert.deepEqual(both, ["BaseId", "BaseLine", "ShopId", "ShopLine", "base_LIMIT", "shop_LIMIT"]);
   const alias = {
     "shop.thrift": 'include "lib/base.thrift" typedef base.Line Line',
     "lib/base.thrift": "struct Line {}",
   };
   assert.deepEqual(await exportsOf(alias), ["Line", "ShopLine"]);
+});
+
+test("a Thrift typedef or constant that several files declare alike keeps its name", async () => {
+  const text = "typedef i64 Id const i32 LIMIT = 1";
+  const both = await exportsOf({ "shop.thrift": `include "lib/base.thrift" ${text}`, "lib/base.thrift": text });
+  assert.deepEqual(both, ["BaseId", "Id", "LIMIT", "base_LIMIT"]);
+});
+
+test("declarations in Thrift files of one name are named after their folders, in any order", async () => {
+  for (const folders of ["ab", "ba", "cab"]) {
+    const paths = Array.from(folders, (name) => {
+      const text = `struct Line { 1: i32 ${name} } const string OWNER = "${name}"`;
+      writeIn(folder, `${name}/shared.thrift`, text);
+      return `include "${name}/shared.thrift"`;
+    });
+    const { out } = await pipit("generate", writeIn(folder, "all.thrift", paths.join(" ")));
+    assert.match(out, /const A_shared_Line = message\(\{\s*a: /);
+    assert.match(out, /const B_shared_OWNER = "b"/);
+  }
 });
 
 test("--out replaces only a generated or empty file", async () => {

@@ -1,6 +1,6 @@
 /** The Thrift side of `pipit generate`: the types and services of `import`, plus typedefs, constants and the IDL. */
-import { basename } from "node:path";
-import { decodeText, joinPath, type ReadFile } from "@pipit/idl/internal";
+import { basename, dirname, relative } from "node:path";
+import { decodeText, groupBy, joinPath, type ReadFile } from "@pipit/idl/internal";
 import type { ThriftConstant, ThriftFile, ThriftType, ThriftTypedef } from "@pipit/thrift";
 import { describeHidden, qualifiedName, readThriftFiles } from "@pipit/thrift/internal";
 import { absolutePath } from "../../support/paths.ts";
@@ -21,7 +21,8 @@ export function generateThrift(paths: readonly string[], read: ReadFile, given: 
   const options = { ...given, int64: given.int64 ?? "bigint" };
   // With absolute paths, the search for includes does not depend on the working directory.
   const sorted = paths.map((path) => joinPath("", absolutePath(path))).sort();
-  const thrift = readThriftFiles(sorted, read, options.includePaths?.map(absolutePath));
+  const includePaths = options.includePaths?.map(absolutePath) ?? [];
+  const thrift = readThriftFiles(sorted, read, includePaths);
   const roots = thrift.files.filter(({ path }) => sorted.includes(path));
   assertDistinctServices(roots);
   const hidden = roots.flatMap((root) => hiddenIn(root, thrift.files));
@@ -29,8 +30,12 @@ export function generateThrift(paths: readonly string[], read: ReadFile, given: 
   // The given files get their embedded names first.
   const files = [...new Set([...roots, ...thrift.files])];
   const names = embeddedNames(files);
-  const writer = createWriter(thrift, options, (type) =>
-    qualifiedName({ ...type, file: names.get(type.file) as string }),
+  const fullNameOf = fullNamer(sorted, includePaths);
+  const writer = createWriter(
+    thrift,
+    options,
+    (type) => qualifiedName({ ...type, file: names.get(type.file) as string }),
+    ({ name, file }) => fullNameOf(name, file),
   );
   writer.embed(
     "thrift",
@@ -40,8 +45,8 @@ export function generateThrift(paths: readonly string[], read: ReadFile, given: 
   const services = roots.map((file) => reserveServices(writer, file));
   const types = files.flatMap((file) => file.types);
   writer.reserve(types);
-  const aliases = reserveMembers(writer, files, "typedefs", constantNames);
-  const constants = reserveMembers(writer, files, "constants", valueNames);
+  const aliases = reserveMembers(writer, files, "typedefs", constantNames, fullNameOf);
+  const constants = reserveMembers(writer, files, "constants", valueNames, fullNameOf);
   for (const type of types) codecOf(writer, type);
   const statementNames = new Map([...aliases, ...constants]);
   for (const file of files) declareStatements(writer, file, statementNames);
@@ -88,6 +93,20 @@ function embeddedNames(files: readonly ThriftFile[]): ReadonlyMap<string, string
   );
 }
 
+/**
+ * Returns a function that qualifies a name with the path of its file, as in `billing/shared.Money`. The path is relative
+ * to the inputs' common folder, or else to an include path, so it depends on neither the machine nor the order of files.
+ */
+function fullNamer(inputs: readonly string[], includePaths: readonly string[]): (name: string, path: string) => string {
+  const contains = (folder: string, path: string): boolean => !relative(folder, path).startsWith("..");
+  let common = dirname(inputs[0] as string);
+  while (common !== dirname(common) && !inputs.every((path) => contains(common, path))) common = dirname(common);
+  return (name, path) => {
+    const base = [common, ...includePaths].find((folder) => contains(folder, path)) ?? common;
+    return `${relative(base, path).replace(/\.thrift$/, "")}.${name}`;
+  };
+}
+
 /** Returns a file's text with includes by their embedded names, and without comments, which the types already have. */
 function embeddedText({ path, includes }: ThriftFile, names: ReadonlyMap<string, string>, read: ReadFile): string {
   let text = decodeText(read(path) as Uint8Array);
@@ -110,16 +129,31 @@ function reserveMembers(
   files: readonly ThriftFile[],
   kind: "typedefs" | "constants",
   candidatesOf: (name: string, path: string) => readonly string[],
+  fullNameOf: (name: string, path: string) => string,
 ): ReadonlyMap<Statement, string> {
   const requests = files.flatMap(({ path, [kind]: statements }) =>
     statements.map((statement) => ({
       statement,
       candidates: candidatesOf(statement.name, path),
-      fullName: `${basename(path, ".thrift")}.${statement.name}`,
+      fullName: fullNameOf(statement.name, path),
     })),
   );
-  const names = writer.constants(requests);
-  return new Map(requests.map(({ statement }, i) => [statement, names[i] as string]));
+  // Declarations with one name and one meaning do not compete: the first gets the name, and the others are its copies.
+  const copies = new Set(
+    [...groupBy(requests, ({ statement }) => statement.name).values()].flatMap(([first, ...others]) =>
+      others.every(({ statement }) => meansSame(statement, first?.statement as Statement)) ? others : [],
+    ),
+  );
+  const competing = requests.filter((request) => !copies.has(request));
+  const reserved = writer.constants(competing);
+  const names = new Map(competing.map(({ statement }, i) => [statement, reserved[i] as string]));
+  for (const { statement, candidates } of copies) names.set(statement, writer.constant(candidates));
+  return names;
+}
+
+/** Whether two typedefs have one base or declared type, or two constants also have one primitive value. */
+function meansSame(one: Statement, other: Statement): boolean {
+  return one.type === other.type && (!("value" in one && "value" in other) || one.value === other.value);
 }
 
 /** Returns candidate names for a Thrift constant: `LIMIT`, then `shared_LIMIT`. */

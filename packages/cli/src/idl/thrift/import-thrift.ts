@@ -34,15 +34,21 @@ export function importThrift(thrift: Thrift, fileName: string, options: ImportOp
   return writer.module(fileName, writeServices());
 }
 
-/** Creates the writer of a module. `idlNameOf` returns the name of a struct in the embedded IDL, if there is one. */
+/**
+ * Creates the writer of a module.
+ *
+ * @param idlNameOf returns the name of a struct in the embedded IDL, if there is one
+ * @param fullName returns a name that tells a type from those of other files
+ */
 export function createWriter(
   { files }: Thrift,
   options: ImportOptions,
   idlNameOf?: (type: DeclaredType) => string,
+  fullName = (type: DeclaredType): string => type.name,
 ): Writer {
   const model: TypeModel<DeclaredType> = {
     constantNames: ({ name, file }) => constantNames(name, file),
-    fullName: (type) => idlNameOf?.(type) ?? type.name,
+    fullName,
     commentOf,
     partsOf,
     hasDefaults: (type) => type.kind !== "enum" && type.fields.some((field) => defaultOf(field, options) !== undefined),
