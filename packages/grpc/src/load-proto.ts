@@ -11,6 +11,8 @@ export interface LoadProtoOptions {
   readonly includePaths?: readonly string[] | undefined;
   /** The type of decoded 64-bit integers. Default `"bigint"`. */
   readonly int64?: "bigint" | "number" | "string" | undefined;
+  /** Whether an absent field decodes to its `[default = …]`. Otherwise it stays absent. Default `true`. */
+  readonly defaults?: boolean | undefined;
 }
 
 /**
@@ -22,14 +24,14 @@ export interface LoadProtoOptions {
  * const kv = createClient({ target, transport: grpc() }).service(loadProto("rpc.proto")["etcdserverpb.KV"]);
  */
 export function loadProto(source: ProtoSource, options: LoadProtoOptions = {}): Record<string, UntypedService> {
-  checkOptions("loadProto", options, { includePaths: "object", int64: 1 });
-  const { includePaths, int64 } = options;
+  checkOptions("loadProto", options, { includePaths: "object", int64: 1, defaults: "boolean" });
+  const { includePaths, int64, defaults = true } = options;
   if (![undefined, "bigint", "number", "string"].includes(int64)) {
     throw new TypeError(`loadProto({ int64 }): expected "bigint", "number" or "string", got ${describeValue(int64)}`);
   }
   const [proto] = loadProtos("loadProto", [source], includePaths);
   const idl = { format: "protobuf", files: {}, proto };
-  const codecOf = losslessCodecs({ int64, idl });
+  const codecOf = losslessCodecs({ int64, idl, appliesDefaults: defaults });
   const methodOf = ({ request, response, requestStream, responseStream, idempotency }: ProtoMethod): Method => {
     const define = requestStream ? (responseStream ? bidi : clientStream) : responseStream ? serverStream : unary;
     return (define as typeof unary)(codecOf(request), codecOf(response), { idempotency });

@@ -1,13 +1,14 @@
 // What `pipit generate` writes for googleapis compiles and embeds the same schema, also from protoc's descriptor sets.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { readdirSync, readFileSync } from "node:fs";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { mismatches } from "@pipit/protobuf";
+import type { Codec } from "@pipit/codec";
+import { mismatches, protobuf } from "@pipit/protobuf";
 import { embeddedProto, parseAll, readProtos } from "@pipit/protobuf/internal";
 import { readIfThere } from "../../src/shell/node-files.ts";
 import { assertEmbeds, generated, pipit } from "../../test/idl/generated.ts";
@@ -61,4 +62,22 @@ test("a descriptor set gives the same schema and comments as its sources", async
   python("-m", "grpc_tools.protoc", `-I${root}`, `-o${set}`, "--include_source_info", "google/type/date.proto");
   await generated(join(folder, "date.mts"), set);
   assert.match(readFileSync(join(folder, "date.mts"), "utf8"), /Year of the date\.[^/]+\/\n {2}year: implicit\(i32\)/);
+});
+
+test("declared defaults read as in Python, which sees only the fields that the sender set", async () => {
+  const path = join(folder, "flags.proto");
+  const fields = "optional bool enabled = 1 [default = true]; optional int32 size = 2 [default = -5];";
+  writeFileSync(path, `syntax = "proto2"; message Flags { ${fields} }`);
+  python("-m", "grpc_tools.protoc", `-I${folder}`, `--python_out=${folder}`, path);
+  const { Flags } = await generated<"Flags">(join(folder, "flags.mts"), path);
+  const codec = protobuf(Flags as unknown as Codec<object>);
+  const program = `import json, sys; sys.path.append(sys.argv[1]); from flags_pb2 import Flags
+m = Flags.FromString(bytes.fromhex(sys.argv[2]))
+print(json.dumps([{"enabled": m.enabled, "size": m.size}, [f.name for f, _ in m.ListFields()], m.SerializeToString().hex()]))`;
+  for (const sent of [{}, { enabled: true }, { enabled: false, size: 0 }]) {
+    const hex = Buffer.from(codec.encode(sent)).toString("hex");
+    const [read, present, written] = JSON.parse(python("-c", program, folder, hex)) as [object, string[], string];
+    assert.deepEqual(present, Object.keys(sent));
+    assert.deepEqual(codec.decode(Buffer.from(written, "hex")), read);
+  }
 });

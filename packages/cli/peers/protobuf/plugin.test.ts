@@ -115,6 +115,14 @@ test("options choose the integers and the imports, and a misspelt option fails",
   assert.match(protoc("wrong", "--pipit_opt=int64=long", "lib/money.proto").stderr, /"int64=long".*int64=bigint/);
 });
 
+test("declared defaults are applied, unless the option is defaults=false", () => {
+  write("flags/flag.proto", 'syntax = "proto2"; message Flag { optional bool on = 1 [default = true]; }');
+  assert.equal(protoc("applied", "-Iflags", "flag.proto").stderr, "");
+  assert.match(textOf("applied/flag.gen.ts"), /on: optional\(bool, \{ default: true \}\)/);
+  assert.equal(protoc("absent", "-Iflags", "--pipit_opt=defaults=false", "flag.proto").stderr, "");
+  assert.match(textOf("absent/flag.gen.ts"), /If absent, its value is true\. \*\/\s*on: optional\(bool\)/);
+});
+
 test("the module of a well-known file has no unused import", () => {
   assert.equal(protoc("struct", "google/protobuf/struct.proto").stderr, "");
   const [, names = ""] = /import \{([^}]*)\}/.exec(textOf("struct/google/protobuf/struct.gen.ts")) ?? [];

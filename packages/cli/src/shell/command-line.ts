@@ -72,6 +72,7 @@ Options; a command refuses those of other commands
   --check               for generate: write nothing, and fail if the --out file is out of date
   -I, --include DIR     folder in which to search for imported IDL files; may be repeated
   --int64 TYPE          for generate and import: bigint, number or string (default for generate: bigint)
+  --no-defaults         for generate: an absent Protobuf field stays absent, although it declares [default = …]
   --optional            for import: let senders omit fields, as in Protobuf
   --against REF         for check: also fail on changes since the git revision REF that break calls or may lose a value
   --accept NAME         for export: accept a change that fails the check; may be repeated. NAME is a method
@@ -131,6 +132,7 @@ const optionTypes = {
   check: flag,
   include: { ...text, short: "I", multiple: true },
   int64: text,
+  "no-defaults": flag,
 } as const;
 
 type OptionName = keyof typeof optionTypes;
@@ -154,7 +156,7 @@ const optionsOfCommands: Readonly<Record<Exclude<Command["type"], "help" | "vers
   online: connectionOptions,
   members: connectionOptions,
   instances: connectionOptions,
-  generate: [...connectionOptions, "out", "check", "int64"],
+  generate: [...connectionOptions, "out", "check", "int64", "no-defaults"],
   import: [...connectionOptions, "int64", "optional"],
   export: ["include", "accept", "service-prefix"],
   check: ["include", "against", "strict"],
@@ -195,6 +197,8 @@ export interface CommandOptions extends RegistryOptions {
   /** The folders of `-I`. */
   readonly includePaths: readonly string[];
   readonly int64: (typeof int64Types)[number] | undefined;
+  /** Whether `generate` applies the defaults that Protobuf fields declare. */
+  readonly defaults: boolean;
 }
 
 /** The paths of the client's PEM files, and the name to verify the server's certificate against. */
@@ -261,6 +265,7 @@ export function readCommandLine(args: readonly string[]): { command: Command; op
     check: values.check === true,
     includePaths: values.include ?? [],
     int64: int64Types.find((type) => type === values.int64),
+    defaults: values["no-defaults"] !== true,
   };
   if (options.int64 !== values.int64)
     throw new UsageError(`--int64 takes ${int64Types.join(", ")}, got "${values.int64}"`);

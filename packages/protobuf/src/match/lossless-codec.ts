@@ -48,9 +48,14 @@ export function losslessLeaf(type: ProtoScalar, field?: ProtoField, form?: Int64
  * Returns a function that creates the codec of a message. Types that several messages use share one codec.
  *
  * @param options.idl the embedded `.proto` that declares the messages
+ * @param options.appliesDefaults whether an absent field decodes to its `[default = …]`, as in generated modules
  */
 export function losslessCodecs(
-  options: { readonly int64?: Int64Form | undefined; readonly idl?: object | undefined } = {},
+  options: {
+    readonly int64?: Int64Form | undefined;
+    readonly idl?: object | undefined;
+    readonly appliesDefaults?: boolean;
+  } = {},
 ): (type: ProtoMessage) => Codec<unknown> {
   const codecs = new Map<ProtoType, AnyCodec>();
   const codecOf = (type: ProtoType, field?: ProtoField): AnyCodec => {
@@ -73,6 +78,8 @@ export function losslessCodecs(
   };
   const memberOf = ({ field, cases, isOptional }: InferredMember): unknown => {
     const codec = cases === undefined ? fieldOf(field) : unionOf(cases);
+    const absent = options.appliesDefaults && isOptional && !cases ? defaultOf(field, options.int64) : undefined;
+    if (absent !== undefined) return optional(codec, { default: absent as never });
     if (isOptional) return optional(codec);
     return field.presence === "required" ? codec : implicit(codec);
   };
@@ -87,6 +94,18 @@ export function losslessCodecs(
     return mapKey === "string" ? record(of) : map(codecOf(mapKey), of);
   };
   return (type) => codecOf(type) as Codec<unknown>;
+}
+
+/** The decoded value of a field's `[default = …]`. Undefined if it has none, or if a `number` cannot hold it. */
+function defaultOf(field: ProtoField, form: Int64Form | undefined): unknown {
+  const { type, default: value } = field;
+  if (value === undefined) return undefined;
+  if (typeof type === "object") {
+    return readableChoices(type as ProtoEnum)[(type as ProtoEnum).values.findIndex(({ number }) => number === value)];
+  }
+  if (typeof value !== "bigint") return value;
+  if (form === "number") return Number.isSafeInteger(Number(value)) ? Number(value) : undefined;
+  return losslessLeaf(type, field, form) === "int64String" ? String(value) : value;
 }
 
 function enumOf(type: ProtoEnum): AnyCodec {

@@ -200,18 +200,17 @@ function inferredMember(writer: Writer, message: ProtoMessage, member: InferredM
   );
 }
 
-/** A field that keeps its presence: a declared default is only documented, so that an absent field stays absent. */
+/** A field of a generated message. A declared default that is not applied is documented. */
 function losslessMember(writer: Writer, message: ProtoMessage, member: InferredMember): SourceText {
   const { name, field, cases, isOptional } = member;
-  const { type, default: value, presence } = field;
-  const isEnum = typeof type === "object" && type.kind === "enum";
-  const named = isEnum ? readableChoices(type)[type.values.findIndex(({ number }) => number === value)] : value;
-  const note =
-    named === undefined || !isOptional || cases ? "" : `If absent, its value is ${literalOf(named) ?? String(named)}.`;
+  const hasDefault = isOptional && cases === undefined && field.default !== undefined;
+  const source = hasDefault ? defaultOf(field, writer.options) : undefined;
+  const absent = writer.options.defaults === false ? undefined : source;
+  const note = hasDefault && absent === undefined ? `If absent, its value is ${source ?? String(field.default)}.` : "";
   return writer.member(name, commentOf(declarationOf(message, member), note), () => {
     const codec = memberCodec(writer, member);
-    if (!isOptional && presence === "required") return codec;
-    return surround(`${writer.import(isOptional ? "optional" : "implicit")}(`, codec, ")");
+    if (isOptional || field.presence === "required") return writer.optional(codec, isOptional, absent);
+    return surround(`${writer.import("implicit")}(`, codec, ")");
   });
 }
 
@@ -269,11 +268,18 @@ function zeroValueOf({ cardinality, mapKey, type }: ProtoField, options: ImportO
 }
 
 /** Returns the TypeScript source of a field's default. Undefined if it has none, or the codec cannot hold it. */
-function defaultOf({ type, default: value }: ProtoField, options: Partial<ImportOptions> = {}): string | undefined {
+function defaultOf(field: ProtoField, options: Partial<ImportOptions> = {}): string | undefined {
+  const { type, default: value } = field;
   if (value === undefined) return undefined;
-  if (value instanceof Uint8Array) return `() => ${literalOf(value)}`;
-  if (typeof type === "object") return type.kind === "enum" ? choiceOf(type, value) : undefined;
-  const leaf = leafOf(options, type);
+  if (value instanceof Uint8Array) return `${options.lossless ? "" : "() => "}${literalOf(value)}`;
+  if (typeof type === "object") {
+    if (type.kind !== "enum") return undefined;
+    if (!options.lossless) return choiceOf(type, value);
+    return JSON.stringify(readableChoices(type)[type.values.findIndex(({ number }) => number === value)]);
+  }
+  const leaf = leafOf(options, type, field);
   if (leaf === "int64String") return `"${value}"`;
+  // A message may be named `Infinity` or `NaN`.
+  if (options.lossless && typeof value === "number" && !Number.isFinite(value)) return `Number("${value}")`;
   return typeof value === "bigint" && leaf.endsWith("64") ? `${value}n` : literalOf(value);
 }

@@ -31,7 +31,11 @@ const Response = struct({
 const support = { supportedFeatures: 1 | 2, minimumEdition: 998, maximumEdition: 1001 };
 
 /** The plugin's options, and their values. */
-const choices = { int64: ["bigint", "number", "string"], import_extension: ["js", "ts", "none"] } as const;
+const choices = {
+  int64: ["bigint", "number", "string"],
+  defaults: ["true", "false"],
+  import_extension: ["js", "ts", "none"],
+} as const;
 
 type Parameters = { readonly [Name in keyof typeof choices]?: (typeof choices)[Name][number] };
 
@@ -60,13 +64,13 @@ function parseParameters(text: string): Parameters {
 function generateFiles(
   requested: readonly string[],
   descriptors: readonly FileDescriptor[],
-  { int64, import_extension: extension = "js" }: Parameters,
+  { int64, defaults, import_extension: extension = "js" }: Parameters,
   onWarning: (message: string) => void,
 ): { name: string; content: string }[] {
   const byName = new Map(descriptors.map((descriptor) => [descriptor.name, descriptor]));
   const proto = protoOfDescriptors([...byName.keys()], byName);
   const files = new Map(proto.files.map((file) => [file.path, file]));
-  const options: ImportOptions = { optional: false, lossless: true, int64 };
+  const options: ImportOptions = { optional: false, lossless: true, int64, defaults: defaults !== "false" };
   const readOptions = optionReader(proto);
   const paths = new Set(requested);
   const sources = new Map<string, string>();

@@ -1,0 +1,83 @@
+// Generated contracts, and those of `loadProto`, apply `[default = …]` when they decode, and never send it unasked.
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { test } from "node:test";
+import { bool, type Codec, fingerprintOf, message, optional, versioned } from "pipit";
+import { loadProto } from "pipit/grpc";
+import { protobuf, protoJson } from "pipit/protobuf";
+import { modulesFolder } from "../../peers/modules-folder.ts";
+import { writeIn } from "../project.ts";
+import { generated } from "./generated.ts";
+
+const folder = modulesFolder();
+const path = writeIn(
+  folder,
+  "settings.proto",
+  `syntax = "proto2";
+  enum Mode { option allow_alias = true; MODE_OFF = 0; FastMode = 1; MODE_QUICK = 1; }
+  message Flag { optional bool enabled = 1 [default = true]; }
+  message Infinity {}
+  message Settings {
+    optional bool enabled = 1 [default = true];
+    optional Mode mode = 2 [default = MODE_QUICK];
+    optional uint64 size = 3 [default = 18446744073709551615];
+    optional int64 id = 4 [default = 7, jstype = JS_STRING];
+    optional double limit = 5 [default = inf];
+    optional bytes code = 6 [default = "\\001"];
+    optional int32 plain = 7;
+    oneof choice { int32 first = 8 [default = 1]; }
+  }
+  service Store { rpc Put (Settings) returns (Flag); }`,
+);
+const { Store } = await generated<"Store">(join(folder, "settings.ts"), path);
+const defaults = {
+  enabled: true,
+  mode: "fast_mode",
+  size: 2n ** 64n - 1n,
+  id: "7",
+  limit: Infinity,
+  code: Uint8Array.of(1),
+};
+
+for (const [source, contract] of Object.entries({ generate: Store, loadProto: loadProto(path)["Store"] })) {
+  const Settings = contract?.methods["put"]?.request as Codec<unknown>;
+  const Flag = contract?.methods["put"]?.response as Codec<unknown>;
+
+  test(`${source}: an absent field has its declared default`, () => {
+    for (const codec of [Settings, protobuf(Settings)]) assert.deepEqual(codec.decode(codec.encode({})), defaults);
+    assert.deepEqual(protoJson(Settings).decode("{}"), defaults);
+  });
+
+  test(`${source}: an omitted field is not written, and one that is set to its default is`, () => {
+    assert.deepEqual([...protobuf(Settings).encode({})], []);
+    assert.deepEqual([...protobuf(Settings).encode({ enabled: true })], [8, 1]);
+    assert.deepEqual([...protobuf(Settings).encode({ enabled: false })], [8, 0]);
+    assert.equal(protoJson(Settings).encode({}), "{}");
+  });
+
+  test(`${source}: a default changes neither the native bytes nor the fingerprint`, () => {
+    const withoutDefault = message({ enabled: optional(bool) });
+    assert.equal(fingerprintOf(Flag), fingerprintOf(withoutDefault));
+    for (const value of [{}, { enabled: true }, { enabled: false }]) {
+      assert.deepEqual(Flag.encode(value), withoutDefault.encode(value));
+      assert.deepEqual(versioned(Flag).decode(versioned(withoutDefault).encode(value)), { enabled: true, ...value });
+    }
+  });
+}
+
+test("a default that --int64 number cannot hold is left out", async () => {
+  const { Store } = await generated<"Store">(join(folder, "numbers.ts"), path, "--int64", "number");
+  const { size: _size, ...others } = defaults;
+  for (const contract of [Store, loadProto(path, { int64: "number" })["Store"]]) {
+    const Settings = contract?.methods["put"]?.request as Codec<unknown>;
+    assert.deepEqual(protobuf(Settings).decode(new Uint8Array()), { ...others, id: 7 });
+  }
+});
+
+test("with --no-defaults, an absent field stays absent when its message is passed on", async () => {
+  const { Store } = await generated<"Store">(join(folder, "absent.ts"), path, "--no-defaults");
+  for (const contract of [Store, loadProto(path, { defaults: false })["Store"]]) {
+    const codec = protobuf(contract?.methods["put"]?.request as Codec<unknown>);
+    assert.deepEqual([...codec.encode(codec.decode(Uint8Array.of(8, 1)))], [8, 1]);
+  }
+});
