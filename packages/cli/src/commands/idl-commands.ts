@@ -6,7 +6,7 @@ import { type CommandOptions, UsageError } from "../shell/command-line.ts";
 import { moduleOfFile } from "../contracts/contracts.ts";
 import { missingInRevision, notJudgedInIdl } from "./not-judged.ts";
 import type { Terminal } from "../shell/terminal.ts";
-import { acceptance, type IdlFinding, nameOf, withAccepted } from "../idl/accepted.ts";
+import { acceptance, acceptingComments, type IdlFinding, nameOf, withAccepted } from "../idl/accepted.ts";
 import { isRenumbering } from "../idl/breaks.ts";
 import type { ImportOptions } from "../idl/contract-writer.ts";
 import type { ContractModule } from "../idl/export.ts";
@@ -117,7 +117,8 @@ function judgeChanges(
   const readOld = format.canParse(path, readRevision) ? readRevision : withUnversioned(readRevision, path);
   const risksSince = (read: ReadFile): readonly string[] =>
     matches ? format.risks(module, path, readIfThere, read) : [];
-  const isAccepted = acceptance(old, readFileSync(path));
+  const now = readFileSync(path);
+  const isAccepted = acceptance(old, now);
   const isOpen = (finding: IdlFinding): boolean => !isAccepted(finding);
   const breaks = format.breaks(module, path, readIfThere, readOld).map((text): IdlFinding => ({ text, kind: "break" }));
   const isBroken = breaks.some(isOpen);
@@ -137,13 +138,16 @@ function judgeChanges(
     return { passes: false, lines: [...lines, `This breaks ${format.name} clients of ${against}. ${remedy}`] };
   }
 
+  const names = [...new Set(failures.map(nameOf))];
   const command = [
     `pipit export ${contract} ${path}`,
     ...includePaths.map((folder) => `-I ${folder}`),
-    ...new Set(failures.map((finding) => `--accept ${nameOf(finding)}`)),
+    ...names.map((name) => `--accept ${name}`),
   ].join(" ");
   const verdict = isBroken
     ? `This breaks ${format.name} clients of ${against}. If that is intended`
     : `${format.name} clients of ${against} may lose values. If that is harmless`;
-  return { passes: false, lines: [...lines, `${verdict}, run "${command}"`] };
+  // An export removes the fields that the contracts lack, and cannot write a `.thrift` for validators.
+  const byHand = [`If you maintain ${path} by hand, append this to it instead:`, ...acceptingComments(now, names)];
+  return { passes: false, lines: [...lines, `${verdict}, run "${command}"`, ...byHand] };
 }

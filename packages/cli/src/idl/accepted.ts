@@ -58,11 +58,21 @@ export function withAccepted(file: string, names: readonly string[]): string {
     );
   }
   const counts = countsIn(file);
-  const commentOf = (name: string): string => `// Pipit: accepted ${name} (${(counts.get(name) ?? 0) + 1})`;
+  const commentOf = (name: string): string => raisedComment(name, counts);
   const raised = file.replace(commentPattern, (old, name: string) => (names.includes(name) ? commentOf(name) : old));
   const added = [...new Set(names)].filter((name) => !counts.has(name)).map(commentOf);
   // The blank line keeps the comments out of a declaration's documentation.
   return added.length === 0 ? raised : [raised.trimEnd(), "", ...added, ""].join(normalizeLineEnds(file).lineEnd);
+}
+
+/** Returns the comments with which a user accepts these names by hand. They may be added beside those of lower counts. */
+export function acceptingComments(file: Uint8Array, names: readonly string[]): string[] {
+  const counts = countsIn(decodeText(file));
+  return names.map((name) => raisedComment(name, counts));
+}
+
+function raisedComment(name: string, counts: ReadonlyMap<string, number>): string {
+  return `// Pipit: accepted ${name} (${(counts.get(name) ?? 0) + 1})`;
 }
 
 function countsIn(file: string): ReadonlyMap<string, number> {

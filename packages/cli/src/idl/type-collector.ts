@@ -34,8 +34,8 @@ export class TypeCollector<Struct extends { readonly kind: string; readonly name
   readonly #names = new Map<string, Map<unknown, string>>();
   /** The IDL type names that each schema was already exported as, so that recursive types are visited only once. */
   readonly #visited = new Map<Schema, Set<string>>();
-  /** What identifies each schema: a codec's declaration, or the name of a validator. No two messages share a key. */
   readonly #fieldsWithDefault = new Set<FieldSchema>();
+  /** What identifies each schema: a codec's declaration, or the name of a validator. No two messages share a key. */
   readonly #declarations = new Map<Schema, unknown>();
 
   /**

@@ -1,6 +1,6 @@
 // Which contracts and services `pipit export` and `pipit check` cover, and what they say about the others.
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { modulesFolder } from "../../peers/modules-folder.ts";
@@ -70,4 +70,22 @@ test("the contract of a Thrift service covers the service that it extends", asyn
   const contract = moduleWith("base.mjs", 'export const Shop = contract("Shop");');
   const { code, out } = await pipit(["check", contract, file, "--against", "HEAD"]);
   assert.equal(code, 0, out);
+});
+
+test("a hand-written file that cannot be exported accepts findings by the comments that the check prints", async () => {
+  const services = "service Shop { string get(1: string id) } service Other { void ping() }";
+  const file = writeIn(folder, "own.thrift", `${services} enum Size { S = 1 } // Pipit: accepted Size.S (1)\n`);
+  commit(file);
+  writeFileSync(file, readFileSync(file, "utf8").replace("S = 1", "SMALL = 1"));
+  const contract = moduleWith(
+    "own.mjs",
+    `import * as z from "${import.meta.resolve("zod")}";
+    export const Shop = service("Shop", { get: unary(z.object({ id: z.string() }), z.string()) });`,
+  );
+  const check = ["check", contract, file, "--against", "HEAD"];
+  const failed = await pipit(check);
+  const comments = failed.out.split("\n").filter((line) => line.startsWith("//"));
+  assert.deepEqual(comments, ["// Pipit: accepted Size.S (2)", "// Pipit: accepted always:Other (1)"]);
+  appendFileSync(file, comments.join("\n"));
+  assert.equal((await pipit(check)).code, 0);
 });
