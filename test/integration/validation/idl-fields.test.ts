@@ -419,3 +419,16 @@ for (const [name, transport] of Object.entries(transports)) {
     );
   });
 }
+
+test("a record is refused in place of a wrapper that has lost its mark, where {} would gain a key", () => {
+  const bare = parseProto(`syntax = "proto3"; message Counts { map<string, int32> value = 1; }
+    message Stock { Counts counts = 1; }`);
+  const Counts = z.record(z.string(), z.int());
+  const codecOf = (counts: z.ZodType) => protobuf(z.object({ counts }) as Untyped, bare, "Stock");
+  assert.throws(() => codecOf(Counts), /counts: the file wraps this record in a field/);
+  const stock = { counts: { value: { a: 1 } } };
+  for (const counts of [z.object({ value: Counts }), z.unknown()]) {
+    const { encode, decode } = codecOf(counts);
+    assert.deepEqual(decode(encode(stock)), stock);
+  }
+});

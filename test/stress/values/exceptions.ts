@@ -20,7 +20,8 @@ export const exceptions: readonly Exception[] = [
     difference: "a struct's empty list or map arrives as absent or null",
     reason:
       "A repeated field or a map without items has no bytes, like an absent one. The export therefore wraps a new one " +
-      "that may be absent, but it cannot change a deployed field.",
+      "that may be absent, but it cannot change a deployed field. " +
+      "The contract's author chose a field that may be absent for that file, and a refusal would fail each empty result.",
     admits: ({ field, expected, got }, scenario) =>
       scenario.library === "struct" &&
       "of" in field.type &&
@@ -33,7 +34,8 @@ export const exceptions: readonly Exception[] = [
     difference: "a validator's reply has a zero in place of an absent field or null",
     reason:
       "A field without presence has no encoding for either, so every reader of that file gets zero. A server refuses " +
-      "such a request at its start, but a reply's reader may be the client of somebody else's file.",
+      "such a request at its start, but a reply's reader may be the client of somebody else's file. " +
+      "Such clients and replies must keep working.",
     admits: ({ field, sent, got }, scenario) =>
       isValidatedReply(scenario) &&
       (mayBeAbsent(field) || (field.presence === "default" && sent === null)) &&
@@ -46,7 +48,8 @@ export const exceptions: readonly Exception[] = [
     difference: "a validator's reply lacks a field that is null",
     reason:
       "A field of Thrift or Protobuf is either set or not, and so has no third state for null. Only the export's " +
-      "wrapper has one. A request with such a null is refused, because it would clear nothing.",
+      "wrapper has one. A request with such a null is refused, because it would clear nothing. " +
+      "A reply, such as a row with NULL columns, must keep working.",
     admits: ({ field, sent, got }, scenario) =>
       isValidatedReply(scenario) &&
       field.presence === "nullish" &&
@@ -59,7 +62,9 @@ export const exceptions: readonly Exception[] = [
     difference: "null in a validator's optional field counts as absent, where the native protocol refuses it",
     reason:
       "These formats have no null, and their libraries take it for a field that is not set. So the validator, which " +
-      "judges the message as it is encoded, sees an absent field.",
+      "judges the message as it is encoded, sees an absent field. " +
+      "Callers that send such a null must keep working, also after .optional() has become .default(), which a server " +
+      "demands for a field without presence.",
     admits: ({ field, sent, expected, got }, { library }) =>
       library === "zod" &&
       (field.presence === "optional" || field.presence === "default") &&
@@ -72,7 +77,8 @@ export const exceptions: readonly Exception[] = [
     difference: "an absent field arrives as the file's default",
     reason:
       "In Thrift and proto2, a field's default is the meaning of its absence, for the peers of every language. A server " +
-      "refuses at its start a request whose optional field would get it.",
+      "refuses at its start a request whose optional field would get it. " +
+      "Elsewhere the file's author chose that meaning, and clients and replies that rely on it must keep working.",
     admits: ({ field, sent, got }, scenario) =>
       field.declaration === "default" &&
       !isExported(scenario) &&
@@ -82,28 +88,11 @@ export const exceptions: readonly Exception[] = [
     example: exampleOf({ protocol: "thrift" }, { type: text, presence: "optional", declaration: "default" }, undefined),
   },
   {
-    difference: "a validator's record in place of a message gains the fields that have no presence",
-    reason:
-      "Such a field is zero for every reader if it is not set. A record names no keys, so the start cannot tell whether " +
-      "its senders ever omit one.",
-    admits: ({ path, field, sent }, scenario) =>
-      scenario.library === "zod" &&
-      scenario.protocol !== "thrift" &&
-      field.type.kind === "record" &&
-      (isExported(scenario) ? scenario.file === "exported without comments" : field.declaration === "wrapper") &&
-      path.endsWith(`${field.name}.value`) &&
-      sent === undefined,
-    example: exampleOf(
-      { part: "request" },
-      { type: { kind: "record", of: { kind: "object", fields: [] } }, presence: "required", declaration: "wrapper" },
-      {},
-    ),
-  },
-  {
     difference: "a validator's number is rounded to a float",
     reason:
       "A float has 24 significant bits, and a validator has no type for that, so refusing would fail nearly every " +
-      "fraction. A struct must declare f32, which the native protocol rounds too.",
+      "fraction. A struct must declare f32, which the native protocol rounds too. " +
+      "The file's author chose float, and with it the rounding.",
     admits: ({ field, expected, got }, scenario) =>
       scenario.library === "zod" &&
       field.declaration === "narrow" &&

@@ -35,6 +35,8 @@ export interface PairedValidator {
   /** For a field that only some members of a union require: whether such a member may apply to an object. */
   readonly conditions: ReadonlyMap<FieldSchema, (object: object) => boolean>;
   readonly missing: readonly MissingField[];
+  /** The paths at which the validator has a record, and the schema has a struct with only the map `value`. */
+  readonly wrappedRecords: readonly string[];
 }
 
 /** These limits end the search in a validator whose getters create new schemas endlessly. */
@@ -47,6 +49,7 @@ export function pairValidator(schema: Schema, validator: StandardSchemaV1): Pair
   const recordKeys = new Set<FieldSchema>();
   const conditions = new Map<FieldSchema, (object: object) => boolean>();
   const missing: MissingField[] = [];
+  const wrappedRecords: string[] = [];
   const copies = new Map<string, Schema>();
   const ids = new Map<object, number>();
   const idOf = (part: object): number => ids.get(part) ?? ids.set(part, ids.size).size - 1;
@@ -93,6 +96,7 @@ export function pairValidator(schema: Schema, validator: StandardSchemaV1): Pair
     const { fields, isWrapper } = type;
     if (isWrapper === true && fields.length > 0)
       return fields.map((field) => ({ ...field, of: pair(field.of, input, path, depth) }));
+    if (isRecord(input) && wrapsRecord(type)) wrappedRecords.push(path);
     const others = undeclaredInputs(input);
     const names = fields.map(({ name }) => name);
     addMissing(type, names, input, path);
@@ -127,7 +131,16 @@ export function pairValidator(schema: Schema, validator: StandardSchemaV1): Pair
 
   const root = pair(schema, readInput(validator), "", 0);
   for (const fill of pending) fill();
-  return { schema: root, inputs, recordKeys, conditions, missing };
+  return { schema: root, inputs, recordKeys, conditions, missing, wrappedRecords };
+}
+
+/** Whether a part accepts collections, and declares no fields. */
+function isRecord({ items, objects }: ValidatorInput): boolean {
+  return items.length > 0 && objects.every((fields) => fields().size === 0);
+}
+
+function wrapsRecord({ fields: [only, ...more] }: InferredStruct): boolean {
+  return only?.name === "value" && more.length === 0 && typeof only.of === "object" && only.of.type === "record";
 }
 
 /** What a validator accepts as items, or as the values of keys that it does not declare. */

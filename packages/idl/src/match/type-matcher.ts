@@ -57,6 +57,11 @@ export abstract class TypeMatcher<Type, Plan> {
     for (const field of paired?.missing ?? []) {
       mismatches.add(path + field.path, explainMissing(field), path + field.path);
     }
+    for (const where of paired?.wrappedRecords ?? []) {
+      const text =
+        "the file wraps this record in a field. Declare it as { value }, or restore the comments of pipit export";
+      mismatches.add(path + where, text, path + where);
+    }
     this.schema = paired?.schema ?? schema;
     this.#inputs = paired?.inputs;
     this.#recordKeys = paired?.recordKeys;
