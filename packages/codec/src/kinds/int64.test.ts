@@ -4,6 +4,7 @@ import { engines } from "../../test/engines.ts";
 import {
   type AnyCodec,
   array,
+  type Codec,
   compileToSource,
   int64String,
   lazy,
@@ -63,7 +64,8 @@ test("a precompiled module decodes an int64String in every container, and its te
     ],
   ];
   for (const [codecOf, valueOf] of containers) {
-    const codec = codecOf(int64String);
+    const codec = codecOf(int64String) as Codec<unknown>;
+    const texts = codecOf(string) as Codec<unknown>;
     const saved = await import(`data:text/javascript,${encodeURIComponent(compileToSource(codec))}`);
     let result: unknown;
     const create = (externals: unknown): object => {
@@ -71,7 +73,7 @@ test("a precompiled module decodes an int64String in every container, and its te
       return { ...code, decode: (...message: unknown[]) => (result = code.decode(...message)) };
     };
     const { decode } = precompiled(codec, { fingerprint: saved.fingerprint, create });
-    const read = (id: string): unknown => decode(codecOf(string).encode(valueOf(id) as never));
+    const read = (id: string): unknown => decode(texts.encode(valueOf(id)));
     // The result is the module's own, and not the interpreter's.
     assert.equal(read("7"), result);
     assert.deepEqual(result, valueOf("7"));
