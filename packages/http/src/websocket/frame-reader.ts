@@ -1,5 +1,7 @@
+import type * as NodeBuffer from "node:buffer";
 import { copyBytes } from "@pipit/codec/internal";
 import { ProtocolFault } from "@pipit/connection/internal";
+import { loadBuiltin } from "@pipit/core/internal";
 
 /** Frame types (RFC 6455, section 5.2). */
 export const Opcode = { continuation: 0, text: 1, binary: 2, close: 8, ping: 9, pong: 10 } as const;
@@ -118,6 +120,6 @@ export class FrameReader {
   }
 }
 
-function isUtf8(bytes: Buffer): boolean {
-  return Buffer.from(bytes.toString()).equals(bytes);
+function isUtf8(bytes: Uint8Array): boolean {
+  return (loadBuiltin("node:buffer") as typeof NodeBuffer).isUtf8(bytes);
 }
