@@ -4,7 +4,8 @@ import * as fc from "fast-check";
 import { any, string, struct } from "../src/index.ts";
 import { isoText } from "../src/json/iso-text.ts";
 import { plainText, withFastStringify } from "../src/json/plain-text.ts";
-import { containsAny, jsonVariants, keepUndefined, typedMark } from "../src/json/typed-json.ts";
+import { containsAny, keepUndefined } from "../src/internal.ts";
+import { jsonVariants, typedMark } from "../src/json/typed-json.ts";
 
 /** The text of a value, or the message of the error. */
 function outcome(stringify: (value: unknown) => string | string[], value: unknown): string {

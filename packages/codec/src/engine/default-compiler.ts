@@ -1,3 +1,2 @@
 // `#compiler` without the `browser` and `pipit-json-only` import conditions.
 export { compile as defaultCompiler } from "./compile.ts";
-export { isSyncZod } from "../zod/zod-is-sync.ts";

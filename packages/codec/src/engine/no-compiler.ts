@@ -1,5 +1,2 @@
 // `#compiler` under the `browser` or `pipit-json-only` import condition: JSON does not need the code generator.
 export const defaultCompiler = undefined;
-
-/** Zod's compiled validators are not worth the code that finds out where they are safe. */
-export const isSyncZod = (_schema: object): boolean => false;

@@ -1,14 +1,8 @@
-import { checked, checkedDecoder } from "../kinds/checked.ts";
+import { checked, checkedDecoder, type MaybeChecked } from "../kinds/checked.ts";
 import type { CodecOf, Decoder, StandardSchemaV1, Types } from "../engine/types.ts";
 import type { CompilingCodec } from "./compiling-codec.ts";
 
 type MessageCodec = Pick<CompilingCodec<never>, "encode" | "decode" | "encodeTo" | "decodeFrom">;
-
-/** A codec or Standard Schema, as tested for validation: codecs have `~def`, `checked()` adds `~wrapDecoder`. */
-export interface MaybeChecked {
-  readonly "~def"?: unknown;
-  readonly "~wrapDecoder"?: (decoder: Decoder<unknown>) => Decoder<unknown>;
-}
 
 /** Returns `messages` with the validation of a checked codec or a Standard Schema applied to decoded values. */
 export function withValidation(codec: MaybeChecked, messages: MessageCodec): MessageCodec {

@@ -1,0 +1,4 @@
+// `#sync-zod` under the `browser` or `pipit-json-only` import condition.
+
+/** Zod's compiled validators are not worth the code that finds out where they are safe. */
+export const isSyncZod = (_schema: object): boolean => false;

@@ -1,0 +1,2 @@
+// `#sync-zod` without the `browser` and `pipit-json-only` import conditions.
+export { isSyncZod } from "./zod-is-sync.ts";
