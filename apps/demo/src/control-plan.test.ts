@@ -61,13 +61,9 @@ test("a plan is read as editors save it and people type it; what is no JSON is n
   const text = '{\n  // of the shaft\n  "width": { "unit": "µm", "upper": 2 },\n}\n';
   const expected = readControlPlan(file(text));
   assert.equal(expected.get("width")?.unit, "µm");
-  const saved: readonly (string | Buffer)[] = [
-    `\uFEFF${text}`,
-    text.replaceAll("\n", "\r\n"),
-    Buffer.from(`\uFEFF${text}`, "utf16le"),
-    Buffer.from(text, "latin1"),
-  ];
+  const saved: readonly string[] = [`\uFEFF${text}`, text.replaceAll("\n", "\r\n")];
   for (const each of saved) assert.deepEqual(readControlPlan(file(each)), expected);
+  assert.throws(() => readControlPlan(file(Buffer.from(text, "latin1"))), /save the control plan as UTF-8$/);
   assert.throws(
     () => readControlPlan(file("{\n“width”: {} }")),
     /line 2: the control plan is not JSON: invalid character '“'$/,

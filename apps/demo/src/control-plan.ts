@@ -1,7 +1,8 @@
 import JSON5 from "json5";
 import { Specification } from "./contracts/index.ts";
+import { readText } from "./read-file.ts";
 import { maxRangeSubgroup, maxSubgroup } from "./statistics/constants.ts";
-import { quote, readTextFile, UnusableFile } from "./text-file.ts";
+import { quote, UnusableFile } from "./unusable-file.ts";
 
 /** Defaults of a row in the plan: the file's unit, five measurements per subgroup and a baseline of 25 subgroups, after Montgomery. */
 const defaults = { unit: "", chart: "xbar-r", subgroupSize: 5, baselinePoints: 25 } as const;
@@ -36,7 +37,7 @@ const maxFileBytes = 5e6;
  * @throws UnusableFile that names the file, and the line or the characteristic that is wrong
  */
 export function readControlPlan(path: string): ControlPlan {
-  const { text } = readTextFile(path, maxFileBytes);
+  const text = readText(path, { maxBytes: maxFileBytes, remedy: "save the control plan as UTF-8" });
   let parsed: unknown;
   try {
     parsed = JSON5.parse(text);

@@ -18,6 +18,9 @@ const usage = `Usage: npm run demo -- [options]
   --value NAMES  its column with the readings, or several that make a subgroup: left,middle,right
                  (without a header, the columns are A, B, C)
   --subgroup X   the column that groups its readings, or the subgroup size (1: individual values)
+  --characteristic NAME, --station NAME, --time NAME
+                 its columns for these, if they have other headings; date and time apart: --time day,clock
+  --encoding E   its encoding, such as windows-1252, gb18030 or utf-16 (default: utf-8)
   --dates ORDER  dmy, mdy or ymd: how to read its dates such as 03/02/26, where the file leaves it open
   --decimal MARK point or comma: how to read its numbers such as 1.234, likewise
   --plan FILE    control plan as JSON (default: the simulated line's; with --csv the sample's)
@@ -104,7 +107,7 @@ interface Options {
   readonly seconds: number;
   readonly seed: number;
   readonly csv: string | undefined;
-  /** What `--value`, `--subgroup`, `--dates` and `--decimal` say of the file. */
+  /** What `--value`, `--encoding`, `--dates` and the like say of the file. */
   readonly format: FileFormat;
   readonly plan: string | undefined;
   readonly out: string;
@@ -122,6 +125,10 @@ function readOptions(): Options | string {
         csv: { type: "string" },
         value: { type: "string", multiple: true },
         subgroup: { type: "string" },
+        characteristic: { type: "string" },
+        station: { type: "string" },
+        time: { type: "string" },
+        encoding: { type: "string" },
         dates: { type: "string" },
         decimal: { type: "string" },
         plan: { type: "string" },
@@ -141,6 +148,10 @@ function readOptions(): Options | string {
         subgroup: /^[-\d.]+$/.test(values.subgroup ?? "")
           ? wholeNumber("--subgroup", values.subgroup ?? "", 1, maxSubgroup)
           : values.subgroup,
+        characteristic: values.characteristic,
+        station: values.station,
+        time: values.time,
+        encoding: values.encoding,
         dates: oneOf("--dates", values.dates, { dmy: "dmy", mdy: "mdy", ymd: "ymd" }),
         decimal: oneOf("--decimal", values.decimal, { point: ".", comma: "," }),
       },

@@ -7,7 +7,7 @@ import { Progress } from "../progress.ts";
 import { processCounts } from "../run-live.ts";
 import { stationsOf } from "../stations/simulated-line.ts";
 import { startSystem, type System } from "../supervisor/start-system.ts";
-import { quote, UnusableFile } from "../text-file.ts";
+import { quote, UnusableFile } from "../unusable-file.ts";
 import { textTable } from "../text-table.ts";
 import { audit } from "./audit.ts";
 import { type FaultOutcome, playFaults } from "./fault-script.ts";

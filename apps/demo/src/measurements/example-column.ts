@@ -1,5 +1,5 @@
 import { letterOf } from "./cells.ts";
-import type { Header } from "./columns.ts";
+import type { ColumnOption, Header } from "./columns.ts";
 import type { Shape } from "./shape.ts";
 
 /** Words in the headings of columns that are computed from the readings, or copied from the specification. */
@@ -7,12 +7,15 @@ const derived =
   /\b(?:mean|average|avg|median|x.?bar|range|mr|sum|total|min(?:imum)?|max(?:imum)?|sd|std|std?ev|stddev|sigma|variance|dev(?:iation)?|diff(?:erence)?|delta|nominal|target|tol(?:erance)?|limit|[ul][cs]l|cl)\b|^(?:[rsσ]|x̄)$/iu;
 
 /** A column for the command in a message: by its heading if that is plain and unique, or else by its letter. */
-export function exampleColumn(header: Header, shape: Shape, option: "--value" | "--subgroup"): string {
+export function exampleColumn(header: Header, shape: Shape, option: ColumnOption): string {
   const { names, cells } = header;
-  const index =
-    option === "--value" ? likelyReadings(header, shape) : names.findIndex((_, at) => !cells.value.includes(at));
+  const isCandidate = (column: number): boolean =>
+    option === "--subgroup"
+      ? !cells.value.includes(column)
+      : header.ignored.includes(column) && !shape.numeric.includes(column);
+  const index = option === "--value" ? likelyReadings(header, shape) : names.findIndex((_, at) => isCandidate(at));
   const name = names[index];
-  if (name === undefined) return "1";
+  if (name === undefined) return option === "--subgroup" ? "1" : "A";
   const isUnique = names.filter((each) => each.toLowerCase() === name.toLowerCase()).length === 1;
   return isUnique && /^\p{L}[\p{L}\d _.-]*$/u.test(name) ? name : letterOf(index);
 }

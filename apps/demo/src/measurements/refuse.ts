@@ -1,4 +1,4 @@
-import { UnusableFile } from "../text-file.ts";
+import { UnusableFile } from "../unusable-file.ts";
 
 /** The text of a cell, and its line in the file. */
 export interface Cell {

@@ -25,6 +25,8 @@ export interface Shape {
   readonly fractional: readonly number[];
   /** The numeric columns that never decrease, as lot numbers and elapsed times do. */
   readonly ascending: readonly number[];
+  /** The columns of text that have at most one label for every two rows, as names of characteristics do. */
+  readonly categorical: readonly number[];
   /** Whether the two columns may be one column with decimal commas. */
   readonly mayBeOneColumn: boolean;
   /** Whether the decimal commas may be separators, because they would give the table a header. */
@@ -83,9 +85,8 @@ function shapeWith(lines: readonly string[], separator: string): Shape {
     .filter(({ cells }) => widthOf(cells) > 0 && !cells[0]?.startsWith("sep="));
   const withNumbers = rows.map(({ cells }) => cells).filter((cells) => cells.some(isNumber));
   const width = Math.max(0, ...withNumbers.map(widthOf));
-  const numeric = Array.from({ length: width }, (_, column) => column).filter((column) =>
-    most(withNumbers, (cells) => isNumber(cells[column] ?? "")),
-  );
+  const columns = Array.from({ length: width }, (_, column) => column);
+  const numeric = columns.filter((column) => most(withNumbers, (cells) => isNumber(cells[column] ?? "")));
   const isData = rows.map(({ cells }) => numeric.some((column) => isNumber(cells[column] ?? "")));
   const spansTable = (cells: readonly string[] = []): boolean => widthOf(cells) > (numeric.at(-1) ?? 0);
   const isOneColumn = (at: number): boolean =>
@@ -120,6 +121,9 @@ function shapeWith(lines: readonly string[], separator: string): Shape {
     constant: numeric.filter((column) => data.every(({ cells }) => cells[column] === data[0]?.cells[column])),
     fractional: numeric.filter((column) => cellsOf(column).some(hasFraction)),
     ascending: numeric.filter((column) => isAscending(cellsOf(column))),
+    categorical: columns.filter(
+      (column) => !numeric.includes(column) && new Set(cellsOf(column)).size <= data.length / 2,
+    ),
     mayBeOneColumn: false,
     mayBeCommaSeparated: false,
   };

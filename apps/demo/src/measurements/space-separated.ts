@@ -1,5 +1,5 @@
 import { stripVTControlCharacters } from "node:util";
-import { quote, UnusableFile } from "../text-file.ts";
+import { quote, UnusableFile } from "../unusable-file.ts";
 import { type ColumnChoice, readHeader } from "./columns.ts";
 import { isNumber } from "./numbers.ts";
 import { most, shapeOf } from "./shape.ts";
