@@ -11,7 +11,7 @@ import { untraced } from "@pipit/core/internal";
 import type { EndpointChannel } from "../endpoints/endpoint-channel.ts";
 import type { Route, RoutePick } from "../endpoints/route.ts";
 import type { ErrorKind } from "../policies/retry-policy.ts";
-import type { ClientCall } from "./client-call.ts";
+import type { CallInfo } from "./call-info.ts";
 
 /**
  * One attempt of a call, from the pick of its endpoint to its outcome. It keeps the books: the balancer gets exactly
@@ -28,14 +28,14 @@ export class Attempt {
   sentAtMs = 0;
   replyMetadata: Metadata | undefined = undefined;
 
-  readonly #call: ClientCall;
+  readonly #call: CallInfo;
   readonly #reason: string | undefined;
   /** The event loop's total stall time at sending. Undefined if the attempt's duration is no meaningful latency. */
   #stalledMs: number | undefined = undefined;
   #isReported = false;
 
   /** @param reason why the attempt goes to its endpoint, for the call's record. Undefined for a normal pick */
-  constructor(call: ClientCall, route: Route, pick: RoutePick, reason: string | undefined) {
+  constructor(call: CallInfo, route: Route, pick: RoutePick, reason: string | undefined) {
     this.#call = call;
     this.route = route;
     this.pick = pick;
@@ -53,16 +53,16 @@ export class Attempt {
 
   /** Notes that the request is sent now. */
   begin(connection: ClientConnection): void {
-    const { core, streams } = this.#call.plan;
+    const { streams, time } = this.#call.plan;
     this.connection = connection;
-    this.sentAtMs = core.turn.now();
+    this.sentAtMs = time.turn.now();
     // Latency is reported to the balancer, unless it would include connection setup or the lifetime of a stream.
-    if (connection.state !== "connecting" && !streams) this.#stalledMs = core.stalls.begin(this.sentAtMs);
+    if (connection.state !== "connecting" && !streams) this.#stalledMs = time.stalls.begin(this.sentAtMs);
   }
 
   /** Ends an attempt whose endpoint could not be reached. */
   failUnsent(number: number, failure: CallFailure): void {
-    this.sentAtMs = this.#call.plan.core.turn.now();
+    this.sentAtMs = this.#call.plan.time.turn.now();
     this.report("failed");
     this.logFailure(number, failure);
   }
@@ -92,7 +92,7 @@ export class Attempt {
     this.#isReported = true;
     const { pick, sentAtMs } = this;
     const call = this.#call;
-    const { stalls, turn } = call.plan.core;
+    const { stalls, turn } = call.plan.time;
     const { address, channel, id } = pick.endpoint;
     const nowMs = turn.now();
     const stalledMs = this.#stalledMs;
@@ -127,7 +127,7 @@ export class Attempt {
       endpoint: endpoint.address,
       reason: tier === "up" ? reason : `${reason}, ${tier}`,
       startedAtMs: this.sentAtMs - startedMs,
-      elapsedMs: plan.core.turn.now() - this.sentAtMs,
+      elapsedMs: plan.time.turn.now() - this.sentAtMs,
     };
     return endpoint.tag === undefined ? record : Object.assign(record, { tag: endpoint.tag });
   }

@@ -1,15 +1,24 @@
-import { type Items, RpcError } from "@pipit/core";
+import { type Items, type OutgoingStream, RpcError } from "@pipit/core";
 import { isPrintableError, type ItemStream, requestToSend, TurnPacer } from "@pipit/core/internal";
 import { WheelTimer } from "../time/wheel-timer.ts";
-import type { ClientCall } from "./client-call.ts";
+import { type CallInfo, runAsCaller } from "./call-info.ts";
 import { InputPump, type InputSink } from "./input-pump.ts";
+
+/** The call that the streams belong to. */
+export interface StreamingCall extends CallInfo {
+  /** The `stream` is that of the latest attempt, which is open while `isSent` is true. */
+  readonly dispatcher: { readonly stream: OutgoingStream | undefined; readonly isSent: boolean } | undefined;
+  cancel(error: RpcError): void;
+  /** Fails the call with `deadline_exceeded`. */
+  expire(text: string): void;
+}
 
 /** The request and reply streams of a streaming call, across its attempts, and the timeout of one without deadline. */
 export class CallStreams implements InputSink {
   readonly replies: ItemStream<unknown> | undefined;
   /** The encoded requests of a refused attempt, until a server accepts another attempt. */
   sentRequests: readonly Uint8Array[] | undefined = undefined;
-  readonly #call: ClientCall;
+  readonly #call: StreamingCall;
   readonly #input: InputPump | undefined;
   /** Created with the first request that is sent. */
   #pacer: TurnPacer | undefined = undefined;
@@ -20,13 +29,13 @@ export class CallStreams implements InputSink {
   #hasReplies = false;
 
   /** @throws TypeError if the call streams its requests, and they are not iterable */
-  constructor(call: ClientCall, replies: ItemStream<unknown> | undefined) {
-    const { options, plan, request } = call;
+  constructor(call: StreamingCall, request: unknown, replies: ItemStream<unknown> | undefined) {
+    const { options, plan } = call;
     this.#call = call;
     this.replies = replies;
     this.#input = plan.streamsInput ? new InputPump(request as Items<unknown>, this) : undefined;
     const hasDeadline = plan.hasDeadline || options?.timeoutMs !== undefined;
-    this.#timer = hasDeadline ? undefined : new WheelTimer(plan.core.wheel, () => this.#onTimeout());
+    this.#timer = hasDeadline ? undefined : new WheelTimer(plan.time.wheel, () => this.#onTimeout());
   }
 
   /** Whether the call can be resent: no reply was delivered, and no message of its request stream is lost. */
@@ -39,9 +48,9 @@ export class CallStreams implements InputSink {
    * accepts the stream and, for client streaming, from the last request until the reply.
    */
   startTimeout(): void {
-    const { core, timeoutMs } = this.#call.plan;
+    const { time, timeoutMs } = this.#call.plan;
     // Not the cached time of the turn, which may have begun long ago.
-    if (this.#timer?.isRunning === false) this.#timer.start(core.clock.now() + timeoutMs);
+    if (this.#timer?.isRunning === false) this.#timer.start(time.clock.now() + timeoutMs);
   }
 
   #onTimeout(): void {
@@ -73,14 +82,14 @@ export class CallStreams implements InputSink {
   /** Sends requests from the caller's stream while flow control allows. */
   onWritable(): void {
     const input = this.#input;
-    if (input !== undefined) this.#call.runAsCaller(() => input.pull());
+    if (input !== undefined) runAsCaller(this.#call, () => input.pull());
   }
 
   /** Stops the timeout and the reading of requests, because the call has ended. */
   stop(): void {
     const input = this.#input;
     this.#timer?.stop();
-    if (input !== undefined) this.#call.runAsCaller(() => input.stop());
+    if (input !== undefined) runAsCaller(this.#call, () => input.stop());
   }
 
   // The sink of the request stream.
@@ -94,7 +103,7 @@ export class CallStreams implements InputSink {
   send(item: unknown): void {
     const stream = this.#call.dispatcher?.stream;
     stream?.send(requestToSend(this.#call.plan.sentMethod, item));
-    (this.#pacer ??= new TurnPacer(this.#call.plan.core.clock, this)).countItem(stream?.lastItemBytes);
+    (this.#pacer ??= new TurnPacer(this.#call.plan.time.clock, this)).countItem(stream?.lastItemBytes);
   }
 
   onInputEnd(): void {

@@ -9,15 +9,22 @@ import {
 } from "@pipit/core";
 import { tellWatchEnd, warn, watchClientCall } from "@pipit/core/internal";
 import type { ClientCallStart } from "../support/diagnostics.ts";
-import type { ClientCall } from "./client-call.ts";
+import type { CallInfo } from "./call-info.ts";
+import type { Dispatcher } from "./dispatcher.ts";
+
+/** What observers can learn about a call. */
+export interface ObservableCall extends CallInfo {
+  readonly record: CallRecord;
+  readonly dispatcher: Dispatcher | undefined;
+}
 
 /** The read-only view of a call for observers and diagnostics subscribers. */
 export class ObservedClientCall implements ObservedCall {
-  readonly #call: ClientCall;
+  readonly #call: ObservableCall;
   readonly #watch: ClientCallWatch | undefined = undefined;
 
   /** Notifies the client's observer, if there is one, that the call starts. */
-  constructor(call: ClientCall) {
+  constructor(call: ObservableCall) {
     this.#call = call;
     const observer = call.plan.core.observers.current;
     if (observer !== undefined) this.#watch = watchClientCall(observer, this);
@@ -52,8 +59,8 @@ export class ObservedClientCall implements ObservedCall {
   }
 
   get attempt(): number {
-    const { dispatcher, otherDispatcher } = this.#call;
-    return Math.max(dispatcher?.attempt ?? 0, otherDispatcher?.attempt ?? 0);
+    const { dispatcher } = this.#call;
+    return Math.max(dispatcher?.attempt ?? 0, dispatcher?.other?.attempt ?? 0);
   }
 
   get elapsedMs(): number {
@@ -89,8 +96,12 @@ export class ObservedClientCall implements ObservedCall {
  * Adds the observer's metadata to the caller's. Unless the call has a trace context of its own, also passes on the
  * `tracestate` that belongs to the parent call's `traceparent`.
  */
-export function withTraceMetadata(call: ClientCall, own: Metadata | undefined): Metadata | undefined {
-  const { observed, parent } = call;
+export function withTraceMetadata(
+  call: CallInfo,
+  observed: ObservedClientCall | undefined,
+  own: Metadata | undefined,
+): Metadata | undefined {
+  const { parent } = call;
   const added = observed?.addedMetadata;
   const metadata = added === undefined ? own : withEntries(call, own, added);
   if (parent?.traceparent === undefined || observed?.traceparent !== undefined) return metadata;
@@ -102,7 +113,7 @@ export function withTraceMetadata(call: ClientCall, own: Metadata | undefined): 
 
 /** Adds entries to the caller's metadata, skipping those that are invalid or leave no space for credentials. */
 function withEntries(
-  { plan }: ClientCall,
+  { plan }: CallInfo,
   own: Metadata | undefined,
   entries: Readonly<Record<string, string>>,
 ): Metadata | undefined {

@@ -21,7 +21,7 @@ export class KeptRequest {
     this.#method = method;
     this.#request = this.#copy(request, new Map());
     if (!this.#hasInstances) return;
-    this.#bytes = core.tryEncodeRequest(method, request);
+    this.#bytes = core.encoder.tryEncode(method, request);
     this.#data = tryDecodedCopy(method, request);
   }
 
@@ -42,7 +42,7 @@ export class KeptRequest {
   #isAsAtStart(request: unknown): boolean {
     const before = this.#bytes;
     if (before === undefined) return true;
-    const now = this.#core.tryEncodeRequest(this.#method, request);
+    const now = this.#core.encoder.tryEncode(this.#method, request);
     return now?.length === before.length && now.every((byte, index) => byte === before[index]);
   }
 

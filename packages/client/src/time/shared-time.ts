@@ -8,6 +8,7 @@ import { TurnClock } from "./turn-clock.ts";
  * one timer wheel for all deadlines.
  */
 export interface SharedTime {
+  readonly clock: Clock;
   readonly turn: TurnClock;
   readonly stalls: StallMeter;
   readonly wheel: DeadlineWheel;
@@ -19,7 +20,7 @@ const known = new WeakMap<Clock, SharedTime>();
 export function sharedTime(clock: Clock): SharedTime {
   let time = known.get(clock);
   if (time === undefined) {
-    time = { turn: new TurnClock(clock), stalls: new StallMeter(clock), wheel: new DeadlineWheel({ clock }) };
+    time = { clock, turn: new TurnClock(clock), stalls: new StallMeter(clock), wheel: new DeadlineWheel({ clock }) };
     known.set(clock, time);
   }
   return time;
