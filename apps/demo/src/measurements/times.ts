@@ -18,6 +18,8 @@ const compact = /^(\d{4})(\d\d)(\d\d)(?:T(\d\d)(\d\d)(\d\d))?/i;
 /** A date, and perhaps a time of day and a zone. */
 const parts =
   /^(.+?)(?:[T\s,]+(\d\d?):(\d\d)(?::(\d\d)(?:[.,](\d+))?)?\s*(?:([ap])\.?\s?m\.?)?\s*(Z|UTC|GMT|[+-]\d\d:?(?:\d\d)?)?)?$/i;
+/** The zone at the end of a valid time. */
+const zoneSuffix = /(?::\d\d|T\d{6})[^+-]*?(Z|UTC|GMT|[+-]\d\d:?(?:\d\d)?)$/i;
 const yearFirst = /^(\d{4})([-/.])(\d\d?)\2(\d\d?)$/;
 const numeric = /^(\d\d?)([-/.])(\d\d?)\2(\d{4}|\d\d)$/;
 /** A numeric date whose day and month order must be inferred from other dates. With points, the day is always first. */
@@ -73,6 +75,12 @@ export function readTime(text: string, order: DateOrder): number {
   const timeMs =
     ((hours * 60 + Number(minute)) * 60 + Number(second)) * 1000 + Math.floor(Number(`0.${fraction}`) * 1000);
   return readDate(date, order) + timeMs - offsetMinutes(zone) * 60_000;
+}
+
+/** The minutes by which the zone of a valid time is ahead of UTC; undefined if the time names no zone. */
+export function zoneOffsetOf(text: string): number | undefined {
+  const zone = zoneSuffix.exec(text)?.[1];
+  return zone === undefined ? undefined : offsetMinutes(zone);
 }
 
 /** Whether a cell has a complete date in any order. "06:15" and "Sep/28" do not. */
