@@ -24,7 +24,9 @@ export const miniSearch = {
       const reference =
         /^\/(?:reference\.html|apps|examples|libs|packages|CONTRIBUTING|docs\/(?:options|decisions|glossary|upgrade-notes|benchmarks|maintaining|spec|#))/;
       if (reference.test(id)) return 0.3;
-      return section?.titles?.length === 0 ? 1.3 : 1;
+      // A page of detailed rules ranks below the guide that introduces its topic.
+      const isIntroduction = section?.titles?.length === 0 && !id.includes("-rules.html");
+      return isIntroduction ? 1.3 : 1;
     },
   },
 };

@@ -32,13 +32,14 @@ export function siteFile(pathname: string): string {
 
 /** Serves the built site on the loopback address. */
 export async function serveSite(port: number): Promise<Server> {
+  const notFoundPage = await readFile(siteFile("/404.html"));
   const server = createServer(({ url = "/" }, response) => {
     // Parsing the URL removes `..` segments.
     const file = siteFile(URL.canParse(url, "http://site") ? new URL(url, "http://site").pathname : "/");
     const headers = { "content-type": contentTypes[extname(file)] ?? "application/octet-stream" };
     readFile(file).then(
       (body) => response.writeHead(200, headers).end(body),
-      () => response.writeHead(404).end("Not found"),
+      () => response.writeHead(404, { "content-type": contentTypes[".html"] }).end(notFoundPage),
     );
   });
   await once(server.listen(port, "127.0.0.1"), "listening");

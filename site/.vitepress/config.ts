@@ -14,6 +14,24 @@ html:root { --vp-layout-max-width: min(100vw, 1720px); --vp-code-font-size: 13px
   #app .VPDoc > .container > .content { padding-inline: 0; }
 }`;
 
+// A phone has no room for the three columns of the options, so each description goes below its option.
+const stackedOptions = `
+@media (max-width: 767px) {
+  .options .vp-doc thead { display: none; }
+  .options .vp-doc :is(tbody, tr, td) { display: block; }
+  .options .vp-doc tr { padding: 8px 0; }
+  .options .vp-doc td { border: 0; padding: 2px 8px; overflow-wrap: anywhere; }
+  .options .vp-doc td:first-child { font-weight: 600; }
+}`;
+
+const [firstLabel, firstFile] = sidebar[0].pages[0];
+
+/** Page settings that are kept out of the Markdown files, because GitHub would show them. */
+const frontmatter: Readonly<Record<string, object>> = {
+  "index.md": { prev: false, next: { text: firstLabel, link: linkOf(firstFile) } },
+  "docs/options.md": { pageClass: "options" },
+};
+
 export default defineConfig({
   title: "Pipit",
   description: "Typed RPC for TypeScript services",
@@ -24,8 +42,9 @@ export default defineConfig({
   ignoreDeadLinks: true,
   head: [
     ["link", { rel: "icon", href: "data:," }],
-    ["style", {}, wideLayout],
+    ["style", {}, wideLayout + stackedOptions],
   ],
+  transformPageData: (page) => ({ frontmatter: { ...page.frontmatter, ...frontmatter[page.relativePath] } }),
   markdown: {
     anchor: { slugify: anchorOf },
     languageAlias: { haproxy: "ini", hex: "ini", thrift: "proto" },

@@ -101,6 +101,7 @@ test("a search finds the guide first, and an exported name in the API reference"
     for (const [query, result] of [
       ["EtcdRegistryOptions", '.results a[href^="/reference.html"]'],
       ["mTLS", '.results li:first-child a[href^="/docs/tls.html"]'],
+      ["retry", '.results li:first-child a[href^="/docs/timeouts-and-retries.html"]'],
       ["graceful shutdown", '.results li:first-child a[href^="/docs/shutdown-and-health.html"]'],
       ["migrating from tRPC", '.results li:first-child a[href^="/docs/migrating-from-trpc.html"]'],
     ] as const) {
@@ -147,6 +148,44 @@ test("a name in the API index opens its page", (t) =>
   visit(t, "/reference.html", { name: "index", scheme: "light", width: 1400 }, async (page) => {
     await page.getByRole("link", { name: "ServerOptions", exact: true }).click();
     await page.locator("h1", { hasText: "Interface ServerOptions" }).waitFor();
+  }));
+
+test("the API index has a comment's first sentence, and the details page has its list", () => {
+  assert.match(pages.get("/reference.html") ?? "", /<td>Defines a unary method: one request, one reply\.<\/td>/);
+  assert.match(pages.get("/reference-details.html") ?? "", /one request, one reply\.<\/p>\s*<ul>\s*<li>/);
+});
+
+test("a wrong address gets the site's own page, with a link to the home page", async (t) => {
+  const address = `${origin}/docs/no-such-page.html`;
+  assert.equal((await fetch(address)).status, 404);
+  const { page } = await openPage(t, address, { ready: ".NotFound" });
+  assert.equal(await page.getAttribute(".NotFound a", "href"), "/");
+});
+
+test("the home page's next page is the first guide", (t) =>
+  visit(t, "/", { name: "next", scheme: "light", width: 1400 }, async (page) => {
+    assert.equal(await page.getAttribute(".pager-link.next", "href"), "/docs/setup.html");
+    assert.equal(await page.locator(".pager-link.prev").count(), 0);
+  }));
+
+test("the guides and the API pages share the reader's choice of theme", (t) =>
+  visit(t, "/", { name: "theme", scheme: "light", width: 1400 }, async (page) => {
+    await page.locator(".VPNavBarAppearance button").click();
+    await page.locator("html.dark").waitFor();
+    await page.goto(`${origin}/api/functions/pipit.createServer.html`, { waitUntil: "networkidle" });
+    assert.equal(await page.getAttribute("html", "data-theme"), "dark");
+    await page.locator(".settings summary").click();
+    await page.selectOption("#tsd-theme", "light");
+    await page.goto(origin, { waitUntil: "networkidle" });
+    assert.equal(await page.locator("html.dark").count(), 0);
+  }));
+
+test("the description of every option fits a phone's screen", (t) =>
+  visit(t, "/docs/options.html", { name: "options", scheme: "light", width: 390 }, async (page) => {
+    const rightEdges = await page.evaluate<number[]>(
+      `[...document.querySelectorAll(".vp-doc td")].map((cell) => cell.getBoundingClientRect().right)`,
+    );
+    assert.ok(rightEdges.length > 0 && Math.max(...rightEdges) <= 390);
   }));
 
 function linkTo(section: string): string {
