@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { compileFunction } from "node:vm";
-import { jsonCodec } from "@pipit/codec/internal";
+import { jsonCodec } from "@pipit/formats/internal";
 import { transformSync } from "esbuild";
 import * as pipit from "pipit";
 import {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { AnyCodec } from "@pipit/codec";
-import { jsonCodec } from "@pipit/codec/internal";
+import { jsonCodec } from "@pipit/formats/internal";
 import {
   any,
   array,

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { decodedSize } from "../src/bytes/decoded-size.ts";
-import { jsonVariants } from "../src/json/typed-json.ts";
+import { jsonVariants } from "@pipit/formats/internal";
 
 test("the JSON of a fetch client counts bigints with equal lowest 64 bits", () => {
   const json = jsonVariants(undefined).typed;

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { array, string, struct, u32 } from "../src/index.ts";
-import { CompilingCodec } from "../src/formats/compiling-codec.ts";
+import { CompilingCodec } from "@pipit/formats/internal";
 import { programs } from "../src/support/compile-counter.ts";
 import { mayCompile } from "../src/support/may-compile.ts";
 import { sourcesOf } from "./engines.ts";

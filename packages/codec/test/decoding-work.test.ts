@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { asInCall, times } from "../fuzz/support/growth.ts";
 import type { StandardIssue, StandardSchemaV1 } from "../src/engine/types.ts";
 import { any, array, enumeration, readerOf, struct, u8 } from "../src/index.ts";
-import { jsonVariants } from "../src/json/typed-json.ts";
+import { jsonVariants } from "@pipit/formats/internal";
 import { exactAny } from "../src/kinds/any.ts";
 import { runSchema } from "../src/validators/run-schema.ts";
 

@@ -1,6 +1,6 @@
 import { bidi, clientStream, type Method, serverStream, service, unary, type UntypedService } from "@pipit/core";
 import { checkOptions, describeValue } from "@pipit/core/internal";
-import { methodNames, readableNames } from "@pipit/idl/internal";
+import { methodNames, readableNames } from "@pipit/formats/internal";
 import type { ProtoMethod } from "@pipit/protobuf";
 import { losslessCodecs } from "@pipit/protobuf/internal";
 import { loadProtos, type ProtoSource } from "./grpc.ts";

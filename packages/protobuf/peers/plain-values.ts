@@ -1,4 +1,4 @@
-import { choicesOf, propertyName } from "@pipit/idl/internal";
+import { choicesOf, propertyName } from "@pipit/formats/internal";
 import { inferredMembers } from "../src/match/inferred-schema.ts";
 import type { ProtoField, ProtoMessage, ProtoType } from "../src/proto/model/proto.ts";
 

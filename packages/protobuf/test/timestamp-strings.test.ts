@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { message, string } from "@pipit/codec";
-import { jsonCodec } from "@pipit/codec/internal";
+import { jsonCodec } from "@pipit/formats/internal";
 import { parseProto, type ProtoMessage, protobuf } from "../src/index.ts";
 import { losslessCodecs } from "../src/internal.ts";
 

@@ -23,7 +23,7 @@ import {
 } from "@pipit/codec";
 import { type Errors, type MessageSource, type Method, oneway, service, unary, type UntypedService } from "@pipit/core";
 import { checkOptions, describeValue } from "@pipit/core/internal";
-import { methodNames, readableChoices, readableName, readableNames } from "@pipit/idl/internal";
+import { methodNames, readableChoices, readableName, readableNames } from "@pipit/formats/internal";
 import { memoize } from "./codec/values/memoize.ts";
 import { contractName } from "./idl/contract-name.ts";
 import { functionsOf } from "./idl/functions-of.ts";

@@ -19,7 +19,7 @@ interface Runtime {
 }
 
 /** Packages that run on any runtime. */
-const purePackages = ["packages/codec/", "packages/balancer/", "packages/idl/", "packages/protobuf/"];
+const purePackages = ["packages/codec/", "packages/balancer/", "packages/formats/", "packages/protobuf/"];
 
 /** The tests of the laws of a call, over memory, the simulated network and TCP. */
 const laws = "packages/conformance/test/guarantees/";

@@ -1,7 +1,7 @@
 // Python's `None`, Go's nil slice and a nullable column all put `null` into fields that a contract calls optional.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { jsonCodec } from "@pipit/codec/internal";
+import { jsonCodec } from "@pipit/formats/internal";
 import { any, array, bool, i32, implicit, message, nullable, optional, string, struct } from "pipit";
 import { hessian } from "pipit/dubbo";
 import { parseProto, protobuf } from "pipit/protobuf";

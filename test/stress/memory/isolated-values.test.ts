@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as c from "@pipit/codec";
-import { jsonCodec, jsonVariants } from "@pipit/codec/internal";
+import { jsonCodec, jsonVariants } from "@pipit/formats/internal";
 import { encodeMessage, service, unary } from "@pipit/core";
 import { hessian } from "@pipit/dubbo";
 import { parseProto, protobuf, protoJson } from "@pipit/protobuf";

@@ -1,7 +1,7 @@
 /** The `pipit generate` command: it writes a TypeScript module from IDL files, or checks that one is up to date. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { decodeText } from "@pipit/idl/internal";
+import { decodeText } from "@pipit/formats/internal";
 import { type CommandOptions, UsageError } from "../shell/command-line.ts";
 import { type ImportOptions, isGeneratedModule } from "../idl/contract-writer.ts";
 import { wildcard } from "../idl/java/class-path.ts";

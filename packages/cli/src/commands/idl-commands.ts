@@ -1,7 +1,7 @@
 /** The commands that work on `.proto` and `.thrift` files: `pipit import`, `export` and `check`. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { basename } from "node:path";
-import type { ReadFile } from "@pipit/idl/internal";
+import type { ReadFile } from "@pipit/formats/internal";
 import { type CommandOptions, UsageError } from "../shell/command-line.ts";
 import { moduleOfFile } from "../contracts/contracts.ts";
 import { missingInRevision, notJudgedInIdl } from "./not-judged.ts";

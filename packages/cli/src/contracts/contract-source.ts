@@ -3,7 +3,8 @@
  * emitted only as identifiers or JSON strings.
  */
 import type { FieldSchema, Schema } from "@pipit/codec";
-import { childrenOf, typesById, unknownKey } from "@pipit/codec/internal";
+import { childrenOf, unknownKey } from "@pipit/codec/internal";
+import { typesById } from "./schema-refs.ts";
 import type { Method, MethodKind, Service } from "@pipit/core";
 import { schemaOf } from "../messages/schemas.ts";
 import { typeOfShape } from "../messages/shape-type.ts";

@@ -6,7 +6,7 @@
  * does not hide that a merge has renumbered another. A finding that a value may be lost has a prefix before that name,
  * so that accepting it excuses no break of the same field.
  */
-import { decodeText } from "@pipit/idl/internal";
+import { decodeText } from "@pipit/formats/internal";
 import { UsageError } from "../support/usage-error.ts";
 import { normalizeLineEnds } from "../text/text-edits.ts";
 

@@ -1,7 +1,7 @@
 /** The IDL-independent part of `pipit import` and `generate`: it writes a module with types and contracts. */
 import type { LeafType } from "@pipit/codec";
 import type { SafeIntegerType } from "@pipit/codec/internal";
-import { choicesOf, fallbackOf, groupBy, readableChoices } from "@pipit/idl/internal";
+import { choicesOf, fallbackOf, groupBy, readableChoices } from "@pipit/formats/internal";
 import type { OptionTable } from "@pipit/protobuf/internal";
 import { bracket, commented, format, type SourceText, surround } from "../text/source-text.ts";
 import type { Numbered } from "./names.ts";

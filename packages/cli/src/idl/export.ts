@@ -1,6 +1,6 @@
 /** The IDL-independent part of `pipit export`: it edits a file in place, and never changes a field number. */
 import type { Method, Service } from "@pipit/core";
-import { isConflict, type MatchResult, nameKey } from "@pipit/idl/internal";
+import { isConflict, type MatchResult, nameKey } from "@pipit/formats/internal";
 import type { ProtoSpan } from "@pipit/protobuf";
 import { normalizeLineEnds, TextEdits } from "../text/text-edits.ts";
 import type { ContractPackage } from "./packages.ts";

@@ -1,6 +1,6 @@
 import type { FieldSchema, Schema } from "@pipit/codec";
 import { typeGraphOf } from "@pipit/codec/internal";
-import { fieldsOf, findValues, isKind, lastPart } from "@pipit/idl/internal";
+import { fieldsOf, findValues, isKind, lastPart } from "@pipit/formats/internal";
 import { type Numbered, pascalCase } from "./names.ts";
 
 /** The schema of one kind of composite type, such as `SchemaOf<"map">`. */

@@ -1,6 +1,6 @@
 /** Messages that have a validator or only a TypeScript type. `matchService` accepts any declaration for them. */
 import type { Service } from "@pipit/core";
-import type { MatchResult, Side } from "@pipit/idl/internal";
+import type { MatchResult, Side } from "@pipit/formats/internal";
 
 /** The result of comparing such a message with an IDL file. Each line starts with a path. */
 export interface Comparison {

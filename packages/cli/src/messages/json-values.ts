@@ -1,5 +1,6 @@
 /** Reads typed JSON by a contract, and prints any value in the same form (docs/json.md). */
-import { jsonConverter, parseDate, toBase64, toCodecError, typeGraphOf } from "@pipit/codec/internal";
+import { jsonConverter, parseDate } from "@pipit/formats/internal";
+import { toBase64, toCodecError, typeGraphOf } from "@pipit/codec/internal";
 import { RpcError } from "@pipit/core";
 import { UsageError } from "../support/usage-error.ts";
 import { exactTimeText } from "./exact-times.ts";

@@ -1,4 +1,4 @@
-import type { Shape } from "@pipit/codec/internal";
+import type { Shape } from "@pipit/core/internal";
 import { asShape, definitionOf, intersectedOf, isJsonObject, itemOf, memberOf, optionsOf, valuesOf } from "./shapes.ts";
 
 /** The number of values after which optional parts are omitted, to keep the template small. */

@@ -1,4 +1,4 @@
-import type { Shape } from "@pipit/codec/internal";
+import type { Shape } from "@pipit/core/internal";
 import { format, type SourceText, surround } from "../text/source-text.ts";
 import { asShape, definitionOf, intersectedOf, optionsOf, valuesOf } from "./shapes.ts";
 

@@ -1,5 +1,5 @@
 /** Finds and navigates the shapes of messages that have a validator. A shape may come from an untrusted server. */
-import { definitionName, type Shape, shapeOf } from "@pipit/codec/internal";
+import { definitionName, type Shape, shapeOf } from "@pipit/core/internal";
 import { unchecked } from "../support/unchecked.ts";
 
 /** The shapes that reflection gave, by the message types that stand for them. */

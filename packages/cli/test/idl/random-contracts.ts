@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import * as p from "pipit";
-import { nameKey } from "@pipit/idl/internal";
+import { nameKey } from "@pipit/formats/internal";
 
 /** Names as people give them, also those that are words of Protobuf. */
 const names = fc.constantFrom(

@@ -1,7 +1,7 @@
 // Shapes come from a server, and may be circular or expand without bound.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Shape } from "@pipit/codec/internal";
+import type { Shape } from "@pipit/core/internal";
 import { readByShape } from "../../src/messages/shape-reader.ts";
 import { templateOfShape } from "../../src/messages/shape-template.ts";
 import { typeOfShape } from "../../src/messages/shape-type.ts";

@@ -1,6 +1,5 @@
 // `#binary` without the `pipit-json-only` import condition: the parts of the binary format that every codec refers to.
 export { Slabs } from "../bytes/slabs.ts";
-export { readUtf8 } from "../bytes/text-encodings.ts";
 export { Writer } from "../bytes/writer.ts";
 export { objectMaker } from "../support/fast-objects.ts";
 export { interpretDecode, interpretEncode } from "./interpreter.ts";

@@ -1,5 +1,6 @@
 import type { Writer } from "@pipit/codec";
-import { appendBytes, fail, failTruncated, readLatin1, writeVarint32 } from "@pipit/codec/internal";
+import { appendBytes, fail, failTruncated, readLatin1 } from "@pipit/codec/internal";
+import { writeVarint32 } from "@pipit/formats/internal";
 
 /*
  * The Protobuf messages in which Triple wraps Java values:

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { after, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import * as c from "@pipit/codec";
-import { jsonCodec } from "@pipit/codec/internal";
+import { jsonCodec } from "@pipit/formats/internal";
 import { oneway, type Service, service, unary } from "@pipit/core";
 import { createServer, memoryReplyStore } from "@pipit/server";
 import { seededRandom } from "@pipit/simulation";

@@ -1,5 +1,5 @@
 // Tested in test/integration/validation/entity-requests.test.ts.
-import { createJsonVariants, type JsonCodec, jsonVariants, withFiles } from "@pipit/codec/internal";
+import { createJsonVariants, type JsonCodec, jsonVariants, withFiles } from "@pipit/formats/internal";
 import { assertSameMessage, dataOfPageValue } from "@pipit/core/internal";
 import { stringifyRequest } from "../rules/typed-json.ts";
 

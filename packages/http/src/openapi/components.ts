@@ -2,16 +2,14 @@ import type { FieldSchema, JsonSchema, LeafType, Schema } from "@pipit/codec";
 import {
   childrenOf,
   compositeJsonSchema,
-  definitionName,
-  inputJsonSchema,
-  jsonConverter,
   leafJsonSchemas,
-  libraryOptions,
   type SafeIntegerType,
   type TypeGraph,
   typeGraphOf,
   unknownKey,
 } from "@pipit/codec/internal";
+import { definitionName, inputJsonSchema, libraryOptions } from "@pipit/core/internal";
+import { jsonConverter } from "@pipit/formats/internal";
 import { forGenerators, withUniqueClassName } from "./for-generators.ts";
 
 type Composite = Exclude<Schema, string | { readonly type: "ref" }>;

@@ -1,4 +1,5 @@
-import { chargeMemory, fromBase64, parseJson as parseJsonText, toUnpaddedBase64 } from "@pipit/codec/internal";
+import { chargeMemory, fromBase64, toUnpaddedBase64 } from "@pipit/codec/internal";
+import { parseJson as parseJsonText } from "@pipit/formats/internal";
 import { type Code, type ErrorDetail, RpcError } from "@pipit/core";
 import { parseWithinLimit } from "@pipit/core/internal";
 import { codeFromName, codeToName } from "./codes.ts";

@@ -1,4 +1,4 @@
-import type { ScalarType, TypedArrayName } from "@pipit/codec/internal";
+import type { ScalarType, TypedArrayName } from "@pipit/formats/internal";
 import { below, pick, type Random } from "../../../codec/fuzz/support/random.ts";
 import type { CasePlan, EnumPlan, MemberPlan, MessagePlan, ScalarPlan, ValuePlan } from "../../src/match/plan.ts";
 import type { ProtoScalar } from "../../src/proto/model/proto.ts";

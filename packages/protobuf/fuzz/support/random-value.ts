@@ -1,4 +1,4 @@
-import { choicesOf, propertyName } from "@pipit/idl/internal";
+import { choicesOf, propertyName } from "@pipit/formats/internal";
 import { below, pick, type Random } from "../../../codec/fuzz/support/random.ts";
 import { inferredLeaves, inferredMembers } from "../../src/match/inferred-schema.ts";
 import type { ProtoMessage, ProtoType } from "../../src/proto/model/proto.ts";

@@ -1,4 +1,4 @@
-import { maxVarintBytes, writeVarint32 } from "@pipit/codec/internal";
+import { maxVarintBytes, writeVarint32 } from "@pipit/formats/internal";
 import type { MemberPlan, MessagePlan, ValuePlan } from "../../src/match/plan.ts";
 import { Wire, tagOf, wireTypeOf } from "../../src/codec/wire/wire-type.ts";
 import { conversionOf } from "../../src/codec/nodes/well-known.ts";

@@ -1,4 +1,4 @@
-import { CompilingCodec, type CompilingOptions } from "@pipit/codec/internal";
+import { CompilingCodec, type CompilingOptions } from "@pipit/formats/internal";
 import type { ValuePlan } from "../match/plan.ts";
 import { compileDecoder } from "./generate/decoder-generator.ts";
 import { compileEncoder } from "./generate/encoder-generator.ts";

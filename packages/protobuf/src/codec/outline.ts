@@ -1,5 +1,6 @@
 // Tested in test/integration/validation/reply-input.test.ts.
-import { type FieldOutline, type Outline, scalarOutline } from "@pipit/codec/internal";
+import type { FieldOutline, Outline } from "@pipit/codec/internal";
+import { scalarOutline } from "@pipit/formats/internal";
 import { isZeroIfAbsent } from "./nodes/fields.ts";
 import { enumNode, scalarNode } from "./nodes/scalars.ts";
 import type { MemberPlan, ValuePlan } from "../match/plan.ts";

@@ -26,7 +26,7 @@ import {
   uint64,
   union,
 } from "@pipit/codec";
-import { lastPart, readableChoices, readableNames } from "@pipit/idl/internal";
+import { lastPart, readableChoices, readableNames } from "@pipit/formats/internal";
 import { identifierOf } from "../proto/model/options.ts";
 import type { ProtoEnum, ProtoField, ProtoMessage, ProtoScalar, ProtoType } from "../proto/model/proto.ts";
 import { type InferredMember, inferredLeaves, inferredMembers, inferredTypes } from "./inferred-schema.ts";

@@ -9,7 +9,7 @@ import {
   Mismatches,
   nameKey,
   type Side,
-} from "@pipit/idl/internal";
+} from "@pipit/formats/internal";
 import type { Proto, ProtoMessage, ProtoMethod, ProtoService } from "../proto/model/proto.ts";
 import { language, planMessage } from "./match-message.ts";
 import type { ValuePlan } from "./plan.ts";

@@ -1,5 +1,5 @@
 import type { AnyCodec, Infer } from "@pipit/codec";
-import { type Contract, type ContractMethod, findByName, methodNames, readableNames } from "@pipit/idl/internal";
+import { type Contract, type ContractMethod, findByName, methodNames, readableNames } from "@pipit/formats/internal";
 import { embeddedPart } from "../proto/embedded-part.ts";
 import { declarationOf, type EmbeddedProto } from "../proto/embedded-proto.ts";
 

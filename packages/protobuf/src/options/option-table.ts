@@ -1,5 +1,5 @@
 import { Writer } from "@pipit/codec";
-import { methodNames, readableChoices, readableNames } from "@pipit/idl/internal";
+import { methodNames, readableChoices, readableNames } from "@pipit/formats/internal";
 import { Input } from "../codec/wire/input.ts";
 import { Output } from "../codec/wire/output.ts";
 import { type JsonMessage, JsonTypes } from "../json/json-types.ts";

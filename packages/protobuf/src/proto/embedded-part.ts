@@ -2,7 +2,7 @@
  * Parses only the declarations that one method or message of a generated module needs. In the text that the generator
  * embeds, a top-level declaration starts and ends in the first column, and every reference is fully qualified.
  */
-import { nameKey } from "@pipit/idl/internal";
+import { nameKey } from "@pipit/formats/internal";
 import { type EmbeddedProto, embeddedProto, parsedProto } from "./embedded-proto.ts";
 import type { Proto } from "./model/proto.ts";
 import { joinNames } from "./model/unlinked.ts";

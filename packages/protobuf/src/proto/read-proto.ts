@@ -1,4 +1,12 @@
-import { decodeIdl, folderOf, foldersAbove, isAbsolute, joinPath, type ReadFile, readText } from "@pipit/idl/internal";
+import {
+  decodeIdl,
+  folderOf,
+  foldersAbove,
+  isAbsolute,
+  joinPath,
+  type ReadFile,
+  readText,
+} from "@pipit/formats/internal";
 import { isBundled, parseAll, parseFiles } from "./parse-proto.ts";
 import type { Proto } from "./model/proto.ts";
 

@@ -1,4 +1,4 @@
-import { CompilingCodec, type CompilingOptions } from "@pipit/codec/internal";
+import { CompilingCodec, type CompilingOptions } from "@pipit/formats/internal";
 import type { StructPlan } from "../match/plan.ts";
 import type { Input } from "../protocol/input.ts";
 import type { Protocol } from "../protocol/protocol.ts";

@@ -2,7 +2,7 @@
  * Refuses a name that two includes of one prefix declare differently. Thrift's compiler takes the last declaration,
  * but stored values have the encoding of the first, so either choice could swap values.
  */
-import { failAt, type Reference } from "@pipit/idl/internal";
+import { failAt, type Reference } from "@pipit/formats/internal";
 import { type Declared, encodesLike } from "./same-encoding.ts";
 import type { Scope } from "./scope.ts";
 import type { TypeReference } from "./unlinked.ts";

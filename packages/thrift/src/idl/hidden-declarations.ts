@@ -3,7 +3,7 @@
  * is meant. That is refused if their encodings differ: the ids that are meant would swap stored values.
  */
 import type { EmbeddedIdl } from "@pipit/core";
-import { lastPart } from "@pipit/idl/internal";
+import { lastPart } from "@pipit/formats/internal";
 import { contractName } from "./contract-name.ts";
 import { qualifiedName } from "./describe-type.ts";
 import type { Thrift, ThriftEnum, ThriftService, ThriftStruct } from "./model.ts";

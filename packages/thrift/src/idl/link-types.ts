@@ -1,4 +1,4 @@
-import { failAt, type Reference } from "@pipit/idl/internal";
+import { failAt, type Reference } from "@pipit/formats/internal";
 import type { ThriftType } from "./model.ts";
 import type { Scope } from "./scope.ts";
 import type { TypeReference, Unlinked } from "./unlinked.ts";

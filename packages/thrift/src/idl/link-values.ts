@@ -1,4 +1,4 @@
-import { failAt, lastPart } from "@pipit/idl/internal";
+import { failAt, lastPart } from "@pipit/formats/internal";
 import { describeType } from "./describe-type.ts";
 import type { ThriftEnum, ThriftStruct, ThriftType, ThriftValue } from "./model.ts";
 import type { Scope } from "./scope.ts";

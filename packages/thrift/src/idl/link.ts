@@ -1,4 +1,4 @@
-import { failAt } from "@pipit/idl/internal";
+import { failAt } from "@pipit/formats/internal";
 import { assertNoAmbiguousNames } from "./ambiguous-names.ts";
 import { TypeLinker } from "./link-types.ts";
 import { ValueLinker } from "./link-values.ts";

@@ -1,4 +1,4 @@
-import type { Span } from "@pipit/idl/internal";
+import type { Span } from "@pipit/formats/internal";
 
 /**
  * A parsed `.thrift` file with all its includes. Names are resolved: a field refers to its struct or enum object, so

@@ -1,4 +1,4 @@
-import { type Draft, failAt } from "@pipit/idl/internal";
+import { type Draft, failAt } from "@pipit/formats/internal";
 import type { ThriftField } from "./model.ts";
 import { parseLiteral, parseType } from "./parse-type.ts";
 import type { ThriftReader } from "./thrift-reader.ts";

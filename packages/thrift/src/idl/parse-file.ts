@@ -1,4 +1,4 @@
-import { type Draft, failAt, type Source } from "@pipit/idl/internal";
+import { type Draft, failAt, type Source } from "@pipit/formats/internal";
 import type {
   ThriftConstant,
   ThriftDeclaration,

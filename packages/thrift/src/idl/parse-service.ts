@@ -1,4 +1,4 @@
-import { type Draft, failAt } from "@pipit/idl/internal";
+import { type Draft, failAt } from "@pipit/formats/internal";
 import type { ThriftFunction, ThriftService, ThriftSpan } from "./model.ts";
 import { parseFields } from "./parse-fields.ts";
 import { parseType } from "./parse-type.ts";

@@ -1,5 +1,5 @@
 import type { EmbeddedIdl } from "@pipit/core";
-import { assertSize, failAt, folderOf, joinPath } from "@pipit/idl/internal";
+import { assertSize, failAt, folderOf, joinPath } from "@pipit/formats/internal";
 import { link } from "./link.ts";
 import type { Thrift } from "./model.ts";
 import { parseFile } from "./parse-file.ts";

@@ -1,4 +1,4 @@
-import { decodeIdl, folderOf, foldersAbove, joinPath, type ReadFile, readText } from "@pipit/idl/internal";
+import { decodeIdl, folderOf, foldersAbove, joinPath, type ReadFile, readText } from "@pipit/formats/internal";
 import type { Thrift } from "./model.ts";
 import { type FindInclude, parseFiles } from "./parse-thrift.ts";
 

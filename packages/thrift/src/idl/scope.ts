@@ -1,4 +1,4 @@
-import { failAt, type Reference } from "@pipit/idl/internal";
+import { failAt, type Reference } from "@pipit/formats/internal";
 import type { ThriftEnum, ThriftInclude, ThriftService, ThriftStruct } from "./model.ts";
 import type { ParsedFile, Unlinked } from "./unlinked.ts";
 

@@ -1,4 +1,4 @@
-import { type Lexicon, type Reference, type Source, TokenReader } from "@pipit/idl/internal";
+import { type Lexicon, type Reference, type Source, TokenReader } from "@pipit/formats/internal";
 import type { ThriftBlock, ThriftDeclaration } from "./model.ts";
 
 const lexicon: Lexicon = {

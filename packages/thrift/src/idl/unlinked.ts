@@ -1,4 +1,4 @@
-import type { Draft, Reference, Source } from "@pipit/idl/internal";
+import type { Draft, Reference, Source } from "@pipit/formats/internal";
 import type {
   ThriftConstant,
   ThriftEnum,

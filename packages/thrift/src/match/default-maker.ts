@@ -1,5 +1,5 @@
-import { absentValue, chargedDefault, fail, maxDateMs } from "@pipit/codec/internal";
-import { choiceOf, convertDefault } from "@pipit/idl/internal";
+import { absentValue, choiceOf, convertDefault } from "@pipit/formats/internal";
+import { chargedDefault, fail, maxDateMs } from "@pipit/codec/internal";
 import type { ThriftField, ThriftList, ThriftMap, ThriftStruct, ThriftType, ThriftValue } from "../idl/model.ts";
 import type { MemberPlan, StructPlan, ValuePlan } from "./plan.ts";
 

@@ -1,5 +1,5 @@
 import type { CaseSchema, FieldSchema, LeafType, Schema } from "@pipit/codec";
-import { enumerationOf, findByName, nameKey, inferredNames, propertyName } from "@pipit/idl/internal";
+import { enumerationOf, findByName, nameKey, inferredNames, propertyName } from "@pipit/formats/internal";
 import type { ThriftField, ThriftScalar, ThriftStruct, ThriftType } from "../idl/model.ts";
 
 /** The contract type that is inferred for each Thrift base type when a method has no codec. */

@@ -14,7 +14,7 @@ import {
   Mismatches,
   type Side,
   type ValidatorUse,
-} from "@pipit/idl/internal";
+} from "@pipit/formats/internal";
 import { functionsOf } from "../idl/functions-of.ts";
 import type { Thrift, ThriftFunction, ThriftService } from "../idl/model.ts";
 import { findThrown, inferredRequest, inferredSchema } from "./inferred-schema.ts";

@@ -11,7 +11,7 @@ import {
   Mismatches,
   TypeMatcher,
   wrapsItself,
-} from "@pipit/idl/internal";
+} from "@pipit/formats/internal";
 import { describeType } from "../idl/describe-type.ts";
 import type { ThriftField, ThriftMap, ThriftScalar, ThriftStruct, ThriftType } from "../idl/model.ts";
 import { defaultMaker } from "./default-maker.ts";

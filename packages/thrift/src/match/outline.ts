@@ -1,5 +1,6 @@
 // Tested in test/integration/validation/reply-input.test.ts.
-import { type FieldOutline, type Outline, scalarOutline } from "@pipit/codec/internal";
+import type { FieldOutline, Outline } from "@pipit/codec/internal";
+import { scalarOutline } from "@pipit/formats/internal";
 import type { ValuePlan } from "./plan.ts";
 
 /** Returns the outline of a value whose type is inferred from the `.thrift`. */

@@ -4,8 +4,12 @@
  *
  * Plans are plain data, except for the factories of default values. Recursive types form cycles.
  */
-import type { ScalarType as CommonScalarType, TypedArrayName } from "@pipit/codec/internal";
-import type { EnumPlan, ScalarPlan as IdlScalarPlan } from "@pipit/idl/internal";
+import type {
+  EnumPlan,
+  ScalarPlan as IdlScalarPlan,
+  ScalarType as CommonScalarType,
+  TypedArrayName,
+} from "@pipit/formats/internal";
 import type { ThriftScalar } from "../idl/model.ts";
 
 /** Describes how one contract value is encoded in Thrift: a field, a container item, or a whole reply. */

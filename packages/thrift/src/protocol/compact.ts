@@ -1,5 +1,6 @@
 /** The Thrift compact protocol: integers are zigzag varints, and field ids are deltas from the previous field. */
-import { fail, failTruncated, maxVarintBytes, writeZigzagHalves } from "@pipit/codec/internal";
+import { fail, failTruncated } from "@pipit/codec/internal";
+import { maxVarintBytes, writeZigzagHalves } from "@pipit/formats/internal";
 import { Input } from "./input.ts";
 import { Output } from "./output.ts";
 import { compactFalse, compactTrue, fromCompact, minBytes, toCompact, WireType } from "./wire-type.ts";

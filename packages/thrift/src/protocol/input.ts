@@ -1,4 +1,5 @@
-import { fail, failTruncated, MessageInput } from "@pipit/codec/internal";
+import { fail, failTruncated } from "@pipit/codec/internal";
+import { MessageInput } from "@pipit/formats/internal";
 import type { Output } from "./output.ts";
 import { WireType } from "./wire-type.ts";
 

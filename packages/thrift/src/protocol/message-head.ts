@@ -3,7 +3,8 @@
  * a call's arguments or result.
  */
 import type { Writer } from "@pipit/codec";
-import { maxVarintBytes, readUtf8, writeVarint32 } from "@pipit/codec/internal";
+import { maxVarintBytes, writeVarint32 } from "@pipit/formats/internal";
+import { readUtf8 } from "@pipit/codec/internal";
 import type { Protocol } from "./protocol.ts";
 
 export const MessageType = { call: 1, reply: 2, exception: 3, oneway: 4 } as const;

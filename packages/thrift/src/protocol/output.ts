@@ -1,4 +1,4 @@
-import { MessageOutput } from "@pipit/codec/internal";
+import { MessageOutput } from "@pipit/formats/internal";
 import type { WireType } from "./wire-type.ts";
 
 /** The base writer of both Thrift protocols. */

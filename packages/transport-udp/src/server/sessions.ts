@@ -1,5 +1,5 @@
 import type { CallSource, StreamPeer } from "@pipit/core";
-import { ReplayWindow } from "@pipit/core/internal";
+import { ReplayWindow } from "./replay-window.ts";
 import type { SocketAddress } from "../sockets/sockets.ts";
 import type { UdpServerCall } from "./call.ts";
 

@@ -1,4 +1,4 @@
-import { methodNames } from "@pipit/idl/internal";
+import { methodNames } from "@pipit/formats/internal";
 import type { Proto, ProtoMethod } from "@pipit/protobuf";
 import { inferredSchema } from "@pipit/protobuf/internal";
 import type { MethodDescription, ServiceDescription } from "@pipit/server";

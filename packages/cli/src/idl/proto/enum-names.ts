@@ -1,4 +1,4 @@
-import { groupBy } from "@pipit/idl/internal";
+import { groupBy } from "@pipit/formats/internal";
 import { upperCase } from "../names.ts";
 
 /**

@@ -1,4 +1,4 @@
-import { lastPart, nameKey } from "@pipit/idl/internal";
+import { lastPart, nameKey } from "@pipit/formats/internal";
 import type { ProtoEnum } from "@pipit/protobuf";
 import { block, rejectImportedChange } from "../export.ts";
 import { upperCase } from "../names.ts";

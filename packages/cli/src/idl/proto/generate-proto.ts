@@ -1,6 +1,6 @@
 /** The Protobuf side of `pipit generate`: it reads the inputs, and chooses the `.proto` text to embed. */
 import { basename, isAbsolute, posix, relative, sep } from "node:path";
-import type { ReadFile } from "@pipit/idl/internal";
+import type { ReadFile } from "@pipit/formats/internal";
 import type { Proto, ProtoFile } from "@pipit/protobuf";
 import { builtInFile, isBundled, optionReader, readProtos } from "@pipit/protobuf/internal";
 import { absolutePath } from "../../support/paths.ts";

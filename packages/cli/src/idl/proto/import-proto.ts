@@ -8,7 +8,7 @@ import {
   propertyName,
   readableChoices,
   readableNames,
-} from "@pipit/idl/internal";
+} from "@pipit/formats/internal";
 import type { Proto, ProtoField, ProtoFile, ProtoMessage, ProtoMethod, ProtoScalar, ProtoType } from "@pipit/protobuf";
 import {
   inferredLeaves,

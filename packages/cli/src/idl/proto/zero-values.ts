@@ -1,5 +1,5 @@
 /** Judges what a validator does with the zero value of a field, which Protobuf omits unless the field has presence. */
-import { choicesOf } from "@pipit/idl/internal";
+import { choicesOf } from "@pipit/formats/internal";
 import type { ProtoField } from "@pipit/protobuf";
 import type { InputShape } from "./validator-shapes.ts";
 

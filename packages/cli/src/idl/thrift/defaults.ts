@@ -1,4 +1,4 @@
-import { choicesOf, inferredNames, readableChoices, readableNames } from "@pipit/idl/internal";
+import { choicesOf, inferredNames, readableChoices, readableNames } from "@pipit/formats/internal";
 import type { ThriftField, ThriftStruct, ThriftType, ThriftValue } from "@pipit/thrift";
 import { type ImportOptions, keyOf, literalOf } from "../contract-writer.ts";
 

@@ -1,5 +1,5 @@
 import type { Schema } from "@pipit/codec";
-import { methodNames } from "@pipit/idl/internal";
+import { methodNames } from "@pipit/formats/internal";
 import type { MethodDescription, ServiceDescription } from "@pipit/server";
 import type { Thrift, ThriftFile, ThriftFunction } from "@pipit/thrift";
 import { contractName, functionsOf, inferredErrors, inferredRequest, inferredSchema } from "@pipit/thrift/internal";

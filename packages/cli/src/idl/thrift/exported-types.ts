@@ -1,6 +1,6 @@
 import type { FieldSchema, LeafType, Schema } from "@pipit/codec";
-import { type TypedArrayName, unknownKey } from "@pipit/codec/internal";
-import { findByName, isKind, lastPart, nameKey, typedArrayItems } from "@pipit/idl/internal";
+import { findByName, isKind, lastPart, nameKey, typedArrayItems, type TypedArrayName } from "@pipit/formats/internal";
+import { unknownKey } from "@pipit/codec/internal";
 import type { ThriftEnum, ThriftField, ThriftFile, ThriftStruct, ThriftType } from "@pipit/thrift";
 import { describeType } from "@pipit/thrift/internal";
 import type { Draft } from "../export.ts";

@@ -1,6 +1,6 @@
 /** The Thrift side of `pipit generate`: the types and services of `import`, plus typedefs, constants and the IDL. */
 import { basename, dirname, relative } from "node:path";
-import { decodeText, groupBy, joinPath, type ReadFile } from "@pipit/idl/internal";
+import { decodeText, groupBy, joinPath, type ReadFile } from "@pipit/formats/internal";
 import type { ThriftConstant, ThriftFile, ThriftType, ThriftTypedef } from "@pipit/thrift";
 import { describeHidden, qualifiedName, readThriftFiles } from "@pipit/thrift/internal";
 import { absolutePath } from "../../support/paths.ts";

@@ -1,4 +1,4 @@
-import { methodNames, propertyName, readableName } from "@pipit/idl/internal";
+import { methodNames, propertyName, readableName } from "@pipit/formats/internal";
 import type {
   Thrift,
   ThriftField,

@@ -4,7 +4,7 @@
  * of the request can switch the form, and move the values of old clients to other fields.
  */
 import type { FieldSchema } from "@pipit/codec";
-import { fieldsOf, findByName } from "@pipit/idl/internal";
+import { fieldsOf, findByName } from "@pipit/formats/internal";
 import type { ThriftField } from "@pipit/thrift";
 import { nonNull } from "../type-collector.ts";
 

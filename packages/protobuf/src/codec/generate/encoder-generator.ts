@@ -12,12 +12,10 @@ import {
   isOutside,
   lengthPrefixedWriters,
   maxVarintBytes,
-  toTimestamp,
-  unknownKey,
   writeInteger,
   writeVarint32,
-  writeZigzag,
-} from "@pipit/codec/internal";
+} from "@pipit/formats/internal";
+import { toTimestamp, unknownKey, writeZigzag } from "@pipit/codec/internal";
 import type {
   FieldPlan,
   ListPlan,

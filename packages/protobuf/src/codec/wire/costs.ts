@@ -2,7 +2,8 @@
  * Estimates the memory of a decoded message. An empty message takes two bytes on the wire, but becomes an object with a
  * property or list per member, so without a budget a short input could exhaust memory.
  */
-import { budgetPerByte, chargeMemory, decodedSize, heavyWords, objectWords } from "@pipit/codec/internal";
+import { budgetPerByte } from "@pipit/formats/internal";
+import { chargeMemory, decodedSize, heavyWords, objectWords } from "@pipit/codec/internal";
 import type { MapPlan, MemberPlan, MessagePlan } from "../../match/plan.ts";
 import { Wire } from "./wire-type.ts";
 

@@ -1,4 +1,5 @@
-import { fail, failTruncated, maxDepth, MessageInput } from "@pipit/codec/internal";
+import { fail, failTruncated, maxDepth } from "@pipit/codec/internal";
+import { MessageInput } from "@pipit/formats/internal";
 import { Wire } from "./wire-type.ts";
 
 /** Reads the Protobuf wire format from `pos` to `end`, which delimit the current message or field. */

@@ -1,4 +1,4 @@
-import { maxVarintBytes, MessageOutput, writeVarint32 } from "@pipit/codec/internal";
+import { maxVarintBytes, MessageOutput, writeVarint32 } from "@pipit/formats/internal";
 
 /** Writes one message in the Protobuf wire format. */
 export class Output extends MessageOutput {

@@ -1,5 +1,5 @@
 /** Rejects declarations that would make the encoding ambiguous, as protoc does. */
-import { failAt, lastPart, type Source } from "@pipit/idl/internal";
+import { failAt, lastPart, type Source } from "@pipit/formats/internal";
 import { identifierOf } from "../model/options.ts";
 import type { ProtoDeclaration, ProtoEnum, ProtoFile, ProtoMessage, ProtoRange } from "../model/proto.ts";
 

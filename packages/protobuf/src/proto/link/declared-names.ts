@@ -1,4 +1,4 @@
-import { failAt } from "@pipit/idl/internal";
+import { failAt } from "@pipit/formats/internal";
 import { camelCase } from "../model/names.ts";
 import type { ProtoDeclaration, ProtoEnum, ProtoFile, ProtoMessage } from "../model/proto.ts";
 import { joinNames, type ParsedFile } from "../model/unlinked.ts";

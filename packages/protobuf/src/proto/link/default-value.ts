@@ -1,4 +1,4 @@
-import { failAt, type Source } from "@pipit/idl/internal";
+import { failAt, type Source } from "@pipit/formats/internal";
 import { textOfBytes } from "../parse/literals.ts";
 import { asIdentifier, optionOf } from "../model/options.ts";
 import type { ProtoField, ProtoOption, ProtoScalar } from "../model/proto.ts";

@@ -1,4 +1,4 @@
-import { failAt } from "@pipit/idl/internal";
+import { failAt } from "@pipit/formats/internal";
 import type { ProtoDeclaration, ProtoFile, ProtoOption } from "../model/proto.ts";
 import type { ParsedFile, Scope } from "../model/unlinked.ts";
 

@@ -1,4 +1,4 @@
-import { type Draft, failAt, type Reference } from "@pipit/idl/internal";
+import { type Draft, failAt, type Reference } from "@pipit/formats/internal";
 import { checkEnum, checkMessage } from "./check-declarations.ts";
 import { checkNames } from "./declared-names.ts";
 import { defaultOf } from "./default-value.ts";

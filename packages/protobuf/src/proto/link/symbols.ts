@@ -1,4 +1,4 @@
-import { failAt, type Reference } from "@pipit/idl/internal";
+import { failAt, type Reference } from "@pipit/formats/internal";
 import type { ProtoEnum, ProtoMessage } from "../model/proto.ts";
 import { joinNames, type ParsedFile, type Scope } from "../model/unlinked.ts";
 

@@ -1,4 +1,4 @@
-import type { Span } from "@pipit/idl/internal";
+import type { Span } from "@pipit/formats/internal";
 
 /**
  * A parsed `.proto` file with all its imports. Names are resolved: a field refers to its message or enum object, so

@@ -1,4 +1,4 @@
-import type { Draft, Reference, Source } from "@pipit/idl/internal";
+import type { Draft, Reference, Source } from "@pipit/formats/internal";
 import type { ProtoEnum, ProtoField, ProtoFile, ProtoMessage, ProtoMethod, ProtoOption } from "./proto.ts";
 
 /** A lexical scope. Names are resolved from here outwards, and edition features apply to everything inside. */

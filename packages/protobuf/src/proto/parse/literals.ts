@@ -1,5 +1,5 @@
 /** Parses the number and string literals of a `.proto` file. */
-import { decodeText } from "@pipit/idl/internal";
+import { decodeText } from "@pipit/formats/internal";
 
 /** Parses a decimal, hexadecimal (`0x`) or octal (`0`) integer. Undefined if the text is not an integer. */
 export function parseInteger(text: string): bigint | undefined {

@@ -1,4 +1,4 @@
-import { type Draft, failAt } from "@pipit/idl/internal";
+import { type Draft, failAt } from "@pipit/formats/internal";
 import { parseFieldOptions, parseOptionStatement, parseReserved, type ReservedDraft } from "./parse-options.ts";
 import type { ProtoEnum, ProtoEnumValue, ProtoFile, ProtoOption, ProtoRange } from "../model/proto.ts";
 import type { ProtoReader } from "./proto-reader.ts";

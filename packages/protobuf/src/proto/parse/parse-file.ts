@@ -1,4 +1,4 @@
-import { failAt, type Source } from "@pipit/idl/internal";
+import { failAt, type Source } from "@pipit/formats/internal";
 import { type Block, isTypeNext, parseExtend, parseType } from "./parse-message.ts";
 import { parseOptionStatement } from "./parse-options.ts";
 import { parseService } from "./parse-service.ts";

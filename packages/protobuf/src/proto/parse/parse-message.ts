@@ -1,4 +1,4 @@
-import { type Draft, failAt, type Reference } from "@pipit/idl/internal";
+import { type Draft, failAt, type Reference } from "@pipit/formats/internal";
 import { parseEnum } from "./parse-enum.ts";
 import {
   parseFieldOptions,

@@ -1,4 +1,4 @@
-import { failAt } from "@pipit/idl/internal";
+import { failAt } from "@pipit/formats/internal";
 import { textOfBytes, parseInteger } from "./literals.ts";
 import type { ProtoFile, ProtoOption, ProtoRange } from "../model/proto.ts";
 import type { ProtoReader } from "./proto-reader.ts";

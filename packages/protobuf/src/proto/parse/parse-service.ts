@@ -1,4 +1,4 @@
-import type { Draft, Reference } from "@pipit/idl/internal";
+import type { Draft, Reference } from "@pipit/formats/internal";
 import { identifierOf } from "../model/options.ts";
 import { parseOptionStatement } from "./parse-options.ts";
 import type { ProtoMessage, ProtoMethod, ProtoOption, ProtoService } from "../model/proto.ts";

@@ -1,4 +1,4 @@
-import { failAt, type Lexicon, type Reference, type Source, TokenReader } from "@pipit/idl/internal";
+import { failAt, type Lexicon, type Reference, type Source, TokenReader } from "@pipit/formats/internal";
 import { bytesOfLiteral, invalidEscape, textOfBytes, parseInteger } from "./literals.ts";
 import { identifierOf } from "../model/options.ts";
 import type { ProtoDeclaration, ProtoOption } from "../model/proto.ts";

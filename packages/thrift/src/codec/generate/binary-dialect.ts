@@ -1,4 +1,5 @@
-import { asciiWriter, writeUtf8 } from "@pipit/codec/internal";
+import { asciiWriter } from "@pipit/formats/internal";
+import { writeUtf8 } from "@pipit/codec/internal";
 import { WireType } from "../../protocol/wire-type.ts";
 import type { Dialect } from "./dialect.ts";
 

@@ -1,4 +1,5 @@
-import { lengthPrefixedWriters, varintReader, writeZigzag, writeZigzagHalves } from "@pipit/codec/internal";
+import { lengthPrefixedWriters, varintReader, writeZigzagHalves } from "@pipit/formats/internal";
+import { writeZigzag } from "@pipit/codec/internal";
 import { compactFalse, compactTrue, toCompact, WireType } from "../../protocol/wire-type.ts";
 import type { Dialect } from "./dialect.ts";
 

@@ -1,4 +1,4 @@
-import type { CompiledDecoder, CompiledEncoder } from "@pipit/codec/internal";
+import type { CompiledDecoder, CompiledEncoder } from "@pipit/formats/internal";
 import type { StructPlan } from "../../match/plan.ts";
 import type { Protocol } from "../../protocol/protocol.ts";
 import { fromCompact, type WireType } from "../../protocol/wire-type.ts";

@@ -1,14 +1,6 @@
 /** Generates the JavaScript source of a Thrift decoder. Its variables are listed at `DecoderSource` and `Dialect`. */
-import {
-  DecoderSource,
-  heavyWords,
-  isOutside,
-  maxDepth,
-  mayBeLeftOut,
-  objectWords,
-  readUuid,
-  withUnzigzag,
-} from "@pipit/codec/internal";
+import { DecoderSource, isOutside, mayBeLeftOut, withUnzigzag } from "@pipit/formats/internal";
+import { heavyWords, maxDepth, objectWords, readUuid } from "@pipit/codec/internal";
 import type { EnumPlan, ListPlan, MapPlan, ScalarPlan, StructPlan, ValuePlan } from "../../match/plan.ts";
 import { minBytes, WireType, wireTypeOf } from "../../protocol/wire-type.ts";
 import { fromHalves, isPlain } from "../values/integers.ts";

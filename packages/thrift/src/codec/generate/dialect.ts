@@ -1,4 +1,4 @@
-import type { EncoderSource } from "@pipit/codec/internal";
+import type { EncoderSource } from "@pipit/formats/internal";
 import type { ScalarPlan } from "../../match/plan.ts";
 import type { WireType } from "../../protocol/wire-type.ts";
 

@@ -1,5 +1,6 @@
 /** Generates the JavaScript source of a Thrift encoder. Its variables are listed at `EncoderSource` and `Dialect`. */
-import { EncoderSource, highHalf, isAbsent, isOutside, lowHalf, writeUuid } from "@pipit/codec/internal";
+import { EncoderSource, highHalf, isAbsent, isOutside, lowHalf } from "@pipit/formats/internal";
+import { writeUuid } from "@pipit/codec/internal";
 import type { ListPlan, MapPlan, MemberPlan, ScalarPlan, StructPlan, ValuePlan } from "../../match/plan.ts";
 import { WireType, wireTypeOf } from "../../protocol/wire-type.ts";
 import { isPlain, toWireInteger } from "../values/integers.ts";

@@ -1,13 +1,5 @@
-import {
-  contractRanges,
-  fail,
-  integerChecker,
-  integerJoiner,
-  isBigintType,
-  maxDateMs,
-  type Range,
-  toMs,
-} from "@pipit/codec/internal";
+import { contractRanges, integerChecker, integerJoiner, isBigintType, type Range } from "@pipit/formats/internal";
+import { fail, maxDateMs, toMs } from "@pipit/codec/internal";
 import type { ScalarPlan, ScalarType } from "../../match/plan.ts";
 import { memoize } from "./memoize.ts";
 

@@ -1,5 +1,6 @@
 /** Cached lookup tables for a struct's fields, shared by the Thrift interpreter and the code generator. */
-import { boxedWords, MemberLayout, tablesOf } from "@pipit/codec/internal";
+import { boxedWords, tablesOf } from "@pipit/codec/internal";
+import { MemberLayout } from "@pipit/formats/internal";
 import type { EnumPlan, MemberPlan, ScalarPlan, StructPlan } from "../../match/plan.ts";
 import { memoize } from "./memoize.ts";
 

@@ -1,0 +1,27 @@
+/** Length-prefixed UTF-8 strings, as in Protobuf and Thrift. */
+import { readLatin1, readUtf8, writeUtf8 } from "@pipit/codec/internal";
+import { writeVarint32 } from "./varint.ts";
+
+/**
+ * Writes a varint length and the string, and returns the end position. A lone surrogate becomes U+FFFD, as in other
+ * implementations. The caller must reserve three bytes per code unit, plus ten.
+ */
+export function writeTextAt(bytes: Uint8Array, start: number, text: string): number {
+  const guess = lengthBytes(text.length);
+  const size = writeUtf8(bytes, start + guess, text);
+  const needed = lengthBytes(size);
+  if (needed !== guess) bytes.copyWithin(start + needed, start + guess, start + guess + size);
+  return writeVarint32(bytes, start, size) + size;
+}
+
+/** The size of `length` as a varint. */
+function lengthBytes(length: number): number {
+  return length < 2 ** 7 ? 1 : length < 2 ** 14 ? 2 : length < 2 ** 21 ? 3 : length < 2 ** 28 ? 4 : 5;
+}
+
+/** Decodes a UTF-8 string of up to 12 bytes. ASCII is decoded in JavaScript, which is faster than a native call. */
+export function readTiny(bytes: Uint8Array, start: number, size: number): string {
+  const end = start + size;
+  for (let at = start; at < end; at++) if ((bytes[at] as number) > 127) return readUtf8(bytes, start, end);
+  return readLatin1(bytes, start, end);
+}

@@ -1,0 +1,2 @@
+// `#utf8` without the `pipit-json-only` import condition.
+export { readUtf8 } from "@pipit/codec/internal";

@@ -1,0 +1,95 @@
+/**
+ * The JSON of messages whose type does not say which values are dates, bigints and so on
+ * (docs/spec/http-extensions.md).
+ */
+import {
+  Fault,
+  graphContainsAny,
+  keepsUndefined,
+  markBigints,
+  markOmittedKeys,
+  type TypeGraph,
+} from "@pipit/codec/internal";
+import { type DataOf, jsonConverter } from "./converter.ts";
+import { createJsonCodec, graphOf, type JsonCodec, type JsonText, parseJson, strictText } from "./json-codec.ts";
+import { type Found, readTyped, type Tagging, writeValue } from "./typed-values.ts";
+
+/** Starts a text that has tags. It is the record separator of RFC 7464, which no JSON parser accepts. */
+export const typedMark = "\x1e";
+
+/** The codecs of a message type for each kind of peer. They write the same text for a value that JSON can represent. */
+export interface JsonVariants {
+  /** Whether the type is or contains `any`. If not, all codecs are the same. */
+  readonly isUntyped: boolean;
+  /** Writes dates, bigints and so on as strings and arrays, without tags. */
+  readonly plain: JsonCodec;
+  /**
+   * Writes {@link typedMark} and tags if the value needs them, and reads text with or without the mark. Omits
+   * `undefined` properties, except in a message that was passed to `keepUndefined`.
+   */
+  readonly typed: JsonCodec;
+  /** Like `typed`, but a text that has tags anyway also tags `undefined` properties, which the server's schema may need. */
+  readonly request: JsonCodec;
+  /** Reads text that has tags, but lacks the mark. */
+  readonly unmarked: JsonCodec;
+}
+
+const known = /* @__PURE__ */ new WeakMap<object, JsonVariants>();
+
+/** Returns the JSON codecs of a message type: a codec, a Standard Schema, or `undefined` for any value. Cached. */
+export function jsonVariants(source: unknown): JsonVariants {
+  const key = source ?? known;
+  if (!known.has(key)) known.set(key, createJsonVariants(source ?? undefined));
+  return known.get(key) as JsonVariants;
+}
+
+/** Like {@link jsonVariants}, but not cached. The codecs write what `dataOf` returns for each value that is not a leaf. */
+export function createJsonVariants(source: object | undefined, dataOf?: DataOf): JsonVariants {
+  const graph = graphOf(source);
+  const strict = strictText(graph, dataOf);
+  const isUntyped = graphContainsAny(graph);
+  if (!isUntyped) {
+    const codec = createJsonCodec(source, strict);
+    return { isUntyped, plain: codec, typed: codec, request: codec, unmarked: codec };
+  }
+  const readTags = tagReader(graph, source !== undefined && !("~def" in source));
+  const converting = (tagging: Tagging): JsonText["write"] => {
+    const anyValues = { convert: (value: unknown) => writeValue(value, tagging), writesUndefined: tagging === "all" };
+    const convert = jsonConverter(graph, false, undefined, anyValues, dataOf);
+    return (value) => (tagging === "none" ? "" : typedMark) + (JSON.stringify(convert(value, 0)) ?? "");
+  };
+  const strictOr =
+    (fallback: JsonText["write"]): JsonText["write"] =>
+    (value) => {
+      try {
+        return strict.write(value);
+      } catch (error) {
+        if (!(error instanceof Fault)) throw error;
+        return fallback(value);
+      }
+    };
+  const writeAll = converting("all");
+  const writeTypes = strictOr(converting("types"));
+  const write = (value: unknown): string => (keepsUndefined(value) ? writeAll(value) : writeTypes(value));
+  const read = (text: string): unknown => (text[0] === typedMark ? readTags(text.slice(1)) : strict.read(text));
+  return {
+    isUntyped,
+    plain: createJsonCodec(source, { ...strict, write: strictOr(converting("none")) }),
+    typed: createJsonCodec(source, { ...strict, read, write }),
+    request: createJsonCodec(source, { ...strict, read, write: strictOr(writeAll) }),
+    unmarked: createJsonCodec(source, { ...strict, read: readTags }),
+  };
+}
+
+/** @param isValidated whether the type is a Standard Schema, whose validator chooses between the forms of a message */
+function tagReader(graph: TypeGraph, isValidated: boolean): JsonText["read"] {
+  const ownsJson = graph.schema === "any";
+  let found: Found;
+  const convert = jsonConverter(graph, true, undefined, { convert: (json) => readTyped(json, found) });
+  return (text) => {
+    const own = (found = { keepsBigints: isValidated, ownsJson, hasSmallBigint: false, hasUndefined: false });
+    const value = convert(parseJson(text), 0);
+    if (own.hasUndefined) markOmittedKeys(Object(value) as object);
+    return own.hasSmallBigint ? markBigints(value) : value;
+  };
+}
