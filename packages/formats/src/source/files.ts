@@ -33,14 +33,10 @@ export function readText(path: string, read: ReadFile, parser: string): string {
   throw new Error(`There is no file ${path}`);
 }
 
-interface Globals {
-  readonly TextDecoder: new (
-    encoding: string,
-    options: { fatal?: boolean; ignoreBOM: boolean },
-  ) => { decode(bytes: Uint8Array): string };
-}
-
-const { TextDecoder } = globalThis as unknown as Globals;
+declare const TextDecoder: new (
+  encoding: string,
+  options: { fatal?: boolean; ignoreBOM: boolean },
+) => { decode(bytes: Uint8Array): string };
 
 /** Decodes UTF-8, and replaces invalid bytes with U+FFFD. Keeps a byte order mark. */
 export function decodeText(bytes: Uint8Array): string {
