@@ -112,18 +112,21 @@ test("a file: every row is recorded or named by its line, and the report has plo
     /251 of 251 measurements/,
     /flow width +125 +4 +25 +0/,
     /ring diameter +125 +1 +25 +0/,
-    /colour +1 +0 +1 +0/,
+    /colour +1 +not judged +1 +0/,
     /251 measurements, 5 violations, 2 bad rows/,
   ]) {
     assert.match(run.output(), words);
   }
   const html = readFileSync(join(out, "report.html"), "utf8");
-  assert.equal(html.match(/<svg/g)?.length, 9);
+  assert.equal(html.match(/<svg role="img"/g)?.length, 9);
   assert.equal(html.match(/is judged by the limits of the demo/g)?.length, 2);
   assert.match(html, /UCL 1\.693/);
   assert.match(html, /expected 4 fields, got 1/);
   const csv = readFileSync(join(out, "violations.csv"), "utf8");
-  assert.match(csv, /^64,2026-03-02T12:00:20.000Z,bake-1,flow width,1.8366,specification,above the upper limit 1.8$/m);
+  assert.match(
+    csv,
+    /^64,2026-03-02 12:00:20(?: UTC)?,bake-1,flow width,1.8366,specification,above the upper limit 1.8$/m,
+  );
   assert.equal(csv.trim().split("\n").length, 6);
 });
 

@@ -6,7 +6,6 @@ import { Progress } from "../progress.ts";
 import { computeCharts } from "./compute-charts.ts";
 import { htmlReport } from "./html-report.ts";
 import { planForFile } from "./plan-for-file.ts";
-import { violationsOf } from "./violations.ts";
 
 /* The numbers that a report shows. */
 
@@ -18,9 +17,8 @@ async function reportOf(values: readonly (number | string)[], row: Partial<PlanR
   const { reported } = await computeCharts(charts, new AbortController().signal).finally(() =>
     progressBar.mock.restore(),
   );
-  const violations = [...violationsOf(reported)];
   const rest = { file: "m.csv", notes: [], bad: [], badCount: 0 };
-  return htmlReport({ ...rest, characteristics: reported, violations, violationCount: violations.length });
+  return [...htmlReport({ ...rest, characteristics: reported })].join("");
 }
 
 const figureOf = (html: string, name: string): number =>
@@ -72,8 +70,8 @@ for (const [centre, decimals] of [
     for (const [name, steps] of Object.entries({ UCL: 3.76 + width, CL: 3.76, LCL: 3.76 - width, mean: 5.925 })) {
       assert.ok(Math.abs((figureOf(html, name) - centre) / step - steps) < 0.6, `${name} is ${figureOf(html, name)}`);
     }
-    for (const kind of ["specification", "location chart"]) {
-      assert.ok(html.includes(`<td>${Number(at(81))}</td><td>${kind}</td>`), kind);
+    for (const reason of ["above the upper limit", "rule 1, point 40: one point"]) {
+      assert.ok(html.includes(`<td>${Number(at(81))}</td><td>${reason}`), reason);
     }
     const ticks = html.slice(html.lastIndexOf('class="axis"')).match(/>[^<]+<\/text>/g) ?? [];
     assert.ok(ticks.length > 2 && new Set(ticks).size === ticks.length, ticks.join());

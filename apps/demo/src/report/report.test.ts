@@ -3,7 +3,9 @@ import { test } from "node:test";
 import type { Specification } from "../contracts/index.ts";
 import { parseMeasurements } from "../measurements/measurements-file.ts";
 import { htmlReport } from "./html-report.ts";
-import { controlChart, escapeHtml, histogramChart } from "./svg.ts";
+import { escapeHtml } from "./html.ts";
+import { overview, type Summary, worstFirst } from "./overview.ts";
+import { controlChart, histogramChart } from "./svg.ts";
 import { outOfSpecification, ruleViolation, signalsOf, violationsCsv } from "./violations.ts";
 
 const time = new Date("2026-03-02T06:00:00Z");
@@ -29,23 +31,56 @@ test("violations are written with their line, quoted where they have a comma, a 
   assert.equal(
     [...violationsCsv([outside, alarm])].join(""),
     [
-      "line,timestamp,station,characteristic,value,kind,detail",
-      "7,2026-03-02T06:00:00.000Z,a,width,2.5,specification,above the upper limit 2",
-      `12,2026-03-02T06:00:00.000Z,"b, left","'=HYPERLINK(""a"")",-1.5,location chart,"rule 1, point 3: one point beyond three sigma"`,
+      "\uFEFFline,timestamp,station,characteristic,value,kind,detail",
+      "7,2026-03-02 06:00:00,a,width,2.5,specification,above the upper limit 2",
+      `12,2026-03-02 06:00:00,"b, left","'=HYPERLINK(""a"")",-1.5,location chart,"rule 1, point 3: one point beyond three sigma"`,
       "",
     ].join("\n"),
   );
 });
 
+test("no text becomes a formula, even where Excel splits lines at semicolons", () => {
+  const violation = { ...row, kind: "specification", detail: "" };
+  const fieldOf = (station: string): string | undefined =>
+    /:00,(.*),width/s.exec([...violationsCsv([{ ...violation, station }])].join(""))?.[1];
+  assert.deepEqual(["+1+1", " @A1", "a;=1+1", "a\n-1+1", 'a;"=1', "a-1; b=2"].map(fieldOf), [
+    "'+1+1",
+    "' @A1",
+    "a;'=1+1",
+    `"a\n'-1+1"`,
+    `"a;'""=1"`,
+    "a-1; b=2",
+  ]);
+});
+
+test("the worst characteristic is chosen by readings outside, then Cpk, then alarms, and equals have none", () => {
+  const markedOf = (...figures: readonly Partial<Summary>[]): string[] => {
+    const healthy = { specification, measurementCount: 100, outsideCount: 0, signalCount: 0, cpk: undefined };
+    const summaries = figures.map((each, index) => ({ ...healthy, id: String(index), ...each }));
+    return overview(summaries.sort(worstFirst)).match(/\d(?=">width<\/a> <strong)/g) ?? [];
+  };
+  assert.deepEqual(markedOf({ outsideCount: 2, cpk: 0.5 }, { outsideCount: 1, measurementCount: 10, cpk: 1 }), ["1"]);
+  assert.deepEqual(markedOf({ signalCount: 9 }, { cpk: 2 }, { cpk: 1.1 }), ["2"]);
+  assert.deepEqual(markedOf({}, { signalCount: 1 }, { signalCount: 1 }), ["1", "2"]);
+  assert.deepEqual(markedOf({}, {}), []);
+  assert.deepEqual(markedOf({ outsideCount: 1 }), []);
+});
+
+test("a point without a moving range is not drawn", () => {
+  const svg = controlChart("", Float64Array.of(Number.NaN, Number.NaN, 1, Number.NaN, 2), undefined, []);
+  assert.equal(svg.match(/class="value"/g)?.length, 2);
+  assert.doesNotMatch(svg, /NaN/);
+});
+
 test("text from the file cannot become markup", () => {
   const hostile = "<script>alert('x')</script>";
-  const { rows } = parseMeasurements("width\n2.5", "m.csv");
-  const html = htmlReport({
+  const { rows } = parseMeasurements(`station,value\n${`${hostile},2.5\n`.repeat(1001)}`, "m.csv");
+  const chunks = htmlReport({
     file: hostile,
     notes: [hostile],
     characteristics: [
       {
-        specification: { ...specification, characteristic: hostile },
+        specification: { ...specification, characteristic: hostile, unit: hostile },
         history: {
           limits: undefined,
           location: Float64Array.of(),
@@ -55,20 +90,19 @@ test("text from the file cannot become markup", () => {
         rows,
         charted: rows,
         signalCount: 0,
-        outsideCount: 1,
+        outsideCount: 1001,
         arrangement: hostile,
         notes: [hostile],
         leftOut: [{ line: 3, reason: hostile }],
       },
     ],
-    violations: [{ ...row, station: hostile, kind: "specification", detail: hostile }],
-    violationCount: 1,
     badCount: 1,
     bad: [{ line: 2, reason: hostile }],
   });
+  const html = [...chunks].join("");
   assert.ok(!html.includes("<script"));
   assert.ok(html.includes(escapeHtml(hostile)));
-  assert.match(html, /1 measurement of 1 characteristic, 1 violation, 1 row that/);
+  assert.match(html, /1001 measurements of 1 characteristic, 1001 violations, 1 row that/);
 });
 
 test("a chart has its limits, a mark per violation, and a bounded number of points", () => {

@@ -1,4 +1,4 @@
-import { mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { readControlPlan } from "../control-plan.ts";
@@ -9,6 +9,7 @@ import { progressIfLong } from "../progress.ts";
 import { textTable } from "../text-table.ts";
 import { computeCharts } from "./compute-charts.ts";
 import { htmlReport, type ReportedCharacteristic } from "./html-report.ts";
+import { isJudged } from "./overview.ts";
 import { planForFile, type PlannedChart } from "./plan-for-file.ts";
 import { violationsCsv, violationsOf } from "./violations.ts";
 
@@ -55,22 +56,21 @@ export async function runFile(options: FileOptions): Promise<boolean> {
   const { reported, isComplete } = await computeCharts(planned, signal);
   const violationCount = reported.reduce((sum, chart) => sum + chart.outsideCount + chart.signalCount, 0);
 
-  mkdirSync(out, { recursive: true });
+  createFolder(out);
   const page = join(out, "report.html");
   const table = join(out, "violations.csv");
   // A report is passed on, so it names the file without its folder.
   const name = basename(csvPath);
-  writeFileSync(
+  await writeFile(
     page,
     htmlReport({
       file: name,
       notes: notes.map((note) => note.replace(csvPath, () => name)),
       characteristics: reported,
-      violations: violationsOf(reported),
-      violationCount,
       bad,
       badCount,
     }),
+    { signal },
   );
   const progress = progressIfLong(violationCount, "violations written");
   const csv = violationsCsv(violationsOf(reported), () => progress?.advance());
@@ -91,6 +91,16 @@ function noteSampleLimits(chart: PlannedChart): PlannedChart {
   return { ...chart, notes: [...chart.notes, note] };
 }
 
+function createFolder(path: string): void {
+  try {
+    mkdirSync(path, { recursive: true });
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
+    const reason = code === "EEXIST" || code === "ENOTDIR" ? "a file is in the way" : message;
+    throw new Error(`Cannot create the folder ${path}: ${reason}. Choose another folder with --out`, { cause: error });
+  }
+}
+
 function printByLine(path: string, problems: readonly BadRow[], total = problems.length): void {
   for (const { line, reason } of problems.slice(0, maxListed)) console.log(`${path}:${line}: ${reason}`);
   if (total > maxListed) console.log(`… and ${total - maxListed} more, in the report`);
@@ -102,7 +112,7 @@ function summaryTable(reported: readonly ReportedCharacteristic[]): string {
     reported.map(({ specification, rows, outsideCount, signalCount, history }) => [
       specification.characteristic,
       String(rows.length),
-      String(outsideCount),
+      isJudged(specification) ? String(outsideCount) : "not judged",
       String(history.location.length),
       String(signalCount),
     ]),

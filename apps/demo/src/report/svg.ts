@@ -1,6 +1,7 @@
 import type { Limits } from "../statistics/control-limits.ts";
 import type { Histogram } from "../statistics/histogram.ts";
-import { formatNumber } from "./format-number.ts";
+import { formatCharted, formatNumber } from "./format-number.ts";
+import { escapeHtml } from "./html.ts";
 
 /** Heights are in pixels. Horizontal positions are in percent, so that a plot fits any screen while its text keeps its size. */
 const size = { height: 236, top: 12, bottom: 40, textLine: 14 };
@@ -19,19 +20,27 @@ export interface Mark {
   readonly title: string;
 }
 
-/** Escapes text for HTML and SVG. */
-export function escapeHtml(text: string): string {
-  return text.replace(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`);
+/** A point of a control chart, with its index from 0. */
+interface DrawnPoint {
+  readonly index: number;
+  readonly value: number;
 }
 
-/** Formats a limit or a point of a control chart, with enough digits to distinguish the limits from the centre line. */
-export function formatCharted(value: number, limits: Limits | undefined): string {
-  return formatNumber(value, limits === undefined ? 0 : limits.upper - limits.centre);
-}
+/** Explains the symbols of {@link controlChart}. */
+export const controlChartLegend: string = legend([
+  [dot("mark", 50, 6, 4.5, ""), "alarm"],
+  [line("limit", 6), "control limits (UCL, LCL)"],
+  [line("centre", 6), "centre line (CL)"],
+  [line("zone", 6), "1 σ and 2 σ"],
+]);
+
+/** Explains the lines of {@link histogramChart}. */
+export const histogramLegend: string = legend([[line("limit", 6), "specification limits (LSL, USL)"]]);
 
 /**
  * A control chart: points in order, centre line and limits, zones, and marks where a rule is violated.
  *
+ * @param values NaN is not drawn, as for the first reading of a station, which has no moving range
  * @param labelOf the time or label of the point at an index, which is shown below its number
  */
 export function controlChart(
@@ -70,7 +79,7 @@ export function controlChart(
     `<polyline class="values" points="${path.join(" ")}"/></symbol><use href="#${id}"/>`,
   );
   if (values.length <= 200) {
-    for (const [index, value] of values.entries()) parts.push(dot("value", x(index), y(value), 2, ""));
+    for (const { index, value } of drawn) parts.push(dot("value", x(index), y(value), 2, ""));
   }
   // Marks that would cover each other are drawn once, which bounds the size of the page.
   const spots = new Map<string, { readonly index: number; readonly titles: string[] }>();
@@ -140,15 +149,25 @@ function axis(marks: readonly { readonly x: number; readonly labels: readonly st
   return `<g class="axis">${groups.join("")}</g>`;
 }
 
-function thinned(values: Float64Array): { readonly index: number; readonly value: number }[] {
-  const between = (start: number, end: number) =>
-    Array.from(values.subarray(start, end), (value, i) => ({ index: start + i, value }));
-  if (values.length <= maxPoints) return between(0, values.length);
-  const stretch = Math.ceil((values.length * 2) / maxPoints);
-  return Array.from({ length: Math.ceil(values.length / stretch) }, (_, i) => {
-    const part = between(i * stretch, (i + 1) * stretch).sort((a, b) => a.value - b.value);
-    return [part[0], part.at(-1)].flatMap((each) => each ?? []).sort((a, b) => a.index - b.index);
-  }).flat();
+function thinned(values: Float64Array): DrawnPoint[] {
+  const stretch = values.length <= maxPoints ? 1 : Math.ceil((values.length * 2) / maxPoints);
+  const drawn: DrawnPoint[] = [];
+  for (let start = 0; start < values.length; start += stretch) {
+    const part = values.subarray(start, start + stretch);
+    const numbers = part.filter((value) => !Number.isNaN(value));
+    if (numbers.length === 0) continue;
+    const extremes = new Set([numbers.reduce((a, b) => Math.min(a, b)), numbers.reduce((a, b) => Math.max(a, b))]);
+    const points = Array.from(extremes, (value) => ({ index: start + part.indexOf(value), value }));
+    drawn.push(...points.sort((a, b) => a.index - b.index));
+  }
+  return drawn;
+}
+
+function legend(entries: readonly (readonly [symbol: string, meaning: string])[]): string {
+  const items = entries.map(
+    ([symbol, meaning]) => `<li><svg aria-hidden="true" width="18" height="11">${symbol}</svg> ${meaning}</li>`,
+  );
+  return `<ul class="legend">${items.join("")}</ul>`;
 }
 
 /** Returns a function that maps the range of `values` linearly to `start` … `end`. */

@@ -3,19 +3,27 @@ import { judge } from "../inspection/judge.ts";
 import type { MeasurementRow } from "../measurements/reading-columns.ts";
 import type { Readings } from "../measurements/readings.ts";
 import { markedRules } from "../statistics/chart-statistics.ts";
-import { describeRule, ruleDescriptions } from "../statistics/nelson-rules.ts";
+import { describeRule, isBeyondLimits, ruleDescriptions } from "../statistics/nelson-rules.ts";
 import type { ChartHistory } from "./chart-history.ts";
+import { formatCharted } from "./format-number.ts";
+import { formatTime, type ZonedTime } from "./format-time.ts";
 import type { PlannedChart } from "./plan-for-file.ts";
 
 const nelsonRules = Object.keys(ruleDescriptions).map(Number);
 
+/**
+ * Where a spreadsheet would begin a formula, unless an apostrophe comes first. In many locales, Excel splits a line at semicolons, and so
+ * ignores the quotes around a field.
+ */
+const formulaStart = /(?:^|[;\t\r\n])(?=[ "]*[=+\-@])/g;
+
 /** A problem in the file that a person should look at. */
-export interface Violation {
+export interface Violation extends ZonedTime {
   /** Line in the file, from 1: of the measurement, or of the one that completed the point. */
   readonly line: number;
-  readonly time: Date | undefined;
   readonly station: string;
   readonly characteristic: string;
+  /** A reading as the file has it, or a point with the digits of its chart's limits. */
   readonly value: number;
   /** `specification`, `location chart` or `spread chart`. */
   readonly kind: string;
@@ -23,13 +31,17 @@ export interface Violation {
 }
 
 /** The violation of a measurement outside its specification limits; undefined if it is inside. */
-export function outOfSpecification(row: MeasurementRow, specification: Specification): Violation | undefined {
+export function outOfSpecification(
+  row: MeasurementRow & ZonedTime,
+  specification: Specification,
+): Violation | undefined {
   const verdict = judge(row.value, specification);
   if (verdict !== "below" && verdict !== "above") return undefined;
   const limit = verdict === "below" ? specification.lower : specification.upper;
   return {
     line: row.line,
     time: row.time,
+    offsetMinutes: row.offsetMinutes,
     station: row.station,
     value: row.value,
     characteristic: specification.characteristic,
@@ -43,7 +55,20 @@ export type Signal = Pick<Alarm, "chart" | "rule" | "point" | "value" | "descrip
 
 /** Every point beyond the control limits, and the point that completes each other pattern. */
 export function* signalsOf(history: ChartHistory): Generator<Signal> {
-  for (const index of history.location.keys()) yield* signalsAt(history, index);
+  for (const index of signalledPoints(history)) yield* signalsAt(history, index);
+}
+
+/** The indices of the points that may have a signal. Most points have none, and cost only this test. */
+function signalledPoints({ limits, location, spread, alarms }: ChartHistory): number[] {
+  const indices: number[] = [];
+  for (let index = 0; limits !== undefined && index < location.length; index++) {
+    const isSignalled =
+      alarms[index] !== 0 ||
+      isBeyondLimits(location[index] as number, limits.location, "location") ||
+      isBeyondLimits(spread[index] as number, limits.spread, "spread");
+    if (isSignalled) indices.push(index);
+  }
+  return indices;
 }
 
 function signalsAt(history: ChartHistory, index: number): Signal[] {
@@ -67,20 +92,22 @@ export function violationsOf(
 }
 
 /** Every reading is compared with the specification, also if its subgroup is not charted. */
-function* specificationViolations({ rows, specification }: PlannedChart): Generator<Violation> {
+export function* specificationViolations({ rows, specification }: PlannedChart): Generator<Violation> {
   for (const row of rows) {
     const violation = outOfSpecification(row, specification);
     if (violation !== undefined) yield violation;
   }
 }
 
-function* ruleViolations({ charted, specification }: PlannedChart, history: ChartHistory): Generator<Violation> {
+/** The signals of a characteristic's charts, by line. */
+export function* ruleViolations({ charted, specification }: PlannedChart, history: ChartHistory): Generator<Violation> {
   const { characteristic, subgroupSize } = specification;
   const lastReadingOf = (index: number): MeasurementRow => charted.at((index + 1) * subgroupSize - 1) as MeasurementRow;
-  const indices = new Uint32Array(history.location.length).map((_, index) => index);
-  for (const index of indices.sort((a, b) => lastReadingOf(a).line - lastReadingOf(b).line)) {
-    for (const signal of signalsAt(history, index))
-      yield ruleViolation(signal, { ...lastReadingOf(index), characteristic });
+  for (const index of signalledPoints(history).sort((a, b) => lastReadingOf(a).line - lastReadingOf(b).line)) {
+    for (const signal of signalsAt(history, index)) {
+      const value = Number(formatCharted(signal.value, history.limits?.[signal.chart]));
+      yield ruleViolation({ ...signal, value }, { ...lastReadingOf(index), characteristic });
+    }
   }
 }
 
@@ -99,24 +126,30 @@ function* mergeByLine(sources: readonly Iterable<Violation>[]): Generator<Violat
 
 /** The number of readings outside the specification limits. */
 export function countOutside(rows: Readings, specification: Specification): number {
-  return rows.filter(({ value }) => ["below", "above"].includes(judge(value, specification))).length;
+  let count = 0;
+  for (const { value } of rows) {
+    const verdict = judge(value, specification);
+    if (verdict === "below" || verdict === "above") count++;
+  }
+  return count;
 }
 
 /** The violation of a signal, located at the last reading of its point. */
 export function ruleViolation(
   { value, chart, rule, description, point }: Signal,
-  { line, time, station, characteristic, sample }: MeasurementRow,
+  { line, time, offsetMinutes, station, characteristic, sample }: MeasurementRow & ZonedTime,
 ): Violation {
   const detail = `rule ${rule}, point ${point}: ${description}${sample === undefined ? "" : ` (sample ${sample})`}`;
-  return { line, time, station, characteristic, value, kind: `${chart} chart`, detail };
+  return { line, time, offsetMinutes, station, characteristic, value, kind: `${chart} chart`, detail };
 }
 
 /** Formats violations as CSV (RFC 4180) with a header, in chunks of whole lines. Lines end in LF. */
 export function* violationsCsv(violations: Iterable<Violation>, onLine?: () => void): Generator<string> {
-  let chunk = "line,timestamp,station,characteristic,value,kind,detail\n";
-  for (const { line, time, station, characteristic, value, kind, detail } of violations) {
-    const fields = [String(line), time?.toISOString() ?? "", station, characteristic, String(value), kind, detail];
-    chunk += `${fields.map(quoted).join(",")}\n`;
+  // Excel reads UTF-8 only after a byte order mark.
+  let chunk = "\uFEFFline,timestamp,station,characteristic,value,kind,detail\n";
+  for (const violation of violations) {
+    const { line, station, characteristic, value, kind, detail } = violation;
+    chunk += `${line},${formatTime(violation)},${csvText(station)},${csvText(characteristic)},${value},${kind},${csvText(detail)}\n`;
     onLine?.();
     if (chunk.length < 65_536) continue;
     yield chunk;
@@ -125,8 +158,7 @@ export function* violationsCsv(violations: Iterable<Violation>, onLine?: () => v
   yield chunk;
 }
 
-function quoted(field: string): string {
-  // A spreadsheet would run a field that begins like this as a formula. The quote makes it text. Negative numbers need none.
-  const plain = /^[=+\-@\t]/.test(field) && Number.isNaN(Number(field)) ? `'${field}` : field;
+function csvText(text: string): string {
+  const plain = text.replace(formulaStart, "$&'");
   return /[",\r\n]/.test(plain) ? `"${plain.replaceAll('"', '""')}"` : plain;
 }

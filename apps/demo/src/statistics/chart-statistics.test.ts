@@ -72,8 +72,11 @@ async function inReport(
   const file = parseMeasurements([characteristic, ...values].join("\n"), "m.csv");
   const planned = planForFile(new Map([[characteristic, specification]]), file, "m.csv");
   const { reported } = await computeCharts(planned, t.signal);
-  const rest = { file: "m.csv", notes: [], bad: [], badCount: 0, violations: [], violationCount: 0 };
-  return { ...(reported[0] as ReportedCharacteristic), html: htmlReport({ ...rest, characteristics: reported }) };
+  const rest = { file: "m.csv", notes: [], bad: [], badCount: 0 };
+  return {
+    ...(reported[0] as ReportedCharacteristic),
+    html: [...htmlReport({ ...rest, characteristics: reported })].join(""),
+  };
 }
 
 for (const [kind, subgroupSize] of [
