@@ -102,7 +102,8 @@ export class CallScheduler {
   /** Queues a call to start in a later event loop iteration, because the current iteration has run too long. */
   defer(call: ServerCall): void {
     const maxWaitMs =
-      call.entry.latencyLimiter?.maxWaitMs(this.#options.clock.now(), call.criticality) ?? Number.POSITIVE_INFINITY;
+      call.entry.latencyLimiter?.maxWaitMs(this.#options.clock.now(), call.incoming.criticality) ??
+      Number.POSITIVE_INFINITY;
     const deferred: DeferredCall = new DeferredCall(call, maxWaitMs, () => this.#onGone(deferred));
     this.#laneOf(deferred).add(deferred);
     this.#size++;
@@ -202,7 +203,7 @@ export class CallScheduler {
   #endWait(deferred: DeferredCall, nowMs: number): void {
     const { call, deadlineMs, answerByMs } = deferred;
     if (!call.open || deadlineMs === answerByMs) return this.#expire(deferred, nowMs);
-    call.entry.latencyLimiter?.waitedTooLong(nowMs, call.criticality);
+    call.entry.latencyLimiter?.waitedTooLong(nowMs, call.incoming.criticality);
     this.#options.onMissedTarget(call);
   }
 

@@ -203,7 +203,7 @@ function isShed({ leaveMs, deadlineMs = Number.POSITIVE_INFINITY, failedWith, ne
   const shared = {
     entry: { method: Work.methods.run },
     core: { clock: { now: () => nowMs } },
-    criticality: 1,
+    incoming: { criticality: 1 },
     failedWith,
   };
   for (let index = 0; index < 500; index++, nowMs += 100) {

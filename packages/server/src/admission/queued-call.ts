@@ -20,7 +20,7 @@ export class QueuedCall implements Waiting, WheelEntry {
   constructor(call: ServerCall, maxWaitMs: number, onGone: (queued: QueuedCall) => void) {
     this.call = call;
     this.source = call.incoming.source;
-    this.criticality = call.criticality;
+    this.criticality = call.incoming.criticality;
     this.answerByMs = call.deadlineMs;
     this.deadlineMs = Math.min(call.deadlineMs, call.core.clock.now() + maxWaitMs);
     this.#onGone = onGone;

@@ -1,6 +1,6 @@
 // Tested in test/integration/server/after-call.test.ts.
 import type { CallContext, Metadata, Method, Peer } from "@pipit/core";
-import { callRetryBudget } from "@pipit/core/internal";
+import { type CallEnvironment, callRetryBudget } from "@pipit/core/internal";
 import type { ServerCall } from "./server-call.ts";
 
 /**
@@ -22,19 +22,19 @@ export class AfterCallContext implements CallContext {
   }
 
   get traceparent(): string | undefined {
-    return this.#call.traceparent;
+    return this.#call.context.traceparent;
   }
 
   get tracestate(): string | undefined {
-    return this.#call.tracestate;
+    return this.#call.context.tracestate;
   }
 
   get criticality(): 0 | 1 | 2 {
-    return this.#call.criticality;
+    return this.#call.context.criticality;
   }
 
   get tag(): string | undefined {
-    return this.#call.tag;
+    return this.#call.context.tag;
   }
 
   get user(): unknown {
@@ -56,8 +56,8 @@ export class AfterCallContext implements CallContext {
   }
 
   /** For `Locals.get`. */
-  get getLocals(): ServerCall["getLocals"] {
-    return this.#call.getLocals;
+  get getLocals(): CallEnvironment["getLocals"] {
+    return this.#call.environment?.getLocals;
   }
 
   /** Throws if the call had a transaction, as the handler's context does. */

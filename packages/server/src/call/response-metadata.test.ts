@@ -5,6 +5,7 @@ import { type Context, Metadata, RpcError } from "@pipit/core";
 import { replayedTrailer } from "@pipit/core/internal";
 import { warningsOf } from "../../../../tooling/warnings.ts";
 import { cancelled, scriptedServer } from "../../test/support/scripted-server.ts";
+import { serverCallOf } from "./handler-context.ts";
 
 const small = new Metadata({ a: "1" });
 const limit = { maxMetadataBytes: small.byteLength };
@@ -81,7 +82,7 @@ test("a backend's trailers get the space that the gateway's own leave, in order,
   const { call } = await scriptedServer(t);
   const trailers = new Metadata({ a: "1", b: "too long to fit", c: "1", d: "1", e: "1" });
   const forwarded = (context: Context): void => {
-    Object.assign(context, { backendMetadata: { trailers } });
+    (serverCallOf(context) ?? assert.fail()).backendMetadata = { trailers };
     context.trailers.setAll(trailers).set("z", "1");
   };
   const more = { maxMetadataBytes: 3 * small.byteLength, canSendMetadata: (name: string) => name !== "c" };

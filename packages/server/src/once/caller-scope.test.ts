@@ -44,8 +44,9 @@ const Orders = service("scope.Orders", { place: unary<string, string>({ idempote
 const certificate = { fingerprint256: "AB:CD" };
 
 /** A call with only the members that name its caller. */
-function callWith({ identity, certificate: own, ...rest }: Readonly<Record<string, unknown>>): ServerCall {
-  const incoming = { peer: { certificate: own } };
+function callWith(members: Readonly<Record<string, unknown>>): ServerCall {
+  const { identity, certificate: own, idempotencyKey, ...rest } = members;
+  const incoming = { peer: { certificate: own }, idempotencyKey, metadata: members["metadata"] };
   return { method: Orders.methods.place, peer: { identity }, incoming, ...rest } as unknown as ServerCall;
 }
 
@@ -81,7 +82,7 @@ test("an anonymous caller's key, if it sends one, needs 20 characters", () => {
 
 test("a server without identify warns if a once call has locals, which may hold its user", (t) => {
   const warn = t.mock.method(process, "emitWarning", () => {});
-  callerScope(undefined, false)(callWith({ getLocals: () => "ada" }));
+  callerScope(undefined, false)(callWith({ environment: { getLocals: () => "ada" } }));
   const [text, type] = warn.mock.calls[0]?.arguments ?? [];
   assert.match(String(text), /scope\.Orders\/place has locals, .* Set the identify option/);
   assert.equal(type, "PipitWarning");
@@ -98,7 +99,7 @@ test("a server without identify warns of the usual names of credentials", (t) =>
   const warn = t.mock.method(process, "emitWarning", () => {});
   const credentials = "auth x-key proxy-authorization cookie x-session-id jwt access_token".split(" ");
   for (const name of [...credentials, "author", "sort-key"])
-    callerScope(undefined, false)(callWith({ hasMetadata: true, metadata: [[name, ""]] }));
+    callerScope(undefined, false)(callWith({ metadata: [[name, ""]] }));
   assert.deepEqual(
     warn.mock.calls.map(({ arguments: [text] }) => /has (\S+) metadata/.exec(String(text))?.[1]),
     credentials,
