@@ -4,7 +4,7 @@ import { allocate } from "@pipit/codec/internal";
 const initialBytes = 1024;
 
 /** Once this fraction of a frame has arrived, its announced length is trusted and allocated in full. */
-const trustedFraction = 1 / 16;
+const trustedFraction = 0.0625;
 
 const noBytes = /* @__PURE__ */ new Uint8Array(0);
 

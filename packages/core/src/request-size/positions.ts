@@ -10,7 +10,7 @@ import type { KeptParts } from "./kept-parts.ts";
 import { type Mode, type Part, readerOfSchema, type SchemaReader } from "./read-schema.ts";
 
 /** What a default counts where nothing is collected. It takes about a tenth of the memory of an issue. */
-const valuesPerDefault = 1 / 8;
+const valuesPerDefault = 0.125;
 /** What a value counts for each refinement. One that waits takes 2 kB, and its function needs room too. */
 const valuesPerRefinement = 1.5;
 /** The built-in checks of one value whose issues count as a further value. */
@@ -22,7 +22,7 @@ const valuesIfUnread = 2;
 /** What such a value counts more if it is an object or list. That leaves room for the issues of about 50 omitted fields. */
 const omittedValuesIfUnread = 14;
 /** What a byte counts that a function may decode. If it passes them on instead, each takes the memory of a key. */
-const valuesPerPreprocessedByte = 1 / 8;
+const valuesPerPreprocessedByte = 0.125;
 /** How many levels of defaults inside defaults are counted. */
 const maxDefaultDepth = 4;
 /** Ends each search in an endless schema. */

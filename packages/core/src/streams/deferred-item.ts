@@ -9,7 +9,7 @@ import { heapStatistics } from "../system/system-runtime.ts";
 /** Received stream items stay encoded until read while more than this fraction of the heap limit is in use. */
 const maxHeapShare = 1 / 4;
 /** Interval, in decoded bytes, at which heap usage is sampled to decide whether unread stream items stay encoded. */
-const bytesPerSample = 2 ** 20;
+const bytesPerSample = 1024 * 1024;
 /** Smallest stream item, in bytes, that is kept encoded until read. A shorter item takes less memory decoded. */
 const minDeferredBytes = 8;
 

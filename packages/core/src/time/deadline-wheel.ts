@@ -34,12 +34,12 @@ const slotMask = slotCount - 1;
  * these values and not shifted, since after 25 days they have more than 31 bits.
  */
 const slotTicks = [1, slotCount, slotCount * slotCount] as const;
-const outermost = slotTicks.length - 1;
+const outermost = 2;
 /**
  * How far ahead the timer wheel reaches, in milliseconds: about 4.6 hours. Entries with later deadlines wait in the
  * last bucket of the coarsest level.
  */
-const horizonTicks = (slotCount - 1) * slotTicks[2];
+const horizonTicks = (slotCount - 1) * slotCount * slotCount;
 /** Longest delay of a timer, in milliseconds: the 32-bit limit of most systems. */
 const maxDelayMs = 0x7fff_ffff;
 /** A timer that fires more than this many milliseconds late means that the process was stalled. */

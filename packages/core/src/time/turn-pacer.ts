@@ -4,7 +4,7 @@ import type { Clock } from "./clock.ts";
 const maxTurnBytes = 1024 * 1024;
 
 /** The count starts anew in the turn after it has passed this, so a producer that sends little per turn never waits. */
-const resetBytes = maxTurnBytes / 8;
+const resetBytes = 128 * 1024;
 
 /** What each stream item counts in addition to its size, since short ones take time too. A turn takes 4,096. */
 const itemCostBytes = 256;

@@ -1,5 +1,5 @@
 /** The memory that decoding any message may allocate, in machine words (32 MB). */
-const baseBudget = 2 ** 22;
+const baseBudget = 4 * 1024 * 1024;
 
 /** The memory, in machine words, that decoding may allocate per byte of the message, on top of a fixed allowance. */
 export const budgetPerByte = 16;

@@ -4,7 +4,7 @@ import { failAt } from "./source.ts";
 export type ReadFile = (path: string) => Uint8Array | undefined;
 
 /** The size limit for a file together with all files that it imports, in characters. */
-const maxChars = 32 * 2 ** 20;
+const maxChars = 32 * 1024 * 1024;
 
 /** Checks `chars`, the size of an IDL file and its imports so far. @throws RangeError if it exceeds the limit */
 export function assertSize(chars: number, file: string): void {
