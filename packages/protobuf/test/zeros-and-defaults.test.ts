@@ -10,6 +10,7 @@ import {
   implicit,
   int,
   int64,
+  message,
   optional,
   string,
   struct,
@@ -90,5 +91,40 @@ test("a file's default outside the contract's type fails only the message that n
     const { encode, decode } = protobuf(struct({ x: codec }), proto, "M");
     assert.throws(() => decode(new Uint8Array()), { name: "CodecError", path: "$.x" }, value);
     assert.deepEqual(decode(encode({ x: sent })), { x: sent });
+  }
+});
+
+/** The interpreted and the generated codec of a proto2 message with these fields. */
+function proto2Engines(contract: AnyCodec, fields: string) {
+  const type = parseProto(`syntax = "proto2"; message M { ${fields} }`).types.get("M") as ProtoMessage;
+  return Object.values(codecsOf(matchMessage(contract, type, "").plan));
+}
+
+test("a message omits a default that decoding has filled in, until its value changes", () => {
+  const M = message({ on: optional(bool, { default: true }), code: optional(bytes, { default: Uint8Array.of(65) }) });
+  const engines = proto2Engines(M, 'optional bool on = 1 [default = true]; optional bytes code = 2 [default = "A"];');
+  for (const decoder of engines) {
+    for (const encoder of engines) {
+      for (const sent of [[], [8, 1], [18, 1, 65], [8, 1, 18, 1, 65], [24, 1]])
+        assert.deepEqual([...encoder.encode(decoder.decode(Uint8Array.from(sent)))], sent);
+      const value = decoder.decode(new Uint8Array()) as { on: boolean; code: Uint8Array };
+      assert.deepEqual(value, { on: true, code: Uint8Array.of(65) });
+      assert.deepEqual([...encoder.encode({ ...value })], [8, 1, 18, 1, 65]);
+      value.on = false;
+      value.code[0] = 66;
+      assert.deepEqual([...encoder.encode(value)], [8, 0, 18, 1, 66]);
+    }
+  }
+});
+
+test("a filled default is sent if the file declares another one, or none", () => {
+  const M = message({ size: optional(u8, { default: 5 }) });
+  for (const decoder of proto2Engines(M, "optional int32 size = 1 [default = 5];")) {
+    for (const option of ["", "[default = 6]", "[default = 256]"]) {
+      for (const codec of proto2Engines(M, `optional int32 size = 1 ${option};`)) {
+        assert.deepEqual([...codec.encode(codec.decode(new Uint8Array()))], [8, 5]);
+        assert.deepEqual([...codec.encode(decoder.decode(new Uint8Array()))], [8, 5]);
+      }
+    }
   }
 });

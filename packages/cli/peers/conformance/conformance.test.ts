@@ -15,8 +15,7 @@ const beside = (name: string): string => fileURLToPath(new URL(name, import.meta
 
 async function generate(path: string, name: string): Promise<void> {
   const args = ["generate", join(protos, path, `${name}.proto`), "--out", join(folder, `${name}.ts`)];
-  // The suite expects an absent field to stay absent when its message is encoded again.
-  assert.equal((await pipit([...args, "--no-defaults"])).errors, "");
+  assert.equal((await pipit(args)).errors, "");
 }
 
 test("generated code passes all required and recommended cases, except those in expected-failures.txt", async () => {

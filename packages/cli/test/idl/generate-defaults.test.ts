@@ -2,8 +2,18 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
-import { bool, type Codec, fingerprintOf, message, optional, versioned } from "pipit";
-import { loadProto } from "pipit/grpc";
+import {
+  bool,
+  type Codec,
+  createClient,
+  createServer,
+  fingerprintOf,
+  forward,
+  message,
+  optional,
+  versioned,
+} from "pipit";
+import { grpc, loadProto } from "pipit/grpc";
 import { protobuf, protoJson } from "pipit/protobuf";
 import { modulesFolder } from "../../peers/modules-folder.ts";
 import { writeIn } from "../project.ts";
@@ -27,7 +37,8 @@ const path = writeIn(
     optional int32 plain = 7;
     oneof choice { int32 first = 8 [default = 1]; }
   }
-  service Store { rpc Put (Settings) returns (Flag); }`,
+  message Tree { optional bool enabled = 1 [default = true]; repeated Tree children = 2; }
+  service Store { rpc Put (Settings) returns (Flag); rpc Copy (Tree) returns (Tree); }`,
 );
 const { Store } = await generated<"Store">(join(folder, "settings.ts"), path);
 const defaults = {
@@ -55,6 +66,14 @@ for (const [source, contract] of Object.entries({ generate: Store, loadProto: lo
     assert.equal(protoJson(Settings).encode({}), "{}");
   });
 
+  test(`${source}: a decoded message is encoded again without the defaults that it got`, () => {
+    const { encode, decode } = protobuf(Settings);
+    for (const bytes of [[], [8, 1], [8, 0, 16, 1], [50, 1, 1]])
+      assert.deepEqual([...encode(decode(Uint8Array.from(bytes)))], bytes);
+    const json = protoJson(Settings);
+    for (const text of ["{}", '{"enabled":true}']) assert.equal(json.encode(json.decode(text)), text);
+  });
+
   test(`${source}: a default changes neither the native bytes nor the fingerprint`, () => {
     const withoutDefault = message({ enabled: optional(bool) });
     assert.equal(fingerprintOf(Flag), fingerprintOf(withoutDefault));
@@ -74,10 +93,31 @@ test("a default that --int64 number cannot hold is left out", async () => {
   }
 });
 
-test("with --no-defaults, an absent field stays absent when its message is passed on", async () => {
+test("a gateway passes an absent field on as absent, also beside unknown fields", async () => {
+  const Absent = loadProto(path, { defaults: false })["Store"] ?? assert.fail();
+  const received: unknown[] = [];
+  const $unknown = Uint8Array.of(72, 1);
+  const tree = { children: [{ children: [] }, { enabled: true, children: [] }] };
+  const withUnknown = { children: [{ children: [], $unknown }, tree.children[1]] };
+  await using backend = createServer().handle(Absent, {
+    put: () => ({}),
+    copy(request: unknown) {
+      received.push(request);
+      return withUnknown;
+    },
+  });
+  const connect = ({ port }: { port: number }) => createClient({ target: `127.0.0.1:${port}`, transport: grpc() });
+  await using toBackend = connect(await backend.listen({ transport: grpc() }));
+  await using gateway = createServer().handle(Store, forward(toBackend, Store));
+  await using client = connect(await gateway.listen({ transport: grpc() }));
+  for (const request of [tree, withUnknown]) assert.deepEqual(await client.service(Absent)["copy"]?.(request), tree);
+  assert.deepEqual(received, [tree, tree]);
+});
+
+test("with --no-defaults, an absent field is undefined", async () => {
   const { Store } = await generated<"Store">(join(folder, "absent.ts"), path, "--no-defaults");
   for (const contract of [Store, loadProto(path, { defaults: false })["Store"]]) {
     const codec = protobuf(contract?.methods["put"]?.request as Codec<unknown>);
-    assert.deepEqual([...codec.encode(codec.decode(Uint8Array.of(8, 1)))], [8, 1]);
+    assert.deepEqual(codec.decode(Uint8Array.of(8, 1)), { enabled: true });
   }
 });

@@ -29,6 +29,8 @@ export interface Conversion {
    * `toJSON` does that to hide the field, but the receiver of a request would store the zero. Default false.
    */
   readonly isRequest?: boolean;
+  /** Called when an object without a `toJSON` is replaced with a changed copy. */
+  readonly onCopy?: (original: object, copy: object) => void;
 }
 
 type Convert = (value: unknown, depthLeft: number) => unknown;
@@ -195,7 +197,11 @@ function ofObject(shape: Shape | undefined, conversion: Conversion, convertMembe
   return (value, depthLeft) => {
     if (!isObject(value)) return value;
     if (depthLeft === 0) throw new EntityError("The message contains a cycle, or is nested too deeply");
-    if (!hasToJson(value)) return convertMembers(value as Fields, depthLeft - 1);
+    if (!hasToJson(value)) {
+      const converted = convertMembers(value as Fields, depthLeft - 1);
+      if (converted !== value) conversion.onCopy?.(value, converted as object);
+      return converted;
+    }
     const data = entityData(value, shape, conversion);
     return isObject(data) ? convertMembers(data as Fields, depthLeft - 1) : data;
   };

@@ -5,7 +5,7 @@
  *
  * Tested in packages/conformance/test/protocols/unknown-fields.test.ts.
  */
-import { childrenOf, typeGraphOf, unknownKey } from "@pipit/codec/internal";
+import { childrenOf, copyFilledDefaults, typeGraphOf, unknownKey } from "@pipit/codec/internal";
 import type { IncomingCall } from "@pipit/core";
 import { dataOf, entityConverter, type MessageConverter } from "@pipit/core/internal";
 
@@ -26,7 +26,7 @@ export function receivedRequest({ incoming, entry }: Receiver, request: unknown)
  * It also skips those of a validator, whose count of a request's values finds out whether there are bytes to remove.
  */
 export function unknownFieldRemover(type: unknown): MessageConverter {
-  const remove = entityConverter(type, { dataOf, dropsUnknownFields: true });
+  const remove = entityConverter(type, { dataOf, dropsUnknownFields: true, onCopy: copyFilledDefaults });
   let isNeeded: boolean | undefined;
   return (message) => {
     // Recursive types are fully defined only on first use.

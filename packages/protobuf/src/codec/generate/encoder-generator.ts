@@ -32,6 +32,7 @@ import { conversionOf } from "../nodes/well-known.ts";
 import { createNodes } from "../nodes/create-nodes.ts";
 import { StructNode } from "../nodes/messages.ts";
 import { tagOf, Wire, wireTypeOf } from "../wire/wire-type.ts";
+import { defaultedFieldsOf } from "../wire/declared-defaults.ts";
 import { insertLength } from "../wire/output.ts";
 
 /** Generates and compiles the JavaScript function that encodes the Protobuf message type that `plan` describes. */
@@ -70,7 +71,9 @@ class EncoderGenerator {
     const { form, members, isStrict, acceptsDate } = plan;
     const { source } = this;
     if (acceptsDate) source.line(`v=${source.external(toTimestamp)}(v);`);
-    const values = source.bindMembers(form, members, isStrict);
+    const values = [...source.bindMembers(form, members, isStrict)];
+    for (const { i, isUnset } of defaultedFieldsOf(plan))
+      values[i] = source.bind(`${source.external(isUnset)}(v,${values[i]})?undefined:${values[i]}`);
     members
       .map((member, i) => [firstNumber(member), member, values[i] as string] as const)
       .sort(([a], [b]) => a - b)
