@@ -309,6 +309,23 @@ test("an omitted field with a fallback or a preprocessor is not sent as zero", a
   for (const Patch of [
     z.object({ age: z.int().catch(20) }),
     v.object({ age: v.fallback(v.number(), 20) }),
+    z.object({ age: z.int().catch(0).nullable() }),
+    z.object({ age: z.int().catch(() => assert.fail()) }),
+    z.object({
+      age: z
+        .int()
+        .transform((age) => age || 0)
+        .catch(0),
+    }),
+    v.object({
+      age: v.fallback(
+        v.pipe(
+          v.number(),
+          v.transform((age) => age || 0),
+        ),
+        0,
+      ),
+    }),
     z.object({ age: z.preprocess((age) => age ?? 20, z.int()) }),
   ]) {
     await assert.rejects(call(overGrpc, { served: usersOf(Patch) }, {}), /\$\.age: expected/);
@@ -320,6 +337,17 @@ test("an omitted field with a fallback or a preprocessor is not sent as zero", a
   );
   const Reply = z.object({ age: z.int().catch(20) });
   assert.deepEqual(await call(overGrpc, { served: usersOf(Empty, Reply) }, {}, () => ({ age: null })), { age: 20 });
+});
+
+test("a field whose fallback is its zero may be omitted", async () => {
+  for (const Patch of [
+    z.object({ lines: z.array(Line).catch([]), age: z.int().catch(0) }),
+    z3.object({ lines: z3.array(z3.object({})).catch(() => []), age: z3.number().catch(0) }),
+    v.object({ lines: v.fallback(v.array(v.object({})), []), age: v.fallback(v.number(), 0) }),
+  ]) {
+    assert.deepEqual(await received(overGrpc, Patch, {}), { lines: [], age: 0 });
+    assert.deepEqual(await call(overGrpc, { served: usersOf(Empty, Patch) }, {}, () => ({})), { lines: [], age: 0 });
+  }
 });
 
 test("a field is not sent as zero if a member of a union that requires it may apply", async () => {

@@ -64,7 +64,19 @@ function kindOf(part: Members): string {
 
 const valueOf = (member: unknown): unknown => (typeof member === "function" ? member() : member);
 
+/** The kinds that return a zero or empty value as it is, unless Valibot's `pipe` extends them. */
+const plainKinds = ["array", "set", "map", "record", "string", "number", "bigint", "boolean"];
+
 function definitionInput(part: Members, read: Read): ValidatorInput {
+  const input = inputOfKind(part, read);
+  const { catchValue, fallback = catchValue, innerType = part } = definitionOf(part);
+  // A function that reads the error may return another value each time.
+  if (fallback === undefined || (typeof fallback === "function" && fallback.length > 0)) return input;
+  const isPlain = plainKinds.includes(kindOf(innerType as Members)) && !Array.isArray(part["pipe"]);
+  return isPlain ? { ...input, makeFallback: () => valueOf(fallback) } : input;
+}
+
+function inputOfKind(part: Members, read: Read): ValidatorInput {
   const def = definitionOf(part);
   const isZod4 = "_zod" in part;
   const wrapped = def["innerType"] ?? def["wrapped"];

@@ -10,6 +10,8 @@ export interface ValidatorInput {
   readonly acceptsNull?: boolean | undefined;
   /** Returns the input that has the same result as an absent value. May call a function of the user. */
   readonly makeDefault?: (() => unknown) | undefined;
+  /** Returns the value that replaces an invalid or absent one, if no transform precedes it. May call a function of the user. */
+  readonly makeFallback?: (() => unknown) | undefined;
   /** Set if the part accepts no value other than `undefined`. */
   readonly isEmpty?: boolean | undefined;
   /** Set if the part accepts any value, including `undefined`, but an object must have its key unless it is optional. */

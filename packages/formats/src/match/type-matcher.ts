@@ -5,7 +5,7 @@ import { describeSchema, type Mismatches } from "./mismatches.ts";
 import { ambiguous, type AnyEnum, findByName, findValues, type Named } from "./names.ts";
 import type { EnumPlan, ScalarPlan } from "./plan.ts";
 import { isKind } from "./schemas.ts";
-import { defaultsTo, describeAbsent, explainMissing, type ValidatorUse } from "./validator-rules.ts";
+import { defaultsTo, describeAbsent, explainMissing, fallsBackTo, type ValidatorUse } from "./validator-rules.ts";
 
 /** An IDL declaration with fields: a message, a struct, or the argument list of a function. */
 export interface FieldOwner<Field> {
@@ -166,12 +166,15 @@ export abstract class TypeMatcher<Type, Plan> {
     return { base: this.#recordKeys?.has(given) ? { ...base, isRecordKey: true } : base, of: isNullable ? of.of : of };
   }
 
-  /** When the contract's validator lets a sender omit a field of the inferred schema. */
-  protected omissionOf(given: FieldSchema): Pick<MemberBase, "mayBeOmitted" | "isRequiredIn"> {
+  /** When the contract's validator lets a sender omit a field of the inferred schema, which then arrives as `zero`. */
+  protected omissionOf(given: FieldSchema, zero: () => unknown): Pick<MemberBase, "mayBeOmitted" | "isRequiredIn"> {
     const input = this.#inputs?.get(given);
     // A reply's `null` must become "" before the validator turns it into "null".
     const isCoerced = this.#use === "message" && input?.coercesToText === true;
-    return { mayBeOmitted: input?.presence !== "required" || isCoerced, isRequiredIn: this.#conditions?.get(given) };
+    return {
+      mayBeOmitted: input?.presence !== "required" || isCoerced || fallsBackTo(input, zero),
+      isRequiredIn: this.#conditions?.get(given),
+    };
   }
 
   /**

@@ -38,6 +38,17 @@ export function defaultsTo({ makeDefault, alternatives }: ValidatorInput, value:
   return !(made instanceof Promise) && isSameValue(made, value);
 }
 
+/** Whether a validator's fallback gives both an absent field and `null` the same result as `value`. */
+export function fallsBackTo(input: ValidatorInput | undefined, value: () => unknown): boolean {
+  if (input?.makeFallback === undefined || input.acceptsNull === true) return false;
+  try {
+    return defaultsTo({ ...input, makeDefault: input.makeFallback }, value());
+  } catch {
+    // A fallback may throw, to replace the validator's error.
+    return false;
+  }
+}
+
 function isSameValue(a: unknown, b: unknown): boolean {
   if (isNumeric(a) && isNumeric(b)) return String(a) === String(b);
   if (typeof a !== "object" || typeof b !== "object" || a === null || b === null) return a === b;
