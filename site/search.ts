@@ -25,8 +25,8 @@ export const miniSearch = {
         /^\/(?:reference\.html|apps|examples|libs|packages|CONTRIBUTING|docs\/(?:options|decisions|glossary|upgrade-notes|benchmarks|maintaining|spec|#))/;
       if (reference.test(id)) return 0.3;
       // A page of detailed rules ranks below the guide that introduces its topic.
-      const isIntroduction = section?.titles?.length === 0 && !id.includes("-rules.html");
-      return isIntroduction ? 1.3 : 1;
+      if (id.includes("-rules.html")) return 0.85;
+      return section?.titles?.length === 0 ? 1.3 : 1;
     },
   },
 };
