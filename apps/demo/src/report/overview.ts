@@ -46,7 +46,7 @@ export function overview(summaries: readonly Summary[]): string {
   const order = hasWorst
     ? "<p><small>The worst is first: by the share of readings out of specification, then by Cpk, then by alarms.</small></p>"
     : "";
-  return table("overview", ["characteristic", "Cpk", "out of specification", "alarms"], rows) + order;
+  return table("overview", ["characteristic", "Cpk", "out of spec", "alarms"], rows) + order;
 }
 
 function linkedCount(count: number, id: string): string | Markup {

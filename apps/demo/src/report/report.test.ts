@@ -148,6 +148,6 @@ test("the control limits are drawn over the points and marks", () => {
 
 test("marks are small when there are hundreds", () => {
   const marks = Array.from({ length: 300 }, (_, index) => ({ index, title: "rule 1" }));
-  assert.match(controlChart("X", new Float64Array(300), undefined, marks), /class="mark"[^>]* r="1"/);
+  assert.match(controlChart("X", new Float64Array(300), undefined, marks), /class="mark"[^>]* r="2"/);
   assert.match(controlChart("X", new Float64Array(300), undefined, marks.slice(0, 9)), /class="mark"[^>]* r="4.5"/);
 });

@@ -35,7 +35,7 @@ line { pointer-events: none; }
 .zone { stroke: var(--line); }
 .legend { display: flex; flex-wrap: wrap; gap: 0 1rem; margin: 0 0 .5rem; padding: 0; list-style: none; color: var(--soft); font-size: .85rem; }
 
-@media (max-width: 50rem) {
+@media screen and (max-width: 50rem) {
   .axis g:not(:nth-child(3n + 1)) text { display: none; }
 }
 @media screen {
@@ -55,6 +55,7 @@ line { pointer-events: none; }
 @page { margin: 15mm; }
 @media print {
   body { font-size: 10pt; }
+  .axis g:nth-child(even) text { display: none; }
   main { padding: 0 1px; }
   a { color: inherit; text-decoration: none; }
   header, figure, tr { break-inside: avoid; }

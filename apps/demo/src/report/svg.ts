@@ -90,7 +90,7 @@ export function controlChart(
     else if (spot.index === index) spot.titles.push(title);
   }
   // Hundreds of large marks would cover the chart.
-  const radius = spots.size > 200 ? 1 : 4.5;
+  const radius = spots.size > 1000 ? 1 : spots.size > 200 ? 2 : 4.5;
   for (const { index, titles } of spots.values()) {
     parts.push(dot("mark", x(index), y(values[index] ?? 0), radius, titles.join("\n")));
   }
