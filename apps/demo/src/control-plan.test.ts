@@ -8,6 +8,7 @@ import { parseMeasurements } from "./measurements/measurements-file.ts";
 import { type MeasurementRow, ReadingColumns } from "./measurements/reading-columns.ts";
 import { Readings } from "./measurements/readings.ts";
 import { planForFile } from "./report/plan-for-file.ts";
+import { planNotes } from "./report/plan-notes.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "pipit-demo-test-"));
 process.once("exit", () => rmSync(folder, { recursive: true, force: true }));
@@ -102,15 +103,38 @@ test("a plan is fitted to a file: fewer points for the baseline, and single valu
   });
 });
 
-test("the note on a missing plan shows a plan that adds limits to the same chart", () => {
-  for (const text of ["value\n10.1\n10.2", "date,Width (mm)\n2026-03-02,10.1", "x1,x2\n10.1,10.2\n10.2,10.3"]) {
+test("without a plan, one note has a plan for all characteristics, which keeps their charts", () => {
+  const tables = [
+    "value\n10.1\n10.2",
+    "date,Width (mm)\n2026-03-02,10.1",
+    "x1,x2\n10.1,10.2\n10.2,10.3",
+    "characteristic,sample,value\na,1,5\na,1,6\nb,1,7\nb,2,8",
+  ];
+  for (const text of tables) {
     const measurements = parseMeasurements(text, "m.csv");
-    const [before] = planForFile(new Map(), measurements, "m.csv");
-    const [, example = ""] = /--plan plan\.json.*?(\{.*\})$/.exec(before?.notes[0] ?? "") ?? [];
-    const [after] = planForFile(readControlPlan(file(example)), measurements, "m.csv");
-    assert.equal(after?.specification.upper, 10.1);
-    assert.equal(after.arrangement, before?.arrangement);
+    const before = planForFile(new Map(), measurements, "m.csv");
+    const [, example = ""] = /--plan plan\.json.*?(\{.*\})$/.exec(planNotes(new Map(), before, true).join()) ?? [];
+    const filled = readControlPlan(file(example.replaceAll('"upper":null', '"upper":11')));
+    const after = planForFile(filled, measurements, "m.csv");
+    assert.deepEqual(
+      after.map(({ specification: { lower, upper }, arrangement }) => [lower, upper, arrangement]),
+      before.map(({ arrangement }) => [undefined, 11, arrangement]),
+    );
+    assert.deepEqual(planNotes(filled, after, false), []);
   }
+});
+
+test("a misspelt row of the plan is named, and other spacing or letter case is no misspelling", () => {
+  const given = readControlPlan(plan({ "Bore diamter": { upper: 1 }, "flange  thickness": { upper: 2 } }));
+  const measurements = parseMeasurements("characteristic,value\nBore diameter,5\nFlange thickness,6", "m.csv");
+  const charts = planForFile(given, measurements, "m.csv");
+  assert.deepEqual(
+    charts.map(({ specification }) => specification.upper),
+    [undefined, 2],
+  );
+  const [unused, example = ""] = planNotes(given, charts, false);
+  assert.equal(unused, `No characteristic of the file matches the plan's row "Bore diamter"`);
+  assert.match(example, /add this to the plan.*: \{"Bore diameter":\{[^{]*\}\}$/);
 });
 
 test("a note says whether the plan's subgroup size is the default", () => {

@@ -60,15 +60,18 @@ function readRow(path: string, characteristic: string, row: unknown): PlanRow {
   // A limit whose name is mistyped would be no limit.
   const unknown = Object.keys(row).find((key) => !fields.includes(key));
   if (unknown !== undefined) throw wrong(`${quote(unknown)} is none of ${fields.slice(1).join(", ")}`);
-  const specification = { ...defaults, ...(row as Specification), characteristic };
+  // The plan that the report suggests has null for limits that are still open.
+  const { lower, upper } = row as { readonly lower?: number | null; readonly upper?: number | null };
+  const limits = { lower: lower ?? undefined, upper: upper ?? undefined };
+  const specification = { ...defaults, ...(row as Specification), ...limits, characteristic };
   try {
     Specification.encode(specification);
   } catch (error) {
     throw wrong((error as Error).message.replace("$.", ""));
   }
-  const { chart, lower, upper, baselinePoints } = specification;
+  const { chart, baselinePoints } = specification;
   const subgroupSize = chart === "i-mr" ? 1 : specification.subgroupSize;
-  if (lower !== undefined && upper !== undefined && !(lower < upper)) throw wrong("expected lower < upper");
+  if (typeof lower === "number" && typeof upper === "number" && !(lower < upper)) throw wrong("expected lower < upper");
   const maxPerGroup = chart === "xbar-r" ? maxRangeSubgroup : maxSubgroup;
   if (chart !== "i-mr" && !(subgroupSize >= 2 && subgroupSize <= maxPerGroup)) {
     throw wrong(`expected a subgroupSize from 2 to ${maxPerGroup}`);

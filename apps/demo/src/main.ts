@@ -88,7 +88,8 @@ async function run(options: Options, signal: AbortSignal): Promise<boolean> {
     console.log(`Reading ${csv} …`);
     const { runFile } = await import("./report/run-file.ts");
     const planPath = plan ?? dataFile("limits.json");
-    return runFile({ csvPath: csv, format, planPath, isSamplePlan: plan === undefined, out, signal });
+    await runFile({ csvPath: csv, format, planPath, isSamplePlan: plan === undefined, out, signal });
+    return true;
   }
   console.log("Pipit's demo: a factory line as a dozen processes on this machine, which find each other by gossip.");
   const planPath = plan ?? dataFile("line.json");

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { type ChildProcess, exec, execFile, spawn } from "node:child_process";
+import { type ChildProcess, exec, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { fileURLToPath, pathToFileURL } from "node:url";
+import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { noSignals } from "../../../tooling/platform.ts";
 
@@ -215,25 +215,6 @@ test("when the command itself is killed, no process is left behind, not even a f
   const databases = (): string[] => readdirSync(folder).filter((name) => name.startsWith("pipit-demo-"));
   for (let i = 0; i < 100 && databases().length > 0; i++) await sleep(100);
   assert.deepEqual(databases(), []);
-});
-
-test("if the service loses a reading, the report is written and the exit code is 1", async (t) => {
-  const csv = file("widths.csv", "width\n5\n6\n7\n5\n");
-  const folder = dirname(csv);
-  t.after(() => rmSync(folder, { recursive: true }));
-  const faultyDemo = join(folder, "faulty-demo.mjs");
-  writeFileSync(
-    faultyDemo,
-    `import { ChartKeeper } from "${new URL("../src/charts/chart-keeper.ts", import.meta.url).href}";
-    const { record } = ChartKeeper.prototype;
-    ChartKeeper.prototype.record = function (characteristic, measurements) {
-      return record.call(this, characteristic, measurements.slice(0, -1));
-    };
-    await import("${pathToFileURL(main).href}");`,
-  );
-  const run = promisify(execFile)(process.execPath, [...process.execArgv, faultyDemo, "--csv", csv, "--out", folder]);
-  await assert.rejects(run, { code: 1, stderr: /counts are not those of the file/ });
-  assert.match(readFileSync(join(folder, "report.html"), "utf8"), /4 measurements, 3 points/);
 });
 
 test("a long file with a violation in each row shows progress, and needs little heap", async (t) => {

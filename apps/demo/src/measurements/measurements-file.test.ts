@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { UnusableFile } from "../text-file.ts";
+import { UnusableFile } from "../unusable-file.ts";
 import { parseMeasurements, readMeasurements } from "./measurements-file.ts";
 
 const header = "timestamp,station,characteristic,value";
@@ -25,8 +25,8 @@ test("every row is either read or reported with its line number", () => {
   assert.deepEqual(
     [...rows],
     [
-      { line: 2, time: new Date("2026-03-02T06:00:00Z"), ...common, value: 1.3235 },
-      { line: 9, time: new Date("2026-03-02T06:00:10Z"), ...common, value: -0.2 },
+      { line: 2, time: new Date("2026-03-02T06:00:00Z"), offsetMinutes: 0, ...common, value: 1.3235 },
+      { line: 9, time: new Date("2026-03-02T06:00:10Z"), offsetMinutes: 0, ...common, value: -0.2 },
     ],
   );
   assert.deepEqual(bad, [

@@ -4,6 +4,8 @@ export interface MeasurementRow {
   readonly line: number;
   /** Undefined if the file only numbers its samples. */
   readonly time: Date | undefined;
+  /** How far the zone of `time` is ahead of UTC; undefined if the file names no zone. */
+  readonly offsetMinutes?: number | undefined;
   /** Empty if the file names no station. */
   readonly station: string;
   /** Empty if the file names no characteristic. */
@@ -35,7 +37,7 @@ export class ReadingColumns {
     return this.#length;
   }
 
-  add({ line, value, time, station, characteristic, sample, unit }: MeasurementRow): void {
+  add({ line, value, time, offsetMinutes, station, characteristic, sample, unit }: MeasurementRow): void {
     if (this.#length === this.#values.length) throw new RangeError("More readings than the capacity allows");
     const last = this.#labels.at(-1);
     const isSame =
@@ -43,19 +45,35 @@ export class ReadingColumns {
       last.characteristic === characteristic &&
       last.sample === sample &&
       last.unit === unit &&
+      last.offsetMinutes === offsetMinutes &&
       last.time?.getTime() === time?.getTime();
-    if (!isSame) this.#labels.push({ time, station, characteristic, sample, unit });
+    if (!isSame) this.#labels.push({ time, offsetMinutes, station, characteristic, sample, unit });
     const position = this.#length++;
     this.#lines[position] = line;
     this.#values[position] = value;
     this.#labelIndices[position] = this.#labels.length - 1;
   }
 
+  /** Corrects the time of a reading, and of the consecutive readings that share its time and labels. */
+  setTime(position: number, time: Date): void {
+    const index = this.#labelIndices[position] as number;
+    this.#labels[index] = { ...(this.#labels[index] as Labels), time };
+  }
+
   row(position: number): MeasurementRow {
-    const { time, station, characteristic, sample, unit } = this.#labels[
+    const { time, offsetMinutes, station, characteristic, sample, unit } = this.#labels[
       this.#labelIndices[position] as number
     ] as Labels;
     const line = this.#lines[position] as number;
-    return { line, time, station, characteristic, sample, value: this.#values[position] as number, unit };
+    return {
+      line,
+      time,
+      offsetMinutes,
+      station,
+      characteristic,
+      sample,
+      value: this.#values[position] as number,
+      unit,
+    };
   }
 }

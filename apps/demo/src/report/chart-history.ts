@@ -1,44 +1,58 @@
-import type { Client } from "pipit";
-import type { ChartLimits, ChartSummary, Charts } from "../contracts/index.ts";
-import { progressIfLong } from "../progress.ts";
+import { setImmediate } from "node:timers/promises";
+import { addMeasurement, emptyChart, switchStation } from "../charts/chart.ts";
+import type { ChartLimits } from "../contracts/index.ts";
+import type { Progress } from "../progress.ts";
+import type { PlannedChart } from "./plan-for-file.ts";
+
+/** Readings between two turns of the event loop, in which Ctrl-C is noticed. */
+const batchSize = 10_000;
 
 /** A characteristic's charts. Each array has an element per point, of which a file may have millions. */
 export interface ChartHistory {
   readonly limits: ChartLimits | undefined;
   readonly location: Float64Array;
-  /** NaN for the first individual value, which has no moving range. */
+  /** NaN for each station's first individual value, which has no moving range. */
   readonly spread: Float64Array;
   /** The alarms of the location chart: bit n is set if Nelson rule n raised one. */
   readonly alarms: Uint16Array;
 }
 
-/** Reads all events of a characteristic's charts, up to the latest one. */
-export async function readChartHistory(
-  charts: Client<typeof Charts>,
-  { characteristic, lastEvent, pointCount, limits }: ChartSummary,
+/** Plots a characteristic's readings with the same code as the live charts. */
+export async function chartHistoryOf(
+  { specification, charted }: PlannedChart,
+  progress: Progress,
   signal: AbortSignal,
 ): Promise<ChartHistory> {
-  const history = {
-    limits,
-    location: new Float64Array(pointCount),
-    spread: new Float64Array(pointCount),
-    alarms: new Uint16Array(pointCount),
-  };
-  if (lastEvent === 0) return history;
-  const progress = progressIfLong(pointCount, "points");
-  const options = { signal, timeoutMs: Number.POSITIVE_INFINITY };
-  for await (const { number, event } of charts.watch({ characteristic, after: 0 }, options)) {
-    if (event.type === "point") {
-      const index = event.value.number - 1;
-      history.location[index] = event.value.location;
-      history.spread[index] = event.value.spread ?? Number.NaN;
-      progress?.advance();
-    } else if (event.type === "alarm" && event.value.chart === "location") {
-      const index = event.value.point - 1;
-      history.alarms[index] = (history.alarms[index] ?? 0) | (1 << event.value.rule);
+  const pointCount = charted.length / specification.subgroupSize;
+  const location = new Float64Array(pointCount);
+  const spread = new Float64Array(pointCount);
+  const alarms = new Uint16Array(pointCount);
+  const state = emptyChart();
+  const latestByStation = new Map<string, readonly number[]>();
+  // The report takes each point's station and time from its row.
+  const time = new Date(0);
+  let sequence = 0;
+  for (let start = 0; start < charted.length; start += batchSize) {
+    const batch = charted.slice(start, start + batchSize);
+    for (const { station, value } of batch) {
+      // Subgroups are already formed, and may span stations. A moving range must not.
+      if (specification.chart === "i-mr") {
+        switchStation(state, specification, "", latestByStation.get(station) ?? []);
+        latestByStation.set(station, [value]);
+      }
+      const measurement = { station: "", sequence: ++sequence, value, time, verdict: "unspecified" } as const;
+      for (const event of addMeasurement(state, specification, measurement) ?? []) {
+        if (event.type === "point") {
+          location[event.value.number - 1] = event.value.location;
+          spread[event.value.number - 1] = event.value.spread ?? Number.NaN;
+        } else if (event.type === "alarm" && event.value.chart === "location") {
+          const index = event.value.point - 1;
+          alarms[index] = (alarms[index] ?? 0) | (1 << event.value.rule);
+        }
+      }
     }
-    if (number >= lastEvent) break;
+    progress.advance(batch.length);
+    await setImmediate(undefined, { signal });
   }
-  progress?.end();
-  return history;
+  return { limits: state.limits, location, spread, alarms };
 }

@@ -135,3 +135,110 @@ test("ambiguous or unknown columns are refused with the columns that exist", () 
   });
   assert.throws(() => chart("width,height / 1,5", { value: ["width,height"] }), /different characteristics/);
 });
+
+test("a night shift below one date keeps the order of its sample numbers", () => {
+  const night = ["22:00,1,1,2", "23:00,2,3,4", "0:00,3,5,6", "1:00,4,7,8"];
+  const dated = night.map((row) => `2026-03-02,${row}`);
+  const datedOnce = [dated[0], ...night.slice(1).map((row) => `,${row}`)];
+  for (const rows of [datedOnce, dated, dated.toReversed()]) {
+    const { summary, charted } = chart(`date,time,subgroup,x1,x2 / ${rows.join(" / ")}`);
+    assert.equal(summary, "width by 2: 1 2 3 4 5 6 7 8");
+    assert.deepEqual(charted.at(-1)?.time, new Date("2026-03-03T01:00Z"));
+  }
+  assert.throws(
+    () => chart("date,time,x1,x2 / 2026-03-02,22:00,1,2 / 2026-03-02,23:00,3,4 / 2026-03-02,0:00,5,6"),
+    /line 4: the time passes midnight, but the date stays the same/,
+  );
+});
+
+test("rows of one day that are newest first, stacked or numbered by shift are no night shift", () => {
+  for (const rows of [
+    ["20:00,2,7", "20:00,2,8", "6:00,1,5", "6:00,1,6"],
+    ["6:00,1,5", "20:00,2,7", "6:00,1,6", "20:00,2,8"],
+    ["1:00,9,5", "1:00,9,6", "22:00,1,7", "22:00,1,8"],
+  ]) {
+    const { charted } = chart(`date,time,subgroup,value / ${rows.map((row) => `2026-03-02,${row}`).join(" / ")}`);
+    assert.deepEqual(
+      charted.map(({ value, time }) => [value > 6, time?.getUTCDate()]),
+      [
+        [false, 2],
+        [false, 2],
+        [true, 2],
+        [true, 2],
+      ],
+    );
+  }
+});
+
+test("sample numbers that contradict the times get a note", () => {
+  const table = "date,time,subgroup,x1,x2 / 2026-03-02,14:00,1,1,2 / 2026-03-02,15:00,2,3,4 / 2026-03-02,6:00,3,5,6";
+  assert.match(chart(table).notes.join(), /has sample "3" in line 4 at an earlier time than the sample above it/);
+  assert.doesNotMatch(chart(table.replace("6:00", "16:00")).notes.join(), /earlier time/);
+});
+
+test("a table with a subgroup in each column is refused, unless --subgroup confirms its rows", () => {
+  for (const table of [
+    "Subgroup,1,2,3 / x1,1,2,3 / x2,4,5,6 / x3,7,8,9",
+    "Lot 1,Lot 2,Lot 3 / 1,2,3 / 4,5,6 / 7,8,9",
+    "Sample 1,Sample 2,Sample 3 / 1,2,3 / 4,5,6",
+  ]) {
+    assert.throws(() => chart(table), /a subgroup in each column.*Transpose it.*--subgroup 3$/);
+    assert.match(chart(table, { subgroup: 3 }).summary, /by 3: 1 2 3 4 5 6/);
+  }
+  const numbers = Array.from({ length: 12 }, (_, index) => index + 1);
+  const wide = `Sample,${numbers} / ${[1, 2, 3].map((row) => `${row},${numbers.map((number) => number + 0.5)}`).join(" / ")}`;
+  assert.throws(() => chart(wide), /since it has 3 rows of 12 readings/);
+  assert.equal(chart(wide, {}, { ...pairs, chart: "xbar-s", subgroupSize: 12 }).specification.subgroupSize, 12);
+  assert.match(chart("date,Shift 1,Shift 2 / 2026-03-02,5,6 / 2026-03-03,7,8").summary, /by 2: 5 6 7 8/);
+});
+
+test("without a plan, readings that were taken together are subgroups, and evenly spaced ones are not", () => {
+  const sizeOf = (minuteOf: (index: number) => number): number | undefined => {
+    const rows = Array.from({ length: 20 }, (_, i) => `${new Date(minuteOf(i) * 60_000).toISOString()},${i}.5`);
+    const file = parseMeasurements(["timestamp,bore", ...rows].join("\n"), "m.csv");
+    return planForFile(new Map(), file, "m.csv")[0]?.specification.subgroupSize;
+  };
+  assert.equal(
+    sizeOf((i) => 120 * Math.floor(i / 4) + (i % 4)),
+    4,
+  );
+  assert.equal(
+    sizeOf((i) => i),
+    1,
+  );
+  assert.equal(
+    sizeOf((i) => 1440 * Math.floor(i / 4) + 60 * (i % 4)),
+    1,
+  );
+});
+
+test("options name the columns of a laboratory's export", () => {
+  const text = [
+    "Day,Clock,Instrument,Test,Result,Limit",
+    "2026-03-02,7:00,ICP,Lead,1.6,9",
+    "2026-03-02,7:00,ICP,Zinc,7.6,9",
+    "2026-03-02,6:00,ICP,Lead,1.5,9",
+    "2026-03-02,6:00,ICP,Zinc,7.5,9",
+  ].join("\n");
+  assert.throws(() => parseMeasurements(text, "m.csv"), {
+    message: /the values may be in "Result" or "Limit", since/,
+    example: "Result",
+  });
+  const value = ["Result"];
+  assert.match(parseMeasurements(text, "m.csv", { value }).warnings.join(), /"Test".*name it by --characteristic/);
+  const file = parseMeasurements(text, "m.csv", { value, characteristic: "test", station: "C", time: "Day,Clock" });
+  assert.deepEqual(file.warnings, []);
+  assert.deepEqual(
+    planForFile(new Map(), file, "m.csv").map(({ charted }) =>
+      charted.map((row) => `${row.station} ${row.characteristic} ${row.value}`),
+    ),
+    [
+      ["ICP Lead 1.5", "ICP Lead 1.6"],
+      ["ICP Zinc 7.5", "ICP Zinc 7.6"],
+    ],
+  );
+  assert.throws(() => parseMeasurements(text, "m.csv", { value, characteristic: "Tset" }), {
+    message: /no column is named "Tset"/,
+    option: "--characteristic",
+  });
+});

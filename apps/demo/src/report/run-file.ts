@@ -11,6 +11,7 @@ import { computeCharts } from "./compute-charts.ts";
 import { htmlReport, type ReportedCharacteristic } from "./html-report.ts";
 import { isJudged } from "./overview.ts";
 import { planForFile, type PlannedChart } from "./plan-for-file.ts";
+import { planNotes } from "./plan-notes.ts";
 import { violationsCsv, violationsOf } from "./violations.ts";
 
 /** Options of {@link runFile}. */
@@ -29,12 +30,11 @@ export interface FileOptions {
 const maxListed = 50;
 
 /**
- * Sends a file's measurements to the charts service and writes a report.
+ * Charts a file's measurements and writes a report.
  *
- * @returns whether every charted measurement was recorded
  * @throws UnusableFile if there is nothing to read; Error if the plan is wrong
  */
-export async function runFile(options: FileOptions): Promise<boolean> {
+export async function runFile(options: FileOptions): Promise<void> {
   const { csvPath, format, planPath, isSamplePlan, out, signal } = options;
   const plan = readControlPlan(planPath);
   const file = readMeasurements({ path: csvPath, format: { ...format, planned: [...plan.keys()] } });
@@ -48,12 +48,16 @@ export async function runFile(options: FileOptions): Promise<boolean> {
 
   const planned = planForFile(plan, file, csvPath).map((chart) => (isSamplePlan ? noteSampleLimits(chart) : chart));
   for (const note of planned.flatMap((chart) => [chart.arrangement, ...chart.notes])) console.log(note);
+  for (const note of planNotes(plan, planned, isSamplePlan ?? false)) {
+    console.log(note);
+    notes.push(note);
+  }
   printByLine(
     csvPath,
     planned.flatMap(({ leftOut }) => leftOut),
   );
 
-  const { reported, isComplete } = await computeCharts(planned, signal);
+  const { reported } = await computeCharts(planned, signal);
   const violationCount = reported.reduce((sum, chart) => sum + chart.outsideCount + chart.signalCount, 0);
 
   createFolder(out);
@@ -78,9 +82,7 @@ export async function runFile(options: FileOptions): Promise<boolean> {
   progress?.end();
   console.log(`\n${summaryTable(reported)}\n`);
   console.log(`${measurements}, ${countOf(violationCount, "violation")}, ${badRows}`);
-  if (!isComplete) console.error("The charts' counts are not those of the file");
   console.log(`Report: ${page}\nViolations: ${table}`);
-  return isComplete;
 }
 
 /** A user's characteristic may have the same name as one of the sample. */

@@ -42,6 +42,15 @@ export function groupByTime(rows: Group, size: number): TimedGroups | number {
   return { groups, isCounted: groups.length > bursts.length };
 }
 
+/** The samples that the times show, if most of them have the same size. For a characteristic that has no planned size. */
+export function samplesByTime(rows: Group): Group[] | undefined {
+  if (rows.at(0)?.time === undefined) return undefined;
+  const bursts = burstsOf(byStation(rows)) ?? [];
+  const size = usualSize(bursts);
+  const completeCount = bursts.filter(({ length }) => length === size).length;
+  return size <= maxSubgroup && completeCount * size > rows.length / 2 ? bursts : undefined;
+}
+
 /** Splits at the pause that yields the most groups of `size`, provided that these have most of the readings. */
 function samplesOfSize(series: readonly Group[], size: number): Group[] | undefined {
   const intervals = series.map(intervalsOf);
@@ -72,14 +81,14 @@ function countComplete(intervals: readonly number[], withinMs: number, size: num
 }
 
 /** The readings between long pauses, unless they are continuous production, which also has pauses. */
-function burstsOf(series: readonly Group[], plannedSize: number): Group[] | undefined {
+function burstsOf(series: readonly Group[], plannedSize?: number): Group[] | undefined {
   const intervals = series.flatMap(intervalsOf);
   const medianMs = median(intervals);
   const withinMs = pauseFactor * medianMs;
   const bursts = splitAtPauses(series, withinMs);
   const size = usualSize(bursts);
   if (bursts.length <= 2 * series.length || size === 1 || (size > maxSubgroup && medianMs > 0)) return undefined;
-  if (medianMs >= separateReadingsMs && size % plannedSize !== 0) return undefined;
+  if (medianMs >= separateReadingsMs && (plannedSize === undefined || size % plannedSize !== 0)) return undefined;
   // Parts that arrive at random give groups of all sizes, between pauses that barely count as such.
   const haveOneSize = bursts.filter(({ length }) => length === size).length * size > intervals.length / 2;
   const pauseMs = median(intervals.filter((ms) => ms > withinMs));
