@@ -60,8 +60,9 @@ export function* signalsOf(history: ChartHistory): Generator<Signal> {
 
 /** The indices of the points that may have a signal. Most points have none, and cost only this test. */
 function signalledPoints({ limits, location, spread, alarms }: ChartHistory): number[] {
+  if (limits === undefined) return [];
   const indices: number[] = [];
-  for (let index = 0; limits !== undefined && index < location.length; index++) {
+  for (let index = 0; index < location.length; index++) {
     const isSignalled =
       alarms[index] !== 0 ||
       isBeyondLimits(location[index] as number, limits.location, "location") ||
