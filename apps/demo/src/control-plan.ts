@@ -61,17 +61,16 @@ function readRow(path: string, characteristic: string, row: unknown): PlanRow {
   const unknown = Object.keys(row).find((key) => !fields.includes(key));
   if (unknown !== undefined) throw wrong(`${quote(unknown)} is none of ${fields.slice(1).join(", ")}`);
   // The plan that the report suggests has null for limits that are still open.
-  const { lower, upper } = row as { readonly lower?: number | null; readonly upper?: number | null };
-  const limits = { lower: lower ?? undefined, upper: upper ?? undefined };
-  const specification = { ...defaults, ...(row as Specification), ...limits, characteristic };
+  const stated = Object.entries(row).filter(([key, value]) => value !== null || (key !== "lower" && key !== "upper"));
+  const specification: Specification = { ...defaults, ...Object.fromEntries(stated), characteristic };
   try {
     Specification.encode(specification);
   } catch (error) {
     throw wrong((error as Error).message.replace("$.", ""));
   }
-  const { chart, baselinePoints } = specification;
+  const { chart, lower, upper, baselinePoints } = specification;
   const subgroupSize = chart === "i-mr" ? 1 : specification.subgroupSize;
-  if (typeof lower === "number" && typeof upper === "number" && !(lower < upper)) throw wrong("expected lower < upper");
+  if (lower !== undefined && upper !== undefined && !(lower < upper)) throw wrong("expected lower < upper");
   const maxPerGroup = chart === "xbar-r" ? maxRangeSubgroup : maxSubgroup;
   if (chart !== "i-mr" && !(subgroupSize >= 2 && subgroupSize <= maxPerGroup)) {
     throw wrong(`expected a subgroupSize from 2 to ${maxPerGroup}`);

@@ -83,5 +83,5 @@ function dateOf(row: MeasurementRow): number {
 
 /** NaN if the row has no sample number. */
 function numberOf({ sample = "" }: MeasurementRow): number {
-  return Number(/^\D*(\d+)$/.exec(sample)?.[1]);
+  return Number(/^\D*(\d+)(?:[.,]0+)?$/.exec(sample)?.[1]);
 }

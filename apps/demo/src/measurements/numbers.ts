@@ -26,6 +26,12 @@ const plainGroups = /(?<=\d)[\s'’](?=\d{3}(?!\d))/g;
 /** 1.234 or 1.234.567,8: the mark between groups of three digits, and the other one behind them. */
 const grouped = /^\d{1,3}([.,])\d{3}(?:\1\d{3})*(?:(?!\1)[.,]\d*)?$/;
 
+/** Most readings are written like this, and need no further parsing. */
+const simple = /^-?\d+(?:\.\d+)?$/;
+
+/** A number whose point cannot separate thousands. */
+const pointDecimal = /^-?\d{1,20}\.(?:\d\d?|\d{4,20})$/;
+
 /** Mantissa, exponent and unit. */
 const shape = /^([+-]?[\d.,]*)(e[+-]?\d+)?\s*([^\d\s.,+-].*)?$/i;
 
@@ -42,6 +48,10 @@ export class NumberSurvey {
   unclear: Cell | undefined;
 
   add(cell: Cell): void {
+    if (pointDecimal.test(cell.text)) {
+      this.seen["."] += 1;
+      return;
+    }
     const [digits = ""] = /[\d.,]+/.exec(plain(cell.text)) ?? [];
     const mark = grouped.exec(digits)?.[1] as DecimalMark | undefined;
     if (mark === undefined || digits.startsWith("0")) {
@@ -80,6 +90,7 @@ export function numberFormatOf(
 
 /** Reads a number, such as `1,234.5`, `-2e-1` or `1.32 mm`. */
 export function readNumber(original: string, { decimal, hasThousands }: NumberFormat): ReadNumber {
+  if (decimal === "." && original.length <= maxLength && simple.test(original)) return { value: Number(original) };
   if (/^#+$/.test(original)) return { reason: "is no number: Excel writes # where a column is too narrow" };
   const none = { reason: "is no number" };
   const [, mantissa = "", exponent = "", unit] = shape.exec(plain(original)) ?? [];

@@ -89,6 +89,8 @@ export function hasDate(text: string): boolean {
 }
 
 function readDate(text: string, order: DateOrder): number {
+  // The date is one of Excel's numbers, and the time of day has its own column.
+  if (/^[2-7]\d{4}$/.test(text)) return (Number(text) - unixEpochDay) * 86_400_000;
   const [, year, , month, day] = yearFirst.exec(text) ?? [];
   if (year !== undefined) return dayOf(year, Number(month), day);
   const [, first, mark, second, third] = numeric.exec(text) ?? [];

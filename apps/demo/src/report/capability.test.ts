@@ -12,8 +12,6 @@ import { signalsOf } from "./violations.ts";
 const individuals: PlanRow = {
   characteristic: "width",
   unit: "",
-  lower: 9.9,
-  upper: 10.2,
   chart: "i-mr",
   subgroupSize: 1,
   baselinePoints: 25,
@@ -37,6 +35,8 @@ const micrometres = Array.from({ length: 240 }, (_, i) => 10_000 + ((i ** 3 * 31
 const oneStation = micrometres.map((value) => `A,${value / 1000}`);
 const twoStations = micrometres.map((value, i) => (i % 2 === 0 ? `A,${value / 1000}` : `B,${(value + 50) / 1000}`));
 
+const limits = { lower: 9.9, upper: 10.2 };
+
 // Cp, Cpk, Pp and Ppk as test/capability-reference.py computes them, with NumPy 2.4.6 and SciPy 1.17.1.
 const references: readonly (readonly [
   name: string,
@@ -44,15 +44,25 @@ const references: readonly (readonly [
   row: Partial<PlanRow>,
   indices: (number | undefined)[],
 ])[] = [
-  ["ranges of 5", oneStation, { chart: "xbar-r", subgroupSize: 5 }, [2.779995, 2.658911, 2.262698, 2.164145]],
-  ["deviations of 12", oneStation, { chart: "xbar-s", subgroupSize: 12 }, [2.455745, 2.348784, 2.262698, 2.164145]],
-  ["individual values", oneStation, {}, [2.448989, 2.342322, 2.262698, 2.164145]],
-  ["upper limit only", oneStation, { lower: undefined }, [undefined, 2.555656, undefined, 2.361251]],
-  ["individual values of two stations", twoStations, {}, [2.972048, 2.606156, 1.501844, 1.316951]],
+  [
+    "ranges of 5",
+    oneStation,
+    { ...limits, chart: "xbar-r", subgroupSize: 5 },
+    [2.779995, 2.658911, 2.262698, 2.164145],
+  ],
+  [
+    "deviations of 12",
+    oneStation,
+    { ...limits, chart: "xbar-s", subgroupSize: 12 },
+    [2.455745, 2.348784, 2.262698, 2.164145],
+  ],
+  ["individual values", oneStation, limits, [2.448989, 2.342322, 2.262698, 2.164145]],
+  ["upper limit only", oneStation, { upper: 10.2 }, [undefined, 2.555656, undefined, 2.361251]],
+  ["individual values of two stations", twoStations, limits, [2.972048, 2.606156, 1.501844, 1.316951]],
   [
     "ranges of two stations",
     twoStations,
-    { chart: "xbar-r", subgroupSize: 5 },
+    { ...limits, chart: "xbar-r", subgroupSize: 5 },
     [2.740417, 2.403041, 1.501844, 1.316951],
   ],
 ];

@@ -140,7 +140,8 @@ test("a night shift below one date keeps the order of its sample numbers", () =>
   const night = ["22:00,1,1,2", "23:00,2,3,4", "0:00,3,5,6", "1:00,4,7,8"];
   const dated = night.map((row) => `2026-03-02,${row}`);
   const datedOnce = [dated[0], ...night.slice(1).map((row) => `,${row}`)];
-  for (const rows of [datedOnce, dated, dated.toReversed()]) {
+  const asNumbers = night.map((row) => `46083,${row.replace(/,\d/, "$&.0")}`);
+  for (const rows of [datedOnce, dated, dated.toReversed(), asNumbers]) {
     const { summary, charted } = chart(`date,time,subgroup,x1,x2 / ${rows.join(" / ")}`);
     assert.equal(summary, "width by 2: 1 2 3 4 5 6 7 8");
     assert.deepEqual(charted.at(-1)?.time, new Date("2026-03-03T01:00Z"));
