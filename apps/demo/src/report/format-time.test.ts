@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseMeasurements } from "../measurements/measurements-file.ts";
-import { formatTime } from "./format-time.ts";
+import { timeFormatOf } from "./format-time.ts";
 
 for (const [typed, shown] of [
   ["2026-03-02 06:31:20", "2026-03-02 06:31:20"],
@@ -15,6 +15,11 @@ for (const [typed, shown] of [
 ] as const) {
   test(`the time ${typed} is shown as ${shown}`, () => {
     const { rows } = parseMeasurements(`timestamp,value\n${typed},1.5`, "m.csv");
-    assert.deepEqual(rows.map(formatTime), [shown]);
+    assert.deepEqual(rows.map(timeFormatOf(rows)), [shown]);
   });
 }
+
+test("midnight keeps its time of day among other times", () => {
+  const { rows } = parseMeasurements("timestamp,value\n2026-03-02 23:00,1.5\n2026-03-03 00:00,1.6", "m.csv");
+  assert.deepEqual(rows.map(timeFormatOf(rows)), ["2026-03-02 23:00:00", "2026-03-03 00:00:00"]);
+});

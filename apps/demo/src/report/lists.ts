@@ -1,5 +1,4 @@
 import type { BadRow } from "../measurements/raw-rows.ts";
-import { formatTime } from "./format-time.ts";
 import { escapeHtml, table } from "./html.ts";
 import type { Violation } from "./violations.ts";
 
@@ -46,9 +45,8 @@ function textLine(violation: Violation): string {
     .join("   ");
 }
 
-function cellsOf(violation: Violation): string[] {
-  const { line, station, value, detail } = violation;
-  return [String(line), formatTime(violation), station, String(value), detail];
+function cellsOf({ line, time, station, value, detail }: Violation): string[] {
+  return [String(line), time, station, String(value), detail];
 }
 
 function* blocksOf<T>(items: Iterable<T>, length: number): Generator<T[]> {

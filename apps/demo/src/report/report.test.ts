@@ -40,7 +40,7 @@ test("violations are written with their line, quoted where they have a comma, a 
 });
 
 test("no text becomes a formula, even where Excel splits lines at semicolons", () => {
-  const violation = { ...row, kind: "specification", detail: "" };
+  const violation = { ...row, time: "06:00", kind: "specification", detail: "" };
   const fieldOf = (station: string): string | undefined =>
     /:00,(.*),width/s.exec([...violationsCsv([{ ...violation, station }])].join(""))?.[1];
   assert.deepEqual(["+1+1", " @A1", "a;=1+1", "a\n-1+1", 'a;"=1', "a-1; b=2"].map(fieldOf), [

@@ -6,7 +6,7 @@ import { markedRules } from "../statistics/chart-statistics.ts";
 import { describeRule, isBeyondLimits, ruleDescriptions } from "../statistics/nelson-rules.ts";
 import type { ChartHistory } from "./chart-history.ts";
 import { formatCharted } from "./format-number.ts";
-import { formatTime, type ZonedTime } from "./format-time.ts";
+import { formatTime, type TimeFormat, timeFormatOf } from "./format-time.ts";
 import type { PlannedChart } from "./plan-for-file.ts";
 
 const nelsonRules = Object.keys(ruleDescriptions).map(Number);
@@ -18,9 +18,11 @@ const nelsonRules = Object.keys(ruleDescriptions).map(Number);
 const formulaStart = /(?:^|[;\t\r\n])(?=[ "]*[=+\-@])/g;
 
 /** A problem in the file that a person should look at. */
-export interface Violation extends ZonedTime {
+export interface Violation {
   /** Line in the file, from 1: of the measurement, or of the one that completed the point. */
   readonly line: number;
+  /** Formatted; empty if the file has no times. */
+  readonly time: string;
   readonly station: string;
   readonly characteristic: string;
   /** A reading as the file has it, or a point with the digits of its chart's limits. */
@@ -32,16 +34,16 @@ export interface Violation extends ZonedTime {
 
 /** The violation of a measurement outside its specification limits; undefined if it is inside. */
 export function outOfSpecification(
-  row: MeasurementRow & ZonedTime,
+  row: MeasurementRow,
   specification: Specification,
+  timeFormat: TimeFormat = formatTime,
 ): Violation | undefined {
   const verdict = judge(row.value, specification);
   if (verdict !== "below" && verdict !== "above") return undefined;
   const limit = verdict === "below" ? specification.lower : specification.upper;
   return {
     line: row.line,
-    time: row.time,
-    offsetMinutes: row.offsetMinutes,
+    time: timeFormat(row),
     station: row.station,
     value: row.value,
     characteristic: specification.characteristic,
@@ -94,8 +96,9 @@ export function violationsOf(
 
 /** Every reading is compared with the specification, also if its subgroup is not charted. */
 export function* specificationViolations({ rows, specification }: PlannedChart): Generator<Violation> {
+  const timeFormat = timeFormatOf(rows);
   for (const row of rows) {
-    const violation = outOfSpecification(row, specification);
+    const violation = outOfSpecification(row, specification, timeFormat);
     if (violation !== undefined) yield violation;
   }
 }
@@ -103,11 +106,12 @@ export function* specificationViolations({ rows, specification }: PlannedChart):
 /** The signals of a characteristic's charts, by line. */
 export function* ruleViolations({ charted, specification }: PlannedChart, history: ChartHistory): Generator<Violation> {
   const { characteristic, subgroupSize } = specification;
+  const timeFormat = timeFormatOf(charted);
   const lastReadingOf = (index: number): MeasurementRow => charted.at((index + 1) * subgroupSize - 1) as MeasurementRow;
   for (const index of signalledPoints(history).sort((a, b) => lastReadingOf(a).line - lastReadingOf(b).line)) {
     for (const signal of signalsAt(history, index)) {
       const value = Number(formatCharted(signal.value, history.limits?.[signal.chart]));
-      yield ruleViolation({ ...signal, value }, { ...lastReadingOf(index), characteristic });
+      yield ruleViolation({ ...signal, value }, { ...lastReadingOf(index), characteristic }, timeFormat);
     }
   }
 }
@@ -138,19 +142,20 @@ export function countOutside(rows: Readings, specification: Specification): numb
 /** The violation of a signal, located at the last reading of its point. */
 export function ruleViolation(
   { value, chart, rule, description, point }: Signal,
-  { line, time, offsetMinutes, station, characteristic, sample }: MeasurementRow & ZonedTime,
+  row: MeasurementRow,
+  timeFormat: TimeFormat = formatTime,
 ): Violation {
+  const { line, station, characteristic, sample } = row;
   const detail = `rule ${rule}, point ${point}: ${description}${sample === undefined ? "" : ` (sample ${sample})`}`;
-  return { line, time, offsetMinutes, station, characteristic, value, kind: `${chart} chart`, detail };
+  return { line, time: timeFormat(row), station, characteristic, value, kind: `${chart} chart`, detail };
 }
 
 /** Formats violations as CSV (RFC 4180) with a header, in chunks of whole lines. Lines end in LF. */
 export function* violationsCsv(violations: Iterable<Violation>, onLine?: () => void): Generator<string> {
   // Excel reads UTF-8 only after a byte order mark.
   let chunk = "\uFEFFline,timestamp,station,characteristic,value,kind,detail\n";
-  for (const violation of violations) {
-    const { line, station, characteristic, value, kind, detail } = violation;
-    chunk += `${line},${formatTime(violation)},${csvText(station)},${csvText(characteristic)},${value},${kind},${csvText(detail)}\n`;
+  for (const { line, time, station, characteristic, value, kind, detail } of violations) {
+    chunk += `${line},${time},${csvText(station)},${csvText(characteristic)},${value},${kind},${csvText(detail)}\n`;
     onLine?.();
     if (chunk.length < 65_536) continue;
     yield chunk;
