@@ -62,7 +62,7 @@ export {
 // The JSON form of contracts.
 export { withFiles } from "./json/attached-files.ts";
 export { jsonConverter } from "./json/converter.ts";
-export { jsonCodec, type JsonCodec, jsonCodecOfSchema, parseJson } from "./json/json-codec.ts";
+export { type JsonCodec, jsonCodec, jsonCodecOfSchema, parseJson } from "./json/json-codec.ts";
 export { omitted, parseDate } from "./json/leaves.ts";
 export { withFastStringify } from "./json/plain-text.ts";
 export { createJsonVariants, jsonVariants, typedMark } from "./json/typed-json.ts";

@@ -1,6 +1,7 @@
 import { encodeMessage, type Method, type RpcError, type Transport } from "@pipit/core";
-import { copyWithFiles, encodeWithFiles, orEmptyStruct, requestToSend } from "@pipit/core/internal";
+import { orEmptyStruct, requestToSend } from "@pipit/core/internal";
 import type { ResolvedClientOptions } from "../options/options.ts";
+import { copyWithFiles, encodeWithFiles } from "./request-files.ts";
 
 /** Encodes requests ahead of sending, in the transport's format. A call that need not wait leaves that to its connection. */
 export class RequestEncoder {

@@ -30,13 +30,3 @@ export function backoffMs(failures: number, options: Required<BackoffOptions>, r
   for (let count = 1; count < failures && waitMs < maxMs; count++) waitMs *= factor;
   return Math.min(waitMs, maxMs) * (1 + jitter * (2 * uniform(random) - 1));
 }
-
-/**
- * Delay before retry number `retry`, in milliseconds, with full jitter: uniform in 0 … min(`maxMs`, `baseMs` · 2^(retry
- * − 1)).
- */
-export function retryDelayMs(retry: number, options: { baseMs: number; maxMs: number }, random: Random): number {
-  let ceilingMs = options.baseMs;
-  for (let count = 1; count < retry && ceilingMs < options.maxMs; count++) ceilingMs *= 2;
-  return Math.min(ceilingMs, options.maxMs) * uniform(random);
-}

@@ -27,19 +27,20 @@ export interface WheelSlot {
   first: WheelEntry | undefined;
 }
 
+/** Buckets per level. The constants below repeat the number, since a bundler keeps an unused product of constants. */
 const slotCount = 256;
 const slotMask = slotCount - 1;
 /**
  * Milliseconds (ticks) that one bucket covers, for each level of the hierarchical timer wheel. Ticks are divided by
  * these values and not shifted, since after 25 days they have more than 31 bits.
  */
-const slotTicks = [1, slotCount, slotCount * slotCount] as const;
+const slotTicks = [1, 256, 256 * 256] as const;
 const outermost = 2;
 /**
  * How far ahead the timer wheel reaches, in milliseconds: about 4.6 hours. Entries with later deadlines wait in the
  * last bucket of the coarsest level.
  */
-const horizonTicks = (slotCount - 1) * slotCount * slotCount;
+const horizonTicks = 255 * 256 * 256;
 /** Longest delay of a timer, in milliseconds: the 32-bit limit of most systems. */
 const maxDelayMs = 0x7fff_ffff;
 /** A timer that fires more than this many milliseconds late means that the process was stalled. */

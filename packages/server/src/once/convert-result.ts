@@ -2,7 +2,8 @@
 import { type Codec, codecFromSchema } from "@pipit/codec";
 import { typeGraphOf } from "@pipit/codec/internal";
 import { decodeMessageBytes, encodeMessage, type Method, RpcError } from "@pipit/core";
-import { callHasRun, messageOf } from "@pipit/core/internal";
+import { messageOf } from "@pipit/core/internal";
+import { callHasRun } from "./call-has-run.ts";
 import { type CompactSchema, compactSchema, expandSchema } from "./compact-schema.ts";
 import { convertValue } from "./convert-value.ts";
 import { hasMovedNames } from "./moved-names.ts";

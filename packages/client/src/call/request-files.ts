@@ -1,12 +1,7 @@
 // Tested in packages/conformance/test/protocols/files.test.ts, and in test/integration/client/files.test.ts.
 import { type FileLike, sharingFiles, withFileScope } from "@pipit/codec/internal";
-import { requestToSend, uncheckedCodec } from "../entities/convert-request.ts";
-import { RpcError } from "../errors/rpc-error.ts";
-import { getOrInsert } from "../support/get-or-insert.ts";
-import type { Transport } from "./transport.ts";
-import type { Method } from "../contract/contract.ts";
-import { typesOf } from "../contract/message-type.ts";
-import { validatorOf } from "../contract/validator.ts";
+import { type Method, RpcError, type Transport } from "@pipit/core";
+import { requestToSend, typesOf, uncheckedCodec } from "@pipit/core/internal";
 
 /** A copy of a request, which later changes to the caller's object do not reach, and the files that both share. */
 export interface RequestWithFiles {
@@ -33,14 +28,6 @@ export function copyWithFiles(transport: Transport, method: Method, request: unk
     if (files.length === 0) return undefined;
     throw RpcError.from(error, "invalid_argument");
   }
-}
-
-const unvalidated = /* @__PURE__ */ new WeakMap<Method, Method>();
-
-/** Returns `method` without its request's validator, which must not run in a {@link Transport.copyRequest}. Cached. */
-export function withUnvalidatedRequest(method: Method): Method {
-  const create = (): Method => ({ ...method, request: validatorOf(method.request)?.unvalidated ?? method.request });
-  return getOrInsert(unvalidated, method, create);
 }
 
 /**
