@@ -79,7 +79,7 @@ export function losslessCodecs(
   const memberOf = ({ field, cases, isOptional }: InferredMember): unknown => {
     const codec = cases === undefined ? fieldOf(field) : unionOf(cases);
     const absent = options.appliesDefaults && isOptional && !cases ? defaultOf(field, options.int64) : undefined;
-    if (absent !== undefined) return optional(codec, { default: absent as never });
+    if (absent !== undefined) return optional(codec, { default: absent });
     if (isOptional) return optional(codec);
     return field.presence === "required" ? codec : implicit(codec);
   };
