@@ -61,21 +61,8 @@ test("a proxy of a context, and an object that inherits from one, work as the co
     }
   }));
 
-test("afterCall and drainSignal of an earlier release find the members that they read", async () => {
-  interface EarlierContext {
-    readonly completed: boolean;
-    readonly core: {
-      readonly afterCalls: { add(context: unknown, fn: () => unknown): void };
-      readonly drainSignals: { of(context: unknown): AbortSignal };
-    };
-  }
-  const ran: string[] = [];
-  await inHandler((context) => {
-    const { completed, core } = context as unknown as EarlierContext;
-    assert.equal(completed, false);
-    assert.equal(core.drainSignals.of(context), drainSignal(context));
-    core.afterCalls.add(context, () => ran.push("earlier"));
-    afterCall(context, () => ran.push("today"));
-  });
-  assert.deepEqual(ran, ["earlier", "today"]);
-});
+test("afterCall rejects a spread copy of a context", () =>
+  inHandler((context) => {
+    // oxlint-disable-next-line typescript/no-misused-spread -- the mistake under test
+    assert.throws(() => afterCall({ ...context }, () => {}), /afterCall needs a handler's context/);
+  }));

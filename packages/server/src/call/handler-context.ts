@@ -28,10 +28,8 @@ export function createContext(serverCall: ServerCall): Context {
 /** Returns the call of a handler's context, or undefined for any other value, such as a mock or a spread copy. */
 export function serverCallOf(context: unknown): ServerCall | undefined {
   const given = context as Partial<HandlerContext> | undefined;
-  // A spread copy has the key, but lacks this getter.
-  if (typeof given?.completed !== "boolean") return undefined;
-  // If the server is of an earlier release, the context is the call.
-  return given[call] ?? (context as ServerCall);
+  // A spread copy has the key, but none of the methods.
+  return given?.addDependent === undefined ? undefined : given[call];
 }
 
 /**
@@ -172,7 +170,7 @@ class HandlerContext implements Context {
     this[call].onNestedFailure(code);
   }
 
-  // For other packages, and other copies of Pipit.
+  // For other packages.
 
   /** For `Locals.get`. */
   get getLocals(): CallEnvironment["getLocals"] {
@@ -182,20 +180,6 @@ class HandlerContext implements Context {
   /** For `@pipit/reply-stores`. */
   get claim(): Claim | undefined {
     return this[call].claim;
-  }
-
-  /** For {@link serverCallOf}. */
-  get completed(): boolean {
-    return this[call].completed;
-  }
-
-  /** For `afterCall` and `drainSignal` of an earlier release, which take the context for the call. */
-  get core(): object {
-    const { afterCalls, drainSignals } = this[call].core;
-    return {
-      afterCalls: { add: (_: unknown, fn: () => unknown) => afterCalls.add(this[call], fn) },
-      drainSignals: { of: () => drainSignals.of(this[call]) },
-    };
   }
 }
 
