@@ -1,0 +1,19 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { isWorthLearning, newPlace, rootPlace } from "../src/cbor/cbor-shapes.ts";
+import { decode, encode } from "./cbor-support.ts";
+
+test("keys that are data do not clear the cache of the other maps' keys", () => {
+  const cache = rootPlace();
+  for (let id = 0; id < 40_000; id++) {
+    const record = { id, labels: { [`team${id}`]: "a", [`tier${id}`]: "b" } };
+    assert.deepEqual(decode(encode(record)), record);
+  }
+  assert.ok(rootPlace() === cache);
+});
+
+test("a position with many misses still learns new keys", () => {
+  const place = newPlace();
+  place.misses = 5_000_000;
+  assert.equal(Array.from({ length: 4096 }, () => isWorthLearning(place)).filter(Boolean).length, 1);
+});
