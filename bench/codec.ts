@@ -1,9 +1,9 @@
 // `npm run bench -- codec [TABLE…] [OPTIONS]`: the CPU time to encode and decode a message. README.md has the options.
 //
-// - `native`: the native codec, beside msgpackr, cbor-x, avsc, bebop and protobufjs.
+// - `native`: the native codec, beside msgpackr, cbor-x, avsc, bebop, protobufjs and JSON.
 // - `protobuf`: Protobuf, beside protobufjs.
 import { join } from "node:path";
-import { dataSets } from "./codec/data-sets.ts";
+import { type DataSet, dataSets } from "./codec/data-sets.ts";
 import type { Job } from "./codec/program.ts";
 import { messages } from "./codec/protobuf-messages.ts";
 import { type Row, runTables } from "./support/command.ts";
@@ -14,7 +14,7 @@ import { startProgram } from "./support/processes.ts";
 import { versionsOf } from "./support/version.ts";
 
 const programsOf = nodePrograms("codec", ["program.ts"]);
-const rivals = ["msgpackr", "msgpackr with bundled strings", "cbor-x", "avsc", "bebop", "protobufjs"];
+const rivals = ["msgpackr", "msgpackr with bundled strings", "cbor-x", "avsc", "bebop", "protobufjs", "JSON"];
 
 await runTables({
   native: {
@@ -27,10 +27,10 @@ await runTables({
 
 function rowsOf(
   format: Job["format"],
-  all: readonly { readonly name: string; readonly title: string; readonly slice: number }[],
+  all: readonly Pick<DataSet, "name" | "title" | "slice" | "without">[],
   libraries: readonly string[],
 ): Record<string, Row> {
-  const rows = all.flatMap(({ name, title, slice }) =>
+  const rows = all.flatMap(({ name, title, slice, without = [] }) =>
     (["encode", "decode"] as const).map((operation): [string, Row] => {
       const sideOf = (library: string, copy: boolean): Side => {
         const job = JSON.stringify({ format, message: name, operation, library, copy } satisfies Job);
@@ -47,7 +47,9 @@ function rowsOf(
       const sides = {
         Pipit: sideOf("Pipit", true),
         ...(operation === "encode" && { "Pipit, with `copy: false`": sideOf("Pipit", false) }),
-        ...Object.fromEntries(libraries.map((library) => [library, sideOf(library, false)])),
+        ...Object.fromEntries(
+          libraries.filter((library) => !without.includes(library)).map((library) => [library, sideOf(library, false)]),
+        ),
       };
       return [`${operation}-${name}`, { title: `${operation} ${title}`, warmUp: slice * 20, slice, slices: 6, sides }];
     }),

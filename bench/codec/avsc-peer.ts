@@ -42,6 +42,8 @@ function schemaOf(shape: Shape, named: Set<string>): unknown {
       return { type: "array", items: schemaOf(shape.of, named) };
     case "record":
       return { type: "map", values: schemaOf(shape.of, named) };
+    case "map":
+      throw new Error("avsc has only an object for keys that are data");
     case "optional":
       return ["null", schemaOf(shape.of, named)];
     case "ref":

@@ -11,7 +11,7 @@ export const bebopPeer: Peer = {
     const { write, read } = compile(shape);
     const view = BebopView.getInstance();
     return {
-      input: convert(shape, value, { ...enums, recordAsMap: true }),
+      input: convert(shape, value, enums),
       encode: (input: unknown) => {
         view.startWriting();
         write(view, input);
@@ -100,6 +100,8 @@ function writer(shape: Shape, from: string): string {
     case "list":
       return `{ const n${id} = ${from}.length; view.writeUint32(n${id}); for (let i${id} = 0; i${id} < n${id}; i${id}++) { ${writer(shape.of, `${from}[i${id}]`)} } }`;
     case "record":
+      throw new Error("bebop has only a Map for keys that are data");
+    case "map":
       return `view.writeUint32(${from}.size); for (const [k${id}, e${id}] of ${from}) { view.writeString(k${id}); ${writer(shape.of, `e${id}`)} }`;
     case "struct":
     case "ref":
@@ -119,6 +121,8 @@ function reader(shape: Shape, into: string): string {
     case "list":
       return `{ const n${id} = view.readUint32(); ${into} = new Array(n${id}); for (let i${id} = 0; i${id} < n${id}; i${id}++) { let x${id}; ${reader(shape.of, `x${id}`)} ${into}[i${id}] = x${id}; } }`;
     case "record":
+      throw new Error("bebop has only a Map for keys that are data");
+    case "map":
       return `{ const n${id} = view.readUint32(); ${into} = new Map(); for (let i${id} = 0; i${id} < n${id}; i${id}++) { const k${id} = view.readString(); let x${id}; ${reader(shape.of, `x${id}`)} ${into}.set(k${id}, x${id}); } }`;
     case "struct":
     case "ref":

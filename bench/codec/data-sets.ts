@@ -1,3 +1,4 @@
+import { parsed } from "../support/varied-text.ts";
 import type { Shape, StructShape } from "./shape.ts";
 
 /** A message of the table `native`. */
@@ -8,6 +9,8 @@ export interface DataSet {
   readonly make: () => unknown;
   /** How often it is encoded or decoded in one slice. */
   readonly slice: number;
+  /** The rivals that have no type for it. */
+  readonly without?: readonly string[];
 }
 
 const bool: Shape = { kind: "bool" };
@@ -68,6 +71,51 @@ export const dataSets: readonly DataSet[] = [
   },
   { name: "user", title: "a user", shape: user, make: () => makeUser(generator(2), 1, mixed), slice: 4000 },
   { name: "users", title: "1,000 users", shape: list(user), make: () => makeUsers(1000), slice: 5 },
+  {
+    name: "integers",
+    title: "10,000 integers",
+    shape: list(u32),
+    make: () => seeded(10_000, (random) => below(random, 2 ** (1 + below(random, 30)))),
+    slice: 150,
+  },
+  {
+    name: "doubles",
+    title: "10,000 doubles",
+    shape: list(f64),
+    make: () => seeded(10_000, (random) => random() * 1000),
+    slice: 150,
+  },
+  {
+    name: "words",
+    title: "10,000 words",
+    shape: list(text),
+    make: () => seeded(10_000, (random) => word(random, 4, 23)),
+    slice: 25,
+  },
+  { name: "ascii-text", title: "100,000 ASCII characters", shape: text, make: () => prose([]), slice: 300 },
+  {
+    name: "mixed-text",
+    title: "100,000 characters of four scripts",
+    shape: text,
+    make: () => prose(["größer", "déjà", "привет", "λόγος", "日本語"]),
+    slice: 50,
+  },
+  {
+    name: "record",
+    title: "an object with 3,000 keys",
+    shape: { kind: "record", of: u32 },
+    make: () => Object.fromEntries(makeCounts()),
+    slice: 25,
+    without: ["bebop"],
+  },
+  {
+    name: "map",
+    title: "a `Map` with 3,000 keys",
+    shape: { kind: "map", of: u32 },
+    make: () => new Map(makeCounts()),
+    slice: 50,
+    without: ["avsc", "protobufjs", "JSON"],
+  },
 ];
 
 type Uniform = () => number;
@@ -98,6 +146,27 @@ function words(random: Uniform, source: string, shortest: number, longest: numbe
   const start = below(random, characters.length);
   const length = shortest + below(random, longest - shortest + 1);
   return Array.from({ length }, (_, i) => characters[(start + i) % characters.length]).join("");
+}
+
+function seeded<T>(count: number, make: (random: Uniform) => T): T[] {
+  const random = generator(7);
+  return many(count, () => make(random));
+}
+
+function word(random: Uniform, shortest: number, longest: number): string {
+  return many(shortest + below(random, longest - shortest + 1), () => String.fromCharCode(97 + below(random, 26))).join(
+    "",
+  );
+}
+
+/** Returns 100,000 characters. If there are `foreignWords`, they are a fifth of the words. */
+function prose(foreignWords: readonly string[]): string {
+  const all = seeded(25_000, (random) => foreignWords[below(random, 5 * foreignWords.length)] ?? word(random, 2, 9));
+  return parsed(all.join(" ").slice(0, 100_000));
+}
+
+function makeCounts(): [string, number][] {
+  return seeded(3000, (random) => [word(random, 8, 14), below(random, 10_000)]);
 }
 
 function digits(random: Uniform, count: number): string {

@@ -9,6 +9,7 @@ import {
   i32,
   int,
   lazy,
+  map,
   optional,
   record,
   string,
@@ -43,6 +44,8 @@ function codecOf(shape: Shape, enclosing: ReadonlyMap<string, () => AnyCodec> = 
       return array(codecOf(shape.of, enclosing));
     case "record":
       return record(codecOf(shape.of, enclosing));
+    case "map":
+      return map(string, codecOf(shape.of, enclosing));
     case "enum":
       return enumeration(shape.values);
     case "ref":

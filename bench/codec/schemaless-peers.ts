@@ -11,12 +11,21 @@ interface Codec {
 /** How much of an arena is filled before it is used again. */
 const rewindBytes = 8192;
 
-/** Codecs that need no schema. They use shared records, so the lists of keys are stored outside of the messages. */
+/** Codecs that need no schema. */
 export const schemalessPeers: readonly Peer[] = [
-  peer("msgpackr", () => packr({ structures: [] })),
-  peer("msgpackr with bundled strings", () => packr({ structures: [], bundleStrings: true })),
-  peer("cbor-x", () => withArena(new CborEncoder({ structures: [] }))),
+  peer("msgpackr", (shape) => packr(recordOptions(shape))),
+  peer("msgpackr with bundled strings", (shape) => packr({ ...recordOptions(shape), bundleStrings: true })),
+  peer("cbor-x", (shape) => withArena(new CborEncoder(recordOptions(shape)))),
+  peer("JSON", () => ({
+    encode: (value) => Buffer.from(JSON.stringify(value)),
+    decode: (bytes) => JSON.parse((bytes as Buffer).toString()) as unknown,
+  })),
 ];
+
+/** Shared records store the lists of keys outside of the messages. Keys that are data must be in the message. */
+function recordOptions({ kind }: Shape): { useRecords: false } | { structures: never[] } {
+  return kind === "record" ? { useRecords: false } : { structures: [] };
+}
 
 function packr(options: ConstructorParameters<typeof Packr>[0]): Codec {
   return withArena(new Packr({ int64AsType: "bigint", ...options }));
@@ -41,8 +50,8 @@ function withArena(codec: Codec): Codec {
   };
 }
 
-function peer(name: string, make: () => Codec): Peer {
-  return { name, prepare: (shape, value) => prepared(shape, value, make()) };
+function peer(name: string, make: (shape: Shape) => Codec): Peer {
+  return { name, prepare: (shape, value) => prepared(shape, value, make(shape)) };
 }
 
 function prepared(shape: Shape, value: unknown, codec: Codec): Prepared {

@@ -13,9 +13,9 @@ export interface ListShape {
   readonly kind: "list";
   readonly of: Shape;
 }
-/** An object whose keys are known only at run time. */
+/** An object, or a `Map`, whose keys are strings that are known only at run time. */
 export interface RecordShape {
-  readonly kind: "record";
+  readonly kind: "record" | "map";
   readonly of: Shape;
 }
 export interface StructShape {
@@ -57,8 +57,6 @@ export interface Conversion {
   readonly int?: (value: never) => unknown;
   readonly u64?: (value: never) => unknown;
   readonly bytes?: (value: never) => unknown;
-  /** Whether records are a `Map`. */
-  readonly recordAsMap?: boolean;
   /** Whether absent fields are `null`. */
   readonly absentAsNull?: boolean;
 }
@@ -74,10 +72,11 @@ export function convert(root: Shape, value: unknown, conversion: Conversion): un
     switch (shape.kind) {
       case "list":
         return Array.from(at as Iterable<unknown>, (item) => walk(shape.of, item));
-      case "record": {
+      case "record":
+      case "map": {
         const entries = at instanceof Map ? [...at] : Object.entries(at as object);
         const walked = entries.map(([key, item]): [string, unknown] => [String(key), walk(shape.of, item)]);
-        return conversion.recordAsMap === true ? new Map(walked) : Object.fromEntries(walked);
+        return shape.kind === "map" ? new Map(walked) : Object.fromEntries(walked);
       }
       case "ref":
         return walk(structs.get(shape.name) ?? unknownName(shape.name), at);

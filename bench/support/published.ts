@@ -49,9 +49,10 @@ export function sectionsOf({ times, counts }: Results): Record<string, Record<st
   return {
     "README.md": { results: summaryOf(rowsOf("workloads", "methods"), times["calls"]?.["echo"]) },
     "docs/benchmarks.md": {
-      ...Object.fromEntries(["workloads", "methods", "clients", "tuning", "calls", "lists"].map(timesOf)),
-      native: codecTable(rowsOf("native")),
-      protobuf: codecTable(rowsOf("protobuf")),
+      ...Object.fromEntries(["workloads", "methods", "clients", "calls", "lists"].map(timesOf)),
+      features: oneRivalTable(rowsOf("features", "tuning"), ["baseline", "÷ baseline"]),
+      native: oneRivalTable(rowsOf("native"), ["fastest rival", "÷ that rival"]),
+      protobuf: oneRivalTable(rowsOf("protobuf"), ["fastest rival", "÷ that rival"]),
       memory: memoryTable(rowsOf("workloads", "methods", "clients")),
       incidents: countTable(counts["incidents"]),
       distance: countTable(counts["distance"]),
@@ -115,8 +116,8 @@ function timeTable(rows: readonly SavedRow[], unit: "µs" | "ms"): string {
 }
 
 /** Shows only the rival that is fastest in each line. */
-function codecTable(rows: readonly SavedRow[]): string {
-  return tableOfSetups(rows, "µs", ["fastest rival", "÷ that rival"], (row, ours) => {
+function oneRivalTable(rows: readonly SavedRow[], titles: readonly [rival: string, ratio: string]): string {
+  return tableOfSetups(rows, "µs", titles, (row, ours) => {
     const ratio = (rival: string): number => publishedRatio(row, ours, rival).value;
     const fastest = rivalsOf([row]).reduce((a, b) => (ratio(b) > ratio(a) ? b : a));
     return [fastest, ratioCell(row, ours, fastest)];

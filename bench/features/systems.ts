@@ -1,0 +1,160 @@
+/** The servers and clients of the table `features`. */
+import { once } from "node:events";
+import { createServer as createHttpServer, type IncomingMessage } from "node:http";
+import type { AddressInfo } from "node:net";
+import {
+  array,
+  bool,
+  bytes,
+  createClient,
+  createServer,
+  f64,
+  i32,
+  memoryReplyStore,
+  service,
+  string,
+  struct,
+  u32,
+  unary,
+} from "pipit";
+import { http } from "pipit/http";
+import { createFetchClient } from "pipit/http/client";
+import { variedAscii, variedText } from "../support/varied-text.ts";
+
+/** Both ends of a workload. */
+export interface System {
+  /** Starts the server, and resolves with its port. */
+  serve(): Promise<number>;
+  connect(port: number): Caller;
+}
+
+/** The client of a workload. Messages differ by the `index` of their call. */
+export interface Caller {
+  readonly call: (index: number) => PromiseLike<unknown>;
+  readonly expected: (index: number) => unknown;
+}
+
+/** The keys of {@link systems}. */
+export type SystemName = keyof typeof systems;
+
+type Direction = "upload" | "download";
+
+const host = "127.0.0.1";
+
+const Place = struct({ city: string, zip: i32 });
+const Page = struct({
+  tickets: array(
+    struct({ id: i32, title: string, owner: string, price: f64, open: bool, tags: array(string), place: Place }),
+  ),
+});
+
+/** Each function takes the number of records or bytes in a message. */
+export const systems = {
+  struct: (size: number): System => native(size, Page),
+  once: (size: number): System => native(size, Page, "once"),
+  zod: async (size: number): Promise<System> => native(size, await zodPage(false)),
+  "compiled-zod": async (size: number): Promise<System> => native(size, await zodPage(true)),
+  upload: (size: number): System => pipitBytes(noise(size), "upload"),
+  download: (size: number): System => pipitBytes(noise(size), "download"),
+  "bare-upload": (size: number): System => bareBytes(noise(size), "upload"),
+  "bare-download": (size: number): System => bareBytes(noise(size), "download"),
+};
+
+async function zodPage(isCompiled: boolean): Promise<typeof Page> {
+  const z = await import("zod");
+  const ticket = z.object({
+    id: z.int32(),
+    title: z.string(),
+    owner: z.string(),
+    price: z.number(),
+    open: z.boolean(),
+    tags: z.array(z.string()),
+    place: z.object({ city: z.string(), zip: z.int32() }),
+  });
+  const page = z.object({ tickets: z.array(ticket) });
+  // Both schemas have the same type of value.
+  return (isCompiled ? z.compile(page, { strict: true }) : page) as never;
+}
+
+/** Echoes a page of `size` records over the native protocol. */
+function native(size: number, schema: typeof Page, idempotency?: "once"): System {
+  const Desk = service("bench.Desk", { echo: unary(schema, schema, idempotency && { idempotency }) });
+  return {
+    async serve() {
+      // The default limits would reject calls at this rate.
+      const options = idempotency && { replyStore: memoryReplyStore({ maxEntries: 10_000_000, maxBytes: 2 ** 31 }) };
+      const server = createServer(options).handle(Desk, { echo: (page) => page });
+      return (await server.listen({ port: 0, host })).port;
+    },
+    connect(port) {
+      const desk = createClient({ target: `${host}:${port}` }).service(Desk);
+      const pages = Array.from({ length: 64 }, (_, page) => ({
+        tickets: Array.from({ length: size }, (_, i) => ticketOf(page * size + i)),
+      }));
+      const pageOf = (index: number) => pages[index % pages.length] as (typeof pages)[number];
+      return { call: (index) => desk.echo(pageOf(index)), expected: pageOf };
+    },
+  };
+}
+
+function ticketOf(i: number) {
+  return {
+    id: (i * 7919) % 2_000_000,
+    title: variedText(i, 12 + ((i * 13) % 40)),
+    owner: variedAscii(i, 14 + (i % 11)),
+    price: ((i * 137) % 100_000) / 100,
+    open: i % 3 !== 0,
+    tags: Array.from({ length: i % 4 }, (_, j) => variedAscii(i + j, 3 + ((i + j) % 7))),
+    place: { city: variedText(i + 5, 4 + (i % 9)), zip: (i * 613) % 100_000 },
+  };
+}
+
+/** Random bytes, which are the same in the client and in the server. */
+function noise(size: number): Uint8Array<ArrayBuffer> {
+  let state = 1;
+  return Uint8Array.from({ length: size }, () => (state = Math.imul(state, 1_664_525) + 1_013_904_223) >>> 24);
+}
+
+function pipitBytes(data: Uint8Array, direction: Direction): System {
+  const File = struct({ data: bytes });
+  const Store = service("bench.Store", { put: unary(File, u32), get: unary(u32, File) });
+  return {
+    async serve() {
+      const server = createServer().handle(Store, { put: (file) => file.data.length, get: () => ({ data }) });
+      return (await server.listen({ port: 0, host, transport: http() })).port;
+    },
+    connect(port) {
+      const store = createFetchClient(Store, { url: `http://${host}:${port}` });
+      return direction === "upload"
+        ? { call: () => store.put({ data }), expected: () => data.length }
+        : { call: async (index) => (await store.get(index)).data, expected: () => data };
+    },
+  };
+}
+
+function bareBytes(data: Uint8Array<ArrayBuffer>, direction: Direction): System {
+  return {
+    async serve() {
+      const server = createHttpServer((request, response) => {
+        onBody(request, (body) => response.end(direction === "upload" ? String(body.length) : data));
+      });
+      await once(server.listen(0, host), "listening");
+      return (server.address() as AddressInfo).port;
+    },
+    connect(port) {
+      const post = (body: string | typeof data): Promise<Response> =>
+        fetch(`http://${host}:${port}`, { method: "POST", body });
+      return direction === "upload"
+        ? { call: async () => (await post(data)).json(), expected: () => data.length }
+        : {
+            call: async (index) => new Uint8Array(await (await post(String(index))).arrayBuffer()),
+            expected: () => data,
+          };
+    },
+  };
+}
+
+function onBody(request: IncomingMessage, listener: (body: Buffer) => void): void {
+  const chunks: Buffer[] = [];
+  request.on("data", (chunk: Buffer) => chunks.push(chunk)).on("end", () => listener(Buffer.concat(chunks)));
+}
