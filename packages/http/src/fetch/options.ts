@@ -15,7 +15,10 @@ export interface FetchClientOptions {
   readonly timeoutMs?: number | undefined;
   /** Largest message that is sent or accepted, in bytes. Default 4 MiB. */
   readonly maxMessageBytes?: number | undefined;
-  /** Makes the requests. Default: the global `fetch`. */
+  /**
+   * Replaces the global `fetch`. The client assumes that a replacement may store cookies and repeat requests. Default:
+   * none.
+   */
   readonly fetch?: ((url: string, init: RequestInit) => Promise<Response>) | undefined;
   /**
    * Declares that all servers behind `url` keep the replies of `once` calls in one database, so that `forward` may pass

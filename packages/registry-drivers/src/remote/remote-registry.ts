@@ -111,7 +111,7 @@ class RemoteRegistry implements Registry {
     this.#emptyProtection = resolveEmptyProtection(options.emptyProtection ?? defaultProtection);
     this.#clock = options.clock ?? systemClock;
     this.#random = options.random ?? systemRandom;
-    const onEvent = guardListener(options.onEvent) ?? warnOnce(driver.server, this.#failing, options);
+    const onEvent = guardListener(options.onEvent) ?? warnOnce(driver.server, this.#failing);
     this.#onEvent = withDebugLog(driver.server, onEvent);
     this.#owner = `${this.#random.u32().toString(36)}${this.#random.u32().toString(36)}`;
     this.#hub = new SnapshotHub({
@@ -356,13 +356,9 @@ function serverKeyOf(instance: LeaseEntry["instance"]): string {
  * The default `onEvent`. Warns once per outage rather than per service, and for the first ignored entry of each
  * service, which would otherwise surface only as calls that find no instance. Also warns of omitted instances.
  */
-function warnOnce(
-  server: string,
-  failing: Set<string>,
-  { maxInstances }: RemoteRegistryOptions,
-): (event: RemoteRegistryEvent) => void {
+function warnOnce(server: string, failing: Set<string>): (event: RemoteRegistryEvent) => void {
   const ignoring = new Set<string>();
-  const warnOfLimit = limitWarning(server, maxInstances);
+  const warnOfLimit = limitWarning(server, defaultMaxInstances);
   return (event) => {
     if (event.type === "tooManyInstances") warnOfLimit(event);
     if (event.type === "entryIgnored" && !ignoring.has(event.service)) {
