@@ -17,25 +17,6 @@ const typesForTests = new Set(["`Clock`", "`Random`", "`VirtualClock`"]);
 const repeatsHeading =
   /^(?:Options of (?:`|a method)|Options shared|(?:The|Connection and) (?:\w+ )?options).*?\.(?: |$)/;
 
-/** Options whose summary only repeats their heading, or the row of the option that takes them. */
-const describedElsewhere = new Set([
-  "ConnectionOptions",
-  "BackoffOptions",
-  "RetryBudgetOptions",
-  "HedgeOptions",
-  "ConcurrencyOptions",
-  "BreakerOptions",
-  "EmptyProtectionOptions",
-  "GossipTiming",
-  "SaslOptions",
-  "ZoneOptions",
-  "ReportedWeightOptions",
-  "PoolOptions",
-  "LatencyOptions",
-  "EncodeOptions",
-  "DecodeOptions",
-]);
-
 const introduction = `# Options
 
 \`npm run format\` generates this page from the doc comments. Names that end in \`Ms\` are milliseconds, and in \`Bytes\` bytes.
@@ -56,7 +37,7 @@ export function optionsPage(): string {
       .map((row) => (source.defaults === undefined ? row : withDefault(row, code, source.defaults)))
       .map(({ name, type, text }) => `| \`${name}\` | ${type} | ${withoutUnit(name, text)} |`);
     const head = `## ${source.heading.replace(/^[\w.]+\(.*\)$/, "`$&`")}\n\n\`${source.name}\`.`;
-    const lead = describedElsewhere.has(source.name) ? "" : ` ${summary.replace(repeatsHeading, "")}`.trimEnd();
+    const lead = source.omitsSummary === true ? "" : ` ${summary.replace(repeatsHeading, "")}`.trimEnd();
     return `${head}${lead}\n\n| option | type | description |\n|---|---|---|\n${table.join("\n")}\n`;
   });
   return `${introduction}\n\n${parts.join("\n")}`;
