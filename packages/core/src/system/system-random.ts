@@ -10,6 +10,7 @@ export const systemRandom: Random = /* @__PURE__ */ createSystemRandom();
 
 function createSystemRandom(): Random {
   const pool = new Uint32Array(poolWords);
+  const poolBytes = new Uint8Array(pool.buffer);
   let next = poolWords;
   /** Returns the index of `count` unused words of the pool. */
   function take(count: number): number {
@@ -25,7 +26,8 @@ function createSystemRandom(): Random {
     bytes(count) {
       const bytes = new Uint8Array(count);
       if (count > poolWords) return crypto.getRandomValues(bytes);
-      bytes.set(new Uint8Array(pool.buffer, take(Math.ceil(bytes.length / 4)) * 4, bytes.length));
+      const start = take(Math.ceil(bytes.length / 4)) * 4;
+      for (let i = 0; i < bytes.length; i++) bytes[i] = poolBytes[start + i] as number;
       return bytes;
     },
   };
