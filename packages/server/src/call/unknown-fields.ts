@@ -38,7 +38,8 @@ export function unknownFieldRemover(type: unknown): MessageConverter {
 /** Removes `$unknown` from a value of any type, such as a validator's message. `forward` does so on every protocol. */
 export const withoutUnknownFields: MessageConverter = /* @__PURE__ */ unknownFieldRemover(undefined);
 
-function mayHoldUnknownFields(type: unknown): boolean {
+/** Whether a codec, or `undefined` for any value, has a place for `$unknown`. False for a validator. */
+export function mayHoldUnknownFields(type: unknown): boolean {
   if (type === undefined) return true;
   const graph = typeGraphOf(type);
   if (graph === undefined) return false;
