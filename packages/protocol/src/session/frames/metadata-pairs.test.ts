@@ -17,6 +17,13 @@ test("values survive, whatever their kinds, and also if UTF-8 needs a longer len
   }
 });
 
+test("names that differ in one character, or only in their case, are read correctly after each other", () => {
+  for (const name of ["abc", "abc", "xbc", "axc", "abx", "ABc", "abc", `${"a".repeat(66)}c`, "abc"]) {
+    const pairs = Uint8Array.of(name.length, ...Buffer.from(name), 0, 1, 0x76);
+    assert.deepEqual([...readMetadata(new Reader(pairs))], [[name.toLowerCase(), "v"]]);
+  }
+});
+
 test("text values that only just fit the limit are sent joined", () => {
   const metadata = withValues(["x".repeat(4087), "y".repeat(4087)]);
   assert.equal(metadata.byteLength, 8192);

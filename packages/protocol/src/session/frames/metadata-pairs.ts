@@ -11,6 +11,11 @@ import { encodeText, readByte, readVarint, skipBlock, writeBlock, writeByte, wri
  */
 const Kind = { text: 0, bytes: 1, laterText: 2, laterBytes: 3, textLengths: 4 } as const;
 
+const nameSlots = 64;
+
+/** Recently read names, by a hash of their bytes. Most calls repeat them, and a known string need not be hashed again. */
+const recentNames: string[] = /* @__PURE__ */ Array.from({ length: nameSlots }, () => "");
+
 /** The buffer that all metadata is encoded into. */
 let scratch: Writer | undefined;
 
@@ -82,8 +87,7 @@ function readPairs(reader: Reader, maxBytes: number): Metadata {
   let later: (string | Uint8Array)[] | undefined;
   let lengths: Reader | undefined;
   while (reader.pos < reader.end) {
-    // A peer must not choose the spelling with which a gateway passes the name on to Java.
-    const name = readLatin1(bytes, skipBlock(reader, 128), reader.pos).toLowerCase();
+    const name = readName(bytes, skipBlock(reader, 128), reader.pos);
     const kind = readByte(reader);
     const start = skipBlock(reader, maxBytes);
     const end = reader.pos;
@@ -99,6 +103,16 @@ function readPairs(reader: Reader, maxBytes: number): Metadata {
     }
   }
   return metadata;
+}
+
+/** Reads a name, in lower case: a peer must not choose the spelling with which a gateway passes it on to Java. */
+function readName(bytes: Uint8Array, start: number, end: number): string {
+  const size = end - start;
+  const slot = (7 * size + (bytes[end - 1] as number)) % nameSlots;
+  const recent = recentNames[slot] as string;
+  let isSame = recent.length === size;
+  for (let i = 0; isSame && i < size; i++) isSame = recent.charCodeAt(i) === bytes[start + i];
+  return isSame ? recent : (recentNames[slot] = readLatin1(bytes, start, end).toLowerCase());
 }
 
 /** Splits joined text values, whose separator is `; ` for `cookie` and otherwise a comma. */
