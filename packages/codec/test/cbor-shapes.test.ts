@@ -3,6 +3,13 @@ import { test } from "node:test";
 import { isWorthLearning, newPlace, rootPlace } from "../src/cbor/cbor-shapes.ts";
 import { decode, encode } from "./cbor-support.ts";
 
+test("a frequent map is a plain object with own properties, whatever its keys", () => {
+  for (const key of ["name", "__proto__", "constructor", "100000"]) {
+    const record = { id: 1, [key]: { isAdmin: true } };
+    for (let i = 0; i < 100; i++) assert.deepEqual(decode(encode(record)), record);
+  }
+});
+
 test("keys that are data do not clear the cache of the other maps' keys", () => {
   const cache = rootPlace();
   for (let id = 0; id < 40_000; id++) {

@@ -253,7 +253,8 @@ function writeFields(value: object, depth: number, node: KeyNode, inherits: bool
       if (inherits && !Object.hasOwn(value, key)) continue;
       count++;
       let at: KeyNode | undefined = last?.next;
-      if (at?.key !== key) at = last && nodeAfter(last, key);
+      // With `at?.key`, V8 would compare the keys by a generic call.
+      if (at === undefined || at.key !== key) at = last && nodeAfter(last, key);
       last = at;
       const field: unknown = (value as Record<string, unknown>)[key];
       if (at === undefined) writeKeyText(out, key);
@@ -261,9 +262,10 @@ function writeFields(value: object, depth: number, node: KeyNode, inherits: bool
       // The most frequent types first, without the call of `writeItem`.
       if (typeof field === "string") writeText(out, field);
       else if (typeof field === "number") writeNumber(field);
+      else if (typeof field === "boolean") writeHead(out, majorSimple, field ? 21 : 20);
       else {
         // A field that `toJSON` omits may be a method, or lead back to this object. Flat objects skip the slow lookup.
-        if (mayHaveToJson && typeof field !== "boolean") {
+        if (mayHaveToJson) {
           if (hasToJsonField(value)) {
             key = "toJSON";
             out.pos = head;
@@ -387,12 +389,12 @@ function putNumber(bytes: Uint8Array, view: DataView, pos: number, value: number
 
 /** Writes a float in the shortest form that keeps its value. */
 function putFloat(bytes: Uint8Array, view: DataView, pos: number, value: number): number {
-  view.setFloat32(pos + 1, value);
-  if (view.getFloat32(pos + 1) !== value && value === value) {
+  if (Math.fround(value) !== value && value === value) {
     bytes[pos] = 0xfb;
     view.setFloat64(pos + 1, value);
     return pos + 9;
   }
+  view.setFloat32(pos + 1, value);
   const half = toHalf(value, view.getInt32(pos + 1));
   bytes[pos] = half < 0 ? 0xfa : 0xf9;
   if (half < 0) return pos + 5;

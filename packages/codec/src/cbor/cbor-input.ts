@@ -1,4 +1,5 @@
 /* oxlint-disable import/no-mutable-exports -- the decoder reads these variables; only this file sets them */
+/* oxlint-disable no-var -- V8 checks at each use of a `let` that it is initialized, which costs a tenth of decoding */
 /**
  * The state of the CBOR decoder. Decoding never calls user code, so only one message is decoded at a time and the state
  * can live in module variables, which need not be passed around and minify to one letter.
@@ -21,16 +22,16 @@ const noMemory = /* @__PURE__ */ new ArrayBuffer(0);
 const noBytes = /* @__PURE__ */ new Uint8Array(noMemory);
 const noView = /* @__PURE__ */ new DataView(noMemory);
 
-export let bytes: Uint8Array = noBytes;
-export let view: DataView = noView;
-export let pos = 0;
-export let end = 0;
+export var bytes: Uint8Array = noBytes;
+export var view: DataView = noView;
+export var pos = 0;
+export var end = 0;
 /** Whether byte strings are views of the message, not copies. */
-export let views = false;
+export var views = false;
 /** The byte offset that is reported if CBOR decoding fails. */
-export let faultPos = 0;
+export var faultPos = 0;
 /** How many more levels of CBOR arrays, maps and tags may be nested before the depth limit is exceeded. */
-let levelsLeft = 0;
+var levelsLeft = 0;
 
 /** The bytes and the read position from which a CBOR message is decoded. */
 export interface CborInput {
