@@ -146,7 +146,9 @@ function readBlock(from: ListInput, values: number[], start: number, stop: numbe
       values[i] = (view.getInt32(pos + back, true) >> shift) * 4294967296 + view.getUint32(pos, true);
     }
   } else {
-    for (let i = start; i < stop; i++, pos += width) values[i] = readSmall(view, pos, width);
+    let signs = 0;
+    for (let i = start; i < stop; i++, pos += width) signs |= values[i] = readSmall(view, pos, width);
+    mayBeInvalid &&= signs < 0;
   }
   from.pos += width * (stop - start);
   if (mayBeInvalid && findInvalid(values, start, stop, lowest) >= 0) fail("range", `${name} out of range`);
