@@ -83,7 +83,11 @@ test("a plan is fitted to a file: fewer points for the baseline, and single valu
   const fit = (rows: MeasurementRow[]) => {
     const columns = new ReadingColumns(rows.length);
     for (const row of rows) columns.add(row);
-    return planForFile(given, { withMissing: Readings.of(columns), isWide: false }, "m.csv");
+    return planForFile(
+      given,
+      { withMissing: Readings.of(columns), isWide: false, showsRowsAsSubgroups: false },
+      "m.csv",
+    );
   };
   const fitted = fit([...rowsOf("Width", 52, "um"), ...rowsOf("colour", 9, "nm")]);
   assert.deepEqual(

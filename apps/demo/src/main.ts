@@ -20,6 +20,7 @@ const usage = `Usage: npm run demo -- [options]
   --subgroup X   the column that groups its readings, or the subgroup size (1: individual values)
   --characteristic NAME, --station NAME, --time NAME
                  its columns for these, if they have other headings; date and time apart: --time day,clock
+                 (--characteristic none: all rows measure the same)
   --encoding E   its encoding, such as windows-1252, gb18030 or utf-16 (default: utf-8)
   --dates ORDER  dmy, mdy or ymd: how to read its dates such as 03/02/26, where the file leaves it open
   --decimal MARK point or comma: how to read its numbers such as 1.234, likewise

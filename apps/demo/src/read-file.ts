@@ -23,10 +23,10 @@ interface TextOptions {
  */
 export function readText(path: string, { maxBytes, encoding = "UTF-8", remedy }: TextOptions): string {
   const bytes = readBytes(path, maxBytes);
-  const decoder = new TextDecoder(encoding, { fatal: true });
   const message = `${path} is not ${encoding} text: ${remedy}`;
   let text: string;
   try {
+    const decoder = new TextDecoder(encoding, { fatal: true });
     // Without `stream`, Node 20 decodes Windows-1252 as Latin-1, which lacks €, – and Š.
     text = decoder.decode(bytes, { stream: true }) + decoder.decode();
   } catch (error) {

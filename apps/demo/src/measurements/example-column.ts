@@ -6,7 +6,7 @@ import type { Shape } from "./shape.ts";
 const derived =
   /\b(?:mean|average|avg|median|x.?bar|range|mr|sum|total|min(?:imum)?|max(?:imum)?|sd|std|std?ev|stddev|sigma|variance|dev(?:iation)?|diff(?:erence)?|delta|nominal|target|tol(?:erance)?|limit|[ul][cs]l|cl)\b|^(?:[rsσ]|x̄)$/iu;
 
-/** A column for the command in a message: by its heading if that is plain and unique, or else by its letter. */
+/** A column that `option` may name, for the command in a message. */
 export function exampleColumn(header: Header, shape: Shape, option: ColumnOption): string {
   const { names, cells } = header;
   const isCandidate = (column: number): boolean =>
@@ -14,8 +14,13 @@ export function exampleColumn(header: Header, shape: Shape, option: ColumnOption
       ? !cells.value.includes(column)
       : header.ignored.includes(column) && !shape.numeric.includes(column);
   const index = option === "--value" ? likelyReadings(header, shape) : names.findIndex((_, at) => isCandidate(at));
-  const name = names[index];
-  if (name === undefined) return option === "--subgroup" ? "1" : "A";
+  if (names[index] === undefined) return option === "--subgroup" ? "1" : "A";
+  return columnArgument(header, index);
+}
+
+/** Names a column in a command: by its heading if that is plain and unique, or else by its letter. */
+export function columnArgument({ names }: Header, index: number): string {
+  const name = names[index] ?? "";
   const isUnique = names.filter((each) => each.toLowerCase() === name.toLowerCase()).length === 1;
   return isUnique && /^\p{L}[\p{L}\d _.-]*$/u.test(name) ? name : letterOf(index);
 }

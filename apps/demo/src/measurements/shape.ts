@@ -25,8 +25,6 @@ export interface Shape {
   readonly fractional: readonly number[];
   /** The numeric columns that never decrease, as lot numbers and elapsed times do. */
   readonly ascending: readonly number[];
-  /** The columns of text that have at most one label for every two rows, as names of characteristics do. */
-  readonly categorical: readonly number[];
   /** Whether the two columns may be one column with decimal commas. */
   readonly mayBeOneColumn: boolean;
   /** Whether the decimal commas may be separators, because they would give the table a header. */
@@ -121,9 +119,6 @@ function shapeWith(lines: readonly string[], separator: string): Shape {
     constant: numeric.filter((column) => data.every(({ cells }) => cells[column] === data[0]?.cells[column])),
     fractional: numeric.filter((column) => cellsOf(column).some(hasFraction)),
     ascending: numeric.filter((column) => isAscending(cellsOf(column))),
-    categorical: columns.filter(
-      (column) => !numeric.includes(column) && new Set(cellsOf(column)).size <= data.length / 2,
-    ),
     mayBeOneColumn: false,
     mayBeCommaSeparated: false,
   };

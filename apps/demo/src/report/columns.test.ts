@@ -187,10 +187,55 @@ test("a table with a subgroup in each column is refused, unless --subgroup confi
     assert.match(chart(table, { subgroup: 3 }).summary, /by 3: 1 2 3 4 5 6/);
   }
   const numbers = Array.from({ length: 12 }, (_, index) => index + 1);
-  const wide = `Sample,${numbers} / ${[1, 2, 3].map((row) => `${row},${numbers.map((number) => number + 0.5)}`).join(" / ")}`;
+  const wide = `Sample,${numbers.join()} / ${[1, 2, 3].map((row) => `${row},${numbers.map((number) => number + 0.5).join()}`).join(" / ")}`;
   assert.throws(() => chart(wide), /since it has 3 rows of 12 readings/);
   assert.equal(chart(wide, {}, { ...pairs, chart: "xbar-s", subgroupSize: 12 }).specification.subgroupSize, 12);
   assert.match(chart("date,Shift 1,Shift 2 / 2026-03-02,5,6 / 2026-03-03,7,8").summary, /by 2: 5 6 7 8/);
+});
+
+test("a table whose headings do not say whether rows or columns are the subgroups is refused", () => {
+  const rows = "1,2 / 3,4 / 5,6";
+  const ambiguous = /in each row or in each column, since it has 3 rows of 2 readings.*--subgroup 2\./;
+  for (const table of [
+    `Sample 1,Sample 2 / ${rows}`,
+    "Subgroup,1,2 / A,1,2 / B,3,4 / C,5,6",
+    "No.,Run 1,Run 2 / 1,1,2 / 2,3,4 / 3,5,6",
+  ]) {
+    assert.throws(() => chart(table), ambiguous);
+    assert.throws(() => chart(table, {}, { ...pairs, subgroupSize: 3 }), ambiguous);
+    assert.throws(() => chart(table, { subgroup: 3 }), /a subgroup in each column.*--subgroup is 3/);
+    assert.match(chart(table, { subgroup: 2 }).summary, /by 2: 1 2 3 4 5 6$/);
+  }
+  assert.throws(() => chart("Sample 1,Sample 2 / 1,2 / 3,4", {}, pairs), /2 rows of 2 readings/);
+});
+
+test("the plan, the headings, --value or the number of rows show that rows are the subgroups", () => {
+  const rows = "1,2 / 3,4 / 5,6";
+  for (const { summary } of [
+    chart(`Sample 1,Sample 2 / ${rows}`, {}, pairs),
+    chart(`Sample 1,Sample 2 / ${rows}`, { value: ["A,B"] }),
+    chart(`Sample 1,Sample 2 / ${Array(9).fill(rows).join(" / ")}`),
+    chart(`Reading 1,Reading 2 / ${rows}`),
+    chart(`Width 1,Width 2 / ${rows}`),
+    chart("Lot,Sample 1,Sample 2 / A,1,2 / B,3,4 / C,5,6"),
+  ]) {
+    assert.match(summary, /^width by 2: 1 2 3 4 5 6/);
+  }
+});
+
+test("an unread column of categories is refused, unless the characteristic is known", () => {
+  const rows = [...Array(300).fill("Blei,1.5"), "Zink,7.5", "Zink,7.6"].join(" / ");
+  assert.throws(() => chart(`Stoff,value / ${rows}`), /rows differ in "Stoff" \("Blei", "Zink"\)/);
+  assert.equal(chart(`Stoff,value / ${rows}`, { characteristic: "Stoff" }).rows.length, 300);
+  assert.equal(chart(`Stoff,value / ${rows}`, { characteristic: "none" }).rows.length, 302);
+  assert.equal(chart(`Stoff,width / ${rows}`).rows.length, 302);
+  assert.equal(chart(`Operator,value / ${rows}`).rows.length, 302);
+  assert.equal(chart("Serial,Gauge,value / A1,G,5 / A2,G,6 / A3,G,7").rows.length, 3);
+});
+
+test("an unread column of numbers gets a warning, since it may have the codes of characteristics", () => {
+  const { warnings } = parseMeasurements("Code,Result\n82,1.5\n30,7.5\n82,1.6", "m.csv", { value: ["Result"] });
+  assert.match(warnings.join(), /charted together. Ignored columns: "Code"/);
 });
 
 test("without a plan, readings that were taken together are subgroups, and evenly spaced ones are not", () => {
@@ -226,7 +271,11 @@ test("options name the columns of a laboratory's export", () => {
     example: "Result",
   });
   const value = ["Result"];
-  assert.match(parseMeasurements(text, "m.csv", { value }).warnings.join(), /"Test".*name it by --characteristic/);
+  assert.throws(() => parseMeasurements(text, "m.csv", { value }), {
+    message: /its rows differ in "Test" \("Lead", "Zinc"\)\./,
+    option: "--characteristic",
+    example: "Test",
+  });
   const file = parseMeasurements(text, "m.csv", { value, characteristic: "test", station: "C", time: "Day,Clock" });
   assert.deepEqual(file.warnings, []);
   assert.deepEqual(
