@@ -26,9 +26,7 @@ export function readText(path: string, { maxBytes, encoding = "UTF-8", remedy }:
   const message = `${path} is not ${encoding} text: ${remedy}`;
   let text: string;
   try {
-    const decoder = new TextDecoder(encoding, { fatal: true });
-    // Without `stream`, Node 20 decodes Windows-1252 as Latin-1, which lacks €, – and Š.
-    text = decoder.decode(bytes, { stream: true }) + decoder.decode();
+    text = new TextDecoder(encoding, { fatal: true }).decode(bytes);
   } catch (error) {
     throw new UnusableFile(message, { cause: error });
   }
