@@ -1,8 +1,9 @@
 import { quote } from "../unusable-file.ts";
 import { cleanCell } from "./cells.ts";
 import { type Header, listColumns, noColumn } from "./columns.ts";
-import { columnArgument } from "./example-column.ts";
+import { columnArgument, isDerived } from "./example-column.ts";
 import { AmbiguousColumns } from "./refuse.ts";
+import { hasDate } from "./times.ts";
 
 /** Most labels that are retained of a column. A column with more has serial numbers or free text. */
 const maxLabels = 10_000;
@@ -14,14 +15,16 @@ export class CategorySurvey {
 
   constructor(header: Header) {
     this.#header = header;
-    this.#columns = header.possibleCharacteristics.map((index) => ({ index, labels: new Set(), filledCount: 0 }));
+    this.#columns = header.possibleCharacteristics
+      .filter((index) => !isDerived(header.names[index]))
+      .map((index) => ({ index, labels: new Set(), filledCount: 0 }));
   }
 
   add(cells: readonly string[]): void {
     for (const column of this.#columns) {
       const label = cleanCell(cells[column.index] ?? "");
-      // Times and numbers are not names.
-      if (!/\p{L}/u.test(label) || column.labels.size > maxLabels) continue;
+      if (column.labels.size > maxLabels) continue;
+      if (!column.labels.has(label) && !isNameOrCode(label)) continue;
       column.labels.add(label);
       column.filledCount++;
     }
@@ -45,4 +48,9 @@ export class CategorySurvey {
       columnArgument(this.#header, first.index),
     );
   }
+}
+
+/** Whether a cell may say what was measured, as "Lead", "01051" and "7439-92-1" do. Dates, times and decimal numbers do not. */
+function isNameOrCode(cell: string): boolean {
+  return /^\d+$/.test(cell) || (/\p{L}|^\d+(?:-\d+)+$/u.test(cell) && !hasDate(cell));
 }

@@ -6,6 +6,11 @@ import type { Shape } from "./shape.ts";
 const derived =
   /\b(?:mean|average|avg|median|x.?bar|range|mr|sum|total|min(?:imum)?|max(?:imum)?|sd|std|std?ev|stddev|sigma|variance|dev(?:iation)?|diff(?:erence)?|delta|nominal|target|tol(?:erance)?|limit|[ul][cs]l|cl)\b|^(?:[rsσ]|x̄)$/iu;
 
+/** Whether a heading is that of a statistic or a specification limit, such as "Range" or "USL". */
+export function isDerived(heading = ""): boolean {
+  return derived.test(heading.replaceAll("_", " "));
+}
+
 /** A column that `option` may name, for the command in a message. */
 export function exampleColumn(header: Header, shape: Shape, option: ColumnOption): string {
   const { names, cells } = header;
@@ -29,7 +34,7 @@ export function columnArgument({ names }: Header, index: number): string {
 function likelyReadings({ names, cells }: Header, shape: Shape): number {
   const labels = [...cells.timestamp, ...cells.sample, ...cells.station, ...shape.counters];
   const preferences: readonly ((column: number) => boolean)[] = [
-    (column) => !derived.test(names[column]?.replaceAll("_", " ") ?? ""),
+    (column) => !isDerived(names[column]),
     (column) => !shape.constant.includes(column),
     (column) => shape.fractional.includes(column),
     (column) => !shape.ascending.includes(column),

@@ -200,6 +200,7 @@ test("a table whose headings do not say whether rows or columns are the subgroup
     `Sample 1,Sample 2 / ${rows}`,
     "Subgroup,1,2 / A,1,2 / B,3,4 / C,5,6",
     "No.,Run 1,Run 2 / 1,1,2 / 2,3,4 / 3,5,6",
+    "Sample,Set 1,Set 2 / 1,1,2 / 2,3,4 / 3,5,6",
   ]) {
     assert.throws(() => chart(table), ambiguous);
     assert.throws(() => chart(table, {}, { ...pairs, subgroupSize: 3 }), ambiguous);
@@ -233,9 +234,25 @@ test("an unread column of categories is refused, unless the characteristic is kn
   assert.equal(chart("Serial,Gauge,value / A1,G,5 / A2,G,6 / A3,G,7").rows.length, 3);
 });
 
-test("an unread column of numbers gets a warning, since it may have the codes of characteristics", () => {
-  const { warnings } = parseMeasurements("Code,Result\n82,1.5\n30,7.5\n82,1.6", "m.csv", { value: ["Result"] });
-  assert.match(warnings.join(), /charted together. Ignored columns: "Code"/);
+test("an unread column of codes is refused, but not piece numbers, statistics, dates or other readings", () => {
+  const read = (heading: string, a: string, b: string) =>
+    parseMeasurements(`${heading},value\n${a},1.5\n${b},7.5\n${a},1.6\n${b},7.6`, "m.csv");
+  assert.throws(() => read("Code", "01051", "01092"), /rows differ in "Code" \("01051", "01092"\)/);
+  assert.throws(() => read("CAS", "7439-92-1", "7440-66-6"), /rows differ in "CAS"/);
+  for (const { rows } of [
+    read("Piece", "1", "2"),
+    read("Range", "3", "5"),
+    read("Received", "2026-03-02", "2026-03-03"),
+    read("Received", "2-Mar-26", "3-Mar-26"),
+    read("Temperature", "20.5", "21"),
+  ]) {
+    assert.equal(rows.length, 4);
+  }
+});
+
+test("an unread column whose labels do not repeat gets a warning, since they may be serial numbers", () => {
+  const { warnings } = parseMeasurements("Test,value\nLead,1.5\nZinc,7.5\nIron,1.6", "m.csv");
+  assert.match(warnings.join(), /charted together. Ignored columns: "Test"/);
 });
 
 test("without a plan, readings that were taken together are subgroups, and evenly spaced ones are not", () => {
