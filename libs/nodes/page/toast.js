@@ -7,7 +7,7 @@ const toastMs = 4000;
 let timer;
 
 /** @param {string} text @param {"done" | "problem"} kind */
-function toast(text, kind) {
+export function toast(text, kind) {
   const element = byId("toast");
   element.textContent = text;
   element.dataset.kind = kind;
@@ -25,9 +25,20 @@ function toast(text, kind) {
 export function showResult(call, done) {
   call.then(
     () => toast(done, "done"),
-    // An RpcError's message starts with the method, which means nothing to a user.
-    (/** @type {Error} */ error) => toast(error.message.replace(/^[\w.]+\/\w+: /, ""), "problem"),
+    (error) => toast(reasonOf(error), "problem"),
   );
+}
+
+/**
+ * Why a button's call failed, for the user. The error's own message has the method, the address and the attempt.
+ *
+ * @param {{ serverMessage?: string | undefined, handled?: string | undefined }} error an RpcError
+ */
+export function reasonOf({ serverMessage, handled }) {
+  if (serverMessage !== undefined) return serverMessage;
+  return handled === "no"
+    ? "The page has no connection to its server. Try again in a moment."
+    : "The server did not answer. Check whether the action was done.";
 }
 
 /**
