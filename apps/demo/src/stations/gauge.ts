@@ -3,12 +3,15 @@ import type { Measurement } from "../contracts/index.ts";
 import { measure, type SimulatedStation } from "./simulated-line.ts";
 import type { MeasurementSource } from "./stream-station.ts";
 
+/** The first measurements of each characteristic come at least this fast, so that the charts have their limits within seconds. */
+const warmUp = { count: 150, perSecond: 20 };
+
 /** Options of {@link Gauge}. */
 export interface GaugeOptions {
   readonly seed: number;
   readonly station: SimulatedStation;
-  /** Time from one measurement to the next, in milliseconds. */
-  readonly intervalMs: number;
+  /** Measurements per second and characteristic. */
+  readonly perSecond: number;
 }
 
 /**
@@ -28,7 +31,10 @@ export class Gauge implements MeasurementSource {
   async take(index: number, signal: AbortSignal): Promise<Measurement> {
     const measured = this.#kept.get(index);
     if (measured !== undefined) return measured;
-    const { seed, station, intervalMs } = this.#options;
+    const { seed, station, perSecond } = this.#options;
+    const { length } = station.characteristics;
+    const rate = index <= warmUp.count * length ? Math.max(perSecond, warmUp.perSecond) : perSecond;
+    const intervalMs = 1000 / (rate * length);
     const nowMs = performance.now();
     // One interval after the last one. Intervals in which no value was taken are not made up for.
     this.#nextAtMs = Math.max(this.#nextAtMs + intervalMs, nowMs - intervalMs);

@@ -64,7 +64,7 @@ async function run(
 function simulated(station: SimulatedStation, seed: number, measurementsPerSecond: number): StationFeed {
   const characteristics = station.characteristics.map(({ characteristic }) => characteristic);
   return {
-    source: new Gauge({ seed, station, intervalMs: 1000 / (measurementsPerSecond * characteristics.length) }),
+    source: new Gauge({ seed, station, perSecond: measurementsPerSecond }),
     progress: { station: station.name, characteristics, measured: 0, acknowledged: 0, resumed: 0, finished: false },
     // All measurements before the last one of a characteristic are recorded. So nothing is missing up to the lowest of these last ones.
     recorded: (sources) =>

@@ -1,10 +1,17 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
+import { addMeasurement, emptyChart } from "../charts/chart.ts";
 import { readControlPlan } from "../control-plan.ts";
 import { mean, standardDeviation } from "../statistics/summary.ts";
 import { normalAt } from "./random.ts";
-import { displacement, measure, type SimulatedCharacteristic, stationsOf } from "./simulated-line.ts";
+import {
+  defaultMeasurementsPerSecond,
+  displacement,
+  measure,
+  type SimulatedCharacteristic,
+  stationsOf,
+} from "./simulated-line.ts";
 
 test("a station measures the same again after a restart, and something else with another seed", () => {
   const [station] = stationsOf(1);
@@ -39,4 +46,23 @@ test("the line's control plan has a row for all that any instance measures", () 
   const plan = readControlPlan(fileURLToPath(new URL("../../data/line.json", import.meta.url)));
   const measured = [1, 2, 3].flatMap(stationsOf).flatMap(({ characteristics }) => characteristics);
   for (const { characteristic } of measured) assert.ok(plan.has(characteristic), characteristic);
+});
+
+test("the line raises 2 to 10 alarms a minute, which a person can follow", () => {
+  const plan = readControlPlan(fileURLToPath(new URL("../../data/line.json", import.meta.url)));
+  const minutes = 30;
+  for (const seed of [1, 2, 3]) {
+    const charts = new Map([...plan].map(([name, row]) => [name, { row, state: emptyChart() }]));
+    let alarms = 0;
+    for (const station of [1, 2].flatMap(stationsOf)) {
+      const count = minutes * 60 * defaultMeasurementsPerSecond * station.characteristics.length;
+      for (let sequence = 1; sequence <= count; sequence++) {
+        const { characteristic, value } = measure(seed, station, sequence);
+        const { row, state } = charts.get(characteristic) ?? assert.fail(characteristic);
+        const measurement = { station: station.name, sequence, value, time: new Date(0), verdict: "ok" } as const;
+        alarms += (addMeasurement(state, row, measurement) ?? []).filter(({ type }) => type === "alarm").length;
+      }
+    }
+    assert.ok(alarms >= 2 * minutes && alarms <= 10 * minutes, `${alarms} alarms with seed ${seed}`);
+  }
 });

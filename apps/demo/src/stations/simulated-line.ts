@@ -27,14 +27,17 @@ export interface SimulatedStation {
   readonly characteristics: readonly SimulatedCharacteristic[];
 }
 
+/** Measurements per second and characteristic, with the page. The line then raises alarms at a rate that a person can follow. */
+export const defaultMeasurementsPerSecond = 1;
+
 /* The simulated line. Means and sigmas fit the control plan in `data/line.json`. */
 const turning: readonly SimulatedCharacteristic[] = [
   {
     characteristic: "shaft diameter",
     mean: 25,
     sigma: 0.004,
-    disturbance: { type: "toolWear", sigmas: 1.2 },
-    period: 400,
+    disturbance: { type: "toolWear", sigmas: 0.6 },
+    period: 600,
   },
   {
     characteristic: "shaft roughness",
@@ -49,8 +52,8 @@ const boring: readonly SimulatedCharacteristic[] = [
     characteristic: "bore diameter",
     mean: 12,
     sigma: 0.006,
-    disturbance: { type: "shift", sigmas: 1.6, length: 24 },
-    period: 240,
+    disturbance: { type: "shift", sigmas: 1.6, length: 16 },
+    period: 420,
   },
 ];
 const filling: readonly SimulatedCharacteristic[] = [
@@ -58,8 +61,8 @@ const filling: readonly SimulatedCharacteristic[] = [
     characteristic: "fill volume",
     mean: 500,
     sigma: 1.2,
-    disturbance: { type: "shift", sigmas: -2.5, length: 12 },
-    period: 220,
+    disturbance: { type: "shift", sigmas: -2.5, length: 10 },
+    period: 240,
   },
 ];
 const moulding: readonly SimulatedCharacteristic[] = [
@@ -67,8 +70,8 @@ const moulding: readonly SimulatedCharacteristic[] = [
     characteristic: "wall thickness",
     mean: 2.4,
     sigma: 0.02,
-    disturbance: { type: "drift", sigmas: 2.4, length: 40 },
-    period: 300,
+    disturbance: { type: "drift", sigmas: 2.4, length: 30 },
+    period: 480,
   },
   {
     characteristic: "part weight",

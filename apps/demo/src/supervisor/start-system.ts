@@ -7,6 +7,7 @@ import { gossipRegistry, type GossipRegistry, type PipitClient } from "pipit";
 import type { ProcessInfo, ProcessKind } from "../contracts/index.ts";
 import { createAdminToken } from "../processes/admin-token.ts";
 import { connect } from "../processes/connect.ts";
+import { defaultMeasurementsPerSecond } from "../stations/simulated-line.ts";
 import { programNames, ProcessSupervisor } from "./process-supervisor.ts";
 import { serveSupervisor, supervisorId } from "./serve-supervisor.ts";
 
@@ -18,7 +19,7 @@ export interface SystemOptions {
   readonly counts: Readonly<Record<ProcessKind, number>>;
   /** Seed of the simulated measurements. Default 1. */
   readonly seed?: number | undefined;
-  /** Simulated measurements per second and characteristic. Default 5, slow enough to watch. */
+  /** Simulated measurements per second and characteristic. Default 1, slow enough to watch. */
   readonly measurementsPerSecond?: number | undefined;
   /** Called before each step of the start, with what it does. */
   readonly onStep?: ((step: string) => void) | undefined;
@@ -46,7 +47,7 @@ export interface System {
  * each other from there.
  */
 export async function startSystem(options: SystemOptions): Promise<System> {
-  const { planPath, seed = 1, measurementsPerSecond = 5, signal, onStep } = options;
+  const { planPath, seed = 1, measurementsPerSecond = defaultMeasurementsPerSecond, signal, onStep } = options;
   const dataDir = mkdtempSync(join(tmpdir(), "pipit-demo-"));
   const programs = join(dataDir, "programs");
   const registry = gossipRegistry({ id: supervisorId, cluster: "demo" });
