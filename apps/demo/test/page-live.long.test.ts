@@ -155,10 +155,23 @@ test("the page on real processes", { skip: noBrowser }, async (t) => {
   await t.test("when the gateway is killed, the page comes back by itself, and knows what it knew", async () => {
     await open(page, "charts");
     const before = await pointAfter(page, 0);
+    // Records whether a total ever falls.
+    await page.evaluate(`{
+      globalThis.fallen = [];
+      for (const element of document.querySelectorAll(":is(#kpi-failed, #kpi-calls, #kpi-measurements) strong")) {
+        const read = () => Number(element.textContent.replaceAll(",", ""));
+        let last = read();
+        new MutationObserver(() => {
+          if (read() < last) fallen.push(element.parentElement.id + " from " + last + " to " + read());
+          last = read();
+        }).observe(element, { childList: true });
+      }
+    }`);
     process.kill(gateway.pid as number, "SIGKILL");
     await page.waitForSelector('#link[data-state="lost"]');
     await page.waitForSelector('#link[data-state="live"]');
-    await pointAfter(page, before);
+    await pointAfter(page, await pointAfter(page, before));
+    assert.deepEqual(await page.evaluate("fallen"), []);
     await open(page, "overview");
     await page.waitForSelector("#sensors li >> text=/°C$/");
   });

@@ -8,6 +8,13 @@ interface Reading {
   readonly total: number;
 }
 
+/** What a {@link CounterFollower} needs to continue its total. */
+export interface SavedCounter {
+  readonly earlierLives: number;
+  readonly last: number;
+  readonly life?: number | undefined;
+}
+
 /**
  * Computes rates from a counter that is read from time to time, and that begins again at 0 when its process restarts. Reads no clock: times
  * are given in milliseconds.
@@ -15,9 +22,19 @@ interface Reading {
 export class CounterFollower {
   readonly #readings: Reading[] = [];
   /** Total of the process's earlier lives. */
-  #earlierLives = 0;
-  #last = 0;
+  #earlierLives: number;
+  #last: number;
   #life: number | undefined;
+
+  constructor({ earlierLives, last, life }: SavedCounter = { earlierLives: 0, last: 0 }) {
+    this.#earlierLives = earlierLives;
+    this.#last = last;
+    this.#life = life;
+  }
+
+  get saved(): SavedCounter {
+    return { earlierLives: this.#earlierLives, last: this.#last, life: this.#life };
+  }
 
   /** Adds a reading. `life` identifies the run of the process, for example by its process id. */
   read(nowMs: number, life: number, count: number): void {

@@ -1,6 +1,7 @@
 import type { Snapshot } from "pipit";
 import type { ProcessInfo, ProcessStats } from "../contracts/index.ts";
-import { CounterFollower } from "./counter-follower.ts";
+import type { CounterFile } from "./counter-file.ts";
+import type { CounterFollower } from "./counter-follower.ts";
 import type { Condition, Instance, RegistryState } from "./events.ts";
 
 type RegisteredInstance = Snapshot["instances"][number];
@@ -23,10 +24,8 @@ interface Row {
   readonly callsFailed: CounterFollower;
 }
 
-/** Sums over the calls that all processes made. */
-export interface CalledTotals {
-  readonly calls: number;
-  readonly failed: number;
+/** Rate and latency of the calls that all processes make. */
+export interface CallRates {
   readonly callsPerSecond: number;
   readonly p50Ms?: number | undefined;
   readonly p99Ms?: number | undefined;
@@ -35,6 +34,11 @@ export interface CalledTotals {
 /** Combines what the supervisor, gossip and each process say about the processes. Reads no clock and makes no calls. */
 export class InstanceTable {
   readonly #rows = new Map<string, Row>();
+  readonly #counters: CounterFile;
+
+  constructor(counters: CounterFile) {
+    this.#counters = counters;
+  }
 
   /** Sets the supervisor's list. */
   setProcesses(processes: readonly ProcessInfo[]): void {
@@ -104,13 +108,11 @@ export class InstanceTable {
     return rows.reduce((sum, { served }) => sum + served.leastPerSecond(nowMs), 0);
   }
 
-  called(nowMs: number): CalledTotals {
+  called(nowMs: number): CallRates {
     const rows = [...this.#rows.values()];
     // Latencies are those of the operators' calls, because operators represent people who wait.
     const user = rows.find((row) => kindOf(row) === "operators" && !isGone(row.info?.state))?.stats?.called;
     return {
-      calls: rows.reduce((sum, { called }) => sum + called.total, 0),
-      failed: rows.reduce((sum, { callsFailed }) => sum + callsFailed.total, 0),
       callsPerSecond: rows.reduce((sum, { called }) => sum + called.perSecond(nowMs), 0),
       p50Ms: user?.p50Ms,
       p99Ms: user?.p99Ms,
@@ -120,8 +122,13 @@ export class InstanceTable {
   #row(id: string): Row {
     let row = this.#rows.get(id);
     if (row === undefined) {
-      const follower = (): CounterFollower => new CounterFollower();
-      row = { id, served: follower(), failed: follower(), called: follower(), callsFailed: follower() };
+      row = {
+        id,
+        served: this.#counters.follower("served", id),
+        failed: this.#counters.follower("servedFailed", id),
+        called: this.#counters.follower("calls", id),
+        callsFailed: this.#counters.follower("callsFailed", id),
+      };
       this.#rows.set(id, row);
     }
     return row;

@@ -1,3 +1,4 @@
+import { join } from "node:path";
 import type { PageServer } from "nodes/page";
 import { followParent, notifyParent, stopWhenAsked } from "nodes/parent";
 import { readAdminToken } from "../processes/admin-token.ts";
@@ -19,8 +20,9 @@ try {
 }
 
 /** Joins the cluster as a client, and serves the page. */
-async function openPage({ seeds, port, adminTokenPath }: GatewaySettings): Promise<PageServer> {
-  const feed = pipitFeed({ seeds, adminToken: readAdminToken(adminTokenPath) });
+async function openPage({ seeds, port, adminTokenPath, dataDir }: GatewaySettings): Promise<PageServer> {
+  const countersPath = join(dataDir, "counters.json");
+  const feed = pipitFeed({ seeds, adminToken: readAdminToken(adminTokenPath), countersPath });
   try {
     return await servePage({ feed, port });
   } catch (error) {

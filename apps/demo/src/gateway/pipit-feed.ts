@@ -14,9 +14,9 @@ import { Process, Sensors, Stations, type Supervisor } from "../contracts/index.
 import { CallCounter } from "../processes/call-counter.ts";
 import { connect } from "../processes/connect.ts";
 import { countCalled } from "../processes/telemetry.ts";
-import type { Action, Fault } from "./contract.ts";
+import type { Action } from "./contract.ts";
 import { performAction, describeAction, supervisorOf } from "./act.ts";
-import { CounterFollower } from "./counter-follower.ts";
+import { CounterFile } from "./counter-file.ts";
 import type { JournalEntry, LiveEvent } from "./events.ts";
 import type { Feed } from "./feed.ts";
 import { chartsOfGateway, followCharts, type Follower } from "./follow-charts.ts";
@@ -42,6 +42,8 @@ export interface PipitFeedOptions {
   readonly seeds: NonNullable<GossipRegistryOptions["seeds"]>;
   /** The secret for the instances' admin service. */
   readonly adminToken: string;
+  /** File in which the counters outlast a restart of the gateway. */
+  readonly countersPath: string;
 }
 
 /**
@@ -58,22 +60,24 @@ class PipitFeed implements Feed {
   readonly #supervisor: Client<typeof Supervisor>;
   readonly #adminToken: string;
   readonly #processClients = new ProcessClients();
-  readonly #table = new InstanceTable();
+  readonly #counters: CounterFile;
+  readonly #table: InstanceTable;
   readonly #stopping = new AbortController();
-  readonly #resumed = new Map<string, CounterFollower>();
   readonly #pendingRequests = new Set<string>();
   #emit: (event: LiveEvent) => void = () => {};
   #work: Promise<unknown> = Promise.resolve();
   #journalCount = 0;
-  #measurements = { measurements: 0, duplicates: 0 };
   /** The gateway's own calls, which are user calls too. */
   readonly #called = new CallCounter();
   #failedBefore = 0;
-  #logged = { failed: 0, atMs: 0 };
+  #logged: { failed: number; atMs: number };
   #membersBefore = "";
   #tour: TourRun | undefined;
 
-  constructor({ seeds, adminToken }: PipitFeedOptions) {
+  constructor({ seeds, adminToken, countersPath }: PipitFeedOptions) {
+    this.#counters = new CounterFile(countersPath);
+    this.#table = new InstanceTable(this.#counters);
+    this.#logged = { failed: this.#counters.total("callsFailed"), atMs: 0 };
     this.#adminToken = adminToken;
     this.#registry = gossipRegistry({
       id: "gateway",
@@ -182,34 +186,44 @@ class PipitFeed implements Feed {
   /** Requests the number of recorded measurements, and how often stations restarted their stream. */
   async #updateTotals(signal: AbortSignal): Promise<void> {
     const { sources } = await chartsOfGateway(this.#client).sources({}, { signal });
-    this.#measurements = {
-      measurements: sources.reduce((sum, { recorded }) => sum + recorded, 0),
-      duplicates: sources.reduce((sum, { duplicates }) => sum + duplicates, 0),
-    };
+    const recorded = sources.reduce((sum, source) => sum + source.recorded, 0);
+    const duplicates = sources.reduce((sum, source) => sum + source.duplicates, 0);
+    // The charts store these two counts, so they never begin again.
+    this.#counters.follower("measurements", "charts").read(Date.now(), 0, recorded);
+    this.#counters.follower("duplicates", "charts").read(Date.now(), 0, duplicates);
     for (const { id, service, address } of this.#table.addresses()) {
-      if (service !== "stations") continue;
+      const pid = this.#table.pid(id);
+      if (service !== "stations" || pid === 0) continue;
       const { stations } = await this.#processClients
         .at(address)
         .service(Stations)
         .progress({}, { signal, timeoutMs: sumMs });
-      const follower = this.#resumed.get(id) ?? new CounterFollower();
-      this.#resumed.set(id, follower);
       const resumed = stations.reduce((sum, station) => sum + station.resumed, 0);
-      follower.read(Date.now(), this.#table.pid(id), resumed);
+      this.#counters.follower("resumed", id).read(Date.now(), pid, resumed);
     }
   }
 
   #emitInstances(): void {
     const nowMs = Date.now();
     const instances = this.#table.instances(nowMs);
-    const called = this.#table.called(nowMs);
+    const counters = this.#counters;
     const own = this.#called.read(nowMs);
-    const failed = called.failed + own.failed;
-    const resumed = [...this.#resumed.values()].reduce((sum, { total }) => sum + total, 0);
+    counters.follower("calls", "gateway").read(nowMs, process.pid, own.total);
+    counters.follower("callsFailed", "gateway").read(nowMs, process.pid, own.failed);
+    // Saved before they are shown, so that the next gateway never shows less.
+    counters.save();
+    const failed = counters.total("callsFailed");
     this.#emit({ type: "instances", instances });
     this.#emit({
       type: "totals",
-      totals: { ...called, calls: called.calls + own.total, failed, ...this.#measurements, resumed },
+      totals: {
+        ...this.#table.called(nowMs),
+        calls: counters.total("calls"),
+        failed,
+        measurements: counters.total("measurements"),
+        duplicates: counters.total("duplicates"),
+        resumed: counters.total("resumed"),
+      },
     });
     const members = this.#registry.members().map(memberOf);
     const text = JSON.stringify(members);

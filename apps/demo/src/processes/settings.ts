@@ -27,6 +27,8 @@ export interface GatewaySettings {
   readonly seeds: readonly string[];
   /** File of the secret for the admin service. */
   readonly adminTokenPath: string;
+  /** Folder of the file with its counters. */
+  readonly dataDir: string;
   /** TCP port of the page on loopback; 0 chooses a free one. */
   readonly port: number;
 }

@@ -23,7 +23,7 @@ export interface GatewayProcess {
  * @throws Error that says why it cannot start, for example because the port is taken
  */
 export async function startGateway(
-  { seeds, supervisor, adminTokenPath }: Pick<System, "seeds" | "supervisor" | "adminTokenPath">,
+  { seeds, supervisor, adminTokenPath, dataDir }: System,
   port = 0,
 ): Promise<GatewayProcess> {
   let closing = false;
@@ -48,7 +48,7 @@ export async function startGateway(
     return url;
   }
 
-  const url = await start({ seeds, adminTokenPath, port });
+  const url = await start({ seeds, adminTokenPath, dataDir, port });
   return {
     url,
     lost,

@@ -36,6 +36,8 @@ export interface System {
   readonly seeds: readonly string[];
   /** File of the secret for the instances' admin service. */
   readonly adminTokenPath: string;
+  /** Folder of the databases. */
+  readonly dataDir: string;
   readonly registry: GossipRegistry;
   readonly client: PipitClient;
   /** Ends all processes in order and removes their databases. */
@@ -91,5 +93,5 @@ export async function startSystem(options: SystemOptions): Promise<System> {
     await close();
     throw error;
   }
-  return { supervisor, seeds, adminTokenPath, registry, client, close };
+  return { supervisor, seeds, adminTokenPath, dataDir, registry, client, close };
 }
