@@ -1,6 +1,7 @@
 import { gateway } from "./client.js";
 import { byId, h, setText } from "./dom.js";
 import { count, percent } from "./format.js";
+import { lookOf } from "./instance-buttons.js";
 import { showResult } from "./toast.js";
 
 /** @typedef {import("../src/gateway/events.ts").PageState} PageState */
@@ -16,10 +17,16 @@ const columns = {
 
 /** Starts a canary, sets its share, and compares it with the stable instances. @returns {(state: PageState) => void} */
 export function createCanary() {
-  let exists = false;
+  let isRunning = false;
+  let isStarting = false;
   const start = h("button", { type: "button", class: "primary", id: "start-canary" }, "Start a canary");
   start.addEventListener("click", () => {
-    if (!exists) showResult(gateway.startCanary({}), "Canary started");
+    if (isRunning || isStarting) return;
+    isStarting = true;
+    const call = gateway.startCanary({}).finally(() => {
+      isStarting = false;
+    });
+    showResult(call, "Canary started");
   });
   const shares = [0, 10, 50, 100].map((value) => {
     const onclick = () => showResult(gateway.setCanaryShare({ percent: value }), `${value} % go to the canary`);
@@ -49,9 +56,9 @@ export function createCanary() {
   );
 
   return ({ instances, canaryPercent }) => {
-    exists = instances.some(({ tag }) => tag !== undefined);
+    isRunning = instances.some((instance) => instance.tag !== undefined && lookOf(instance) !== "gone");
     note.hidden = !instances.some(({ tag, condition }) => tag !== undefined && condition === "failing");
-    start.setAttribute("aria-disabled", String(exists));
+    start.setAttribute("aria-disabled", String(isRunning || isStarting));
     for (const button of shares) button.setAttribute("aria-pressed", String(Number(button.value) === canaryPercent));
     for (const { tag, cells } of groups) {
       const own = instances.filter((instance) => instance.service === "inspection" && instance.tag === tag);

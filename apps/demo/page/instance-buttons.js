@@ -41,8 +41,23 @@ const faults = [
   { fault: "restart", label: "Restart", hint: "Starts it again under the same name", from: ["crashed", "stopped"] },
 ];
 
+/** @typedef {{ faults: readonly Fault[], reason: string }} Omission */
+
+/** @type {Omission} */
+const ofCallers = {
+  faults: ["slow", "fail", "offline"],
+  reason: "It only makes calls, so it has no Slow, Fail or Offline.",
+};
+
+/** The faults that would move no calls of a service, and so have no button. @type {Readonly<Record<string, Omission>>} */
+export const omitted = {
+  stations: ofCallers,
+  operators: ofCallers,
+  charts: { faults: ["slow"], reason: "It has no Slow: a chart stays with its owner, however slow that is." },
+};
+
 /**
- * The buttons that cause and end faults of an instance. All are always visible, in the same places; those that do not apply now are disabled.
+ * The buttons that cause and end faults of an instance. They stay in the same places; those that do not apply now are disabled.
  * They use `aria-disabled`, so that a button keeps the keyboard's focus when its own action disables it.
  *
  * @returns {{ element: HTMLElement, update: (instance: Instance) => void }}
@@ -71,6 +86,7 @@ export function instanceButtons() {
       for (const { button, actionFor } of buttons) {
         const { fault, label, hint, from } = actionFor(instance);
         setText(button, label);
+        button.hidden = omitted[instance.service]?.faults.includes(fault) ?? false;
         button.title = hint;
         button.dataset.fault = fault;
         button.setAttribute("aria-disabled", String(!from.includes(instance.condition)));

@@ -1,7 +1,7 @@
 import { gateway } from "./client.js";
 import { byId, h, keyedChildren, setText } from "./dom.js";
 import { count, countOf, milliseconds, percent, title } from "./format.js";
-import { conditionText, instanceButtons, lookOf } from "./instance-buttons.js";
+import { conditionText, instanceButtons, lookOf, omitted } from "./instance-buttons.js";
 import { showResult } from "./toast.js";
 
 /** @typedef {import("../src/gateway/events.ts").PageState} PageState */
@@ -145,7 +145,8 @@ function actionBar(pick) {
   const name = h("b", {}, "");
   const facts = h("small", {}, "");
   const buttons = instanceButtons();
-  byId("action-bar").append(h("div", {}, name, " ", facts), buttons.element);
+  const omission = h("p", { class: "hint" }, "");
+  byId("action-bar").append(h("div", {}, name, " ", facts), buttons.element, omission);
   return ({ instances }) => {
     const instance = instances.find(({ id }) => id === pick.selected);
     byId("action-bar").hidden = instance === undefined;
@@ -155,5 +156,6 @@ function actionBar(pick) {
     const latency = p50Ms === undefined ? "no recent calls" : `p50 ${milliseconds(p50Ms)} · p99 ${milliseconds(p99Ms)}`;
     setText(facts, `${latency} · ${countOf(failed, "error")}`);
     buttons.update(instance);
+    setText(omission, omitted[instance.service]?.reason ?? "");
   };
 }

@@ -131,8 +131,11 @@ test("the page on real processes", { skip: noBrowser }, async (t) => {
 
   await t.test("a canary gets no calls, then its 10 %, and the page shows its errors", async () => {
     const cell = (head: string): string => `[data-group="canary"] [data-head="${head}"]`;
-    await page.click("#start-canary");
+    await page.click('#canary button[value="10"]');
+    await page.waitForSelector('#toast >> text="Cannot route 10 % to the canary: no canary is running"');
+    await page.dblclick("#start-canary");
     await page.waitForSelector('.node.canary[data-look="well"]');
+    assert.equal(await page.locator(".node.canary").count(), 1);
     assert.equal(await page.textContent(cell("Share")), "0 %");
     await page.click('#canary button[value="10"]');
     await page.waitForSelector('#canary button[value="10"][aria-pressed="true"]');
@@ -146,6 +149,17 @@ test("the page on real processes", { skip: noBrowser }, async (t) => {
     await page.waitForSelector(`${cell("Errors")} >> text=/^[1-9]/`);
     await page.click('#canary button[value="0"]');
     await page.waitForSelector(`${cell("Calls/s")} >> text="0"`);
+  });
+
+  await t.test("a killed canary loses its share, and can be started again", async () => {
+    await page.click('#action-bar [data-fault="recover"]');
+    await page.click('#canary button[value="10"]');
+    await page.waitForSelector('#canary button[value="10"][aria-pressed="true"]');
+    await page.click('#action-bar [data-fault="kill"]');
+    await page.waitForSelector('#canary button[value="0"][aria-pressed="true"]');
+    await page.click('#start-canary[aria-disabled="false"]');
+    await page.waitForSelector('.node.canary[data-look="well"]');
+    assert.equal(await page.locator(".node.canary").count(), 1);
   });
 
   await t.test("the code on the page is the demo's source", () =>

@@ -35,8 +35,14 @@ export const Supervisor = service("demo.Supervisor", {
   drain: unary(byId, ProcessInfo, options),
   /** Starts it again under the same name, or thaws it. Replies when it listens. */
   revive: unary(byId, ProcessInfo, options),
-  /** Starts one more instance. Replies when it listens. */
-  add: unary(struct({ kind: ProcessKind, tag: optional(string) }), ProcessInfo),
-  /** Sets the percentage of operators who use the canary. It is stored here, so that it outlasts their restarts. */
-  setCanaryShare: unary(struct({ percent: uint }), struct({}), { idempotency: "idempotent" }),
+  /** Starts one more instance. Replies when it listens. There is at most one instance with a tag: if it exists, it is revived. */
+  add: unary(struct({ kind: ProcessKind, tag: optional(string) }), ProcessInfo, { errors }),
+  /**
+   * Sets the percentage of operators who use the canary. It is stored here, so that it outlasts their restarts. It falls to 0 when the
+   * canary ends.
+   */
+  setCanaryShare: unary(struct({ percent: uint }), struct({}), {
+    idempotency: "idempotent",
+    errors: { noCanary: struct({}) },
+  }),
 });

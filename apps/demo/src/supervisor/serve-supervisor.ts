@@ -25,17 +25,39 @@ export async function serveSupervisor(supervisor: ProcessSupervisor, registry: R
     }
   }
 
+  function hasCanary(): boolean {
+    return supervisor.list().some(({ tag, state }) => tag !== undefined && state !== "crashed" && state !== "stopped");
+  }
+
   let canaryPercent = 0;
+
+  /** A canary that starts again must not get the share of the one that ended. */
+  function resetShareWithoutCanary(): void {
+    if (!hasCanary()) canaryPercent = 0;
+  }
+
+  function revive(id: string): Promise<ProcessInfo> {
+    resetShareWithoutCanary();
+    return supervisor.revive(id);
+  }
+
   const server = createServer({ id: supervisorId, registry });
   server.handle(Supervisor, {
-    list: () => ({ processes: supervisor.list(), canaryPercent }),
+    list() {
+      resetShareWithoutCanary();
+      return { processes: supervisor.list(), canaryPercent };
+    },
     crash: (request, context) => act(request, context, (id) => supervisor.kill(id)),
     freeze: (request, context) => act(request, context, (id) => supervisor.freeze(id)),
     thaw: (request, context) => act(request, context, (id) => supervisor.thaw(id)),
     drain: (request, context) => act(request, context, (id) => supervisor.drain(id)),
-    revive: (request, context) => act(request, context, (id) => supervisor.revive(id)),
-    add: ({ kind, tag }) => supervisor.add(kind, tag),
-    setCanaryShare({ percent }) {
+    revive: (request, context) => act(request, context, revive),
+    add({ kind, tag }, context) {
+      const tagged = supervisor.list().find((info) => tag !== undefined && info.kind === kind && info.tag === tag);
+      return tagged === undefined ? supervisor.add(kind, tag) : act(tagged, context, revive);
+    },
+    setCanaryShare({ percent }, context) {
+      if (percent > 0 && !hasCanary()) throw context.error("noCanary", {});
       canaryPercent = percent;
       return {};
     },
