@@ -2,13 +2,25 @@ import { createCapability } from "./capability.js";
 import { createChartPair } from "./chart-pair.js";
 import { describe, lastValue, partsText } from "./chart-text.js";
 import { markedPoints } from "./client.js";
-import { createControlChart } from "./control-chart.js";
+import { createControlChart, visiblePoints } from "./control-chart.js";
 import { byId, h, keyedChildren, setText } from "./dom.js";
 import { clock, title } from "./format.js";
+import { chartLink, currentRoute, ticketLink } from "./route.js";
 
 /** @typedef {import("../src/gateway/events.ts").PageState} PageState */
 /** @typedef {import("../src/gateway/events.ts").Chart} Chart */
 /** @typedef {import("../src/gateway/events.ts").Alarm} Alarm */
+
+/**
+ * The chart that the user has picked, or else the first one.
+ *
+ * @param {PageState["charts"]} charts
+ * @param {{ characteristic: string | undefined }} pick
+ */
+export function pickedChart(charts, pick) {
+  const all = Object.values(charts);
+  return all.find(({ characteristic }) => characteristic === pick.characteristic) ?? all[0];
+}
 
 /**
  * Small charts of all characteristics, for the overview. A click opens the large one.
@@ -63,14 +75,18 @@ export function createMinis(open) {
  * One characteristic in full: both charts, its capability, and the rules that it has violated.
  *
  * @param {{ characteristic: string | undefined }} pick
- * @param {() => void} onPick
  * @returns {(state: PageState) => void}
  */
-export function createChartsView(pick, onPick) {
+export function createChartsView(pick) {
+  /** @type {Chart | undefined} */
+  let shown;
   const heading = h("h2", { id: "chart-title" }, "");
   const owner = h("p", { class: "hint" }, "");
   const readout = h("output", { class: "readout" }, "");
-  byId("big-chart").append(h("header", {}, heading, owner, readout));
+  const linkedTicket = h("a");
+  const linkedAlarm = h("span");
+  const linked = h("p", { id: "linked-alarm" }, linkedTicket, linkedAlarm);
+  byId("big-chart").append(h("header", {}, heading, owner, readout), linked);
   const showPair = createChartPair(byId("big-chart"), { location: 290, spread: 180 }, readout);
   const showCapability = createCapability(byId("capability"));
 
@@ -80,44 +96,69 @@ export function createChartsView(pick, onPick) {
     (chart) => {
       const { characteristic } = chart;
       const pressed = () => {
-        pick.characteristic = characteristic;
-        onPick();
+        location.replace(chartLink(characteristic));
       };
       const element = h("button", { type: "button", class: "chip", onclick: pressed }, title(characteristic));
       return {
         element,
-        update: () => element.setAttribute("aria-pressed", String(pick.characteristic === characteristic)),
+        update: () => element.setAttribute("aria-pressed", String(shown?.characteristic === characteristic)),
       };
     },
   );
-  const showAlarms = keyedChildren(
-    byId("alarms"),
-    (/** @type {Alarm} */ { id }) => id,
-    (alarm) => ({
-      element: h(
-        "li",
-        {},
-        h("span", { class: "rule", title: `Nelson rule ${alarm.rule}` }, String(alarm.rule)),
-        h(
-          "span",
-          {},
-          title(alarm.text),
-          h("small", {}, `${alarm.panel} · point ${alarm.point} · ${alarm.station} · ${clock(alarm.atMs)}`),
-        ),
-      ),
-      update() {},
-    }),
-  );
+  const showAlarms = keyedChildren(byId("alarms"), (/** @type {AlarmItem} */ { alarm }) => alarm.id, alarmItem);
 
-  return ({ charts, capability, alarms }) => {
-    pick.characteristic ??= Object.keys(charts)[0];
+  return ({ charts, capability, alarms, tickets }) => {
+    const chart = pickedChart(charts, pick);
+    shown = chart;
     showChips(Object.values(charts));
-    const chart = charts[pick.characteristic ?? ""];
     if (chart === undefined) return;
     setText(heading, title(chart.characteristic));
     setText(owner, `owned by ${chart.owner}, version ${chart.version}`);
     showPair(chart);
     showCapability(capability[chart.characteristic]);
-    showAlarms(alarms.filter(({ characteristic }) => characteristic === chart.characteristic).slice(0, 30));
+
+    const route = currentRoute();
+    const ticket = tickets.find(({ number }) => number === route.ticket);
+    linked.hidden = ticket === undefined;
+    if (ticket !== undefined) {
+      linkedTicket.href = ticketLink(ticket.number);
+      setText(linkedTicket, `Ticket #${ticket.number}`);
+      const hasLeft = ticket.point <= (chart.points.at(-1)?.number ?? 0) - visiblePoints;
+      setText(linkedAlarm, `, point ${ticket.point}: ${ticket.text}.${hasLeft ? " The chart has moved past it." : ""}`);
+    }
+    const numbers = new Map(tickets.map(({ alarmId, number }) => [alarmId, number]));
+    showAlarms(
+      alarms
+        .filter(({ characteristic }) => characteristic === chart.characteristic)
+        .map((alarm) => ({ alarm, ticket: numbers.get(alarm.id), isLinked: alarm.id === ticket?.alarmId })),
+    );
+  };
+}
+
+/** An alarm, with its ticket's number once that is known. @typedef {{ alarm: Alarm, ticket: number | undefined, isLinked: boolean }} AlarmItem */
+
+/** @param {AlarmItem} item */
+function alarmItem({ alarm }) {
+  const link = h("a");
+  const element = h(
+    "li",
+    {},
+    h("span", { class: "rule", title: `Nelson rule ${alarm.rule}` }, String(alarm.rule)),
+    h(
+      "span",
+      {},
+      title(alarm.text),
+      h("small", {}, `${alarm.panel} · point ${alarm.point} · ${alarm.station} · ${clock(alarm.atMs)}`),
+    ),
+    link,
+  );
+  return {
+    element,
+    update(/** @type {AlarmItem} */ { ticket, isLinked }) {
+      element.setAttribute("aria-current", String(isLinked));
+      if (ticket === undefined) return;
+      link.href = ticketLink(ticket);
+      setText(link, `Ticket #${ticket}`);
+    },
   };
 }

@@ -1,4 +1,5 @@
 import { createChartPair } from "./chart-pair.js";
+import { pickedChart } from "./charts-view.js";
 import { byId, h, keyedChildren, setText } from "./dom.js";
 import { title } from "./format.js";
 
@@ -8,16 +9,13 @@ import { title } from "./format.js";
  * The control chart beside the services. It names the instance that owns it, so that the user can kill that instance and watch.
  *
  * @param {{ characteristic: string | undefined }} pick shared with the view of the charts
- * @param {() => void} onPick
+ * @param {(characteristic: string) => void} onPick
  * @returns {(state: PageState) => void}
  */
 export function createLiveChart(pick, onPick) {
   const card = byId("live-chart");
   const select = /** @type {HTMLSelectElement} */ (byId("live-characteristic"));
-  select.addEventListener("change", () => {
-    pick.characteristic = select.value;
-    onPick();
-  });
+  select.addEventListener("change", () => onPick(select.value));
   const showOptions = keyedChildren(
     select,
     (/** @type {string} */ name) => name,
@@ -29,9 +27,8 @@ export function createLiveChart(pick, onPick) {
   card.append(h("footer", { class: "hint" }, readout, owner));
 
   return ({ charts }) => {
-    pick.characteristic ??= Object.keys(charts)[0];
     showOptions(Object.keys(charts));
-    const chart = charts[pick.characteristic ?? ""];
+    const chart = pickedChart(charts, pick);
     if (chart === undefined) return;
     // An assignment would disturb the list while it is open.
     if (select.value !== chart.characteristic) select.value = chart.characteristic;

@@ -1,5 +1,6 @@
 import { createCanary } from "./canary.js";
 import { createChartsView, createMinis } from "./charts-view.js";
+import { recall, remember } from "./choices.js";
 import { gateway } from "./client.js";
 import { createClusterView } from "./cluster-view.js";
 import { byId } from "./dom.js";
@@ -7,6 +8,7 @@ import { follow } from "./follow.js";
 import { createJournal } from "./journal.js";
 import { createKpis } from "./kpis.js";
 import { createLiveChart } from "./live-chart.js";
+import { chartLink, currentRoute } from "./route.js";
 import { createSensors } from "./sensors.js";
 import { createServicesMap } from "./services-map.js";
 import { emptyState, reduce } from "./state.js";
@@ -21,38 +23,52 @@ import { createTraffic } from "./traffic.js";
 /** What the user has selected. Only this page knows it, so it is not in the state. */
 const pick = {
   /** @type {string | undefined} */ selected: undefined,
-  /** @type {string | undefined} */ characteristic: undefined,
+  /** @type {string | undefined} */ characteristic: recall("characteristic"),
 };
 
 let state = emptyState;
 let current = "overview";
 let isScheduled = false;
+/** Scrolls to a view that was just opened, once it is drawn. @type {(() => void) | undefined} */
+let scroll;
 
 const kpis = createKpis();
 /** @type {Readonly<Record<string, readonly ((state: PageState) => void)[]>>} */
 const views = {
   overview: [
     createServicesMap(pick, draw),
-    createLiveChart(pick, draw),
+    createLiveChart(pick, pickCharacteristic),
     createTour(),
     createCanary(),
     createSensors(),
     createTraffic(pick),
     createJournal(),
     createMinis((characteristic) => {
-      pick.characteristic = characteristic;
-      location.hash = "#charts";
+      location.hash = chartLink(characteristic);
     }),
   ],
-  charts: [createChartsView(pick, draw)],
+  charts: [createChartsView(pick)],
   cluster: [createClusterView()],
   tickets: [createTicketsView()],
 };
 
+/** @param {string} characteristic */
+function pickCharacteristic(characteristic) {
+  pick.characteristic = characteristic;
+  remember("characteristic", characteristic);
+  draw();
+}
+
 function showView() {
+  const { view, characteristic, ticket } = currentRoute();
+  if (characteristic !== undefined) pickCharacteristic(characteristic);
   // The skip link changes the fragment too, but not the view.
-  const fragment = location.hash.slice(1) || "overview";
-  if (Object.hasOwn(views, fragment)) current = fragment;
+  if (Object.hasOwn(views, view) && view !== current) {
+    current = view;
+    // On a phone, the totals would fill the screen in place of what a link points to.
+    const isLink = characteristic !== undefined || ticket !== undefined;
+    scroll = isLink ? () => byId(`view-${view}`).scrollIntoView() : () => scrollTo(0, 0);
+  }
   for (const name of Object.keys(views)) byId(`view-${name}`).hidden = name !== current;
   // The introduction is above the totals, which all views share, so it is not inside its view.
   byId("intro").hidden = current !== "overview";
@@ -71,6 +87,8 @@ function draw() {
     isScheduled = false;
     kpis(state);
     for (const update of views[current] ?? []) update(state);
+    scroll?.();
+    scroll = undefined;
   });
 }
 

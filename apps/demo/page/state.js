@@ -130,7 +130,7 @@ function withinPoints(marks, points) {
 }
 
 /**
- * Adds or replaces tickets, newest first. If there are too many, closed ones are dropped first.
+ * Adds or replaces tickets, newest first. If there are too many, those that were closed longest ago are dropped first, and assigned ones last.
  *
  * @type {(known: PageState["tickets"], changed: PageState["tickets"]) => PageState["tickets"]}
  */
@@ -139,7 +139,9 @@ function mergeTickets(known, changed) {
   for (const ticket of changed) byNumber.set(ticket.number, ticket);
   const all = [...byNumber.values()].sort((a, b) => b.number - a.number);
   if (all.length <= maxTickets) return all;
-  const pending = all.filter(({ state }) => state !== "closed").slice(0, maxTickets);
-  const closed = all.filter(({ state }) => state === "closed").slice(0, maxTickets - pending.length);
-  return [...pending, ...closed].sort((a, b) => b.number - a.number);
+  const inState = (/** @type {string} */ wanted) => all.filter(({ state }) => state === wanted);
+  const closed = inState("closed").sort((a, b) => (b.closedAtMs ?? 0) - (a.closedAtMs ?? 0));
+  return [...inState("assigned"), ...inState("open"), ...closed]
+    .slice(0, maxTickets)
+    .sort((a, b) => b.number - a.number);
 }

@@ -1,45 +1,62 @@
+import { recall, remember } from "./choices.js";
 import { gateway } from "./client.js";
+import { createCloseDialog } from "./close-dialog.js";
 import { byId, h, keyedChildren, setText } from "./dom.js";
-import { clock, count, title } from "./format.js";
-import { showResult } from "./toast.js";
+import { count, countOf } from "./format.js";
+import { currentRoute } from "./route.js";
+import { ticketRow } from "./ticket-row.js";
 
 /** @typedef {import("../src/gateway/events.ts").PageState} PageState */
 /** @typedef {import("../src/gateway/events.ts").Ticket} Ticket */
 
-/** Most tickets in the table. */
-const maxRows = 100;
-
 const heads = ["Ticket", "Opened", "Description", "State", "Actions"];
 
-/** @typedef {"pending" | "open" | "assigned" | "closed"} Filter */
-/** @type {readonly { id: Filter, label: string }[]} */
+/** @typedef {{ id: string, label: string, states: readonly Ticket["state"][], onlyMine?: true }} Filter */
+/** @type {readonly [Filter, ...Filter[]]} */
 const filters = [
-  { id: "pending", label: "Pending" },
-  { id: "open", label: "Open" },
-  { id: "assigned", label: "Assigned" },
-  { id: "closed", label: "Closed" },
+  { id: "pending", label: "Pending", states: ["open", "assigned"] },
+  { id: "open", label: "Open", states: ["open"] },
+  { id: "mine", label: "Mine", states: ["assigned"], onlyMine: true },
+  { id: "closed", label: "Closed", states: ["closed"] },
 ];
 
-/** Shows the non-conformance tickets, with their assignees and resolutions. @returns {(state: PageState) => void} */
+/**
+ * Shows the non-conformance tickets. Rows are added and removed only when the user asks for it, since a button must not move just before
+ * it is pressed, and a finger gives no warning. The rows themselves stay up to date.
+ *
+ * @returns {(state: PageState) => void}
+ */
 export function createTicketsView() {
-  /** @type {Filter} */
-  let filter = "pending";
+  let filter = filters.find(({ id }) => id === recall("ticket-filter")) ?? filters[0];
   /** @type {PageState | undefined} */
   let last;
-  /** @type {readonly Ticket[]} */
+  /** Empty to have the next drawing fill it. @type {readonly Ticket[]} */
   let shown = [];
-  /** @type {Filter} */
-  let shownFilter = filter;
-  const you = rememberedName();
 
-  const segments = filters.map(({ id, label }) => {
+  /** @type {HTMLInputElement} */
+  const search = byId("ticket-search");
+  /** @type {HTMLInputElement} */
+  const name = byId("assignee");
+  const you = () => name.value.trim() || "Operator";
+  name.value = recall("assignee") ?? "Ada";
+  name.addEventListener("input", () => {
+    remember("assignee", name.value);
+    refresh();
+  });
+  search.addEventListener("input", leaveLink);
+  byId("ticket-all").addEventListener("click", leaveLink);
+  byId("ticket-refresh").addEventListener("click", refresh);
+  addEventListener("hashchange", refresh);
+
+  const segments = filters.map((each) => {
     const number = h("small", {}, "");
-    const element = h("button", { type: "button", "data-filter": id }, `${label} `, number);
+    const element = h("button", { type: "button", "data-filter": each.id }, `${each.label} `, number);
     element.addEventListener("click", () => {
-      filter = id;
-      if (last !== undefined) show(last);
+      filter = each;
+      remember("ticket-filter", each.id);
+      leaveLink();
     });
-    return { id, number, element };
+    return { each, number, element };
   });
   byId("ticket-filter").append(...segments.map(({ element }) => element));
 
@@ -54,115 +71,69 @@ export function createTicketsView() {
     ),
     none,
   );
-  byId("close-cancel").addEventListener("click", () =>
-    /** @type {HTMLDialogElement} */ (byId("close-dialog")).close("cancel"),
+  const askResolution = createCloseDialog((ticket, resolution) =>
+    gateway.closeTicket({ ticket, assignee: you(), resolution }),
   );
   const showRows = keyedChildren(
     body,
     (/** @type {Ticket} */ { number }) => String(number),
-    (ticket) => ticketRow(ticket, you),
+    (ticket) => ticketRow(ticket, you, askResolution),
   );
+
+  function refresh() {
+    shown = [];
+    if (last !== undefined) show(last);
+  }
+
+  /** Shows the list in place of the one ticket that a link points to. */
+  function leaveLink() {
+    if (currentRoute().ticket !== undefined) location.hash = "#tickets";
+    refresh();
+  }
+
+  /** The tickets of a filter that the page has, and how many the service has. @param {PageState} state @param {Filter} of */
+  function select({ tickets, ticketCounts }, { states, onlyMine }) {
+    const known = tickets.filter(({ state, assignee }) => states.includes(state) && (!onlyMine || assignee === you()));
+    return { known, total: onlyMine ? known.length : states.reduce((sum, state) => sum + ticketCounts[state], 0) };
+  }
 
   /** @param {PageState} state */
   function show(state) {
     last = state;
-    const { open, assigned, closed } = state.ticketCounts;
-    const counts = { pending: open + assigned, open, assigned, closed };
-    for (const { id, number, element } of segments) {
-      setText(number, count(counts[id]));
-      element.setAttribute("aria-pressed", String(filter === id));
+    const linked = currentRoute().ticket;
+    for (const { each, number, element } of segments) {
+      setText(number, count(select(state, each).total));
+      element.setAttribute("aria-pressed", String(linked === undefined && filter === each));
     }
-    const wanted = state.tickets.filter((ticket) =>
-      filter === "pending" ? ticket.state !== "closed" : ticket.state === filter,
-    );
-    // While the pointer or the focus is in the table, no rows are added or removed: a button must not move just before it is clicked.
-    const isFrozen = shown.length > 0 && shownFilter === filter && body.matches(":hover, :focus-within");
+    const { known, total } = select(state, filter);
+    const wanted =
+      linked === undefined
+        ? known.filter((ticket) => matches(ticket, search.value))
+        : state.tickets.filter(({ number }) => number === linked);
     const byNumber = new Map(state.tickets.map((ticket) => [ticket.number, ticket]));
-    shown = isFrozen ? shown.map((ticket) => byNumber.get(ticket.number) ?? ticket) : wanted.slice(0, maxRows);
-    shownFilter = filter;
+    shown = shown.length === 0 ? wanted : shown.map((ticket) => byNumber.get(ticket.number) ?? ticket);
     showRows(shown);
     none.hidden = shown.length > 0;
+
+    const numbers = new Set(shown.map(({ number }) => number));
+    const added = wanted.filter(({ number }) => !numbers.has(number)).length;
+    const status = `Showing ${count(wanted.length - added)} of ${countOf(total, "ticket")}`;
+    setText(byId("ticket-status"), linked === undefined ? status : `Showing only ticket #${linked}`);
+    setText(byId("ticket-refresh"), added === 0 ? "Refresh" : `Show ${count(added)} new`);
+    byId("ticket-refresh").hidden = linked !== undefined;
+    byId("ticket-all").hidden = linked === undefined;
   }
   return show;
 }
 
 /**
+ * A number finds that ticket. Other text is looked for in the characteristic, station, description and assignee.
+ *
  * @param {Ticket} ticket
- * @param {HTMLInputElement} you
+ * @param {string} search
  */
-function ticketRow({ number, openedAtMs, characteristic, station, rule, text }, you) {
-  const state = h("td", { "data-head": "State" }, "");
-  const assign = h("button", { type: "button", class: "small" }, "Assign to me");
-  const close = h("button", { type: "button", class: "small" }, "Close…");
-  assign.addEventListener("click", () => {
-    const assignee = you.value.trim() || "Operator";
-    showResult(gateway.assignTicket({ ticket: number, assignee }), `Ticket ${number} assigned to ${assignee}`);
-  });
-  close.addEventListener("click", () => askResolution(number, element));
-  const element = h(
-    "tr",
-    { "data-ticket": number },
-    h("th", { scope: "row" }, `#${number}`),
-    h("td", { "data-head": "Opened" }, clock(openedAtMs)),
-    h(
-      "td",
-      { "data-head": "Description" },
-      h("span", { class: "rule", title: `Nelson rule ${rule}` }, String(rule)),
-      h("span", {}, h("b", {}, title(characteristic)), ` ${text}`, h("small", {}, station)),
-    ),
-    state,
-    h("td", { "data-head": "Actions" }, h("div", { class: "buttons" }, assign, close)),
-  );
-  return {
-    element,
-    update(/** @type {Ticket} */ ticket) {
-      element.dataset.state = ticket.state;
-      const who = ticket.assignee === undefined ? "" : ` · ${ticket.assignee}`;
-      setText(state, `${ticket.state}${who}${ticket.resolution === undefined ? "" : ` · ${ticket.resolution}`}`);
-      assign.hidden = close.hidden = ticket.state === "closed";
-    },
-  };
-}
-
-/**
- * @param {number} ticket
- * @param {Element} row
- */
-function askResolution(ticket, row) {
-  /** @type {HTMLDialogElement} */
-  const dialog = byId("close-dialog");
-  /** @type {HTMLInputElement} */
-  const resolution = byId("resolution");
-  setText(byId("close-title"), `Close ticket #${ticket}`);
-  resolution.value = "";
-  dialog.returnValue = "cancel";
-  dialog.onclose = () => {
-    const text = resolution.value.trim();
-    if (dialog.returnValue !== "close" || text === "") return;
-    // The row of the closed ticket disappears with its button, so the focus moves to the next one.
-    const next = row.nextElementSibling?.querySelector("button") ?? document.querySelector("#ticket-filter button");
-    /** @type {HTMLElement | null} */ (next)?.focus();
-    showResult(gateway.closeTicket({ ticket, resolution: text }), `Ticket ${ticket} is closed`);
-  };
-  dialog.showModal();
-}
-
-/** The field for the user's name, filled with the last one. */
-function rememberedName() {
-  /** @type {HTMLInputElement} */
-  const field = byId("assignee");
-  const key = "pipit-assignee";
-  try {
-    field.value = localStorage.getItem(key) ?? "Ada";
-  } catch {
-    field.value = "Ada";
-  }
-  field.addEventListener("change", () => {
-    try {
-      localStorage.setItem(key, field.value);
-    } catch {
-      // without storage the name lasts until the page is loaded again
-    }
-  });
-  return field;
+function matches({ number, characteristic, station, text, assignee }, search) {
+  const wanted = search.trim().toLowerCase();
+  if (/^#?\d+$/.test(wanted)) return number === Number(wanted.replace("#", ""));
+  return [characteristic, station, text, assignee].some((field) => field?.toLowerCase().includes(wanted));
 }

@@ -60,14 +60,16 @@ test("the page on real processes", { skip: noBrowser }, async (t) => {
     await page.click(`${closed} button >> text="Close…"`);
     await page.fill("#resolution", "Gauge calibrated");
     await page.keyboard.press("Enter");
+    await page.waitForSelector("#close-dialog", { state: "hidden" });
     await page.click('[data-filter="closed"]');
+    await page.fill("#ticket-search", "Ursula");
     await page.waitForSelector(`${closed}:has-text("Gauge calibrated")`);
     await restart(page, "non-conformance-1");
 
     await open(page, "tickets");
     await page.waitForSelector(`${closed}:has-text("Gauge calibrated")`);
-    // The simulated operators may have closed it meanwhile, but nobody has forgotten whose it was.
-    await findTicket(page, `${mine}:has-text("Ursula")`);
+    await page.click('[data-filter="mine"]');
+    await page.waitForSelector(`${mine}:has-text("assigned · Ursula")`);
   });
 
   await t.test("the charts go on when the instance that keeps one is killed", async () => {
@@ -93,6 +95,17 @@ test("the page on real processes", { skip: noBrowser }, async (t) => {
       await page.waitForSelector(`tr[data-instance="inspection-2"][data-look="${look}"]`);
       await press(page, "inspection-2", undo);
       await page.waitForSelector('tr[data-instance="inspection-2"][data-look="well"]');
+    }
+  });
+
+  await t.test("an instance that was slow before it froze is not slow after Recover", async () => {
+    for (const [label, look] of [
+      ["Slow", "slow"],
+      ["Freeze", "frozen"],
+      ["Recover", "well"],
+    ] as const) {
+      await press(page, "inspection-2", label);
+      await page.waitForSelector(`tr[data-instance="inspection-2"][data-look="${look}"]`);
     }
   });
 
@@ -209,17 +222,6 @@ async function pointAfter(page: Page, point: number): Promise<number> {
 async function ticketRow(page: Page): Promise<string> {
   await page.click('[data-filter="open"]');
   return `tr[data-ticket="${await page.getAttribute("tr[data-ticket]", "data-ticket")}"]`;
-}
-
-/** Looks for a ticket among all that are not closed and all that are: it may go from the ones to the others at any moment. */
-async function findTicket(page: Page, row: string): Promise<void> {
-  for (const end = Date.now() + patienceMs; Date.now() < end; await page.waitForTimeout(100)) {
-    for (const filter of ["pending", "closed"]) {
-      await page.click(`[data-filter="${filter}"]`);
-      if ((await page.locator(row).count()) > 0) return;
-    }
-  }
-  assert.fail(`There is no ${row}`);
 }
 
 async function press(page: Page, instance: string, label: string): Promise<void> {

@@ -132,14 +132,14 @@ class Sample implements SampleFeed {
       case "setCanaryShare":
         throw new ActionError("The sample has no canary");
       case "assignTicket":
+      case "releaseTicket":
       case "closeTicket": {
         const ticket = this.#tickets.get(action.ticket);
         if (ticket === undefined) throw new ActionError(`There is no ticket ${action.ticket}`);
-        const changed: Ticket =
-          action.type === "closeTicket"
-            ? { ...ticket, state: "closed", resolution: action.resolution }
-            : { ...ticket, state: "assigned", assignee: action.assignee };
-        this.#setTicket(changed);
+        const { assignee } = action;
+        if (action.type === "assignTicket") this.#setTicket({ ...ticket, state: "assigned", assignee });
+        else if (action.type === "releaseTicket") this.#setTicket({ ...ticket, state: "open", assignee: undefined });
+        else this.#setTicket({ ...ticket, state: "closed", assignee, resolution: action.resolution });
         return;
       }
       case "playTour": {
@@ -226,9 +226,9 @@ class Sample implements SampleFeed {
         const { characteristic } = chart;
         const atMs = this.#nowMs;
         const id = `${characteristic}/location/${rule}/${point}`;
-        const about = { atMs, characteristic, station: "line 1", rule, text };
-        this.#emit({ type: "alarms", alarms: [{ id, ...about, panel: "location", point, value }] });
-        this.#setTicket({ ...about, number: this.#tickets.size + 1, openedAtMs: atMs, state: "open" });
+        const about = { atMs, characteristic, station: "line 1", rule, text, point };
+        this.#emit({ type: "alarms", alarms: [{ id, ...about, panel: "location", value }] });
+        this.#setTicket({ ...about, alarmId: id, number: this.#tickets.size + 1, openedAtMs: atMs, state: "open" });
       }
     }
   }

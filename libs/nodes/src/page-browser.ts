@@ -40,11 +40,20 @@ export interface OpenPage {
 export async function openPage(
   t: TestContext,
   url: string,
-  options: { readonly width?: number; readonly scheme?: "light" | "dark"; readonly ready?: string } = {},
+  options: {
+    readonly width?: number;
+    readonly scheme?: "light" | "dark";
+    readonly ready?: string;
+    readonly touch?: boolean;
+  } = {},
 ): Promise<OpenPage> {
-  const { width = 1280, scheme = "light", ready = "body[data-ready]" } = options;
+  const { width = 1280, scheme = "light", ready = "body[data-ready]", touch = false } = options;
   browser ??= chromium.launch({ executablePath, args: flags });
-  const context = await (await browser).newContext({ viewport: { width, height: 900 }, colorScheme: scheme });
+  const context = await (await browser).newContext({
+    viewport: { width, height: 900 },
+    colorScheme: scheme,
+    hasTouch: touch,
+  });
   t.after(() => context.close());
   const page = await context.newPage();
   const complaints: string[] = [];

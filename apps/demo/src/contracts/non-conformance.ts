@@ -23,6 +23,7 @@ export type Ticket = Infer<typeof Ticket>;
 
 const notFound = struct({ number: uint });
 const alreadyClosed = struct({ number: uint });
+const assignedToOther = struct({ number: uint, assignee: string });
 
 /**
  * Tickets, one per alarm. All changes are `once` calls. Their replies are stored in the transaction of the change, in a database that all
@@ -31,14 +32,21 @@ const alreadyClosed = struct({ number: uint });
 export const NonConformance = service("demo.NonConformance", {
   /** Opens the ticket of an alarm, or returns the one that exists. */
   open: unary(struct({ alarm: Alarm }), Ticket, { idempotency: "once" }),
+  /** Assigns an open ticket. A ticket stays with its assignee until it is released or closed. */
   assign: unary(struct({ number: uint, assignee: string }), Ticket, {
     idempotency: "once",
-    errors: { notFound, alreadyClosed },
+    errors: { notFound, alreadyClosed, assignedToOther },
+  }),
+  /** Makes a ticket of `assignee` open again. */
+  release: unary(struct({ number: uint, assignee: string }), Ticket, {
+    idempotency: "once",
+    errors: { notFound, alreadyClosed, assignedToOther },
   }),
   close: unary(struct({ number: uint, resolution: string }), Ticket, {
     idempotency: "once",
     errors: { notFound, alreadyClosed },
   }),
+  get: unary(struct({ number: uint }), Ticket, { idempotency: "safe", errors: { notFound } }),
   /** The latest tickets first; `limit` defaults to 50, at most 500. */
   list: unary(
     struct({ state: optional(TicketState), limit: optional(uint) }),

@@ -30,12 +30,14 @@ export const Gateway = service("demo.Gateway", {
   ...faults,
   /** Starts one more instance of a service. */
   add: unary(struct({ service: string }), Done, actionOptions),
-  /** Starts an instance of the inspection with the tag `canary`. */
+  /** Starts an instance of the inspection with the tag `canary`, or restarts the one that has ended. */
   startCanary: unary(struct({}), Done, actionOptions),
   /** Sets the percentage of operators whose calls go to the canary. */
   setCanaryShare: unary(struct({ percent: uint }), Done, actionOptions),
   assignTicket: unary(struct({ ticket: int, assignee: string }), Done, actionOptions),
-  closeTicket: unary(struct({ ticket: int, resolution: string }), Done, actionOptions),
+  releaseTicket: unary(struct({ ticket: int, assignee: string }), Done, actionOptions),
+  /** Closes a ticket in the name of `assignee`. It must be open, or assigned to that person. */
+  closeTicket: unary(struct({ ticket: int, assignee: string, resolution: string }), Done, actionOptions),
   /** `instance` is the one that is killed. Default: the tour chooses one. */
   playTour: unary(struct({ instance: optional(string) }), Done, actionOptions),
 });

@@ -96,7 +96,11 @@ export interface Alarm extends Mark {
 /** A non-conformance: one per alarm. */
 export interface Ticket {
   readonly number: number;
+  /** The `id` of its alarm, and the number of that alarm's point. */
+  readonly alarmId: string;
+  readonly point: number;
   readonly openedAtMs: number;
+  readonly closedAtMs?: number | undefined;
   readonly characteristic: string;
   readonly station: string;
   readonly rule: number;

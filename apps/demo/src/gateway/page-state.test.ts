@@ -22,7 +22,8 @@ function alarm(point: number): Alarm {
 }
 
 function ticket(number: number, state: Ticket["state"]): Ticket {
-  return { number, state, openedAtMs: 0, characteristic: "bore", station: "one", rule: 1, text: "" };
+  const { id: alarmId, point } = alarm(number);
+  return { number, state, alarmId, point, openedAtMs: 0, characteristic: "bore", station: "one", rule: 1, text: "" };
 }
 
 function after(...events: readonly LiveEvent[]): PageState {
@@ -83,6 +84,16 @@ test("a changed ticket is replaced in its place, and of too many the closed ones
   const { tickets } = after({ type: "tickets", tickets: many });
   assert.equal(tickets.length, 400);
   assert.equal(tickets.filter(({ state }) => state === "open").length, 250);
+});
+
+test("of too many tickets, an old one that is assigned or was just closed is kept", () => {
+  const newer = (state: Ticket["state"]): Ticket[] => Array.from({ length: 500 }, (_, i) => ticket(i + 2, state));
+  for (const tickets of [
+    [ticket(1, "assigned"), ...newer("open")],
+    [{ ...ticket(1, "closed"), closedAtMs: 1 }, ...newer("closed")],
+  ]) {
+    assert.equal(after({ type: "tickets", tickets }).tickets.at(-1)?.number, 1);
+  }
 });
 
 test("unknown events, and points of an unknown chart, change nothing", () => {

@@ -115,7 +115,6 @@ class PipitFeed implements Feed {
 
   async perform(action: Action): Promise<void> {
     if (action.type === "playTour") return this.#playTour(action.instance);
-    this.#addToJournal("you", describeAction(action));
     const context = {
       client: this.#client,
       adminToken: this.#adminToken,
@@ -125,8 +124,15 @@ class PipitFeed implements Feed {
       },
       conditionOf: (id: string) => this.#table.instances(Date.now()).find((one) => one.id === id)?.condition,
     };
-    await performAction(context, action);
-    await this.#askSupervisor();
+    try {
+      await performAction(context, action);
+    } catch (error) {
+      this.#addToJournal("problem", (error as Error).message);
+      throw error;
+    }
+    this.#addToJournal("you", describeAction(action));
+    // The action is done, even if this fails. The next poll then gets the new state.
+    await this.#askSupervisor().catch(() => {});
   }
 
   async close(): Promise<void> {
@@ -262,16 +268,8 @@ class PipitFeed implements Feed {
     if (run === this.#tour) return;
     this.#tour = { ...run, pendingFault: undefined };
     this.#emit({ type: "tour", tour: run.tour });
-    if (run.pendingFault !== undefined) void this.#applyPendingFault(run.pendingFault);
-  }
-
-  async #applyPendingFault(fault: { readonly type: Fault; readonly instance: string }): Promise<void> {
-    try {
-      await this.perform(fault);
-    } catch (error) {
-      // The tour notices by itself that the fault did not happen.
-      this.#addToJournal("problem", (error as Error).message);
-    }
+    // A refusal is in the journal, and the tour notices by itself that the fault did not happen.
+    if (run.pendingFault !== undefined) this.perform(run.pendingFault).catch(() => {});
   }
 
   #addToJournal(kind: JournalEntry["kind"], text: string): void {

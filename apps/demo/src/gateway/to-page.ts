@@ -44,10 +44,14 @@ export function capabilityOf(capability: contracts.Capability): Capability {
 }
 
 export function ticketOf(ticket: contracts.Ticket): Ticket {
-  const { number, openedAt, characteristic, station, rule, description, state, assignee, resolution } = ticket;
+  const { number, alarmId, openedAt, characteristic, station, rule, description, state, assignee, resolution } = ticket;
   return {
     number,
+    alarmId,
+    // An alarm's id ends with its point, as in `point-7`.
+    point: Number(alarmId.slice(alarmId.lastIndexOf("-") + 1)),
     openedAtMs: openedAt.getTime(),
+    closedAtMs: ticket.closedAt?.getTime(),
     characteristic,
     station,
     rule,

@@ -1,4 +1,4 @@
-import { type Implementation, RpcError } from "pipit";
+import { type Context, type Implementation, RpcError } from "pipit";
 import type { NonConformance, Ticket } from "../contracts/index.ts";
 import type { TicketStore } from "./ticket-store.ts";
 import { UnitOfWork } from "./unit-of-work.ts";
@@ -6,8 +6,21 @@ import { UnitOfWork } from "./unit-of-work.ts";
 const defaultListed = 50;
 const maxListed = 500;
 
+type AssignErrors = typeof NonConformance.methods.assign.errors;
+
 /** Handlers for tickets in a store. Several processes may have a store on the same database. */
 export function handleNonConformance(store: TicketStore, now: () => Date): Implementation<typeof NonConformance> {
+  /** Reads a ticket that is open, or assigned to `assignee`. Throws the declared error for any other. */
+  function ticketFor(number: number, assignee: string, context: Context<AssignErrors>): Ticket {
+    const ticket = store.get(number);
+    if (ticket === undefined) throw context.error("notFound", { number });
+    if (ticket.state === "closed") throw context.error("alreadyClosed", { number });
+    if (ticket.assignee !== undefined && ticket.assignee !== assignee) {
+      throw context.error("assignedToOther", { number, assignee: ticket.assignee });
+    }
+    return ticket;
+  }
+
   return {
     open({ alarm }, { transaction }) {
       // Stored replies expire after an hour, alarms do not. So this also checks whether the alarm has a ticket.
@@ -29,12 +42,18 @@ export function handleNonConformance(store: TicketStore, now: () => Date): Imple
     },
 
     assign({ number, assignee }, context) {
-      const ticket = store.get(number);
-      if (ticket === undefined) throw context.error("notFound", { number });
-      if (ticket.state === "closed") throw context.error("alreadyClosed", { number });
+      const ticket = ticketFor(number, assignee, context);
       const assigned: Ticket = { ...ticket, state: "assigned", assignee };
       unitOfWorkOf(context.transaction).add(() => assertUnchanged(store.replace(ticket, assigned)));
       return assigned;
+    },
+
+    release({ number, assignee }, context) {
+      const ticket = ticketFor(number, assignee, context);
+      const { assignee: _, ...unassigned } = ticket;
+      const released: Ticket = { ...unassigned, state: "open" };
+      unitOfWorkOf(context.transaction).add(() => assertUnchanged(store.replace(ticket, released)));
+      return released;
     },
 
     close({ number, resolution }, context) {
@@ -44,6 +63,12 @@ export function handleNonConformance(store: TicketStore, now: () => Date): Imple
       const closed: Ticket = { ...ticket, state: "closed", resolution, closedAt: now() };
       unitOfWorkOf(context.transaction).add(() => assertUnchanged(store.replace(ticket, closed)));
       return closed;
+    },
+
+    get({ number }, context) {
+      const ticket = store.get(number);
+      if (ticket === undefined) throw context.error("notFound", { number });
+      return ticket;
     },
 
     list: ({ state, limit = defaultListed }) => ({

@@ -1,7 +1,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { PipitClient } from "pipit";
-import { Inspection, NonConformance, Supervisor, type Ticket } from "../contracts/index.ts";
+import { Inspection, NonConformance, Supervisor } from "../contracts/index.ts";
 import { chartsOf } from "../processes/connect.ts";
+import { workOnTickets } from "./work-on-tickets.ts";
 
 /** Time between two parts that are checked, in milliseconds. */
 const lookupMs = 50;
@@ -12,22 +13,12 @@ const lookupMs = 50;
 const valuesOfPart = 10;
 /** Time between two requests for a chart's capability, in milliseconds. */
 const capabilityMs = 500;
-/**
- * Time between two rounds with the tickets, in milliseconds. Each round assigns one and closes one, twice as many as the line's alarms
- * open.
- */
+/** Time between two rounds with the tickets, in milliseconds. */
 const ticketMs = 500;
 /** Time between two reads of the canary's share, in milliseconds. */
 const settingsMs = 500;
-/** Tickets that stay open, and that stay assigned, for users of the page. */
-const keptOpen = 12;
-const keptAssigned = 6;
-/** Number of tickets that are listed, newest first. */
-const listedTickets = 500;
 /** Most pieces of work at a time. Beyond that no new ones begin. */
 const maxRunning = 100;
-
-const names = ["Ada", "Grace", "Walter", "Kaoru"];
 
 /**
  * Simulates operators, who check values, look at charts, and assign and close tickets. All calls are `safe` or `once`, so none may fail
@@ -52,7 +43,7 @@ export async function makeUserCalls(client: PipitClient, signal: AbortSignal): P
   await Promise.all([
     repeatEvery(lookupMs, lookPartUp),
     repeatEvery(capabilityMs, lookAtChart),
-    repeatEvery(ticketMs, workOnTicket),
+    repeatEvery(ticketMs, () => workOnTickets(tickets, signal)),
     repeatEvery(settingsMs, readCanaryShare),
   ]);
 
@@ -101,23 +92,6 @@ export async function makeUserCalls(client: PipitClient, signal: AbortSignal): P
     const { characteristic } = specifications[turn++ % specifications.length] ?? throwEmptyPlan();
     await charts.capability({ characteristic }, { signal, hashKey: characteristic });
   }
-
-  async function workOnTicket(): Promise<void> {
-    const [open, assigned] = await Promise.all(
-      (["open", "assigned"] as const).map((state) => tickets.list({ state, limit: listedTickets }, { signal })),
-    );
-    const toAssign = oldestBeyond(keptOpen, open?.tickets);
-    const toClose = oldestBeyond(keptAssigned, assigned?.tickets);
-    await Promise.all([
-      toAssign && tickets.assign({ number: toAssign, assignee: names[toAssign % names.length] ?? "Ada" }, { signal }),
-      toClose && tickets.close({ number: toClose, resolution: "Machine adjusted, parts sorted" }, { signal }),
-    ]);
-  }
-}
-
-/** Number of the oldest ticket; undefined if there are at most `left` tickets. */
-function oldestBeyond(left: number, tickets: readonly Ticket[] = []): number | undefined {
-  return tickets.length > left ? tickets.at(-1)?.number : undefined;
 }
 
 function throwEmptyPlan(): never {

@@ -1,0 +1,62 @@
+import { gateway } from "./client.js";
+import { h, setText } from "./dom.js";
+import { clock, title } from "./format.js";
+import { chartLink } from "./route.js";
+import { showResult } from "./toast.js";
+
+/** @typedef {import("../src/gateway/events.ts").Ticket} Ticket */
+
+/**
+ * A ticket's row. Its buttons stay in their places, and those that do not apply are disabled. They use `aria-disabled`, so that a button
+ * keeps the keyboard's focus when its own action disables it.
+ *
+ * @param {Ticket} ticket
+ * @param {() => string} you returns the user's name
+ * @param {(ticket: number) => void} askResolution
+ */
+export function ticketRow({ number, openedAtMs, characteristic, station, point, rule, text }, you, askResolution) {
+  const state = h("td", { "data-head": "State" }, "");
+  const assign = button("Assign to me", () =>
+    showResult(gateway.assignTicket({ ticket: number, assignee: you() }), `Ticket ${number} assigned to ${you()}`),
+  );
+  const release = button("Give back", () =>
+    showResult(gateway.releaseTicket({ ticket: number, assignee: you() }), `Ticket ${number} is open again`),
+  );
+  const close = button("Close…", () => askResolution(number));
+  const alarm = h("a", { href: chartLink(characteristic, number) }, `${title(characteristic)}, point ${point}`);
+  const element = h(
+    "tr",
+    { "data-ticket": number },
+    h("th", { scope: "row" }, `#${number}`),
+    h("td", { "data-head": "Opened" }, clock(openedAtMs)),
+    h(
+      "td",
+      { "data-head": "Description" },
+      h("span", { class: "rule", title: `Nelson rule ${rule}` }, String(rule)),
+      h("span", {}, alarm, ` ${text}`, h("small", {}, station)),
+    ),
+    state,
+    h("td", { "data-head": "Actions" }, h("div", { class: "buttons" }, assign, release, close)),
+  );
+  return {
+    element,
+    update(/** @type {Ticket} */ ticket) {
+      element.dataset.state = ticket.state;
+      setText(state, [ticket.state, ticket.assignee, ticket.resolution].filter(Boolean).join(" · "));
+      const isOpen = ticket.state === "open";
+      const isMine = ticket.state === "assigned" && ticket.assignee === you();
+      assign.setAttribute("aria-disabled", String(!isOpen));
+      release.setAttribute("aria-disabled", String(!isMine));
+      close.setAttribute("aria-disabled", String(!isOpen && !isMine));
+    },
+  };
+}
+
+/** @param {string} label @param {() => void} act */
+function button(label, act) {
+  const element = h("button", { type: "button", class: "small" }, label);
+  element.addEventListener("click", () => {
+    if (element.getAttribute("aria-disabled") !== "true") act();
+  });
+  return element;
+}
