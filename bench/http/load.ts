@@ -81,7 +81,7 @@ function bodyBytes(response: Buffer): number | undefined {
   if (start < 4) return undefined;
   const length = /\r\ncontent-length: *(\d+)/i.exec(response.toString("latin1", 0, start))?.[1];
   if (length !== undefined) return response.length - start < Number(length) ? undefined : response.length - start;
-  for (let [offset, total] = [start, 0]; ; ) {
+  for (let [offset, total] = [start, 0]; ;) {
     const lineEnd = response.indexOf("\r\n", offset);
     if (lineEnd < 0) return undefined;
     const size = Number.parseInt(response.toString("latin1", offset, lineEnd), 16);

@@ -49,7 +49,7 @@ export function parsed(text: string): string {
 
 function words(first: readonly string[], index: number, length: number): string {
   let text = first[index % first.length] as string;
-  for (let state = index; text.length < length; ) {
+  for (let state = index; text.length < length;) {
     state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0;
     text += ` ${ascii[(state >>> 16) % ascii.length]}`;
   }

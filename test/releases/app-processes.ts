@@ -38,7 +38,7 @@ export async function startAppProcess(
     bundle: true,
     format: "esm",
     platform: "node",
-    target: "node20",
+    target: "node26",
     packages: "external",
     alias: Object.fromEntries(alias) as Record<string, string>,
     logLevel: "error",

@@ -4,7 +4,7 @@ import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 import { entriesIn, packagesIn } from "./packages.ts";
 
-const common = { bundle: true, format: "esm", platform: "node", target: "node20", logLevel: "error" } as const;
+const common = { bundle: true, format: "esm", platform: "node", target: "node26", logLevel: "error" } as const;
 
 /** Builds the packages and the command of a repository into the `node_modules` of the folder `to`. */
 export async function buildPackages(repository: string, to: string): Promise<void> {

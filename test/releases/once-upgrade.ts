@@ -66,7 +66,7 @@ export async function loadEarlier(): Promise<Library> {
       bundle: true,
       format: "esm",
       platform: "node",
-      target: "node20",
+      target: "node26",
       outfile,
     });
     return (await import(pathToFileURL(outfile).href)) as Library;

@@ -21,7 +21,7 @@ export function serveSync(server: Server, table: Table): void {
   server.handle(Sync, {
     // #region changes
     async *changes({ from }, { signal }) {
-      for (let at = from; !signal.aborted; ) {
+      for (let at = from; !signal.aborted;) {
         const batch = table.changes(at);
         if (batch === undefined) {
           await changed.wait(idleMs, signal);

@@ -38,7 +38,7 @@ test("tables are equal after they got each other's writes, in any order and with
       if (between(random, 0, 2) > 0) tables[i]!.put(id, between(random, 0, 4) === 0 ? null : `${names[i]} ${step}`);
       else if (i !== j) pass(tables[i]!, names[i]!, tables[j]!);
     }
-    for (let passed = true; passed; ) {
+    for (let passed = true; passed;) {
       passed = false;
       for (const i of [0, 1, 2]) {
         for (const j of [0, 1, 2]) if (i !== j && pass(tables[i]!, names[i]!, tables[j]!)) passed = true;

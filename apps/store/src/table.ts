@@ -63,7 +63,7 @@ export class Table {
     const last = database.prepare("SELECT max(number) AS number FROM entry").get() as { number: number | null };
     this.#number = last.number ?? 0;
     this.#clock = 0;
-    const rows: Iterable<Row> = database.prepare(`SELECT ${columns} FROM entry ORDER BY time DESC`).iterate();
+    const rows = database.prepare(`SELECT ${columns} FROM entry ORDER BY time DESC`).iterate() as Iterable<Row>;
     for (const row of rows) {
       // A damaged time may be far in the future, where all that is written here would follow it.
       if (!isSound(row)) continue;
@@ -138,7 +138,7 @@ export class Table {
   /** Digest of a bucket, from the file's current contents. Damaged rows are missing in it, so that it differs where others have them. */
   digest(bucket: number): string {
     const hash = createHash("sha256");
-    const rows: Iterable<Row> = this.#statements.bucket.iterate(bucket);
+    const rows = this.#statements.bucket.iterate(bucket) as Iterable<Row>;
     for (const row of rows) if (isSound(row)) hash.update(row.sum);
     return hash.digest("base64url");
   }
@@ -174,10 +174,10 @@ export class Table {
 }
 
 /** As many rows as fit into a message, and at least one. */
-function firstRows(found: Iterable<Row>): Row[] {
+function firstRows(found: Iterable<object>): Row[] {
   const rows: Row[] = [];
   let length = 0;
-  for (const row of found) {
+  for (const row of found as Iterable<Row>) {
     length += row.id.length + (row.value?.length ?? 0);
     if (rows.length === batchRows || (rows.length > 0 && length > maxLength)) break;
     rows.push(row);

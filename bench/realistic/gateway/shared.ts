@@ -1,8 +1,9 @@
 /** What both gateways share: the request schema, OpenTelemetry's SDK, and counters of their work. */
 import { createInterface } from "node:readline";
 import { SpanKind } from "@opentelemetry/api";
-import { NodeTracerProvider, type SpanProcessor } from "@opentelemetry/sdk-trace-node";
+import { type SpanProcessor } from "@opentelemetry/sdk-trace";
 import { z } from "zod";
+import { startTracing } from "../../../tooling/tracing.ts";
 
 /** What a gateway has done. It prints these counters for each line that it reads. */
 export const counters = { serverSpans: 0, clientSpans: 0, interceptedCalls: 0, interceptedMs: 0 };
@@ -40,7 +41,7 @@ export function startTracing(): void {
     async forceFlush() {},
     async shutdown() {},
   };
-  new NodeTracerProvider({ spanProcessors: [counting] }).register();
+  startTracing({ spanProcessors: [counting] });
 }
 
 /** Prints the gateway's port, and from then on its counters on request. */

@@ -1,9 +1,8 @@
-import { createRequire } from "node:module";
-import type { DatabaseSync } from "@photostructure/sqlite";
+import { DatabaseSync } from "node:sqlite";
 import { RpcError } from "pipit";
 
-/** The part of SQLite that the stores use. `node:sqlite` and the package with the same API both have it. */
-export type Database = Pick<InstanceType<typeof DatabaseSync>, "exec" | "prepare" | "close">;
+/** The part of SQLite that the stores use. */
+export type Database = Pick<DatabaseSync, "exec" | "prepare" | "close">;
 
 /**
  * How long a statement waits for another process's transaction, in milliseconds. It blocks the event loop, so the time is short. A
@@ -11,27 +10,14 @@ export type Database = Pick<InstanceType<typeof DatabaseSync>, "exec" | "prepare
  */
 const busyMs = 250;
 
-/** A variable, because older Node versions and their types do not have this module. */
-const nodeSqlite: string = "node:sqlite";
-
 /** Several processes may create the tables at the same time, so opening is retried this often. */
 const openAttempts = 40;
 
 /** SQLite's result codes for a lock that another process holds. */
 const lockedCodes = new Set([5, 6]);
 
-/** Loads `node:sqlite` if Node has it (from 22.13), else a package that includes its binaries. */
-async function loadSqlite(): Promise<{ readonly DatabaseSync: new (path: string, options: object) => Database }> {
-  try {
-    return (await import(nodeSqlite)) as { readonly DatabaseSync: typeof DatabaseSync };
-  } catch {
-    return createRequire(import.meta.url)("@photostructure/sqlite") as { readonly DatabaseSync: typeof DatabaseSync };
-  }
-}
-
 /** Opens a database that several processes share, and creates its tables if they do not exist. */
 export async function openDatabase(path: string, schema: string): Promise<Database> {
-  const { DatabaseSync } = await loadSqlite();
   const database = new DatabaseSync(path, { timeout: busyMs });
   for (let attempt = 1; ; attempt++) {
     try {

@@ -33,7 +33,7 @@ async function decodeInChunks(random: Random, bytes: Uint8Array, maxMessageBytes
 /** Yields chunks of random sizes, empty ones too, and overwrites each as a source with one read buffer would. */
 function* split(random: Random, bytes: Uint8Array): Generator<Uint8Array> {
   const sizes = pick(random, [[5], [2, 50], [5, 50, 5000]]);
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const chunk = Buffer.from(bytes.subarray(at, at + below(random, pick(random, sizes))));
     at += chunk.length;
     yield chunk;
@@ -43,7 +43,7 @@ function* split(random: Random, bytes: Uint8Array): Generator<Uint8Array> {
 
 function decodeAtOnce(bytes: Buffer, maxMessageBytes: number): Outcome {
   const messages: Uint8Array[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const length = at + 4 > bytes.length ? 0 : bytes.readUInt32BE(at);
     const end = at + 4 + length;
     if (length > maxMessageBytes) return [...messages, `limit at ${at}`];

@@ -52,7 +52,7 @@ export async function round(random: Random): Promise<void> {
 
   const succeeds = async (cut: () => number): Promise<boolean> => {
     const start = (controller: ReadableStreamDefaultController): void => {
-      for (let at = 0; at < body.length; ) controller.enqueue(body.subarray(at, (at += cut())));
+      for (let at = 0; at < body.length;) controller.enqueue(body.subarray(at, (at += cut())));
       controller.close();
     };
     const init = { method: "POST", headers, body: new ReadableStream({ start }), duplex: "half" } as const;

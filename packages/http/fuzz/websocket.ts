@@ -25,7 +25,7 @@ export function round(random: Random): void {
   const play = (cut: () => number) => {
     const bytes = Buffer.concat(frames);
     const server = scriptedServer();
-    for (let at = 0; at < bytes.length; ) server.stream.onData(bytes.subarray(at, (at += cut())));
+    for (let at = 0; at < bytes.length;) server.stream.onData(bytes.subarray(at, (at += cut())));
     const last = (type: number) => server.sent().findLast(({ opcode }) => opcode === type)?.payload;
     return { data: server.received(), events: server.events, pong: last(10), close: last(8) };
   };

@@ -11,7 +11,6 @@ import { fileURLToPath } from "node:url";
 import { metrics } from "@opentelemetry/api";
 import { PrometheusExporter, PrometheusSerializer } from "@opentelemetry/exporter-prometheus";
 import { MeterProvider } from "@opentelemetry/sdk-metrics";
-import { NodeTracerProvider } from "@opentelemetry/sdk-trace-node";
 import { startTelemetry } from "@pipit/opentelemetry";
 import {
   type Context,
@@ -26,6 +25,7 @@ import {
 } from "pipit";
 import { freePort } from "../../../tooling/free-port.ts";
 import { until } from "../../../tooling/until.ts";
+import { startTracing } from "../../../tooling/tracing.ts";
 
 /*
  * Everything that the alerts are about happens to one process at once, with the real SDK. Two pages of its metrics are recorded, and
@@ -55,7 +55,7 @@ const readAt = new Map<string | undefined, string>();
 
 before(async () => {
   startTelemetry();
-  new NodeTracerProvider().register();
+  startTracing();
   const exporter = new PrometheusExporter({ preventServerStart: true });
   metrics.setGlobalMeterProvider(new MeterProvider({ readers: [exporter] }));
   const causeTrouble = await trouble();

@@ -3,12 +3,13 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { context, metrics, ROOT_CONTEXT, type SpanContext, trace } from "@opentelemetry/api";
 import { type CollectionResult, MeterProvider, MetricReader } from "@opentelemetry/sdk-metrics";
-import { AlwaysOnSampler, NodeTracerProvider, ParentBasedSampler, type Sampler } from "@opentelemetry/sdk-trace-node";
+import { AlwaysOnSampler, ParentBasedSampler, type Sampler } from "@opentelemetry/sdk-trace";
 import { createClient, createServer, RpcError, service, string, unary } from "pipit";
 import { callDurations, startTelemetry } from "@pipit/opentelemetry";
 import { Durations } from "../src/call-durations.ts";
 import { durationBounds, namesOf } from "../src/conventions.ts";
 import { LazyInstruments } from "../src/instruments.ts";
+import { startTracing } from "../../../tooling/tracing.ts";
 
 class Reader extends MetricReader {
   protected override onShutdown(): Promise<void> {
@@ -80,7 +81,7 @@ test("where the caller decides, calls that are not sampled ask no sampler, keep 
     shouldSample: (...args) => (asked.push(args[2]), inner.shouldSample(...args)),
     toString: () => "noting",
   };
-  new NodeTracerProvider({ sampler }).register();
+  startTracing({ sampler });
   const durations = callDurations();
   const reader = new Reader({ metricProducers: [durations] });
   metrics.setGlobalMeterProvider(new MeterProvider({ readers: [reader] }));

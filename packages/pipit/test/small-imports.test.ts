@@ -14,7 +14,7 @@ async function join(input: string): Promise<string> {
     input,
     external: /^(@|#|node:)/,
     platform: "node",
-    transform: { target: "node20" },
+    transform: { target: "node26" },
   });
   return (await bundle.generate()).output[0].code;
 }

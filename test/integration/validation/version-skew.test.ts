@@ -33,8 +33,7 @@ interface Change {
 }
 
 type Passage =
-  | { readonly sent: unknown; readonly seen: unknown }
-  | { readonly sent: unknown; readonly refused: RegExp };
+  { readonly sent: unknown; readonly seen: unknown } | { readonly sent: unknown; readonly refused: RegExp };
 
 const red = { colour: "red" };
 const circle = { shape: { type: "circle", value: { r: 1 } } };

@@ -17,8 +17,7 @@ import * as z from "zod";
 
 /** A server prints its URL, and a caller its results. */
 export type AlbumCommand =
-  | { readonly role: "backend" }
-  | { readonly role: "gateway" | "uploader" | "subscriber"; readonly url: string };
+  { readonly role: "backend" } | { readonly role: "gateway" | "uploader" | "subscriber"; readonly url: string };
 
 const Album = service("earlier.Album", {
   add: unary(z.object({ photo: z.file() }), z.string(), { idempotency: "once" }),

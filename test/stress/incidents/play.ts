@@ -106,7 +106,7 @@ class Run {
       return { atMs, waitedMs: isServed ? this.#platform.now() - this.#startMs - atMs : Infinity };
     };
     const users = [];
-    for (let atMs = -warmUpMs; atMs < endMs; ) {
+    for (let atMs = -warmUpMs; atMs < endMs;) {
       await this.#sleepUntil(atMs);
       users.push(send(atMs));
       const factor = this.#activeAt(atMs).find((incident) => incident.kind === "spike")?.factor ?? 1;

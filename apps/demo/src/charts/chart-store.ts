@@ -164,7 +164,7 @@ export class ChartStore {
   latestPoints({ characteristic, lastEvent }: ChartRow, count: number): Point[] {
     const points: Point[] = [];
     // Other events are between the points, so one read may not find enough.
-    for (let end = lastEvent; end > 0 && points.length < count; ) {
+    for (let end = lastEvent; end > 0 && points.length < count;) {
       const start = Math.max(0, end - (count - points.length));
       const events = this.events(characteristic, start, end - start);
       points.unshift(...events.flatMap(({ event }) => (event.type === "point" ? event.value : [])));

@@ -35,7 +35,7 @@ export class Frames<T> {
     if (this.#readers >= maxReaders) throw new RpcError("resource_exhausted", "Too many pages are open");
     this.#readers++;
     try {
-      for (let seen = Number.NEGATIVE_INFINITY; !signal.aborted; ) {
+      for (let seen = Number.NEGATIVE_INFINITY; !signal.aborted;) {
         const behind = this.#count - seen;
         seen = this.#count;
         const latest = this.#latest as T;

@@ -26,7 +26,7 @@ export async function buildPrograms({ sources, names, folder }: ProgramsOptions)
     splitting: true,
     format: "esm",
     platform: "node",
-    target: "node20",
+    target: "node26",
     conditions: ["pipit-source"],
     sourcemap: true,
     logLevel: "error",

@@ -63,5 +63,5 @@ for (let prefix = read(4); prefix !== undefined; prefix = read(4)) {
   const body = responses.encode({ result: await answer(request) });
   prefix.writeUInt32LE(body.length);
   const frame = Buffer.concat([prefix, body]);
-  for (let at = 0; at < frame.length; ) at += writeSync(1, frame, at);
+  for (let at = 0; at < frame.length;) at += writeSync(1, frame, at);
 }

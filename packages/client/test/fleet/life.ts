@@ -40,13 +40,7 @@ export interface PhaseCounts {
 }
 
 export type Phase =
-  | "start"
-  | "deployment"
-  | "new method"
-  | "deployment with the new method"
-  | "lost zone"
-  | "overload"
-  | "recovery";
+  "start" | "deployment" | "new method" | "deployment with the new method" | "lost zone" | "overload" | "recovery";
 
 /** Lets a real client call a simulated fleet through all phases. */
 export async function liveThrough(

@@ -26,7 +26,7 @@ export function interpretEncode(plan: Plan, writer: Writer, value: unknown, requ
       return checkHeavyValues(before, writer.pos - start);
     }
     // `writeText` returns -1 if a string assumed to be narrow was wide. The message is then written again.
-    for (let end = -1; end < 0; ) {
+    for (let end = -1; end < 0;) {
       const before = heavyValuesSoFar();
       const out = new EncodeState(writer, requiresDefaults, plan.wide === true);
       encodeWithHead(out, node, value);

@@ -56,7 +56,7 @@ function rewriteBlock(
   if (wrong >= 0) failAtElement(name, values[wrong], wrong);
   let width = writeNarrow(out, values, start, stop, 4, lowest);
   if (width === 4) return width;
-  if (width === 0) for (width = 7; width > 5 && !isNeeded(values, start, stop, width); ) width--;
+  if (width === 0) for (width = 7; width > 5 && !isNeeded(values, start, stop, width);) width--;
   const written =
     width > 4
       ? writeWide(out, values, start, stop, width, lowest)

@@ -77,7 +77,7 @@ function writeRest(
 ): void {
   const { view } = out;
   let { pos } = out;
-  for (let i = start; i < stop; ) {
+  for (let i = start; i < stop;) {
     const control = pos++;
     let widths = 0;
     for (let shift = 0; shift < 8 && i < stop; shift += 2, i++) {

@@ -10,14 +10,7 @@ import { AsyncLocalStorage } from "node:async_hooks";
  * - `unchecked`: Pipit promises none, or the row needs a failure to trigger its function
  */
 export type AsyncContext =
-  | "call"
-  | "handler"
-  | "client"
-  | "server"
-  | "registry"
-  | "transport"
-  | "process"
-  | "unchecked";
+  "call" | "handler" | "client" | "server" | "registry" | "transport" | "process" | "unchecked";
 
 /** Labels the async contexts of a test. */
 export const place: AsyncLocalStorage<string> = new AsyncLocalStorage();

@@ -35,7 +35,7 @@ export function decodeDetails(bytes: unknown): ErrorDetail[] | undefined {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const details: ErrorDetail[] = [];
   let typeUrl: string | undefined;
-  for (let pos = 4; pos <= bytes.length; ) {
+  for (let pos = 4; pos <= bytes.length;) {
     const length = view.getUint32(pos - 4, true);
     if (length > bytes.length - pos) break;
     if (typeUrl !== undefined) details.push({ typeUrl, value: copyBytes(bytes, pos, length) });

@@ -210,7 +210,7 @@ export class HessianReader {
   /** Reads a chunked string. Each chunk has the tag "R", except the last, which may use any string encoding. */
   #longText(first: number): string {
     let text = this.#text(this.#u16());
-    for (let tag = first; tag === 0x52; ) {
+    for (let tag = first; tag === 0x52;) {
       tag = this.#byte();
       if (tag < 0x20) text += this.#text(tag);
       else if (tag >= 0x30 && tag < 0x34) text += this.#text(((tag - 0x30) << 8) | this.#byte());
@@ -229,7 +229,7 @@ export class HessianReader {
     };
     chargeMemory(heavyWords);
     add(this.#u16());
-    for (let tag = first; tag === 0x41; ) {
+    for (let tag = first; tag === 0x41;) {
       tag = this.#byte();
       if (tag >= 0x20 && tag < 0x30) add(tag - 0x20);
       else if (tag >= 0x34 && tag < 0x38) add(((tag - 0x34) << 8) | this.#byte());

@@ -8,7 +8,7 @@ export function folderOf(path: string): string {
 /** Yields a folder and its ancestors. Ancestors of the current folder are `../`, `../../`, … */
 export function* foldersAbove(folder: string): Iterable<string> {
   yield folder;
-  for (let at = folder; at !== ""; ) {
+  for (let at = folder; at !== "";) {
     at = folderOf(at.slice(0, -1));
     if (at !== "") yield at;
   }

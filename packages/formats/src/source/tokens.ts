@@ -27,7 +27,7 @@ export function tokensOf(source: Source, lexicon: Lexicon): readonly Token[] {
   const { text } = source;
   const token = new RegExp(`(${lexicon.name.source})|(${lexicon.number.source})|(${stringLiteral.source})|[^]`, "y");
   const tokens: Token[] = [];
-  for (let at = 0; ; ) {
+  for (let at = 0; ;) {
     const start = skipGap(text, at, lexicon);
     if (start >= text.length) {
       tokens.push({ kind: "end", text: "", start: text.length, end: text.length });
@@ -47,7 +47,7 @@ export function tokensOf(source: Source, lexicon: Lexicon): readonly Token[] {
 /** Skips whitespace and comments, and returns the offset of the next token. */
 function skipGap(text: string, from: number, { gap }: Lexicon): number {
   let at = from;
-  for (gap.lastIndex = at; gap.test(text); ) at = gap.lastIndex;
+  for (gap.lastIndex = at; gap.test(text);) at = gap.lastIndex;
   return at;
 }
 

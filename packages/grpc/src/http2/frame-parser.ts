@@ -72,7 +72,7 @@ export class FrameParser implements FrameLayout<FrameSink> {
     // The reader keeps the view, since it decodes the messages in these bytes next.
     this.#reader.reset(bytes);
     const { view } = this.#reader;
-    for (let pos = start; pos < end && !sink.closed; ) {
+    for (let pos = start; pos < end && !sink.closed;) {
       if (this.#dataLeft + this.#paddingLeft > 0) pos = this.#continueData(bytes, pos, sink);
       else {
         const next = end - pos >= frameHeaderBytes ? this.#read(bytes, view, pos, end, sink) : pos;

@@ -71,7 +71,7 @@ export function decodeHuffman(bytes: Uint8Array, start: number, end: number, obs
     // Two lookups per 32-bit read, with no branch that depends on code lengths, until a long code or the last bytes.
     const view = viewOf(bytes);
     let bit = 0;
-    for (const lastBit = (end - start - 4) * 8; bit < lastBit; ) {
+    for (const lastBit = (end - start - 4) * 8; bit < lastBit;) {
       const word = view.getInt32(start + (bit >> 3)) << (bit & 7);
       const first = steps[word >>> (32 - lookupBits)] as number;
       const second = steps[(word << (first & 0xff)) >>> (32 - lookupBits)] as number;

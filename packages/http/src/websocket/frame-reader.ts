@@ -39,7 +39,7 @@ export class FrameReader {
   /** Returns the message bytes in `chunk`. They are unmasked in place and moved together, so `chunk` is overwritten. */
   read(chunk: Uint8Array): Uint8Array {
     let end = 0;
-    for (let at = 0; at < chunk.length && !this.isClosed && this.fault === undefined; ) {
+    for (let at = 0; at < chunk.length && !this.isClosed && this.fault === undefined;) {
       if (this.#headerRead < this.#headerSize) {
         this.#header[this.#headerRead++] = chunk[at++] as number;
         if (this.#headerRead === 2) this.#fail(this.#checkStart());

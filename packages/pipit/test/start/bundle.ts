@@ -24,7 +24,7 @@ export async function runBundled(
         external: Object.keys(beside).map((other) => `./${other}.${extension}`),
         conditions: ["pipit-source"],
         platform: "node",
-        target: "node20",
+        target: "node26",
         format,
         minify,
         logLevel: "silent",

@@ -85,7 +85,7 @@ function messageOf(plan: ValuePlan): MessagePlan {
 /** The fields of a message. */
 function fieldsOf(message: Uint8Array): Field[] {
   const fields: Field[] = [];
-  for (let pos = 0; pos < message.length; ) {
+  for (let pos = 0; pos < message.length;) {
     const tag = varintAt(message, pos);
     const wire = (tag.value & 7) as Wire;
     const { start, end } = bodyAt(message, tag.end, wire);
@@ -100,7 +100,7 @@ function bodyAt(bytes: Uint8Array, pos: number, wire: Wire): { start: number; en
   if (wire === Wire.fixed32) return { start: pos, end: pos + 4 };
   if (wire === Wire.fixed64) return { start: pos, end: pos + 8 };
   if (wire === Wire.groupStart) {
-    for (let end = pos; ; ) {
+    for (let end = pos; ;) {
       const tag = varintAt(bytes, end);
       end = tag.end;
       if ((tag.value & 7) === Wire.groupEnd) return { start: pos, end };
@@ -113,7 +113,7 @@ function bodyAt(bytes: Uint8Array, pos: number, wire: Wire): { start: number; en
 
 function itemsOf(wire: Wire, block: Uint8Array): Uint8Array[] {
   const items: Uint8Array[] = [];
-  for (let pos = 0; pos < block.length; ) {
+  for (let pos = 0; pos < block.length;) {
     const { end } = bodyAt(block, pos, wire);
     items.push(block.subarray(pos, end));
     pos = end;

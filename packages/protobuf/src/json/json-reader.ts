@@ -99,7 +99,7 @@ export class JsonReader {
   skip(): void {
     const next = this.peek();
     const start = this.pos;
-    if (next === "[") for (this.open("["); this.more("]"); ) this.skip();
+    if (next === "[") for (this.open("["); this.more("]");) this.skip();
     else if (next === "{") {
       for (this.open("{"); this.more("}"); this.skip()) {
         if (this.key() === "@type") this.#typePositions?.set(start, this.pos);

@@ -47,7 +47,7 @@ export class NacosConfiguration {
     };
     /** Listening takes the known version, and reports whether the document has changed since. */
     const readAndListen = async (session: NacosSession): Promise<void> => {
-      for (let isStale = true; isStale && !signal.aborted; ) {
+      for (let isStale = true; isStale && !signal.aborted;) {
         const document = await this.#read(session, key);
         const isNew = document.md5 !== md5;
         md5 = document.md5;

@@ -12,8 +12,7 @@ import type { StoredReply } from "@pipit/server";
  * - `released`: the handler has not run, or was cancelled. The writes are rolled back, which frees the key.
  */
 export type Outcome =
-  | { readonly type: "succeeded" | "rejected"; readonly reply: StoredReply }
-  | { readonly type: "failed" | "released" };
+  { readonly type: "succeeded" | "rejected"; readonly reply: StoredReply } | { readonly type: "failed" | "released" };
 
 /** The error of `transactionGuard` if a query has aborted the transaction, and would do so again in a retry. */
 export class FailedQuery extends Error {

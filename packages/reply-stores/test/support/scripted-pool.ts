@@ -3,16 +3,7 @@ import { EventEmitter } from "node:events";
 import { Pool } from "pg";
 
 type Step =
-  | "findTable"
-  | "createTable"
-  | "open"
-  | "prune"
-  | "insert"
-  | "session"
-  | "setRole"
-  | "update"
-  | "read"
-  | "close";
+  "findTable" | "createTable" | "open" | "prune" | "insert" | "session" | "setRole" | "update" | "read" | "close";
 
 /** The queries of `postgresReplyStore`. Any other statement is known by its text. */
 export const steps: Readonly<Record<Step, RegExp>> = {

@@ -23,7 +23,7 @@ function inTurn(total: number, holders: number): number[] {
 function together(total: number, holders: number): number[] {
   const held = Array.from({ length: holders }, () => 0);
   let free = total;
-  for (let took = true; took; ) {
+  for (let took = true; took;) {
     took = false;
     for (const [index, count] of held.entries()) {
       if (!mayTake(count, free, total)) continue;

@@ -136,13 +136,7 @@ export interface ThriftConstant extends ThriftDeclaration {
  * string (also `uuid`), bytes (`binary`), an array (lists and sets), or a `Map` (maps, and structs by field name).
  */
 export type ThriftValue =
-  | boolean
-  | number
-  | bigint
-  | string
-  | Uint8Array
-  | readonly ThriftValue[]
-  | ReadonlyMap<ThriftValue, ThriftValue>;
+  boolean | number | bigint | string | Uint8Array | readonly ThriftValue[] | ReadonlyMap<ThriftValue, ThriftValue>;
 
 /** A `service` declaration. */
 export interface ThriftService extends ThriftBlock {

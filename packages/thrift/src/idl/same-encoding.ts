@@ -54,11 +54,13 @@ function membersOf(declared: Declared): Members {
   }
   if (declared.kind !== "service") return new Map(fieldMembers("", declared.fields));
   return new Map(
-    functionsOf(declared).flatMap(({ name, oneway, returns, arguments: fields, throws }) => {
-      const parts = returns === "void" ? [] : [returns];
-      const result = { text: `${oneway} ${parts.length}`, parts };
-      return [[name, result], ...fieldMembers(`${name} takes `, fields), ...fieldMembers(`${name} throws `, throws)];
-    }),
+    functionsOf(declared).flatMap(
+      ({ name, oneway, returns, arguments: fields, throws }): (readonly [string, Member])[] => {
+        const parts = returns === "void" ? [] : [returns];
+        const result = { text: `${oneway} ${parts.length}`, parts };
+        return [[name, result], ...fieldMembers(`${name} takes `, fields), ...fieldMembers(`${name} throws `, throws)];
+      },
+    ),
   );
 }
 

@@ -1,5 +1,5 @@
 // Tested in packages/conformance/test/protocols/read-buffers.test.ts.
-import type { OnReadOpts, Socket } from "node:net";
+import type { OnReadOpts, Socket, SocketConstructorOpts } from "node:net";
 import { builtin, isNode } from "../support/builtin.ts";
 
 /** Size of the shared read buffer: large enough to save system calls, small enough to stay in the CPU cache. */
@@ -44,7 +44,7 @@ export class SharedReads {
   adopt(accepted: Socket): Socket | undefined {
     const owner = accepted as Socket & { _handle: unknown };
     const options = { handle: owner._handle, onread: this.onread, allowHalfOpen: true };
-    const socket = new (builtin("node:net").Socket)(options);
+    const socket = new (builtin("node:net").Socket)(options as SocketConstructorOpts);
     if ((socket as typeof owner)._handle !== owner._handle) return undefined;
     owner._handle = null;
     // The server counts the accepted socket towards `maxConnections` until it is destroyed.

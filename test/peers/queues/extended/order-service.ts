@@ -49,7 +49,7 @@ export async function buildOrderService(folder: string): Promise<string> {
     bundle: true,
     format: "esm",
     platform: "node",
-    target: "node22",
+    target: "node26",
     packages: "external",
     conditions: ["pipit-source"],
     alias: Object.fromEntries(Array.from(entriesIn(root), ([name, file]) => [name, join(root, `${file}.ts`)])),

@@ -172,7 +172,7 @@ export function testContainer(name: string, loadName: keyof typeof loads): void 
       const before = report.produced;
       flood(frozen, load);
       // Until all handlers have run, or backpressure lets no more of them start.
-      for (let quiet = 0; quiet < 5 && (report.sleeping > 0 || report.produced < before + load.callCount); ) {
+      for (let quiet = 0; quiet < 5 && (report.sleeping > 0 || report.produced < before + load.callCount);) {
         await Promise.all([serveHealthy(), sleep(300)]);
         const { produced } = report;
         report = await server.report();

@@ -72,7 +72,7 @@ const operandSizes = [
 
 /** Lists the instructions of a method in the order in which they are stored. @throws RangeError if they are corrupt */
 export function* instructionsOf(code: Buffer): Generator<readonly [op: number, operands: Buffer]> {
-  for (let pos = 0; pos < code.length; ) {
+  for (let pos = 0; pos < code.length;) {
     const op = code.readUInt8(pos++);
     const end = endOfOperands(code, op, pos);
     if (end < pos || end > code.length) throw new RangeError("An instruction is truncated");

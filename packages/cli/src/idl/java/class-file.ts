@@ -74,7 +74,7 @@ export function parseClassFile(bytes: Buffer, withCode: boolean): ClassFile | Cl
   const list = <T>(item: () => T, length = u16()): T[] => Array.from({ length }, item);
   /** The position of each constant's tag. */
   const constants = [0];
-  for (const count = u16(); constants.length < count; ) {
+  for (const count = u16(); constants.length < count;) {
     constants.push(pos);
     const tag = bytes.readUInt8(pos++);
     const size = tag === 1 ? u16() : (constantSizes[tag] ?? 0);

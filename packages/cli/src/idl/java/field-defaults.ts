@@ -3,11 +3,7 @@ import type { Initializer } from "./initializers.ts";
 
 /** The default of a generated field. Each message gets its own copy of an object. */
 export type FieldDefault =
-  | string
-  | number
-  | bigint
-  | boolean
-  | { readonly source: string; readonly create: () => object };
+  string | number | bigint | boolean | { readonly source: string; readonly create: () => object };
 
 const emptyCollections: ReadonlyMap<string, FieldDefault> = new Map([
   ["array", { source: "() => []", create: (): object => [] }],

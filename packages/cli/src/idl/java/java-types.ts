@@ -7,8 +7,7 @@ import { type JavaType, objectType, resolver, simpleName, typeText } from "./sig
 
 /** A codec, as the name of its export in `pipit` with its arguments, or as a type that the module declares. */
 export type CodecShape =
-  | Declared
-  | { readonly codec: string; readonly of?: readonly CodecShape[]; readonly options?: ShapeOptions };
+  Declared | { readonly codec: string; readonly of?: readonly CodecShape[]; readonly options?: ShapeOptions };
 
 type ShapeOptions = { readonly name: string } | { readonly default: FieldDefault };
 

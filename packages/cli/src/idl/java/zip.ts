@@ -17,7 +17,7 @@ export function readZip(zip: Buffer): ZipEntries {
   // An executable jar starts with a launch script, which the offsets may not include.
   const shift = stop - size - (isZip64 ? Number(zip.readBigUInt64LE(stop + 48)) : zip.readUInt32LE(end + 16));
   const entries: ZipEntries = new Map();
-  for (let pos = stop - size; pos < stop; ) {
+  for (let pos = stop - size; pos < stop;) {
     const header = zip.subarray(pos, stop);
     if (pos < 0 || header.readUInt32LE(0) !== 0x02014b50) throw new Error("its central directory is corrupt");
     const nameEnd = 46 + header.readUInt16LE(28);

@@ -37,12 +37,13 @@ export function serveFetch(
 }
 
 /** Hono's adapter writes a plain object as it is, but builds `Headers` from pairs, which only repeated names need. */
-function toHeadersInit(fields: readonly string[]): Record<string, string> | string[][] {
+function toHeadersInit(fields: readonly string[]): Record<string, string> | [string, string][] {
   const byName: Record<string, string> = {};
   for (let i = 0; i < fields.length; i += 2) {
     const name = fields[i] as string;
     // Also true for `__proto__`, which an assignment would drop.
-    if (name in byName) return Array.from({ length: fields.length / 2 }, (_, n) => fields.slice(2 * n, 2 * n + 2));
+    if (name in byName)
+      return Array.from({ length: fields.length / 2 }, (_, n) => fields.slice(2 * n, 2 * n + 2) as [string, string]);
     byName[name] = fields[i + 1] as string;
   }
   return byName;

@@ -117,7 +117,7 @@ function readName(bytes: Uint8Array, start: number, end: number): string {
 
 /** Splits joined text values, whose separator is `; ` for `cookie` and otherwise a comma. */
 function appendParts(metadata: Metadata, name: string, joined: Uint8Array, lengths: Reader): void {
-  for (let start = 0; lengths.pos < lengths.end; ) {
+  for (let start = 0; lengths.pos < lengths.end;) {
     const end = start + readVarint(lengths);
     if (end > joined.length) throw new ProtocolFault("Metadata values are shorter than their lengths");
     metadata.append(name, readUtf8(joined, start, end));

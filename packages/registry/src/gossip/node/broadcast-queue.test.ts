@@ -10,7 +10,7 @@ function next(queue: BroadcastQueue, maxBytes = 1_000, limit = 3): number[] {
   const w = new Writer(2_000);
   queue.write(w, maxBytes, limit);
   const found: number[] = [];
-  for (let at = 0; at < w.pos; ) {
+  for (let at = 0; at < w.pos;) {
     const length = (w.bytes[at + 1] as number) | ((w.bytes[at + 2] as number) << 8);
     found.push(w.bytes[at + 3] as number);
     at += 3 + length;

@@ -22,7 +22,7 @@ export async function buildPrograms(folder: string): Promise<Record<"backend" | 
     bundle: true,
     format: "esm",
     platform: "node",
-    target: "node20",
+    target: "node26",
     conditions: ["pipit-source"],
     nodePaths: [join(root, "node_modules")],
     external: ["pg", "vite"],

@@ -51,7 +51,7 @@ export async function deploy(t: TestContext, istioPolicy?: string) {
     bundle: true,
     platform: "node",
     format: "esm",
-    target: "node20",
+    target: "node26",
     conditions: ["pipit-source"],
   });
   const ports = [await freePort(), await freePort(), await freePort()];
