@@ -130,13 +130,17 @@ test("a file: every row is recorded or named by its line, and the report has plo
   assert.equal(csv.trim().split("\n").length, 6);
 });
 
-test("ambiguous columns end with a command that charts the file, and the report says how it was read", async () => {
+test("ambiguous columns end with a command that settles them, and the report says how it was read", async () => {
   const csv = file("m.csv", "coil,bore\n9,5.1\n9,5.2\n3,5.3\n3,5.1\n");
   const args = ["--csv", csv, "--out", `${csv}.out`, "--headless", "--seed", "2", "--subgroup", "2"];
   const refused = start(...args);
   assert.equal(await refused.ended, 2, refused.output());
   assert.match(refused.output(), /are "coil", "bore".*\n {2}npm run demo -- --csv .* --subgroup 2 --value bore\n$/s);
-  const run = start(...args, "--value", "bore");
+  // The numbers of the coils could as well be the codes of two characteristics.
+  const pooled = start(...args, "--value", "bore");
+  assert.equal(await pooled.ended, 2, pooled.output());
+  assert.match(pooled.output(), /differ in "coil".*add --characteristic none.* --value bore --characteristic coil\n$/s);
+  const run = start(...args, "--value", "bore", "--characteristic", "none");
   assert.equal(await run.ended, 0, run.output());
   for (const text of [run.output(), readFileSync(join(`${csv}.out`, "report.html"), "utf8")]) {
     assert.match(
