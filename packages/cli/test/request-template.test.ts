@@ -6,8 +6,8 @@ import { fromJson } from "../src/messages/json-values.ts";
 import { templateOf } from "../src/commands/request-template.ts";
 import { anyType } from "./idl/random-contracts.ts";
 
-test("the template of any type is a message of this type", () => {
-  fc.assert(
+test("the template of any type is a message of this type", async () => {
+  await fc.assert(
     fc.property(anyType, (codec) => {
       const json = JSON.stringify(templateOf(codec.schema));
       codec.encode(fromJson(codec, JSON.parse(json)));

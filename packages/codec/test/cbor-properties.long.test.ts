@@ -85,8 +85,8 @@ function accepts(bytes: Uint8Array): boolean {
 }
 
 describe("CBOR properties", () => {
-  it("decode(encode(x)) equals x, and encodes to the same bytes", () => {
-    fc.assert(
+  it("decode(encode(x)) equals x, and encodes to the same bytes", async () => {
+    await fc.assert(
       fc.property(value, (x) => {
         const bytes = encode(x);
         const back = decode(bytes);
@@ -98,14 +98,14 @@ describe("CBOR properties", () => {
     );
   });
 
-  it("deterministic bytes do not depend on the order of keys, and mean the same value", () => {
-    fc.assert(
+  it("deterministic bytes do not depend on the order of keys, and mean the same value", async () => {
+    await fc.assert(
       fc.property(
         fc.uniqueArray(fc.tuple(key, value), { maxLength: 40, selector: ([name]) => name }),
-        fc.infiniteStream(fc.nat()),
-        (entries, dice) => {
+        fc.iterator(fc.nat(), { minLength: Infinity }),
+        (entries, ranks) => {
           const shuffled = entries
-            .map((entry) => [dice.next().value as number, entry] as const)
+            .map((entry) => [ranks.next().value as number, entry] as const)
             .sort(([a], [b]) => a - b);
           const bytes = encode(toObject(entries), { deterministic: true });
           assert.equal(
@@ -128,8 +128,8 @@ describe("CBOR properties", () => {
     );
   });
 
-  it("no shorter input decodes", () => {
-    fc.assert(
+  it("no shorter input decodes", async () => {
+    await fc.assert(
       fc.property(value, (x) => {
         const bytes = encode(x);
         const step = Math.ceil(bytes.length / 200);
@@ -141,8 +141,8 @@ describe("CBOR properties", () => {
     );
   });
 
-  it("changed bytes give a value that can be encoded again, or a CodecError", () => {
-    fc.assert(
+  it("changed bytes give a value that can be encoded again, or a CodecError", async () => {
+    await fc.assert(
       fc.property(
         value,
         fc.array(fc.tuple(fc.nat(), fc.integer({ min: 1, max: 255 })), { minLength: 1, maxLength: 4 }),
@@ -160,7 +160,7 @@ describe("CBOR properties", () => {
     );
   });
 
-  it("random bytes give a value or a CodecError", () => {
+  it("random bytes give a value or a CodecError", async () => {
     const heads = fc.oneof(
       fc.nat(255),
       fc.constantFrom(
@@ -187,7 +187,7 @@ describe("CBOR properties", () => {
         0xff,
       ),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(heads, { maxLength: 60 }), (bytes) => {
         accepts(Uint8Array.from(bytes));
       }),

@@ -4,7 +4,7 @@ import * as fc from "fast-check";
 import { interpreted } from "../src/engine/codec.ts";
 import { array, string, struct } from "../src/index.ts";
 
-test("long strings, which the generated encoder does not join, keep their place among short and wide ones", () => {
+test("long strings, which the generated encoder does not join, keep their place among short and wide ones", async () => {
   // A type that is used twice gets a function of its own.
   const Pair = struct({ a: string, b: string });
   const Page = struct({ title: string, first: Pair, rest: array(Pair), footer: string });
@@ -15,5 +15,5 @@ test("long strings, which the generated encoder does not join, keep their place 
   const pair = fc.record({ a: text, b: text });
   const page = fc.record({ title: text, first: pair, rest: fc.array(pair, { maxLength: 2 }), footer: text });
   const property = fc.property(page, (value) => assert.deepEqual(Page.encode(value), reference.encode(value)));
-  fc.assert(property, { seed: 1, numRuns: 1500 });
+  await fc.assert(property, { seed: 1, numRuns: 1500 });
 });

@@ -26,7 +26,7 @@ function assertSameText(value: unknown): void {
   }
 }
 
-test("the fast stringify writes the same text as the codec, for random values", () => {
+test("the fast stringify writes the same text as the codec, for random values", async () => {
   const odd = fc.constantFrom("__proto__", "constructor", "toJSON", "$date", "7", "", "é\ud83d");
   const key = fc.oneof({ weight: 12, arbitrary: fc.stringMatching(/^[a-c]{1,3}$/) }, odd);
   const values = [
@@ -42,7 +42,7 @@ test("the fast stringify writes the same text as the codec, for random values", 
     if (plainText(value, true)?.includes('{"$date"') === true) withDates++;
   };
   const anything = fc.anything({ key, values, maxKeys: 3, withNullPrototype: true, withSparseArray: true });
-  fc.assert(fc.property(anything, check), { seed: 1, numRuns: 2000 });
+  await fc.assert(fc.property(anything, check), { seed: 1, numRuns: 2000 });
   assert.ok(withDates > 100, `only ${withDates} values with dates took the fast path`);
 });
 
@@ -113,10 +113,10 @@ test("the fast stringify does not change its argument", () => {
   assert.deepEqual(message, { rows: [{ at: new Date(5) }] });
 });
 
-test("isoText equals toISOString", () => {
+test("isoText equals toISOString", async () => {
   const check = (date: Date): void => assert.equal(isoText(date.getTime()), date.toISOString());
   const nearby = fc.date({ min: new Date("1960-01-01"), max: new Date("+010100-01-01"), noInvalidDate: true });
-  fc.assert(fc.property(fc.oneof(nearby, fc.date({ noInvalidDate: true })), check), { seed: 1, numRuns: 2000 });
+  await fc.assert(fc.property(fc.oneof(nearby, fc.date({ noInvalidDate: true })), check), { seed: 1, numRuns: 2000 });
   for (const edge of ["1970-01-01", "2000-03-01", "2023-03-01", "2024-03-01", "2100-03-01", "+010000-01-01"]) {
     check(new Date(edge));
     check(new Date(Date.parse(edge) - 1));

@@ -26,7 +26,7 @@ function assertCompiles(files: readonly string[]): void {
 }
 
 /** Each file has a package of its own, so that protoc can read them all at once. */
-const contracts = fc.sample(fc.tuple(anyType, anyType, anyFields, anyFields), { numRuns: 300, seed: 1 });
+const contracts = await fc.sample(fc.tuple(anyType, anyType, anyFields, anyFields), { numRuns: 300, seed: 1 });
 
 test("protoc accepts what export writes", () => {
   const files = contracts.map(([request, reply, first, second], i) => {
@@ -50,10 +50,10 @@ test("protoc accepts what export writes", () => {
   assertCompiles(files);
 });
 
-test("protoc accepts methods that are named like messages, with and without the service prefix", () => {
+test("protoc accepts methods that are named like messages, with and without the service prefix", async () => {
   const files: string[] = [];
   const shadowedWithPrefix = new Set<boolean>();
-  for (const [i, versionsIn] of fc.sample(growingModules, { numRuns: 150, seed: 1 }).entries()) {
+  for (const [i, versionsIn] of (await fc.sample(growingModules, { numRuns: 150, seed: 1 })).entries()) {
     let old: string | undefined;
     for (const [version, { module, servicePrefix }] of versionsIn("shop").entries()) {
       const { text, problems } = exportContracts(protoExporter, module, old, parseProto, { servicePrefix });

@@ -14,7 +14,7 @@ import { describeByThrift } from "./compiler.ts";
 const folder = mkdtempSync(join(tmpdir(), "pipit-thrift-"));
 after(() => rmSync(folder, { recursive: true }));
 
-const contracts = fc.sample(fc.tuple(anyThriftType, anyThriftType, anyThriftFields, anyThriftFields), {
+const contracts = await fc.sample(fc.tuple(anyThriftType, anyThriftType, anyThriftFields, anyThriftFields), {
   numRuns: 150,
   seed: 1,
 });

@@ -27,7 +27,7 @@ test("an endpoint that is created anew keeps its channel, and a change of any fi
   }
 });
 
-test("after lists in any order, each endpoint holds one reference to its channel", () => {
+test("after lists in any order, each endpoint holds one reference to its channel", async () => {
   // Some endpoints share an id, and some an address.
   const all = Array.from({ length: 12 }, (_, i) => ({ id: `pod-${i % 7}`, address: `host:${i % 4}` }));
   const property = fc.property(fc.array(fc.shuffledSubarray(all)), (lists) => {
@@ -53,5 +53,5 @@ test("after lists in any order, each endpoint holds one reference to its channel
       }
     }
   });
-  fc.assert(property, { seed: 1 });
+  await fc.assert(property, { seed: 1 });
 });

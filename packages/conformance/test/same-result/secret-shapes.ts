@@ -51,7 +51,7 @@ function shapes(depth: number): fc.Arbitrary<Shape> {
 }
 
 /** Draws `count` shapes with up to three levels. */
-export function drawShapes(seed: number, count: number): readonly Shape[] {
+export function drawShapes(seed: number, count: number): Promise<readonly Shape[]> {
   return fc.sample(fc.noBias(shapes(2)), { seed, numRuns: count });
 }
 

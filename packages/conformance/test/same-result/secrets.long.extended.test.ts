@@ -1,4 +1,4 @@
 import { native, routes } from "./routes.ts";
 import { searchForSecrets } from "./secrets.ts";
 
-searchForSecrets([native, ...routes], 60);
+await searchForSecrets([native, ...routes], 60);

@@ -5,4 +5,4 @@ import { searchForSecrets } from "./secrets.ts";
 
 const names = ["native", "fetch", "gRPC", "Connect", "Thrift", "Triple"];
 
-searchForSecrets(names.map(routeNamed), 12);
+await searchForSecrets(names.map(routeNamed), 12);

@@ -28,8 +28,8 @@ type SecretPlace = Place | "onceError";
  *
  * @param count how many message types are drawn
  */
-export function searchForSecrets(routes: readonly Route[], count: number): void {
-  const shapes = new Map(drawShapes(seed, count).map((shape, i) => [`shape${i}`, shape]));
+export async function searchForSecrets(routes: readonly Route[], count: number): Promise<void> {
+  const shapes = new Map((await drawShapes(seed, count)).map((shape, i) => [`shape${i}`, shape]));
   const types = Array.from(shapes, ([name, shape]) => {
     const lacksThrift = hasContainer(shape, "any");
     return [name, { zod: zodOf(shape), struct: codecOf(shape), lacksThrift }] as const;

@@ -32,7 +32,7 @@ function expectationOf({ local, absent }: Untyped, dropsUndefined: boolean): Exp
  * any message in JSON, that is the value without its `undefined` properties, if the validator accepts it so.
  */
 export async function assertSameValues(schemaOf: (type: Type) => Untyped): Promise<void> {
-  const samples = fc.sample(typesWithValues, { seed, numRuns: count });
+  const samples = await fc.sample(typesWithValues, { seed, numRuns: count });
   const methods: Record<string, Untyped> = {};
   const handlers: Record<string, unknown> = {};
   let received: unknown[] = [];

@@ -13,7 +13,7 @@ const { loose, typed } = service("test.Copies", {
 }).methods;
 const viaCodec = (value: unknown): unknown => any.decode(any.encode(value));
 
-test("a plain copy equals what the codec delivers", () => {
+test("a plain copy equals what the codec delivers", async () => {
   const key = fc.oneof({ weight: 9, arbitrary: fc.stringMatching(/^[a-c]{1,3}$/) }, fc.string());
   const values = [
     fc.double(),
@@ -29,7 +29,7 @@ test("a plain copy equals what the codec delivers", () => {
     assert.deepEqual(asReceived(loose, "response", value), viaCodec(value));
   };
   const anything = fc.anything({ key, values, maxKeys: 3, withNullPrototype: true, withSparseArray: true });
-  fc.assert(fc.property(anything, check), { seed: 1, numRuns: 3000 });
+  await fc.assert(fc.property(anything, check), { seed: 1, numRuns: 3000 });
   assert.ok(copied > 1000, `only ${copied} values took the fast path`);
 });
 

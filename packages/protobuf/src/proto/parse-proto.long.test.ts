@@ -273,7 +273,7 @@ test("names that only look alike are read", () => {
   assert.equal(proto.types.size, 3);
 });
 
-test("whatever is wrong in a file, the error has a place in it", () => {
+test("whatever is wrong in a file, the error has a place in it", async () => {
   const words = shop.split(/(?<=\W)|\b/);
   const change = fc.record({
     at: fc.nat(words.length - 1),
@@ -284,7 +284,7 @@ test("whatever is wrong in a file, the error has a place in it", () => {
     for (const { at, text } of changes) copy[at] = text;
     return copy.join("");
   });
-  fc.assert(
+  await fc.assert(
     fc.property(changed, (text) => {
       try {
         parseProto(text);

@@ -24,8 +24,8 @@ const registrations = fc.record(
   { requiredKeys: ["id", "service", "host", "port"] },
 );
 
-test("key and value of a record give back the registered instance, which speaks Pipit if it does not say what", () => {
-  fc.assert(
+test("key and value of a record give back the registered instance, which speaks Pipit if it does not say what", async () => {
+  await fc.assert(
     fc.property(registrations, fc.boolean(), fc.nat(), (registration, draining, ownerGeneration) => {
       const instance = createInstance(registration, ownerGeneration);
       const key = instanceKey(instance.service, instance.id);
@@ -73,7 +73,7 @@ test("fields of a later version are ignored", () => {
   assert.equal(decodeInstance("s/a", value, 1).instance.host, "h");
 });
 
-test("every malformed record is refused with an InstanceRecordError", () => {
+test("every malformed record is refused with an InstanceRecordError", async () => {
   const bad: [key: string, value: string][] = [
     ["", '{"host":"h","port":1}'],
     ["s", '{"host":"h","port":1}'],
@@ -95,7 +95,7 @@ test("every malformed record is refused with an InstanceRecordError", () => {
     const bytes = new TextEncoder().encode(value);
     assert.throws(() => decodeInstance(key, bytes, 1), InstanceRecordError, `${key} ${value}`);
   }
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string(), fc.uint8Array(), (key, value) => {
       assert.throws(() => decodeInstance(key, value, 1), InstanceRecordError);
     }),

@@ -3,9 +3,9 @@ import { test } from "node:test";
 import * as fc from "fast-check";
 import { encodeFrame, gossipFrames } from "./stream-frames.ts";
 
-test("any split of the bytes gives the same frames", () => {
+test("any split of the bytes gives the same frames", async () => {
   const payloads = fc.array(fc.uint8Array({ maxLength: 40 }), { maxLength: 8 });
-  fc.assert(
+  await fc.assert(
     fc.property(payloads, fc.array(fc.integer({ min: 1, max: 30 }), { minLength: 1 }), (frames, cuts) => {
       const bytes = frames.flatMap((frame) => [...encodeFrame(frame)]);
       const reader = gossipFrames(40);

@@ -57,14 +57,14 @@ test("options change the window, the share and the hold time", () => {
   }
 });
 
-test("there is always something to expire at nextExpiryMs, which is never later than the hold time", () => {
+test("there is always something to expire at nextExpiryMs, which is never later than the hold time", async () => {
   const step = fc.oneof(
     fc
       .tuple(fc.constantFrom("+", "-", "x", "~"), fc.constantFrom("a", "b", "c", "d", "e"))
       .map((pair) => pair.join("")),
     fc.integer({ min: 1, max: 20_000 }).map(String),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const protection = new EmptyProtection<string>();
       let nowMs = play(protection, steps.join(" "));

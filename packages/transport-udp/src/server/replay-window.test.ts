@@ -3,8 +3,8 @@ import { test } from "node:test";
 import * as fc from "fast-check";
 import { ReplayWindow } from "./replay-window.ts";
 
-test("a counter is accepted once, and never when it is 64 or more behind the highest", () => {
-  fc.assert(
+test("a counter is accepted once, and never when it is 64 or more behind the highest", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(300), { maxLength: 400 }), (counters) => {
       const window = new ReplayWindow();
       const seen = new Set<number>();

@@ -30,15 +30,16 @@ const samples = [
   nothing,
   ...shapes,
   ...shapes.flatMap((shape) => modifiers.map((modifier) => plainObject(modifier(shape)))),
-  ...fc.sample(messages, { seed, numRuns: 40 }),
+  ...(await fc.sample(messages, { seed, numRuns: 40 })),
 ];
 
 const methods = samples.map(({ schema }, i) => [`echo${i}`, unary(schema, schema)] as const);
 const Shapes = service("shapes.Shapes", Object.fromEntries(methods));
-const calls = samples.flatMap(({ text, schema, examples, values }, i) => {
-  const all = [...examples, ...fc.sample(values, { seed, numRuns: 4 })];
+const callsBySample = await Array.fromAsync(samples, async ({ text, schema, examples, values }, i) => {
+  const all = [...examples, ...(await fc.sample(values, { seed, numRuns: 4 }))];
   return all.map((value) => ({ i, text, value, parsed: schema.parse(value) }));
 });
+const calls = callsBySample.flat();
 
 /** Removes each property that is `undefined`, which a server treats as absent. */
 function withoutUndefined(value: unknown): unknown {

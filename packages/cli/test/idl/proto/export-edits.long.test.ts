@@ -99,7 +99,7 @@ test("if the export and both checks pass an edit, an old gRPC client's values ar
   const ofOneField = allLeaves.flatMap((leaf) =>
     fieldModifiers.map((modifier): Edit => [plainObject(leaf), plainObject(modifier(leaf))]),
   );
-  const all = [...ofOneField, ...fc.sample(changed, { seed, numRuns: 500 })];
+  const all = [...ofOneField, ...(await fc.sample(changed, { seed, numRuns: 500 }))];
   const passed = all.flatMap((edit, i) => passedChange(edit, i) ?? []);
   t.diagnostic(`${passed.length} of ${all.length} edits passed`);
   assert.ok(passed.length >= 60);

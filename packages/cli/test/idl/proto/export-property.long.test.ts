@@ -31,8 +31,8 @@ function parse(text: string): Proto {
   }
 }
 
-test("any contract fits the file that is written for it, and a second run changes nothing", () => {
-  fc.assert(
+test("any contract fits the file that is written for it, and a second run changes nothing", async () => {
+  await fc.assert(
     fc.property(anyType, anyType, (request, reply) => {
       const contract = service("a.A", { put: unary(request, reply), get: unary(reply, request) });
       const text = write(contract);
@@ -43,8 +43,8 @@ test("any contract fits the file that is written for it, and a second run change
   );
 });
 
-test("whatever changes in a contract, old clients can go on", () => {
-  fc.assert(
+test("whatever changes in a contract, old clients can go on", async () => {
+  await fc.assert(
     fc.property(anyFields, anyFields, fc.array(fc.boolean(), { minLength: 4 }), (before, added, keeps) => {
       const kept = Object.entries(before).filter((_, i) => keeps[i] === true);
       const fresh = Object.entries(added).map(([name, codec]) => [`new ${name}`, codec] as const);
@@ -57,8 +57,8 @@ test("whatever changes in a contract, old clients can go on", () => {
   );
 });
 
-test("whatever names clash, new methods break no client, and a run with either prefix setting changes nothing", () => {
-  fc.assert(
+test("whatever names clash, new methods break no client, and a run with either prefix setting changes nothing", async () => {
+  await fc.assert(
     fc.property(growingModules, (versionsIn) => {
       let old: string | undefined;
       for (const { module, servicePrefix } of versionsIn("a")) {

@@ -24,8 +24,8 @@ function parse(text: string): Thrift {
   }
 }
 
-test("any contract fits the .thrift that is written for it, and a second run changes nothing", () => {
-  fc.assert(
+test("any contract fits the .thrift that is written for it, and a second run changes nothing", async () => {
+  await fc.assert(
     fc.property(anyThriftType, anyThriftType, (request, reply) => {
       const contract = service("a.A", {
         put: unary(request, reply),
@@ -38,8 +38,8 @@ test("any contract fits the .thrift that is written for it, and a second run cha
   );
 });
 
-test("whatever changes in a contract, old clients of the .thrift can go on", () => {
-  fc.assert(
+test("whatever changes in a contract, old clients of the .thrift can go on", async () => {
+  await fc.assert(
     fc.property(anyThriftFields, anyThriftFields, fc.array(fc.boolean(), { minLength: 4 }), (before, added, keeps) => {
       const kept = Object.entries(before).filter((_, i) => keeps[i] === true);
       const fresh = Object.entries(added).map(([name, codec]) => [`new ${name}`, codec] as const);

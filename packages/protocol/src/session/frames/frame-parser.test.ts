@@ -41,10 +41,10 @@ const frame = fc.record(
   { noNullPrototype: true },
 );
 
-test("frames from borrowed bytes do not change when the memory is overwritten", () => {
+test("frames from borrowed bytes do not change when the memory is overwritten", async () => {
   const sizes = fc.oneof(fc.integer({ max: 40, min: 0 }), fc.integer({ min: 4000, max: 9000 }));
   const cuts = fc.array(fc.integer({ min: 1, max: 30_000 }), { minLength: 1, maxLength: 8 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(sizes, { maxLength: 12 }), cuts, (lengths, steps) => {
       const frames = lengths.map((length, at) => ({
         type: 1,
@@ -96,8 +96,8 @@ test("whole frames of borrowed bytes are passed on before an invalid length afte
   assert.equal(sink.frames.length, 2);
 });
 
-test("the frames do not depend on how the bytes are split", () => {
-  fc.assert(
+test("the frames do not depend on how the bytes are split", async () => {
+  await fc.assert(
     fc.property(fc.array(frame, { maxLength: 8 }), fc.array(fc.integer({ min: 1, max: 2000 })), (frames, cuts) => {
       const whole = Buffer.concat(frames.map(encode));
       const parser = new FrameParser();

@@ -4,9 +4,9 @@ import * as fc from "fast-check";
 import { DeadlineHeap } from "@pipit/core/internal";
 import { Deadline } from "./deadline.ts";
 
-test("deadlines come in the order of their times, then in that of setting, whatever was moved or cancelled", () => {
+test("deadlines come in the order of their times, then in that of setting, whatever was moved or cancelled", async () => {
   const step = fc.tuple(fc.nat(15), fc.option(fc.nat(20), { nil: undefined }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 100 }), (steps) => {
       const heap = new DeadlineHeap<Deadline>();
       const all = Array.from({ length: 16 }, () => new Deadline(() => {}, false));

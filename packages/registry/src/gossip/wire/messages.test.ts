@@ -60,12 +60,12 @@ function readUpdate(bytes: Uint8Array): Update | undefined {
   return readUpdateRest(r, u) ? u : undefined;
 }
 
-test("an update decodes to what was encoded, with the fields of later versions", () => {
-  fc.assert(fc.property(update, (u) => assert.deepEqual(readUpdate(written((w) => writeUpdate(w, u))), u)));
+test("an update decodes to what was encoded, with the fields of later versions", async () => {
+  await fc.assert(fc.property(update, (u) => assert.deepEqual(readUpdate(written((w) => writeUpdate(w, u))), u)));
 });
 
-test("a record decodes to what was encoded, and is as long as recordBytes says", () => {
-  fc.assert(
+test("a record decodes to what was encoded, and is as long as recordBytes says", async () => {
+  await fc.assert(
     fc.property(record, (entry) => {
       const bytes = written((w) => writeRecord(w, entry));
       assert.equal(bytes.length, recordBytes(entry));
@@ -74,8 +74,8 @@ test("a record decodes to what was encoded, and is as long as recordBytes says",
   );
 });
 
-test("no bytes make a reader throw", () => {
-  fc.assert(
+test("no bytes make a reader throw", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
       readUpdate(bytes);
       readRecord(new Reader().reset(bytes, 0, bytes.length));
