@@ -1,5 +1,5 @@
-// Names the test that a process hangs in, and kills a process that stays silent. The `timeout` of node:test does neither in
-// every version: Node 20 applies it to a whole process, and Node 24 to each test, so not to a process that never exits.
+// Names the test that a process hangs in, and kills a process that stays silent. The `timeout` of node:test does neither:
+// it applies to each test, so not to a process that never exits.
 import { AsyncLocalStorage } from "node:async_hooks";
 import type { ChildProcess } from "node:child_process";
 import { subscribe } from "node:diagnostics_channel";

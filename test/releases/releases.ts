@@ -10,8 +10,6 @@ import type { Release } from "./sources.ts";
 
 /** The folders that `install.ts` has built. */
 const builds = JSON.parse(process.env["BUILDS"] ?? "{}") as Readonly<Record<Release | "programs", string>>;
-/** Node 20 has its WebSocket client behind a flag. */
-const webSocketFlags = "WebSocket" in globalThis ? [] : ["--experimental-websocket"];
 
 /**
  * The programs in the folder `programs`, built with the packages of several releases. They import only public entry
@@ -68,7 +66,7 @@ export class RunningProgram {
   last: unknown;
 
   constructor(file: string, args: readonly string[]) {
-    this.#child = spawn(process.execPath, [...webSocketFlags, file, ...args], { stdio: ["pipe", "pipe", "pipe"] });
+    this.#child = spawn(process.execPath, [file, ...args], { stdio: ["pipe", "pipe", "pipe"] });
     const { stdout, stderr } = this.#child;
     if (stdout === null || stderr === null) throw new Error("The process has no output");
     stderr.on("data", (chunk: Buffer) => this.#errors.push(chunk));

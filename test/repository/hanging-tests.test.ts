@@ -1,4 +1,4 @@
-// The runner names a test that hangs. CI runs this file on Node 20 and 24, whose test runners treat timeouts differently.
+// The runner names a test that hangs.
 import assert from "node:assert/strict";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

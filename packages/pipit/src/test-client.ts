@@ -54,9 +54,7 @@ export async function testClient(contract: Service, served: object, options?: Se
   }
   // On a fake clock, closing needs time to pass.
   const clock: Partial<VirtualClock> | undefined = options?.clock;
-  // Jest on Node 20 lacks the symbol, and compilers then look up this one.
-  const dispose = Symbol.asyncDispose ?? Symbol.for("Symbol.asyncDispose");
-  return { ...client.service(contract), [dispose]: () => clock?.runUntil?.(close()) ?? close() };
+  return { ...client.service(contract), [Symbol.asyncDispose]: () => clock?.runUntil?.(close()) ?? close() };
 }
 
 /** Tells a server from handlers, whose contract may also have methods with a server's names. */

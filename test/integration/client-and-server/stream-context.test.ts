@@ -66,8 +66,7 @@ holdsEverywhere((it) => {
         if (index === 1) store.enterWith(user);
         return store.getStore() ?? "-";
       });
-      const outlastsStep = Number.parseInt(process.versions.node, 10) < 24;
-      assert.deepEqual(seen, outlastsStep ? ["- alice alice", "- bob bob"] : ["- alice -", "- bob -"]);
+      assert.deepEqual(seen, ["- alice -", "- bob -"]);
     });
 
     it(`${kind} generator: keeps the store of an interceptor that starts it during the stream`, async (world) => {

@@ -2,9 +2,6 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { test } from "node:test";
 
-/** Before Node 24, context frames are off without a flag. */
-const flags = ["--no-async-context-frame"].filter((flag) => process.allowedNodeEnvironmentFlags.has(flag));
-
 const program = `
 import { AsyncLocalStorage } from "node:async_hooks";
 import { createClient, createServer, service, string, unary } from "pipit";
@@ -25,7 +22,14 @@ await Promise.all([client.close(), server.close()]);
 `;
 
 test("without context frames, a store that a handler enters does not reach the next call", () => {
-  const args = [...flags, "--conditions=pipit-source", "--import=tsx", "--input-type=module", "--eval", program];
+  const args = [
+    "--no-async-context-frame",
+    "--conditions=pipit-source",
+    "--import=tsx",
+    "--input-type=module",
+    "--eval",
+    program,
+  ];
   const { stdout, stderr } = spawnSync(process.execPath, args, { encoding: "utf8" });
   assert.equal(stdout, "nobody\nnobody\n", stdout + stderr);
 });

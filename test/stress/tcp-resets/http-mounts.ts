@@ -64,9 +64,6 @@ export const ports: readonly Mount[] = [
   { ...secureHttp2, name: "HTTP/2 on Pipit's TLS port", start: onOwnPort(tls) },
 ];
 
-/** With TLS, `node:http2` of Node 20 sometimes emits no event for a reset: its socket, session and stream stay open. */
-const missesResets = Number.parseInt(process.versions.node, 10) < 24;
-
 const secureHttp2Servers: readonly Mount[] = [
   {
     ...secureHttp2,
@@ -86,7 +83,7 @@ export const nodeServers: readonly Mount[] = [
   },
   { ...plainHttp2, name: "node:http2", start: inApp((rpc) => http2.createServer(rpc.node as never)) },
   { ...secure, name: "HTTP/1.1 in node:http2 with allowHTTP1", start: inApp(withAllowHttp1) },
-  ...(missesResets ? [] : secureHttp2Servers),
+  ...secureHttp2Servers,
 ];
 
 /** Applications that do something before they pass a request on, or that have several handlers. */

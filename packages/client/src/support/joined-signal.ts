@@ -4,8 +4,8 @@ import { type SignalListener, signals } from "./signal-hub.ts";
 const supplied = /* @__PURE__ */ new WeakMap<AbortSignal, JoinedSignal>();
 
 /**
- * A signal that aborts with any of the signals that it follows. Not `AbortSignal.any`: in Node 20, a long-lived signal
- * leaks memory for each signal derived from it.
+ * A signal that aborts with any of the signals that it follows. Unlike `AbortSignal.any`, it can follow further
+ * signals later, and stop following.
  */
 export class JoinedSignal implements SignalListener {
   readonly #controller = new AbortController();

@@ -3,11 +3,6 @@
  * costs as much as a call. To avoid leaks it ignores listeners, and is an empty `AbortSignal.any`, which retains no
  * dependent signals.
  */
-export const neverSignal: AbortSignal = Object.defineProperty(joinedOfNone(), "addEventListener", {
+export const neverSignal: AbortSignal = Object.defineProperty(AbortSignal.any([]), "addEventListener", {
   value: () => undefined,
 });
-
-function joinedOfNone(): AbortSignal {
-  // Since Node 20.3.
-  return "any" in AbortSignal ? AbortSignal.any([]) : new AbortController().signal;
-}

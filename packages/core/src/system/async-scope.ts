@@ -11,7 +11,7 @@ class KeptScope extends AsyncResource {
   }
 }
 
-/** Captures the current async context. `AsyncLocalStorage.snapshot()` is a hundred times slower in Node 20. */
+/** Captures the current async context. */
 export function keepScope(): AsyncScope {
   return new KeptScope("PIPIT");
 }
@@ -30,17 +30,12 @@ export function markScopeOpen(scope: AsyncScope, isOpen: boolean): void {
  */
 export function scopesFrom(home: AsyncScope): () => AsyncScope {
   // Runtimes other than Node also discard such a value when `runInAsyncScope` returns.
-  if (scopesAreImmutable() || Number.isNaN(nodeMajor())) return () => home;
-  if (nodeMajor() >= 24) return () => home.runInAsyncScope(keepScope);
-  // Before Node 24, each store is a property of the resource. Inheriting them is ten times cheaper than `keepScope`.
-  function Branch(): void {}
-  Branch.prototype = home;
-  const Scope = Branch as unknown as new () => AsyncScope;
-  return () => new Scope();
+  if (scopesAreImmutable() || !isNode()) return () => home;
+  return () => home.runInAsyncScope(keepScope);
 }
 
 /**
- * Whether an async context is an immutable map of stores, as since Node 24, unless it runs with
+ * Whether an async context is an immutable map of stores, as on Node, unless it runs with
  * `--no-async-context-frame`. `AsyncLocalStorage.run` then copies the map, and nothing that runs in a captured context
  * changes it.
  */
@@ -51,8 +46,7 @@ export function scopesAreImmutable(): boolean {
 let hasContextFrames: boolean | undefined;
 
 function probeContextFrames(): boolean {
-  // On earlier versions, the probe would enable promise hooks.
-  if (!(nodeMajor() >= 24)) return false;
+  if (!isNode()) return false;
   const probe = new asyncHooks.AsyncLocalStorage() as NodeStorage;
   // A sandbox may report a version of Node without offering its modules.
   if (typeof probe.enterWith !== "function") return false;
@@ -68,8 +62,7 @@ interface NodeStorage extends AsyncStorage<unknown> {
   disable(): void;
 }
 
-/** The major version of Node, or NaN in other runtimes. */
-function nodeMajor(): number {
-  if ("bun" in runtimeVersions || "deno" in runtimeVersions || isWorkerd) return Number.NaN;
-  return Number.parseInt(runtimeVersions["node"] ?? "", 10);
+/** Bun, Deno and workerd also report a version of Node. */
+function isNode(): boolean {
+  return "node" in runtimeVersions && !("bun" in runtimeVersions || "deno" in runtimeVersions || isWorkerd);
 }

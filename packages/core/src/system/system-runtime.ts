@@ -1,5 +1,9 @@
 // Everything that Pipit takes from the runtime: Node's implementation where there is one, else a portable fallback.
-import { findBuiltin } from "#builtin";
+
+/** Loads a Node module, or returns `undefined` if the runtime has none. */
+function findBuiltin(id: string): unknown {
+  return (globalThis as { process?: { getBuiltinModule?(id: string): unknown } }).process?.getBuiltinModule?.(id);
+}
 
 /**
  * Loads a Node module on first use. A static `import` would slow down every start, and break browser bundles.
@@ -40,7 +44,7 @@ export function heapStatistics(): { readonly usedBytes: number; readonly limitBy
 }
 
 /**
- * From V8 13 (Node 24), the heap limit includes up to 192 MiB for new objects, whatever `--max-old-space-size` says, unless
+ * From V8 13, the heap limit includes up to 192 MiB for new objects, whatever `--max-old-space-size` says, unless
  * the machine is small. Lasting values cannot use that part, which can be most of a small heap. So that counts as half.
  */
 function usablePartOf(limitBytes: number): number {

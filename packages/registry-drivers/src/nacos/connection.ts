@@ -120,7 +120,7 @@ export class NacosConnection {
   close(reason: Error = new Error(`${this.#address} closed the connection`)): void {
     if (this.#reason !== undefined) return;
     this.#reason = reason;
-    // After a GOAWAY, Node 20 reports each refused stream from inside a native loop over them. Destroying the session
+    // After a GOAWAY, Node can report each refused stream from inside a native loop over them. Destroying the session
     // there frees the other streams, and crashes the process. A microtask would still run inside that loop.
     afterReads(() => this.#session.destroy());
     this.#end(reason);

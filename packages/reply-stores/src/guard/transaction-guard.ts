@@ -66,7 +66,7 @@ interface Scope {
 
 type ConnectCallback = (error: unknown, connection: Connection | undefined, release: Connection["release"]) => void;
 
-/** The innermost scope of each pool. One storage serves all pools, since before Node 24 each one slows every promise. */
+/** The innermost scope of each pool. One storage serves all pools. */
 const scopes = /* @__PURE__ */ new asyncHooks.AsyncLocalStorage<ReadonlyMap<Pool | PostgresPool, Scope>>();
 const guardedPools = /* @__PURE__ */ new WeakSet<PostgresPool>();
 

@@ -1,12 +1,11 @@
-import type { createHash, hash } from "node:crypto";
+import type { hash } from "node:crypto";
 import { loadBuiltin } from "@pipit/core/internal";
 
 /** `node:crypto`, loaded on first use, since most servers have no `once` method. */
-let hashes: { readonly createHash: typeof createHash; readonly hash?: typeof hash } | undefined;
+let hashes: { readonly hash: typeof hash } | undefined;
 
 /** SHA-256 (FIPS 180-4) in hexadecimal. A string is hashed as UTF-8. */
 export function sha256Hex(data: Uint8Array | string): string {
   hashes ??= loadBuiltin("node:crypto") as NonNullable<typeof hashes>;
-  // `hash`, since Node 20.12, creates no object.
-  return hashes.hash?.("sha256", data, "hex") ?? hashes.createHash("sha256").update(data).digest("hex");
+  return hashes.hash("sha256", data, "hex");
 }
