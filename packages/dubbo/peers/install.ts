@@ -2,7 +2,7 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { installDebianPackages } from "../../../tooling/debian-packages.ts";
-import { run } from "../../../tooling/run.ts";
+import { compileJava, installedJars } from "../../../tooling/java.ts";
 import { hashOf, installOnce } from "../../../tooling/tools.ts";
 
 const projectFile = fileURLToPath(new URL("java/pom.xml", import.meta.url));
@@ -12,31 +12,23 @@ const sources = fileURLToPath(new URL("java/org/acme/", import.meta.url));
 export async function install(): Promise<
   Record<"DUBBO_3_CLASS_PATH" | "DUBBO_32_CLASS_PATH" | "DUBBO_2_CLASS_PATH", string>
 > {
-  await installDebianPackages({
-    javac: "default-jdk-headless",
-    mvn: "maven",
-    ip: "iproute2",
-    "/usr/share/java/zookeeper.jar": "zookeeper",
-  });
+  await installDebianPackages({ ip: "iproute2", "/usr/share/java/zookeeper.jar": "zookeeper" });
   return {
-    DUBBO_3_CLASS_PATH: await classPath("3.3.5", ["", "shop", "triple", "example"]),
-    DUBBO_32_CLASS_PATH: await classPath("3.2.16", ["", "shop"]),
+    DUBBO_3_CLASS_PATH: await classPath("3.3.8", ["", "shop", "triple", "example"]),
+    DUBBO_32_CLASS_PATH: await classPath("3.2.19", ["", "shop"]),
     DUBBO_2_CLASS_PATH: await classPath("2.7.23", ["", "shop"]),
   };
 }
 
 /** Gets Dubbo and what it needs from Maven Central, and compiles those of our folders that are for it. */
 async function classPath(version: string, folders: readonly string[]): Promise<string> {
-  const wanted = [`-Ddubbo.version=${version}`, "-f", projectFile, "dependency:copy-dependencies"];
-  const jars = await installOnce(`dubbo-${version}`, (to) =>
-    run("mvn", ["-B", "-q", ...wanted, `-DoutputDirectory=${to}`]),
-  );
+  const jars = await installedJars("dubbo", projectFile, { "dubbo.version": version });
   const files = folders.flatMap((folder) => {
     const names = readdirSync(join(sources, folder)).filter((name) => name.endsWith(".java"));
     return names.map((name) => join(sources, folder, name));
   });
   const classes = await installOnce(`dubbo-peer-classes-${version}-${hashOf(files)}`, (to) =>
-    run("javac", ["-parameters", "-d", to, "-cp", join(jars, "*"), ...files]),
+    compileJava(to, jars, ["-parameters", ...files]),
   );
   return `${classes}:${join(jars, "*")}`;
 }

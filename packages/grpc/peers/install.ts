@@ -1,12 +1,12 @@
-import { chmodSync, mkdirSync, readdirSync } from "node:fs";
+import { chmodSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { installDebianPackages } from "../../../tooling/debian-packages.ts";
-import { type RunResult, run } from "../../../tooling/run.ts";
+import { compileJava, installedJars } from "../../../tooling/java.ts";
+import { run } from "../../../tooling/run.ts";
 import { hashOf, installedFromConda, installedPython, installedTool, installOnce } from "../../../tooling/tools.ts";
 
 /** Python's gRPC is C-core, as that of C++, PHP and Ruby. */
-const pythonPackages = ["grpcio-tools==1.86.0", "grpcio-status==1.86.0"];
+const pythonPackages = ["grpcio-tools==1.86.1", "grpcio-status==1.86.1"];
 
 /** Checks a server against the specification of HTTP/2. */
 const h2spec = "github.com/summerwind/h2spec/cmd/h2spec@v2.2.1+incompatible";
@@ -20,13 +20,14 @@ type Programs = Record<"PYTHON" | "GRPC_JS" | "CONNECT" | "GRPC_GO" | "GRPC_JAVA
  * `GRPC_JAVA` is the class path of our own program for grpc-java.
  */
 export async function install(): Promise<Programs> {
-  const go = await goProgram();
   const [python, grpcJs, connect, tools, goPeer, javaPeer, grpcurl] = await Promise.all([
     installedGrpcPython(),
     installedGrpcJs(),
     installedTool("@connectrpc/connect-node", "2.4.1"),
-    installOnce("h2spec-2.2.1", (to) => run(go, ["install", h2spec], { env: { GOPATH: to, GOFLAGS: "-modcacherw" } })),
-    buildGoPeer(go),
+    installOnce("h2spec-2.2.1", (to) =>
+      run("go", ["install", h2spec], { env: { GOPATH: to, GOFLAGS: "-modcacherw" } }),
+    ),
+    buildGoPeer(),
     buildJavaPeer(),
     installedFromConda("grpcurl-1.9.3", ["grpcurl=1.9.3"]),
   ]);
@@ -51,44 +52,24 @@ export function installedGrpcJs(): Promise<string> {
   return installedTool("@grpc/grpc-js", "1.14.7");
 }
 
-/** The `go` command, which is installed if it is absent. */
-export async function goProgram(): Promise<string> {
-  const hasGo = (await run("go", ["version"])).ok;
-  return hasGo ? "go" : join(await installedFromConda("go", ["go"]), "go");
-}
-
 /** The folder's name has a hash of the sources, so that it is built again when they change. */
-async function buildGoPeer(go: string): Promise<string> {
+async function buildGoPeer(): Promise<string> {
   const folder = await installOnce(`grpc-go-${hashOf(["go/main.go", "go/go.mod"].map(here))}`, (to) =>
-    run(go, ["build", "-C", here("go"), "-o", join(to, "peer"), "."], { env: { GOFLAGS: "-modcacherw" } }),
+    run("go", ["build", "-C", here("go"), "-o", join(to, "peer"), "."], { env: { GOFLAGS: "-modcacherw" } }),
   );
   return join(folder, "peer");
 }
 
 async function buildJavaPeer(): Promise<string> {
-  await installDebianPackages({ javac: "default-jdk-headless", mvn: "maven" });
-  const folder = await installOnce(
-    `grpc-java-${hashOf(["java/Peer.java", "java/pom.xml", "greeter.proto"].map(here))}`,
-    async (to) => {
-      const platform = `-Dplatform=linux-${process.arch === "arm64" ? "aarch_64" : "x86_64"}`;
-      const copied = await runMaven(["dependency:copy-dependencies", `-DoutputDirectory=${to}`, platform]);
-      return copied.ok ? compileJava(to) : copied;
-    },
-  );
-  return `${folder}/*:${folder}/classes`;
-}
-
-function runMaven(args: readonly string[]): Promise<RunResult> {
-  return run("mvn", ["-B", "-q", "-f", here("java/pom.xml"), ...args]);
-}
-
-async function compileJava(folder: string): Promise<RunResult> {
-  const protoc = join(folder, readdirSync(folder).find((name) => name.startsWith("protoc-")) ?? "protoc");
-  chmodSync(protoc, 0o755);
-  const generated = join(folder, "generated");
-  mkdirSync(generated);
-  const made = await run(protoc, [`--proto_path=${here(".")}`, `--java_out=${generated}`, "greeter.proto"]);
-  if (!made.ok) return made;
-  const sources = [here("java/Peer.java"), join(generated, "peers/GreeterOuterClass.java")];
-  return run("javac", ["-d", join(folder, "classes"), "-cp", `${folder}/*`, ...sources]);
+  const platform = `linux-${process.arch === "arm64" ? "aarch_64" : "x86_64"}`;
+  const jars = await installedJars("grpc", here("java/pom.xml"), { platform });
+  const hash = hashOf(["java/Peer.java", "java/pom.xml", "greeter.proto"].map(here));
+  const classes = await installOnce(`grpc-java-${hash}`, async (to) => {
+    const protoc = join(jars, readdirSync(jars).find((name) => name.startsWith("protoc-")) ?? "protoc");
+    chmodSync(protoc, 0o755);
+    const generated = await run(protoc, [`--proto_path=${here(".")}`, `--java_out=${to}`, "greeter.proto"]);
+    const sources = [here("java/Peer.java"), join(to, "peers/GreeterOuterClass.java")];
+    return generated.ok ? compileJava(to, jars, sources) : generated;
+  });
+  return `${jars}/*:${classes}`;
 }

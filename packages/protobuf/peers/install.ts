@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { installedPython, installedTool } from "../../../tooling/tools.ts";
 
 /** Packages of PyPI with protoc, its Python library, and the parts of googleapis that people import. */
-const pythonPackages = ["grpcio-tools==1.86.0", "googleapis-common-protos==1.76.0"];
+const pythonPackages = ["grpcio-tools==1.86.1", "googleapis-common-protos==1.76.1"];
 
 /** Packages of npm with the `.proto` files of gRPC, and the folders that have them. */
 const protoPackages = [

@@ -2,11 +2,14 @@ import { copyFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } fro
 import { tmpdir } from "node:os";
 import { delimiter, join, resolve } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
+import { compileJava, installedJars } from "../../../tooling/java.ts";
 import { run } from "../../../tooling/run.ts";
 import { installedFromConda, installedPython, installedTool, installOnce } from "../../../tooling/tools.ts";
 
-/** Of the compiler, and of the libraries for Go and Java. */
-const version = "0.22.0";
+/** The newest compiler that conda-forge has. */
+const compilerVersion = "0.22.0";
+/** Of the libraries for Go and Python. `java/pom.xml` has the same. */
+const version = "0.25.0";
 /** For what is generated and compiled. Both are fast, and their input may have changed, so they run each time. */
 const folder = join(tmpdir(), "pipit-tools", "thrift-peers");
 const here = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
@@ -14,11 +17,11 @@ const here = (name: string): string => fileURLToPath(new URL(name, import.meta.u
 /**
  * `PYTHON` has thrift and pyarrow, and `NPM_THRIFT` and `JAEGER_CLIENT` are the folders of npm's packages.
  * `THRIFT_PYTHON` and `THRIFT_NODE` are what Thrift's compiler has generated for
- * them. `GO_PEER` is a program, and `JAVA_PEER` the class path of one, which `JAVA` runs. `*_MODULE` are written by `pipit generate`.
+ * them. `GO_PEER` is a program, and `JAVA_PEER` the class path of one. `*_MODULE` are written by `pipit generate`.
  */
 export async function install(): Promise<Readonly<Record<string, string>>> {
   const generate = await installedCompiler();
-  const [pythonPeer, npmThrift, goPeer, java, older, parquet, olderParquet] = await Promise.all([
+  const [pythonPeer, npmThrift, goPeer, javaPeer, older, parquet, olderParquet] = await Promise.all([
     installPythonPeer(),
     installedTool("thrift", "0.24.0"),
     builtGoPeer(generate),
@@ -34,16 +37,16 @@ export async function install(): Promise<Readonly<Record<string, string>>> {
     THRIFT_NODE: await generate(join(npmThrift, "../../generated"), "js:node,es6", "everything.thrift"),
     JAEGER_CLIENT: await installedTool("jaeger-client", "3.19.0"),
     GO_PEER: goPeer,
+    JAVA_PEER: javaPeer,
     OLDER_MODULE: older,
     PARQUET_MODULE: parquet,
     OLDER_PARQUET_MODULE: olderParquet,
-    ...java,
   };
 }
 
 /** Installs only what `echo.py` needs. */
 export async function installPythonPeer(): Promise<Record<"PYTHON" | "THRIFT_PYTHON", string>> {
-  const packages = ["thrift==0.25.0", "pyarrow==26.0.1", "pure-sasl==0.6.2", "thrift-sasl==0.4.3"];
+  const packages = [`thrift==${version}`, "pyarrow==27.0.0", "pure-sasl==0.6.2", "thrift-sasl==0.4.3"];
   const [python, generate] = await Promise.all([installedPython("thrift", packages), installedCompiler()]);
   return { PYTHON: python, THRIFT_PYTHON: await generate(join(folder, "python"), "py") };
 }
@@ -53,7 +56,9 @@ type Generate = (to: string, generator: string, file?: string) => Promise<string
 
 /** Installs Apache Thrift's compiler. */
 export async function installedCompiler(): Promise<Generate> {
-  const programs = await installedFromConda(`thrift-compiler-${version}`, [`thrift-compiler=${version}`]);
+  const programs = await installedFromConda(`thrift-compiler-${compilerVersion}`, [
+    `thrift-compiler=${compilerVersion}`,
+  ]);
   return async (to, generator, file = "uuids.thrift") => {
     mkdirSync(to, { recursive: true });
     await runOrFail(join(programs, "thrift"), ["-r", "-out", to, "--gen", generator, resolve(here("."), file)]);
@@ -81,31 +86,24 @@ async function pipitModule(name: string, file: string): Promise<string> {
 }
 
 async function builtGoPeer(generate: Generate): Promise<string> {
-  const go = (await run("go", ["version"])).ok ? "go" : join(await installedFromConda("go", ["go"]), "go");
   const modules = await installOnce(`go-thrift-${version}`, async (to) => {
-    await runOrFail(go, ["mod", "init", "peer"], to);
-    return run(go, ["get", `github.com/apache/thrift@v${version}`], { cwd: to });
+    await runOrFail("go", ["mod", "init", "peer"], to);
+    return run("go", ["get", `github.com/apache/thrift@v${version}`], { cwd: to });
   });
   await generate(join(modules, "gen-go"), "go:package_prefix=peer/gen-go/");
   copyFileSync(here("go/main.go"), join(modules, "main.go"));
-  await runOrFail(go, ["build", "-o", "peer", "."], modules);
+  await runOrFail("go", ["build", "-o", "peer", "."], modules);
   return join(modules, "peer");
 }
 
-async function builtJavaPeer(generate: Generate): Promise<Record<"JAVA" | "JAVA_PEER", string>> {
-  const hasMaven = (await run("mvn", ["--version"])).ok && (await run("javac", ["-version"])).ok;
-  const programs = hasMaven ? "" : await installedFromConda("maven", ["maven", "openjdk=17"]);
-  const env = { PATH: [programs, process.env["PATH"]].join(delimiter) };
-  const libraries = await installOnce(`java-thrift-${version}-silent`, (to) => {
-    const goal = ["dependency:copy-dependencies", "-DincludeScope=runtime", `-DoutputDirectory=${to}`];
-    return run("mvn", ["-q", "-f", here("java/pom.xml"), ...goal], { env });
-  });
+async function builtJavaPeer(generate: Generate): Promise<string> {
+  const jars = await installedJars("thrift", here("java/pom.xml"));
   const source = await generate(join(folder, "java"), "java:generated_annotations=suppress");
   const classes = join(folder, "java-classes");
-  const classPath = join(libraries, "*");
   const files = ["-sourcepath", source, here("java/Echo.java"), here("java/PlainLogin.java")];
-  await runOrFail(join(programs, "javac"), ["-nowarn", "-d", classes, "-cp", classPath, ...files]);
-  return { JAVA: join(programs, "java"), JAVA_PEER: [classes, classPath].join(delimiter) };
+  const { ok, output } = await compileJava(classes, jars, ["-nowarn", ...files]);
+  if (!ok) throw new Error(`Cannot compile the Java peer: ${output}`);
+  return [classes, join(jars, "*")].join(delimiter);
 }
 
 async function runOrFail(command: string, args: readonly string[], cwd?: string): Promise<void> {

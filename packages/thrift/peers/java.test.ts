@@ -2,4 +2,4 @@
 import { testPeer } from "./suite.ts";
 
 const args = ["-Dfile.encoding=UTF-8", "-cp", process.env["JAVA_PEER"] as string, "Echo"];
-testPeer({ name: "Java", command: process.env["JAVA"] as string, args, hasUuids: true });
+testPeer({ name: "Java", command: "java", args, hasUuids: true });

@@ -50,7 +50,7 @@ test("a wrong password fails the call with the server's reason", async (context)
 
 test("Java's server takes a login and large calls, and gets a wrong password only once", async (context) => {
   const args = ["-cp", process.env["JAVA_PEER"] as string, "PlainLogin"];
-  const java = spawn(process.env["JAVA"] as string, args, { stdio: ["pipe", "pipe", "inherit"] });
+  const java = spawn("java", args, { stdio: ["pipe", "pipe", "inherit"] });
   context.after(() => java.stdin.end());
   const at = `127.0.0.1:${Number.parseInt(String(await once(java.stdout, "data")), 10)}`;
   const [wrong, right] = [peer(context, "barley", at), peer(context, "sesame", at)];

@@ -1,6 +1,6 @@
-import { installedPython } from "../../../../tooling/tools.ts";
+import { installedGrpcPython } from "../../../grpc/peers/install.ts";
 
 /** `PYTHON` has protoc and grpcio. */
 export async function install(): Promise<{ readonly PYTHON: string }> {
-  return { PYTHON: await installedPython("grpc", ["grpcio-tools==1.86.0", "grpcio-status==1.86.0"]) };
+  return { PYTHON: await installedGrpcPython() };
 }

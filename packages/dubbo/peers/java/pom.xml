@@ -4,7 +4,7 @@
   <artifactId>peer</artifactId>
   <version>1</version>
   <properties>
-    <dubbo.version>3.3.5</dubbo.version>
+    <dubbo.version>3.3.8</dubbo.version>
   </properties>
   <dependencies>
     <dependency>
@@ -15,41 +15,31 @@
     <dependency>
       <groupId>org.apache.curator</groupId>
       <artifactId>curator-x-discovery</artifactId>
-      <version>5.1.0</version>
+      <version>5.9.0</version>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-simple</artifactId>
-      <version>1.7.36</version>
+      <version>2.0.20</version>
     </dependency>
   </dependencies>
   <profiles>
-    <!-- Dubbo 3.2 needs Protobuf for Triple, but does not depend on it. -->
+    <!-- Dubbo 3.2 needs Protobuf for Triple, but does not depend on it. It is built with Protobuf 3. -->
     <profile>
       <id>dubbo-3.2</id>
       <activation>
         <property>
           <name>dubbo.version</name>
-          <value>3.2.16</value>
+          <value>3.2.19</value>
         </property>
       </activation>
       <dependencies>
         <dependency>
           <groupId>com.google.protobuf</groupId>
           <artifactId>protobuf-java</artifactId>
-          <version>3.25.7</version>
+          <version>3.25.9</version>
         </dependency>
       </dependencies>
     </profile>
   </profiles>
-  <build>
-    <pluginManagement>
-      <plugins>
-        <plugin>
-          <artifactId>maven-dependency-plugin</artifactId>
-          <version>3.6.1</version>
-        </plugin>
-      </plugins>
-    </pluginManagement>
-  </build>
 </project>

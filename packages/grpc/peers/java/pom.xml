@@ -6,7 +6,7 @@
   <version>1</version>
   <properties>
     <grpc.version>1.86.0</grpc.version>
-    <protobuf.version>4.36.2</protobuf.version>
+    <protobuf.version>4.37.1</protobuf.version>
     <platform>linux-x86_64</platform>
   </properties>
   <dependencies>

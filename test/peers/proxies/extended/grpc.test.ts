@@ -9,7 +9,6 @@ import {
   type Server,
 } from "../../../../packages/grpc/peers/differential/implementations.ts";
 import { kinds } from "../../../../packages/grpc/peers/differential/workload.ts";
-import { goProgram } from "../../../../packages/grpc/peers/install.ts";
 import { startPeer } from "../../../../packages/grpc/peers/peer-process.ts";
 import { startWindowRelay } from "../../../../packages/grpc/peers/window-relay.ts";
 import { until } from "../../../../tooling/until.ts";
@@ -165,7 +164,7 @@ for (const name of proxyNames) {
 }
 
 test("600 new connections to Go's net/http server each open with a request stream, and none hangs", async () => {
-  using server = await startPeer(await goProgram(), ["run", "proxies/net-http.go"]);
+  using server = await startPeer("go", ["run", "proxies/net-http.go"]);
   const open = async (id: number): Promise<void> => {
     const client = pipit.connect(Number(server.address.split(":")[1]));
     function* requests() {

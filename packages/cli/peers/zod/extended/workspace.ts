@@ -6,7 +6,7 @@ import { after } from "node:test";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 
-const { PYTHON = "", GO = "", GO_MESSAGES = "", GO_SERVICES = "" } = process.env;
+const { PYTHON = "", GO_MESSAGES = "", GO_SERVICES = "" } = process.env;
 
 export const here = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
 
@@ -41,7 +41,7 @@ export function createWorkspace(client: string, proto: string): Workspace {
         `--go_out=${output}`,
         `--go-grpc_out=${output}`,
       );
-      return run(GO, "run", ".", address);
+      return run("go", "run", ".", address);
     },
   };
 }

@@ -127,8 +127,8 @@ test("openapi-python-client generates every method without a warning, and its ca
 test("the client of oapi-codegen compiles, and its calls are right", async (t) => {
   const { folder, exec, assertCalls } = await createProject(t, "client.go");
   const tools = await goTools();
-  for (const file of ["go.mod", "go.sum"]) copyFileSync(join(tools.folder, file), join(folder, file));
-  await exec(join(tools.folder, "oapi-codegen"), "-generate types,client -package main -o shop.go openapi.json");
-  await exec(tools.go, "build -o client .");
+  for (const file of ["go.mod", "go.sum"]) copyFileSync(join(tools, file), join(folder, file));
+  await exec(join(tools, "oapi-codegen"), "-generate types,client -package main -o shop.go openapi.json");
+  await exec("go", "build -o client .");
   await assertCalls("./client", "");
 });

@@ -1,6 +1,5 @@
-import { join } from "node:path";
 import { run } from "../../../../../tooling/run.ts";
-import { installedFromConda, installedPython, installOnce } from "../../../../../tooling/tools.ts";
+import { installedPython, installOnce } from "../../../../../tooling/tools.ts";
 
 /** Returns a folder whose `node_modules` has openapi-typescript and its client, openapi-fetch. */
 export function typeScriptTools(): Promise<string> {
@@ -13,15 +12,13 @@ export function pythonTools(): Promise<string> {
   return installedPython("generator", ["openapi-python-client==0.29.1"]);
 }
 
-/** Returns the `go` command, and a folder with the program `oapi-codegen` and a `go.mod` that requires its runtime. */
-export async function goTools(): Promise<{ go: string; folder: string }> {
-  const go = (await run("go", ["version"])).ok ? "go" : join(await installedFromConda("go", ["go"]), "go");
+/** Returns a folder with the program `oapi-codegen` and a `go.mod` that requires its runtime. */
+export function goTools(): Promise<string> {
   const generator = "github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen";
-  const folder = await installOnce("oapi-codegen-2.9.0-1.10.1", async (to) => {
-    const inModule = (...args: string[]) => run(go, args, { cwd: to, env: { GOFLAGS: "-modcacherw" } });
+  return installOnce("oapi-codegen-2.9.0-1.11.1", async (to) => {
+    const inModule = (...args: string[]) => run("go", args, { cwd: to, env: { GOFLAGS: "-modcacherw" } });
     await inModule("mod", "init", "client");
-    const fetched = await inModule("get", `${generator}@v2.9.0`, "github.com/oapi-codegen/runtime@v1.10.1");
+    const fetched = await inModule("get", `${generator}@v2.9.0`, "github.com/oapi-codegen/runtime@v1.11.1");
     return fetched.ok ? inModule("build", "-o", ".", generator) : fetched;
   });
-  return { go, folder };
 }
