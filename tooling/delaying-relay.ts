@@ -11,7 +11,7 @@ export async function startDelayingRelay(
   onData?: (data: Buffer, sender: "client" | "server") => void,
 ): Promise<number> {
   function forward(from: Socket, to: Socket, sender: "client" | "server"): void {
-    from.on("data", (data) => {
+    from.on("data", (data: Buffer) => {
       onData?.(data, sender);
       setTimeout(() => to.writable && to.write(data), roundTripMs / 2);
     });

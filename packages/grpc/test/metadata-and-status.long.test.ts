@@ -1,7 +1,13 @@
 // Large metadata, long status messages and error details, against Node's own HTTP/2.
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { connect, createServer as createHttp2Server, type IncomingHttpHeaders, type Settings } from "node:http2";
+import {
+  connect,
+  createServer as createHttp2Server,
+  type IncomingHttpHeaders,
+  type Settings,
+  type ServerHttp2Stream,
+} from "node:http2";
 import type { AddressInfo } from "node:net";
 import { type TestContext, test } from "node:test";
 import { type ClientOptions, createClient } from "@pipit/client";
@@ -61,7 +67,7 @@ async function rawCall(port: number, headers: object, settings: Settings = {}): 
 test("a long status message arrives, cut beyond 64 KiB, with the trailers after it, on the same connection", async (t) => {
   let sessions = 0;
   const server = createHttp2Server({ maxSendHeaderBlockLength: 1_000_000 }).on("session", () => sessions++);
-  server.on("stream", (stream, { length }) => {
+  server.on("stream", (stream: ServerHttp2Stream, { length }) => {
     const status = { "grpc-message": encodeURIComponent("字".repeat(Number(length))), "grpc-status": "3", after: "1" };
     stream.resume().respond({ ":status": 200, "content-type": "application/grpc", ...status }, { endStream: true });
   });

@@ -40,13 +40,14 @@ test("jaeger-client reports spans to a Pipit server, in datagrams of up to 65,00
     tracer.startSpan(`item ${i}`, { childOf: parent, tags: { note: "n".repeat(900) } }).finish();
   }
   // Jaeger's client loses the span that overflows a datagram if it is closed before that datagram is sent.
-  const [first] = (await batches.next()).value;
+  const first: Untyped = (await batches.next()).value?.[0];
   assert.equal(first.process.serviceName, "shop");
   assert.ok(first.spans.length > 55, `${first.spans.length} spans fill the first datagram`);
   parent.log({ event: "done" }).finish();
   await new Promise((resolve) => tracer.close(resolve));
 
-  const spans: Untyped[] = [...first.spans, ...(await batches.next()).value[0].spans];
+  const second: Untyped = (await batches.next()).value?.[0];
+  const spans: Untyped[] = [...first.spans, ...second.spans];
   const last = spans.pop();
   assert.equal(last.operationName, "checkout");
   assert.equal(BigInt.asUintN(64, last.spanId), BigInt(`0x${parent.context().toSpanId()}`));
@@ -69,7 +70,7 @@ test("Python reads a Pipit client's datagrams, compact and binary", async () => 
     const client = createClient({ target, transport: thriftUdp({ idl, protocol }) });
     await client.service(Peer).note({ text: protocol.padEnd(64_900, ".") });
     await client.close();
-    assert.deepEqual(JSON.parse((await lines.next()).value), [name, protocol, 64_900]);
+    assert.deepEqual(JSON.parse(String((await lines.next()).value)), [name, protocol, 64_900]);
   }
 });
 
@@ -81,6 +82,6 @@ test("a Pipit server reads Python's datagrams, compact and binary", async (t) =>
   const { port } = await server.listen({ transport: thriftUdp({ idl }) });
   assert.deepEqual(await once(python("send", String(port)), "exit"), [0, null]);
   for (const name of ["TCompactProtocol", "TBinaryProtocol"]) {
-    assert.ok((await notes.next()).value[0] === name.padEnd(64_900, "."), name);
+    assert.ok((await notes.next()).value?.[0] === name.padEnd(64_900, "."), name);
   }
 });

@@ -24,7 +24,7 @@ async function start(t: TestContext, options: ServerOptions = {}) {
   const { port } = await server.listen({ transport: thriftUdp({ idl }) });
   const client = createClient({ target: `127.0.0.1:${port}`, transport: thriftUdp({ idl }) });
   t.after(() => client.close().then(() => server.close({ graceMs: 0 })));
-  return { port, log: client.service(Log), next: async () => (await seen.next()).value[0] as string };
+  return { port, log: client.service(Log), next: async () => (await seen.next()).value?.[0] as string };
 }
 
 test("a client refuses what a datagram cannot carry, and sends the rest", async (t) => {

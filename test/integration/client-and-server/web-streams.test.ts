@@ -1,7 +1,7 @@
 // In WebKit, a ReadableStream is not async iterable.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { UnderlyingSource } from "node:stream/web";
+import type { UnderlyingDefaultSource } from "node:stream/web";
 import { clientStream, createClient, createServer, serverStream, service, string } from "pipit";
 import { deferred } from "../../../packages/conformance/test/support/outcome.ts";
 
@@ -18,7 +18,7 @@ for (const isIntercepted of [false, true]) {
     });
     await using client = createClient({ target: `127.0.0.1:${(await server.listen()).port}` });
     if (isIntercepted) client.use((request, next) => next(request));
-    const join = (source: UnderlyingSource<string>): Promise<string> =>
+    const join = (source: UnderlyingDefaultSource<string>): Promise<string> =>
       client.service(Words).join(Object.defineProperty(new ReadableStream(source), Symbol.asyncIterator, {}));
 
     const words = ["a", "b", "c"];

@@ -64,5 +64,7 @@ test("a proxy of a context, and an object that inherits from one, work as the co
 test("afterCall rejects a spread copy of a context", () =>
   inHandler((context) => {
     // oxlint-disable-next-line typescript/no-misused-spread -- the mistake under test
-    assert.throws(() => afterCall({ ...context }, () => {}), /afterCall needs a handler's context/);
+    const copy = { ...context };
+    // @ts-expect-error -- the compiler rejects the copy too
+    assert.throws(() => afterCall(copy, () => {}), /afterCall needs a handler's context/);
   }));

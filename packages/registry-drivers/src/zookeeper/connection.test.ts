@@ -14,7 +14,7 @@ test("authenticates after the handshake and before the first request", async (t)
     const session = new JuteWriter().int(0).int(60_000).long(7n).bytes(new Uint8Array(16)).frame();
     let received = 0;
     socket.on("error", () => {});
-    socket.on("data", (bytes) => {
+    socket.on("data", (bytes: Buffer) => {
       for (const frame of frames.push(bytes)) {
         if (received++ === 0) {
           setTimeout(() => socket.write(session), 10);

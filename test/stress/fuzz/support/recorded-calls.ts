@@ -65,7 +65,7 @@ export async function recordCalls(): Promise<RecordedCall[]> {
 async function record(port: number, transport: Transport, method: Method): Promise<Buffer> {
   const chunks: Buffer[] = [];
   const proxy = createProxy((socket) => {
-    socket.on("data", (chunk) => chunks.push(chunk)).on("error", () => undefined);
+    socket.on("data", (chunk: Buffer) => chunks.push(chunk)).on("error", () => undefined);
     socket.pipe(connect(port, "127.0.0.1").on("error", () => undefined)).pipe(socket);
   }).listen(0, "127.0.0.1");
   await once(proxy, "listening");
