@@ -144,12 +144,7 @@ function alarmItem({ alarm }) {
     "li",
     {},
     h("span", { class: "rule", title: `Nelson rule ${alarm.rule}` }, String(alarm.rule)),
-    h(
-      "span",
-      {},
-      title(alarm.text),
-      h("small", {}, `${alarm.panel} · point ${alarm.point} · ${alarm.station} · ${clock(alarm.atMs)}`),
-    ),
+    h("span", {}, title(alarm.text), h("small", {}, `point ${alarm.point} · ${alarm.station} · ${clock(alarm.atMs)}`)),
     link,
   );
   return {

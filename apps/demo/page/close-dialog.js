@@ -53,6 +53,8 @@ export function createCloseDialog(closeTicket) {
 
   function updateSubmit() {
     submit.setAttribute("aria-disabled", String(closing.has(shown)));
+    // With the service down, the refusal comes only after the call's retries.
+    setText(submit, closing.has(shown) ? "Closing…" : "Close the ticket");
   }
 
   return (ticket) => {

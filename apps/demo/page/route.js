@@ -1,4 +1,7 @@
-/* The address's fragment names a view, and what a link points to in it: `#tickets?ticket=12`. */
+/*
+ * The address's fragment names a view, and what a link points to in it: `#tickets?ticket=12`.
+ * No element may have a view's name as its id, or the browser would scroll to it.
+ */
 
 /** @typedef {{ view: string, characteristic: string | undefined, ticket: number | undefined }} Route */
 

@@ -62,7 +62,7 @@ export function createTicketsView() {
 
   const body = h("tbody");
   const none = h("p", { class: "empty" }, "No tickets");
-  byId("tickets").append(
+  byId("ticket-list").append(
     h(
       "table",
       { class: "stacking" },

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { noBrowser, openPage, type Page } from "nodes/browser";
 import { openDatabase } from "nodes/sqlite";
 import { createServer, gossipRegistry, RpcError } from "pipit";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { type Alarm, NonConformance } from "../src/contracts/index.ts";
 import type { LiveEvent } from "../src/gateway/events.ts";
 import { pipitFeed } from "../src/gateway/pipit-feed.ts";
@@ -100,7 +100,7 @@ function button(ticket: number, label: string): string {
 }
 
 async function assertFits(page: Page): Promise<void> {
-  const tooWide = await page.evaluate(`["html", "#ticket-filter", "#close-dialog"].filter((selector) => {
+  const tooWide = await page.evaluate(`["html", "nav", "#ticket-filter", "#close-dialog"].filter((selector) => {
     const { scrollWidth, clientWidth } = document.querySelector(selector);
     return scrollWidth > clientWidth;
   })`);
@@ -149,6 +149,16 @@ test("a tap hits the ticket that was read, however many arrive, and is undone by
   await page.waitForSelector(row(5));
 });
 
+test("at 320 px the rows hold still when the counts get a second digit", { skip: noBrowser }, async (t) => {
+  const { page, raise } = await start(t, 9, { ...phone, width: 320 });
+  await page.waitForSelector('#open-tickets:text-is("9")');
+  const before = await page.locator(row(9)).boundingBox();
+  await raise(11);
+  await page.waitForSelector('#open-tickets:text-is("20")');
+  assert.deepEqual(await page.locator(row(9)).boundingBox(), before);
+  await assertFits(page);
+});
+
 test("a ticket links to its alarm and back, and is found by its number", { skip: noBrowser }, async (t) => {
   const { page } = await start(t, 12, phone);
   await page.tap(`${row(2)} a:text-is("Bore width, point 102")`);
@@ -157,9 +167,13 @@ test("a ticket links to its alarm and back, and is found by its number", { skip:
   assert.match(await page.innerText('#alarms [aria-current="true"]'), /point 102/);
   await page.tap('#alarms li:has-text("point 107") a:text-is("Ticket #7")');
   await page.waitForSelector('#view-tickets:not([hidden]) #ticket-status:text-is("Showing only ticket #7")');
-  assert.deepEqual(await page.locator("#tickets tbody th").allTextContents(), ["#7"]);
+  assert.deepEqual(await page.locator("#ticket-list tbody th").allTextContents(), ["#7"]);
+  await page.tap("#ticket-all");
+  await page.waitForSelector(row(12));
+  const search = await page.locator("#ticket-search").boundingBox();
+  assert.ok(search && search.y >= 0, "the filters stay in view");
   await page.fill("#ticket-search", "1");
-  assert.deepEqual(await page.locator("#tickets tbody th").allTextContents(), ["#1"]);
+  assert.deepEqual(await page.locator("#ticket-list tbody th").allTextContents(), ["#1"]);
 });
 
 test("a refused close says why in the dialog and the log, and keeps the text", { skip: noBrowser }, async (t) => {
