@@ -1,5 +1,5 @@
 /*
- * Says how much a value counts at each position of a request. docs/limits.md states the same rules for users.
+ * Says how much a value counts at each position of a request. docs/spec/memory-accounting.md has the same rules.
  *
  * Zod 4 and Valibot stop at the first issues of a large request, so only their defaults add to the count. Other
  * validators, and lists whose items may wait, *collect* every issue and promise. There, the count includes what the
