@@ -26,10 +26,10 @@ export class CounterFollower {
   #last: number;
   #life: number | undefined;
 
-  constructor({ earlierLives, last, life }: SavedCounter = { earlierLives: 0, last: 0 }) {
-    this.#earlierLives = earlierLives;
-    this.#last = last;
-    this.#life = life;
+  constructor(saved?: SavedCounter) {
+    this.#earlierLives = saved?.earlierLives ?? 0;
+    this.#last = saved?.last ?? 0;
+    this.#life = saved?.life;
   }
 
   get saved(): SavedCounter {
