@@ -1,4 +1,4 @@
-// The rules and waivers of docs/strict.md, and the refusal and the waiver of docs/deploying.md, as printed.
+// The rules and waivers of SECURITY.md, and the refusal and the waiver of docs/deploying.md, as printed.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
@@ -15,9 +15,9 @@ function exposedPort() {
   return { host: "0.0.0.0", port: 50051, transport: createTransport(machine) };
 }
 
-/** The first column of the table in a section of docs/strict.md. */
+/** The first column of the table in a section of SECURITY.md. */
 function namesIn(heading: string): (string | undefined)[] {
-  const sections = readFileSync(new URL("../../docs/strict.md", import.meta.url), "utf8").split("\n## ");
+  const sections = readFileSync(new URL("../../SECURITY.md", import.meta.url), "utf8").split(/\n#+ /);
   const section = sections.find((text) => text.startsWith(`${heading}\n`)) ?? "";
   return Array.from(section.matchAll(/^\| `([\w-]+)`/gm), ([, name]) => name);
 }
@@ -40,7 +40,7 @@ test("an exposed server without authentication and TLS is refused with the text 
 
 for (const [page, place] of [
   ["docs/deploying.md", "behind a load balancer"],
-  ["docs/strict.md", "in a service mesh"],
+  ["SECURITY.md", "in a service mesh"],
 ] as const) {
   test(`the server of ${page} ${place} opens its port`, async () => {
     const given = { createServer, identify: () => "ada" };

@@ -11,17 +11,16 @@ import { type GatewayRoute, gatewayRoutes, reasonToSkip } from "./routes.ts";
 
 const routes: readonly GatewayRoute[] = Object.values(gatewayRoutes).flat();
 
-const page = readFileSync(new URL("../../../../docs/gateway-differences.md", import.meta.url), "utf8");
-
-/** The first cells of the rows of all tables whose first column has this heading. */
-function rowsUnder(heading: string): (string | undefined)[] {
+/** The first cells of the rows of a page's tables whose first column has this heading. */
+function rowsUnder(file: string, heading: string): (string | undefined)[] {
+  const page = readFileSync(new URL(`../../../../docs/${file}`, import.meta.url), "utf8");
   const tables = page.split("\n\n").filter((block) => block.startsWith(`| ${heading} |`));
   return tables.flatMap((table) => Array.from(table.matchAll(/^\| (.+?) \|/gm), ([, cell]) => cell).slice(1));
 }
 
 test("the manual invents no place that passes a gateway", () => {
   const all = [...Object.values(kinds.handler), ...Object.values(kinds.proxy)];
-  const rows = rowsUnder("passes");
+  const rows = rowsUnder("gateway.md", "passes");
   assert.notEqual(rows.length, 0);
   assert.deepEqual(
     rows.filter((row) => !all.some(({ passesAs }) => passesAs === row)),
@@ -30,7 +29,7 @@ test("the manual invents no place that passes a gateway", () => {
 });
 
 test("the manual invents no difference of a gateway", () => {
-  const rows = rowsUnder("what");
+  const rows = rowsUnder("protocol-differences.md", "what");
   assert.notEqual(rows.length, 0);
   assert.deepEqual(
     rows.filter((row) => !gatewayDifferences.some(({ name }) => name === row)),

@@ -4,7 +4,7 @@ import { isRpcError, RpcError } from "@pipit/core";
 
 const remedy =
   "If a Java backend has added this enum constant, declare the field in the gateway's contract as `string`, or as an " +
-  "`enumeration` with a `fallback`. See docs/gateway-differences.md";
+  "`enumeration` with a `fallback`. See docs/protocol-differences.md";
 
 /**
  * Adds the remedy to the logged error of a reply that holds a value which its enumeration lacks. Returns any other

@@ -43,7 +43,7 @@ export class SetupCheck {
     });
     if (violations.length === 0) return entrances;
     const title = "The server's setup violates these rules of the option strict:";
-    const waiver = 'To waive a rule, write createServer({ strict: { except: ["its name"] } }). See docs/strict.md';
+    const waiver = 'To waive a rule, write createServer({ strict: { except: ["its name"] } }). See SECURITY.md';
     throw new TypeError([title, ...violations, waiver].join("\n"));
   }
 }

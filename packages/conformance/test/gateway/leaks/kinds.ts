@@ -1,5 +1,5 @@
 // Everything that a backend can send, and whether a gateway's caller can read it. Before you let a kind pass, name its
-// place in docs/gateway-differences.md, under "What a caller can read".
+// place in docs/gateway.md, under "What a caller can read".
 import { type Code, type Context, Metadata, RpcError } from "pipit";
 import type { Route } from "../../same-result/routes.ts";
 import { allowsTwoContracts } from "./contracts.ts";
@@ -7,7 +7,7 @@ import { allowsTwoContracts } from "./contracts.ts";
 /** One place for a secret. */
 export interface Kind {
   /**
-   * Set if the place passes a gateway. That can leak a secret, so warn of it in docs/gateway-differences.md, in a row
+   * Set if the place passes a gateway. That can leak a secret, so warn of it in docs/gateway.md, in a row
    * that begins with this text. Default: it never passes.
    */
   readonly passesAs?: string | undefined;
