@@ -17,11 +17,19 @@ for (const path of filesUnder(".changeset").filter((each) => each.endsWith(".md"
     throw new Error(`${path} must name the package "pipit", whose changelog all packages share`);
 }
 
+const changelog = join(root, "packages/pipit/CHANGELOG.md");
+const title = "# pipit\n\n";
+const [head = ""] = readFileSync(changelog, "utf8").split(/^(?=## )/m, 1);
+
 if (!(await run("changeset", ["version"], { show: true })).ok) process.exit(1);
 
-// Changesets that bring their own headings leave the heading of Changesets empty.
-const changelog = join(root, "packages/pipit/CHANGELOG.md");
-writeFileSync(changelog, readFileSync(changelog, "utf8").replaceAll(/^### \w+ Changes\n+(?=#)/gm, ""));
+// Changesets can put the new section between the title and the introduction, so the head is written anew.
+// A changeset that brings its own headings leaves the heading of Changesets empty.
+const sections = readFileSync(changelog, "utf8")
+  .slice(title.length)
+  .replace(head.slice(title.length), "")
+  .replaceAll(/^### \w+ Changes\n+(?=#)/gm, "");
+writeFileSync(changelog, head + sections);
 
 const pointer =
   "All packages share one version, and [one changelog](../pipit/CHANGELOG.md), which includes their security fixes.";

@@ -22,7 +22,7 @@ export const miniSearch = {
     // The doc comments of `reference-details` rank with the guides, because no other page has their facts.
     boostDocument: (id: string, _term: string, section?: { titles?: readonly string[] }): number => {
       const reference =
-        /^\/(?:reference\.html|apps|examples|libs|packages|CONTRIBUTING|docs\/(?:options|decisions|glossary|upgrade-notes|benchmarks|maintaining|spec|#))/;
+        /^\/(?:reference\.html|apps|examples|libs|packages|CONTRIBUTING|docs\/(?:options|decisions|glossary|benchmarks|maintaining|spec|#))/;
       if (reference.test(id)) return 0.3;
       // A page of detailed rules ranks below the guide that introduces its topic.
       if (id.includes("-rules.html")) return 0.85;

@@ -4,7 +4,7 @@ export interface IntendedBreak {
   readonly program: string;
   /** Matches the compiler's errors, followed by the output of the failed run. */
   readonly failure: RegExp;
-  /** Words of the upgrade step that fixes the program, quoted from "What you must do" in a changeset. */
+  /** Words of the upgrade step that fixes the program, quoted from a changeset or the changelog. */
   readonly step: string;
   /** That step, as replacements in the program's files. With them, the program must compile and run. */
   readonly edits: readonly (readonly [from: string | RegExp, to: string])[];
