@@ -24,7 +24,7 @@ const Echo = service("test.Echo", { echo: unary(string, string) });
 async function startLimited(t: TestContext, userOf: (name: string) => unknown) {
   const code = replaced(
     codeBlock("docs/middleware.md", "Rate limit exceeded"),
-    /createServer\(.*\);/,
+    /createServer\(\{[^]*?^\}\);/m,
     "createServer(options);",
   );
   const options = {

@@ -1,4 +1,4 @@
-// Installs the package of docs/setup.md with the real npm. Its only registry is a mock, in which a stranger owns `pipit`.
+// Installs the package of docs/changing-contracts.md with the real npm. Its only registry is a mock, in which a stranger owns `pipit`.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { existsSync, readFileSync } from "node:fs";
@@ -10,7 +10,7 @@ import { codeBlock } from "../../tooling/manual.ts";
 import { run } from "../../tooling/run.ts";
 import { emptyProject, temporaryFolder, writeFiles } from "../e2e/support/consumer.ts";
 
-const printed = codeBlock("docs/setup.md", "@acme/quotes-contract");
+const printed = codeBlock("docs/changing-contracts.md", "@acme/quotes-contract");
 const contractTarball = "../acme-quotes-contract-1.0.0.tgz";
 /** The registry's packages, with their only versions. */
 const published: Readonly<Record<string, string>> = { pipit: "9.0.0", zod: "4.6.7" };

@@ -207,10 +207,10 @@ async function checkPlugin(): Promise<void> {
   await report("protoc-gen-pipit", check(ok, error?.message ?? stdout + stderr));
 }
 
-/** Builds the package of docs/setup.md that shares a contract, with the tsconfig shown there, and imports it. */
+/** Builds the package of docs/changing-contracts.md, with the tsconfig of docs/setup.md, and imports it. */
 async function checkContractPackage(): Promise<void> {
   const cwd = join(project, "contract");
-  const manifest = setupBlock("Share a contract between repositories", "json");
+  const manifest = setupBlock("Share a contract between repositories", "json", "docs/changing-contracts.md");
   const tsconfig = setupBlock("tsconfig.json", "json");
   writeFiles(cwd, { "package.json": manifest, "tsconfig.json": tsconfig, "contract.ts": sharedContract });
   const [command = "", ...args] = (JSON.parse(manifest) as { scripts: { prepack: string } }).scripts.prepack.split(" ");

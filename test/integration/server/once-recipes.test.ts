@@ -117,7 +117,7 @@ async function setUpAccounts(t: TestContext) {
   /** Starts another server on the same database, as after a restart. */
   async function start() {
     const names = { store: database.newStore(), identify, billing, Accounts, Billing };
-    const server = run(codeBlock("docs/exactly-once-rules.md", "stepKey(context"), names);
+    const server = run(codeBlock("docs/once-across-services.md", "stepKey(context"), names);
     const accounts = await connect(t, server, Accounts);
     return (user: string, country = "Wales", signal?: AbortSignal) =>
       accounts.open({ country }, { idempotencyKey: "form-1", metadata: { user }, signal });
