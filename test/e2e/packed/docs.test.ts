@@ -118,8 +118,8 @@ describe("the installed documentation", { concurrency: availableParallelism() },
     const [shell, own, port] = [new Shell(t), join(project, "http"), String(await freePort())];
     mkdirSync(own);
     writeFileSync(join(own, "server.ts"), replaced(codeBlock("docs/http.md", "// server.ts"), "8080", port));
-    await shell.start("npx tsx server.ts", own).prints(`Listening on port ${port}`);
-    const [curl = "", reply] = replaced(codeBlock("docs/http.md", "curl"), "8080", port).trim().split("\n# ");
+    await shell.start("node server.ts", own).prints(`Listening on port ${port}`);
+    const [curl = "", reply] = replaced(codeBlock("docs/http.md", "curl --json"), "8080", port).trim().split("\n# ");
     assert.equal(await shell.run(`${curl} --silent`, own), reply);
   });
 

@@ -19,7 +19,7 @@ export async function followWebTutorial(t: TestContext, tarball: string, screens
   const folder = join(parent, "guestbook");
   for (const [name, code] of namedFilesOf(text)) writeFileSync(join(folder, name), code);
 
-  const startServer = "npx tsx server.ts";
+  const startServer = "node server.ts";
   const at = commands.indexOf(startServer);
   await shell.run(scriptOf(commands.slice(0, at).join("\n")), folder);
   const server = shell.start(startServer, folder);

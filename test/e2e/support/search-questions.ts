@@ -106,7 +106,7 @@ export const questions: readonly Question[] = [
   [
     "How do I use session cookies?",
     "cookies",
-    ["authentication#login-and-logout-set-a-cookie", "browser#authentication", "frameworks#sessions-and-middleware"],
+    ["frameworks#login-and-logout-set-a-cookie", "browser#authentication", "frameworks#sessions-and-middleware"],
   ],
   ["How do I mount it in Express?", "express", ["frameworks#express"]],
   ["How large is the browser bundle?", "bundle size", ["bundles#bundle-size", "bundles#web-pages"]],
