@@ -59,7 +59,7 @@ test("the README's installation makes a project that runs its first example", as
   await shell.run(asNewcomer(codeBlock("README.md", "npm pack").trim().replaceAll("\n", " && ")), project);
   const shop = join(project, "../shop");
   writeFileSync(join(shop, "shop.mts"), codeBlock("README.md", "createServer("));
-  assert.match(await shell.run(asNewcomer("npx tsx shop.mts"), shop), /^\{ cents: 450 \}$/m);
+  assert.match(await shell.run(asNewcomer("node shop.mts"), shop), /^\{ cents: 450 \}$/m);
 });
 
 function readmeCommand(ending: string): string {

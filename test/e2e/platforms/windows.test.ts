@@ -69,6 +69,7 @@ async function createProject(cwd: string): Promise<void> {
   cpSync(join(root, "tooling"), join(cwd, "tooling"), { recursive: true });
   cpSync(join(root, "packages/transport-tcp/test/certificates"), join(cwd, "certificates"), { recursive: true });
   await step("install", "npm", ["install", "--offline", "--no-audit", await packedTarball()], { cwd });
+  cpSync(join(root, "node_modules/zod"), join(cwd, "node_modules/zod"), { recursive: true });
   await step("javac", "javac", ["-d", "classes", "Orders.java"], { cwd });
   mkdirSync(join(cwd, "lib"));
   await step("jar", "jar", ["cf", "lib/shop.jar", "-C", "classes", "."], { cwd });
