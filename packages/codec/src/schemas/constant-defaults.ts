@@ -1,4 +1,4 @@
-/** Stores constant defaults, so that a record keeps its value when a later release changes the default. */
+/** Stores constant defaults, so that a record keeps its value when the program changes the default. */
 import { isCodecError } from "../bytes/codec-error.ts";
 import { Writer } from "../bytes/writer.ts";
 import { withPlan } from "../engine/codec.ts";

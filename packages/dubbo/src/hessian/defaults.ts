@@ -30,7 +30,7 @@ function canEncode(graph: TypeGraph, field: FieldSchema, value: unknown): boolea
 }
 
 /**
- * Checks that `null` has one meaning in each field of a handwritten contract. Stored values and older peers have `null`
+ * Checks that `null` has one meaning in each field of a handwritten contract. Stored values and peers can have `null`
  * for an omitted field, so it cannot be told from Java's `null`.
  *
  * @throws TypeError for a nullable or `any` field whose default is not `null`

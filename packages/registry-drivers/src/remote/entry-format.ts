@@ -27,7 +27,7 @@ export function decodeEntry(text: string, service: string): RemoteEntry {
   if (typeof fields !== "object" || fields === null)
     throw new TypeError("Expected a JSON object as the registry entry");
   return {
-    // 1.10 writes weight 0 for a tagged instance.
+    // An entry with `taggedWeight` has `weight: 0`.
     instance: createInstance({ ...fields, service, weight: fields.taggedWeight ?? fields.weight }, 0),
     draining: fields.draining === true,
     owner: typeof fields.owner === "string" ? fields.owner : "",

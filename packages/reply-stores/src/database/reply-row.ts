@@ -4,8 +4,8 @@ import type { ReplyClaim, ReplyClaimRequest, StoredReply } from "@pipit/server";
 import { type StoredSchemas, withConverter } from "./stored-schemas.ts";
 
 /*
- * The row format of `databaseReplyStore` and `postgresReplyStore`. Rows are stored data, which servers of 1.10 read
- * and write too. So `digest` holds a hash of the request's bytes, and `body` nothing but the result. The hash of the
+ * The row format of `databaseReplyStore` and `postgresReplyStore`. Rows are stored data (docs/spec/reply-row.md).
+ * `digest` holds a hash of the request's bytes, and `body` nothing but the result. The hash of the
  * decoded request is in `call`, followed by the schemas of the result.
  * Errors are JSON, which escapes NUL, the one character that PostgreSQL cannot store.
  */

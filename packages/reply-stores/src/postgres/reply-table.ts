@@ -5,7 +5,7 @@ import { Session } from "./session.ts";
 import { type Database, type StoreConnection, timedTransaction } from "./timed-transaction.ts";
 
 /**
- * Several servers may start at once, so those of all releases take this arbitrary lock. `id` is a hash, as index keys
+ * Several servers may start at once, so all take the same arbitrary lock. `id` is a hash, as index keys
  * have a size limit. A row has no reply while its handler runs.
  */
 const createTable = `SELECT pg_advisory_xact_lock(7263513);
