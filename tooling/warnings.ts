@@ -16,7 +16,7 @@ export interface CapturedWarnings extends AsyncDisposable {
 export async function captureWarnings(expected?: RegExp): Promise<CapturedWarnings> {
   await nextTurn(); // pending warnings belong to earlier code
   const messages: string[] = [];
-  const detached = process.rawListeners("warning") as NodeJS.WarningListener[];
+  const detached = process.rawListeners("warning");
   const record = (warning: Error): void => {
     if (expected === undefined || expected.test(warning.message)) messages.push(warning.message);
     else for (const listener of detached) listener(warning);

@@ -108,7 +108,10 @@ for (const [format, widthMm, heightMm] of [
     }`);
     assert.deepEqual({ split, lastOnPage }, { split: [], lastOnPage: [] });
     // Only pages repeat a table's headings, so there may be a few more of them.
-    assert.ok(Math.abs(pageCount / Number(columnCount) - 1) < 0.1, `${pageCount} pages, ${columnCount} columns`);
+    assert.ok(
+      Math.abs(pageCount / Number(columnCount) - 1) < 0.1,
+      `${pageCount} pages, ${String(columnCount)} columns`,
+    );
     const names = await page.locator("section:first-of-type figcaption h3").allInnerTexts();
     assert.deepEqual(names, [`X̄ chart of ${worst}`, `R chart of ${worst}`, `Histogram of ${worst}`]);
   });

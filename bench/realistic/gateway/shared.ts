@@ -1,7 +1,7 @@
 /** What both gateways share: the request schema, OpenTelemetry's SDK, and counters of their work. */
 import { createInterface } from "node:readline";
 import { SpanKind } from "@opentelemetry/api";
-import { type SpanProcessor } from "@opentelemetry/sdk-trace";
+import type { SpanProcessor } from "@opentelemetry/sdk-trace";
 import { z } from "zod";
 import { startTracing } from "../../../tooling/tracing.ts";
 

@@ -183,7 +183,7 @@ void invoke<{ user: Account }>(accountHandlers.open, { ...mock, user: account })
 // @ts-expect-error a flag is not a user
 createServer({ identify: () => accounts.get("")?.roles.includes("admin") });
 // @ts-expect-error a user needs an id
-createServer({ identify: () => ({ sub: "ada" }) });
+createServer({ identify: () => ({ name: "ada" }) });
 
 // The user may be undefined in public methods and in interceptors, and nowhere else.
 const Blog = service("types.Blog", { read: unary(string, string), write: unary(string, string) });

@@ -42,7 +42,8 @@ async function start(t: TestContext, options: Partial<ClientOptions> = {}) {
   const server = createServer({ replyStore: memoryReplyStore(), onError() {} }).handle(Album, {
     add(upload) {
       received.push(upload);
-      return faults.length > 0 ? Promise.reject(faults.pop() as RpcError) : upload.file.text();
+      const fault = faults.pop();
+      return fault === undefined ? upload.file.text() : Promise.reject(fault);
     },
     inCodec: async ({ title, file }) => `${title}: ${await (file as File).text()}`,
     inChecked: ({ title }) => title,

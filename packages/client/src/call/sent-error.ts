@@ -28,6 +28,6 @@ function hintFor(cause: RpcError, call: CallInfo, { pick, route }: Dispatcher): 
   }
   if (cause.code !== "unavailable" || plan.calls.closed || leftMs <= 0 || options?.waitForReady !== undefined)
     return "";
-  const isStarting = route.isUnserved === true || isRefusal(cause);
+  const isStarting = route.isUnserved || isRefusal(cause);
   return isStarting ? "; the call option waitForReady makes calls wait for a server that is starting" : "";
 }

@@ -42,5 +42,5 @@ export function isFilledDefault(message: object, name: string): boolean {
 /** Gives a new copy of a message the original's record of filled defaults, if it has one. */
 export function copyFilledDefaults(original: object, copy: object): void {
   const names = WithFilledDefaults.namesOf(original);
-  if (names !== undefined) void new WithFilledDefaults(copy, names);
+  if (names !== undefined) new WithFilledDefaults(copy, names);
 }

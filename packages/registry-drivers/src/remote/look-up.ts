@@ -39,7 +39,7 @@ function sharedLookup(host: string, answer: Answer): void {
   }
   const all = [answer];
   waiting.set(host, all);
-  builtin("node:dns").lookup(host, { all: true, verbatim: true }, (error, addresses) => {
+  builtin("node:dns").lookup(host, { all: true, order: "verbatim" }, (error, addresses) => {
     waiting.delete(host);
     for (const notify of all) notify(error, addresses);
   });

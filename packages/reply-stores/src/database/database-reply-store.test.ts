@@ -145,10 +145,8 @@ test("an error is not sent if a duplicate on another server has taken the key an
     const waiting = claimed(other.store);
     await turn();
     const failing = first.commit(declined);
-    await Promise.all([
-      (await waiting).commit(result),
-      result === declined ? failing : assert.rejects(failing, unavailable),
-    ]);
+    const duplicate = await waiting;
+    await Promise.all([duplicate.commit(result), result === declined ? failing : assert.rejects(failing, unavailable)]);
     assert.deepEqual(await claim(), { type: "replied", reply: result });
   }
 });

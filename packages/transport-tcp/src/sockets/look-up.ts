@@ -18,6 +18,6 @@ export function lookUp(host: string): Promise<readonly string[]> {
 }
 
 async function resolveHost(host: string): Promise<readonly string[]> {
-  const found = await builtin("node:dns").promises.lookup(host, { all: true, verbatim: true });
+  const found = await builtin("node:dns").promises.lookup(host, { all: true, order: "verbatim" });
   return found.map(({ address }) => address);
 }

@@ -35,10 +35,12 @@ const samples = [
 
 const methods = samples.map(({ schema }, i) => [`echo${i}`, unary(schema, schema)] as const);
 const Shapes = service("shapes.Shapes", Object.fromEntries(methods));
-const callsBySample = await Array.fromAsync(samples, async ({ text, schema, examples, values }, i) => {
-  const all = [...examples, ...(await fc.sample(values, { seed, numRuns: 4 }))];
-  return all.map((value) => ({ i, text, value, parsed: schema.parse(value) }));
-});
+const callsBySample = await Promise.all(
+  samples.map(async ({ text, schema, examples, values }, i) => {
+    const all = [...examples, ...(await fc.sample(values, { seed, numRuns: 4 }))];
+    return all.map((value) => ({ i, text, value, parsed: schema.parse(value) }));
+  }),
+);
 const calls = callsBySample.flat();
 
 /** Removes each property that is `undefined`, which a server treats as absent. */
