@@ -2,7 +2,10 @@ import { createRequire } from "node:module";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 
-const { Miniflare } = createRequire(import.meta.url)(process.env["MINIFLARE"] ?? "miniflare") as {
+const { convertV4MiniflareOptions, Miniflare } = createRequire(import.meta.url)(
+  process.env["MINIFLARE"] ?? "miniflare",
+) as {
+  convertV4MiniflareOptions: (options: object) => object;
   Miniflare: new (options: object) => { unsafeGetDirectURL(): Promise<URL>; dispose(): Promise<void> };
 };
 
@@ -43,7 +46,7 @@ export async function startWorkers(
   storage?: string,
 ): Promise<RunningWorker> {
   const bundles = await Promise.all(workers.map((worker) => bundle(worker, conditions)));
-  const miniflare = new Miniflare({
+  const options = convertV4MiniflareOptions({
     workers: workers.map((worker, i) => ({
       ...worker,
       modules: [{ type: "ESModule", path: `${worker.name}.js`, contents: bundles[i] }],
@@ -53,11 +56,12 @@ export async function startWorkers(
       // Without miniflare's proxy, which compresses responses itself.
       unsafeDirectSockets: i === 0 ? [{ host: "127.0.0.1" }] : [],
     })),
-    durableObjectsPersist: storage,
+    resourcePersistencePath: storage,
     // Otherwise miniflare downloads sample data.
     cf: false,
     host: "127.0.0.1",
   });
+  const miniflare = new Miniflare(options);
   const url = await miniflare.unsafeGetDirectURL();
   return { url, bundleBytes: Buffer.byteLength(bundles[0] ?? ""), [Symbol.asyncDispose]: () => miniflare.dispose() };
 }

@@ -1,16 +1,15 @@
 import { installLibraries } from "../../../../tooling/libraries.ts";
 
-/** The newest versions that run on Node 20. */
 const packages = [
   "express@5.3.0",
   "express-session@1.19.0",
   "fastify@5.12.10",
-  "@fastify/compress@9.2.1",
+  "@fastify/compress@9.4.3",
   "@fastify/cookie@11.1.6",
   "@fastify/cors@11.4.3",
   "@fastify/session@11.2.2",
-  "hono@4.13.28",
-  "@hono/node-server@2.1.13",
+  "hono@5.0.9",
+  "@hono/node-server@2.2.0",
   "ws@8.23.4",
 ];
 
