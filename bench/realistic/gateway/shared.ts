@@ -3,7 +3,7 @@ import { createInterface } from "node:readline";
 import { SpanKind } from "@opentelemetry/api";
 import type { SpanProcessor } from "@opentelemetry/sdk-trace";
 import { z } from "zod";
-import { startTracing } from "../../../tooling/tracing.ts";
+import { startTracing as startSdk } from "../../../tooling/tracing.ts";
 
 /** What a gateway has done. It prints these counters for each line that it reads. */
 export const counters = { serverSpans: 0, clientSpans: 0, interceptedCalls: 0, interceptedMs: 0 };
@@ -41,7 +41,7 @@ export function startTracing(): void {
     async forceFlush() {},
     async shutdown() {},
   };
-  startTracing({ spanProcessors: [counting] });
+  startSdk({ spanProcessors: [counting] });
 }
 
 /** Prints the gateway's port, and from then on its counters on request. */
