@@ -23,7 +23,7 @@ export async function install(): Promise<Programs> {
   const [python, grpcJs, connect, tools, goPeer, javaPeer, grpcurl] = await Promise.all([
     installedGrpcPython(),
     installedGrpcJs(),
-    installedTool("@connectrpc/connect-node", "2.4.1"),
+    installedTool("@connectrpc/connect-node", "2.4.2"),
     installOnce("h2spec-2.2.1", (to) =>
       run("go", ["install", h2spec], { env: { GOPATH: to, GOFLAGS: "-modcacherw" } }),
     ),

@@ -23,7 +23,7 @@ export async function install(): Promise<Readonly<Record<string, string>>> {
   const generate = await installedCompiler();
   const [pythonPeer, npmThrift, goPeer, javaPeer, older, parquet, olderParquet] = await Promise.all([
     installPythonPeer(),
-    installedTool("thrift", "0.24.0"),
+    installedTool("thrift", "0.25.0"),
     builtGoPeer(generate),
     builtJavaPeer(generate),
     pipitModule("older", here("older.thrift")),
