@@ -22,7 +22,7 @@ writeFileSync(
     rpc Last (ChargeRequest) returns (ChargeResponse);
   }`,
 );
-writeFileSync(join(folder, "payments.ts"), codeBlock("docs/exactly-once-rules.md", "./shop.gen.ts"));
+writeFileSync(join(folder, "payments.ts"), codeBlock("docs/generate.md", "Payments as Generated"));
 
 test("a generated service that is declared again runs a duplicate once, and keeps its other methods", async (t) => {
   const emitWarning = t.mock.method(process, "emitWarning", () => {});
