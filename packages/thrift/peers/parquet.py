@@ -17,5 +17,13 @@ table = pa.table(
     }
 ).replace_schema_metadata({"raw": b"\xff\x00"})
 sink = pa.BufferOutputStream()
-pq.write_table(table, sink, row_group_size=2, compression="zstd", use_dictionary=False, write_page_index=True)
+pq.write_table(
+    table,
+    sink,
+    row_group_size=2,
+    compression="zstd",
+    use_dictionary=False,
+    write_page_index=True,
+    data_page_version="1.0",
+)
 sys.stdout.buffer.write(sink.getvalue())

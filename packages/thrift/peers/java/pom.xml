@@ -4,15 +4,16 @@
   <artifactId>peer</artifactId>
   <version>0</version>
   <dependencies>
-    <dependency>
-      <groupId>org.apache.thrift</groupId>
-      <artifactId>libthrift</artifactId>
-      <version>0.25.0</version>
-    </dependency>
+    <!-- First, so that Maven selects its slf4j-api instead of the older one of libthrift. -->
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-nop</artifactId>
       <version>2.0.20</version>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.thrift</groupId>
+      <artifactId>libthrift</artifactId>
+      <version>0.25.0</version>
     </dependency>
   </dependencies>
 </project>
