@@ -24,22 +24,20 @@ test("over HTTP/1.1, all items arrive if the proxy enables full duplex", async (
   await assertIntact(callRows(t, `127.0.0.1:${await startGo(t, await serveRows(t), "-full-duplex")}`, "1.1"));
 });
 
-// nginx does not pass `Connection: close` on, so Go's proxy drops items.
+// nginx does not pass `Connection: close` on, so Go's proxy drops items. Since Go 1.27, it then closes the connection.
 for (const method of ["echo", "save"] as const) {
-  test(`${method}: behind nginx, a call that loses items fails with data_loss, and its handler does not complete`, async (t) => {
+  test(`${method}: behind nginx, a call that loses items fails, and its handler does not complete`, async (t) => {
     const completed: (readonly number[])[] = [];
     const go = await startGo(t, await serveRows(t, (rows) => completed.push(rows)));
     await using nginx = await ReverseProxy.start("HTTP/1.1 load balancer", [go, go]);
     const call = callRows(t, `127.0.0.1:${nginx.ports.plain}/rpc`, "1.1")[method];
-    // Two of the proxy's goroutines race for each chunk, so it may also break the call off, or lose nothing.
-    const outcomes: unknown[] = [];
-    while (outcomes.length < 100) {
+    // Two of the proxy's goroutines race for each chunk, so it may also lose nothing.
+    for (let round = 0; round < 100; round++) {
       const outcome = await call().catch((error: unknown) => error);
       for (const rows of completed) assert.deepEqual(rows, allRows);
-      if (!(outcome instanceof RpcError)) assert.deepEqual(outcome, allRows);
-      else if (outcome.code === "data_loss") return assert.match(outcome.message, /request stream is incomplete/);
-      outcomes.push(outcome);
+      if (outcome instanceof RpcError) return assert.match(outcome.code, /^(unavailable|data_loss)$/);
+      assert.deepEqual(outcome, allRows);
     }
-    assert.fail(`No call reported lost items: ${[...new Set(outcomes.map(String))].join("\n")}`);
+    assert.fail("No call lost items");
   });
 }
