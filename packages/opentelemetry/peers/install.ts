@@ -3,12 +3,12 @@ import { installLibraries } from "../../../tooling/libraries.ts";
 
 /** The SDK with its instrumentation of other libraries, and one of these. Their versions belong together. */
 const instrumented = [
-  "@opentelemetry/api@1.9.1",
-  "@opentelemetry/auto-instrumentations-node@0.81.2",
-  "@opentelemetry/exporter-metrics-otlp-proto@0.223.3",
-  "@opentelemetry/exporter-prometheus@0.223.3",
-  "@opentelemetry/sdk-metrics@2.12.2",
-  "@opentelemetry/sdk-node@0.223.3",
+  "@opentelemetry/api@1.10.0",
+  "@opentelemetry/auto-instrumentations-node@0.85.0",
+  "@opentelemetry/exporter-metrics-otlp-proto@0.303.0",
+  "@opentelemetry/exporter-prometheus@0.303.0",
+  "@opentelemetry/sdk-metrics@3.2.0",
+  "@opentelemetry/sdk-node@0.303.0",
   "pino@10.4.0",
 ];
 
