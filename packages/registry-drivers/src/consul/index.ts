@@ -88,7 +88,8 @@ const ownOptionNames: OptionNames<Omit<ConsulRegistryOptions, keyof RemoteRegist
  * `pipit-`. Consul's DNS omits a server that is not serving.
  *
  * Maintenance mode of a service lasts until it is disabled or the server restarts, which changes the service's ID. A
- * whole node, after `consul maint -enable`, gets no calls until `consul maint -disable`.
+ * whole node, after `consul maint -enable`, gets no calls until `consul maint -disable`. If a server in maintenance mode
+ * returns with `setServing(true)`, clients that share its registry object call it for 5 s.
  *
  * New clients and the command line work while Consul has no leader, because any Consul server may answer their first
  * read.
