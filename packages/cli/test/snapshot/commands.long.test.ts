@@ -71,6 +71,7 @@ test("check fails for a stale snapshot, and for a breaking change", async (t) =>
   write(find(8));
   await run("export");
   assertResult(await check(), 1, /breaking: shop.Shop\/find request.text: server requires maxLength 8/);
+  assertResult(await check(), 1, /run "pipit export .+ --accept shop.Shop\/find"$/);
   assertResult(await run("check"), 0, /No clients were checked: pass --against/);
 });
 
