@@ -3,9 +3,10 @@ import { installLibraries } from "../../../tooling/libraries.ts";
 const packages = [
   "@grpc/grpc-js@1.14.7",
   "@grpc/proto-loader@0.8.1",
-  "@opentelemetry/instrumentation-grpc@0.223.3",
-  "@trpc/client@11.25.2",
-  "@trpc/server@11.25.2",
+  "@opentelemetry/instrumentation-grpc@0.303.0",
+  // The latest client requires exactly this server.
+  "@trpc/client@11.37.2",
+  "@trpc/server@11.37.2",
   "decimal.js@10.6.0",
   "superjson@2.2.7",
 ];
