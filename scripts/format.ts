@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { contents, contentsPage } from "../site/contents.ts";
 import { root } from "../tooling/repository.ts";
+import { shopExample } from "../tooling/shop-pages.ts";
 import { formatCodeBlocks, manualPages, maxColumns, wideLines } from "./support/code-blocks.ts";
 import { derivedFiles } from "./support/entry-points.ts";
 import { optionsPage } from "./support/option-tables.ts";
@@ -21,6 +22,7 @@ for (const [index, path] of paths.entries()) {
     process.exitCode = 1;
   }
 }
+for (const [name, text] of shopExample()) update(`examples/shop/${name}`, text);
 
 function update(path: string, text: string): void {
   const file = join(root, path);

@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, posix } from "node:path";
 import { filesUnder, workspaces, root } from "./repository.ts";
+import { shopPages } from "./shop-pages.ts";
 
 /**
  * A program in a document.
@@ -18,8 +19,8 @@ export interface Example {
   readonly entry: string;
 }
 
-/** Left out here, because their files and commands belong together: `test/e2e/support/follow-*.ts` run them. */
-const tutorials = new Set(["docs/tutorial.md", "docs/web-tutorial.md"]);
+/** Left out here, because their files and commands belong together: `test/e2e/shop` and `follow-web-tutorial.ts` run them. */
+const tutorials = new Set([...shopPages, "docs/web-tutorial.md"]);
 
 /** Matches the number in `listen({ port: 8080`. */
 const listensOn8080 = /(?<=\.listen\(\{\s+port: )8080\b/;

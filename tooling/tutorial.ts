@@ -1,4 +1,4 @@
-/** One step of `docs/tutorial.md`: a file to save, or a command to type. */
+/** One step of a tutorial: a file to save, or a command to type. */
 export type Step =
   | { readonly kind: "file"; readonly name: string; readonly text: string }
   | { readonly kind: "command"; readonly line: string };

@@ -1,4 +1,4 @@
-// The rules and waivers of SECURITY.md, and the refusal and the waiver of docs/deploying.md, as printed.
+// The rules and waivers of SECURITY.md, and the refusal of docs/deploying.md, as printed.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
@@ -38,14 +38,9 @@ test("an exposed server without authentication and TLS is refused with the text 
   assert.deepEqual(withoutFixes.split(/\s+/), codeBlock("docs/deploying.md", "violates").trim().split(/\s+/));
 });
 
-for (const [page, place] of [
-  ["docs/deploying.md", "behind a load balancer"],
-  ["SECURITY.md", "in a service mesh"],
-] as const) {
-  test(`the server of ${page} ${place} opens its port`, async () => {
-    const given = { createServer, identify: () => "ada" };
-    const { server } = await importCode<Untyped>(codeBlock(page, "except"), { given, exports: ["server"] });
-    await server.listen(exposedPort());
-    await server.close({ graceMs: 0 });
-  });
-}
+test("the server of SECURITY.md in a service mesh opens its port", async () => {
+  const code = codeBlock("SECURITY.md", "except");
+  const { server } = await importCode<Untyped>(code, { given: { createServer }, exports: ["server"] });
+  await server.listen(exposedPort());
+  await server.close({ graceMs: 0 });
+});

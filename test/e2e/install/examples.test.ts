@@ -23,6 +23,11 @@ const checks: Readonly<Record<string, (shell: Shell, project: string, t: TestCon
     assert.equal(await shell.run(`PORT=${port} npm run --silent client -- Ada`, project), "Hello, Ada!\n");
   },
 
+  // test/e2e/shop runs these files.
+  async shop(shell, project) {
+    await shell.run("npx tsc", project);
+  },
+
   async "trpc-migration"(shell, project) {
     await shell.run("npm run types", project);
     assert.equal(await shell.run("npm start --silent", project), "{ id: 1, title: 'Hello', author: 'ada' }\n");
@@ -179,13 +184,13 @@ for (const name of projectsUnder("examples").map((path) => basename(path))) {
   test(`examples/${name} works with the tarball`, async (t) => {
     const check = checks[name];
     assert.ok(check !== undefined, `test/e2e/install/examples.test.ts has no check for ${name}`);
-    const [shell, project] = [new Shell(t), join(folder, name)];
+    const shell = new Shell(t);
     const filter = (path: string): boolean =>
       !/^(node_modules|dist|generated|\.venv|\.next|.*\.db)$/.test(basename(path));
     cpSync(join(root, "examples", name), join(clone, "examples", name), { recursive: true, filter });
-    const [copy, install] = codeBlock(`examples/${name}/README.md`, "cp -r examples/").split("\n");
+    const [copy = "", install] = codeBlock(`examples/${name}/README.md`, "cp -r examples/").split("\n");
     await shell.run(scriptOf(`${copy}\n${install}`), clone);
-    await check(shell, project, t);
+    await check(shell, join(clone, copy.replace(/.* && cd /, "")), t);
   });
 }
 

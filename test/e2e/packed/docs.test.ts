@@ -7,8 +7,6 @@ import { describe, test } from "node:test";
 import { freePort } from "../../../tooling/free-port.ts";
 import { codeBlock, replaced } from "../../../tooling/manual.ts";
 import { Shell } from "../../../tooling/shell.ts";
-import { followDeploying } from "../support/follow-deploying.ts";
-import { followTutorial } from "../support/follow-tutorial.ts";
 import { deadLinks } from "../../../site/links.ts";
 import { packedTarball, temporaryFolder } from "../support/consumer.ts";
 import { documentsWithExamples, examplesOf, writeExample } from "../../../tooling/readme-examples.ts";
@@ -123,9 +121,6 @@ describe("the installed documentation", { concurrency: availableParallelism() },
     assert.equal(await shell.run(`${curl} --silent`, own), reply);
   });
 
-  test("docs/deploying.md: a running call survives Ctrl-C, and then the server exits", (t) =>
-    followDeploying(new Shell(t), tarball));
-
   test("a gossip member sees another process join, drain and leave", async (t) => {
     const port = await freePort();
     const first = `node --input-type=module -e '
@@ -154,9 +149,6 @@ describe("the installed documentation", { concurrency: availableParallelism() },
     await one.prints(/'one up', 'two up'[^]*'one up', 'two draining'[^]*\[ 'one up' \]/);
   });
 });
-
-// Runs alone, because it counts the calls that fail.
-test("docs/tutorial.md: no call fails when a server is killed", (t) => followTutorial(new Shell(t), tarball));
 
 async function install(): Promise<void> {
   mkdirSync(project);

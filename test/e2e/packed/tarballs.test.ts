@@ -211,7 +211,7 @@ async function checkPlugin(): Promise<void> {
 async function checkContractPackage(): Promise<void> {
   const cwd = join(project, "contract");
   const manifest = setupBlock("Share a contract between repositories", "json", "docs/changing-contracts.md");
-  const tsconfig = setupBlock("tsconfig.json", "json");
+  const tsconfig = setupBlock("tsconfig.json", "jsonc");
   writeFiles(cwd, { "package.json": manifest, "tsconfig.json": tsconfig, "contract.ts": sharedContract });
   const [command = "", ...args] = (JSON.parse(manifest) as { scripts: { prepack: string } }).scripts.prepack.split(" ");
   await report("shared contract: build", run(command, args, { cwd }));

@@ -34,7 +34,7 @@ export const questions: readonly Question[] = [
   [
     "How do I authenticate callers?",
     "authentication",
-    ["authentication#authentication-and-authorization", "authentication#bearer-tokens-and-api-keys"],
+    ["authentication#authentication-and-authorization", "authentication#jwt-middleware"],
   ],
   ["How do I run code around every call?", "middleware", ["middleware#middleware-interceptors"]],
   ["How do I stream results?", "server streaming", ["streaming#server-streaming"]],
@@ -124,7 +124,7 @@ export const questions: readonly Question[] = [
   [
     "How do I stop without dropping calls?",
     "graceful shutdown",
-    ["deploying#prepare-the-server", "shutdown-and-health#graceful-shutdown"],
+    ["deploying#graceful-shutdown", "shutdown-and-health#graceful-shutdown"],
   ],
   [
     "How do I deploy on Kubernetes?",

@@ -200,18 +200,18 @@ test("an order has one audit record after a lost commit, a retry and a duplicate
 });
 
 const Checkout = service("shop.Checkout", {
-  buy: unary(struct({ item: string }), u32, { idempotency: "once", errors: { declined: struct({ reason: string }) } }),
+  buy: unary(struct({ item: string }), u32, { idempotency: "once", errors: { soldOut: struct({}) } }),
 });
 
 /** Returns a function that runs the guide's `checkOut` for one cart, and the keys that it has saved. */
 async function setUpCheckout(t: TestContext, options: ServerOptions, afterOrder = (): void => {}) {
-  const account = { funds: 0, orders: 0 };
+  const inventory = { stock: 0, orders: 0 };
   const server = createServer({ replyStore: memoryReplyStore(), ...options, onError() {} }).handle(Checkout, {
     buy(_, context) {
-      if (account.funds === 0) throw context.error("declined", { reason: "no funds" });
-      account.orders++;
+      if (inventory.stock === 0) throw context.error("soldOut", {});
+      inventory.orders++;
       afterOrder();
-      return account.orders;
+      return inventory.orders;
     },
   });
   const savedKeys: string[] = [];
@@ -221,22 +221,22 @@ async function setUpCheckout(t: TestContext, options: ServerOptions, afterOrder 
   const checkOut = compileFunction(`${code}; return checkOut`, Object.keys(names))(...Object.values(names)) as (
     cart: object,
   ) => Promise<number>;
-  return { account, savedKeys, click: () => checkOut(cart) };
+  return { inventory, savedKeys, click: () => checkOut(cart) };
 }
 
-test("checkOut: a declined cart is bought once after a top-up, also with double clicks", async (t) => {
+test("checkOut: a sold-out item is bought once when it is back, also with double clicks", async (t) => {
   for (const options of [{}, { replyStore: new Database().newStore() }]) {
-    const { account, savedKeys, click } = await setUpCheckout(t, options);
+    const { inventory, savedKeys, click } = await setUpCheckout(t, options);
     const errors = await Promise.all([failure(click()), failure(click())]);
-    assert.deepEqual([...errors.map(({ error }) => error), savedKeys.length], ["declined", "declined", 1]);
-    account.funds = 100;
-    assert.deepEqual([...(await Promise.all([click(), click()])), await click(), account.orders], [1, 1, 1, 1]);
+    assert.deepEqual([...errors.map(({ error }) => error), savedKeys.length], ["soldOut", "soldOut", 1]);
+    inventory.stock = 100;
+    assert.deepEqual([...(await Promise.all([click(), click()])), await click(), inventory.orders], [1, 1, 1, 1]);
   }
 });
 
 test("checkOut: the key stays after a stored internal error, whose order exists", async (t) => {
-  const { account, savedKeys, click } = await setUpCheckout(t, {}, () => assert.fail("A bug after the write"));
-  account.funds = 100;
+  const { inventory, savedKeys, click } = await setUpCheckout(t, {}, () => assert.fail("A bug after the write"));
+  inventory.stock = 100;
   for (let i = 0; i < 3; i++) assert.equal((await failure(click())).code, "internal");
-  assert.deepEqual([savedKeys, account.orders], [[], 1]);
+  assert.deepEqual([savedKeys, inventory.orders], [[], 1]);
 });

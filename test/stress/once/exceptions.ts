@@ -19,12 +19,12 @@ export interface Exception {
 export const exceptions: readonly Exception[] = [
   {
     name: "the store has forgotten an expired key",
-    page: "exactly-once.md",
+    page: "guarantees.md",
     admits: ({ first, second }) => first.key === second.key && second.startMs >= first.send.startMs + ttlMs,
   },
   {
     name: "with replies in memory, the application's own retry reaches another process",
-    page: "exactly-once.md",
+    page: "guarantees.md",
     admits: ({ first, second, scenario }) =>
       scenario.system.store === "memory" &&
       first.key === second.key &&

@@ -1,22 +1,19 @@
-// The server and the client of docs/exactly-once.md, as printed, with the manual's store for Prisma on PostgreSQL.
+// A server and a client like those of docs/exactly-once.md, with the manual's store for Prisma on PostgreSQL.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { pipeline } from "node:stream";
 import { test, type TestContext } from "node:test";
-import { fileURLToPath } from "node:url";
 import { Client } from "pg";
-import { codeBlock, replaced } from "../../../../tooling/manual.ts";
 import { Shell } from "../../../../tooling/shell.ts";
 import { until } from "../../../../tooling/until.ts";
 import { openDatabase } from "../databases.ts";
 import { polling } from "../deployment.ts";
 import { prismaOnPostgres } from "../libraries.ts";
 import { Project } from "../project.ts";
+import { prismaServer, shopContract } from "./prisma-server.ts";
 
-const block = (name: string): string => codeBlock("docs/exactly-once.md", `// ${name}`);
-
-test("the guide's client gets one order although its server is killed during the call", async (t) => {
+test("a client gets one order although its server is killed during the call", async (t) => {
   const shell = new Shell(t);
   const project = await Project.create(prismaOnPostgres);
   t.after(() => project.remove());
@@ -25,16 +22,9 @@ test("the guide's client gets one order although its server is killed during the
   t.after(() => lock.end().then(() => database.stop()));
   await lock.connect();
 
-  const zod = JSON.stringify(fileURLToPath(import.meta.resolve("zod")));
-  project.write("contract.ts", replaced(block("contract.ts"), '"zod"', zod));
-  project.write("prisma-store.ts", prismaOnPostgres.store);
-  const server = await project.build(
-    replaced(
-      block("server.ts"),
-      "await server.listen({ port: 50051 })",
-      'console.log("port", (await server.listen()).port)',
-    ),
-  );
+  project.write("contract.ts", shopContract);
+  project.write("store.ts", prismaOnPostgres.store);
+  const server = await project.build(prismaServer);
   const start = (program: string) =>
     shell.start(`DATABASE_URL="${database.url}" "${process.execPath}" "${program}"`, project.folder);
   async function startServer() {
@@ -48,8 +38,12 @@ test("the guide's client gets one order although its server is killed during the
   let current = doomed;
   const address = await startProxy(t, () => current.port);
   // On a slow machine, the call needs more than the default timeout.
-  const options = `"${address}", defaults: { timeoutMs: 60_000 }`;
-  const client = await project.build(replaced(block("client.ts"), '"127.0.0.1:50051"', options));
+  const client = await project.build(`
+    import { createClient } from "pipit";
+    import { Shop } from "./contract.ts";
+    const client = createClient({ target: "${address}", retry: { sharedReplyStore: true } });
+    console.log(await client.service(Shop).buy({ item: "tea" }, { timeoutMs: 60_000 }));
+    await client.close();`);
 
   await lock.query("BEGIN; LOCK TABLE orders");
   const buying = start(client);

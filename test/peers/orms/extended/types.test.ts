@@ -1,23 +1,18 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
-import { codeBlock, replaced } from "../../../../tooling/manual.ts";
 import { root } from "../../../../tooling/repository.ts";
 import { run } from "../../../../tooling/run.ts";
 import * as copied from "../copied-stores.ts";
 import * as libraries from "../libraries.ts";
 import { Project } from "../project.ts";
+import { prismaServer, shopContract } from "./prisma-server.ts";
 
 /** An unknown member is an error only if the transaction's type was inferred, and is not `any`. */
 const inferred = `import { store } from "./store.ts";
   // @ts-expect-error
   store.transactionOf({ transaction: undefined }).noSuchMember;
   const isNever: [ReturnType<typeof store.transactionOf>] extends [never] ? true : false = false;`;
-
-const prismaHandler = replaced(codeBlock("docs/exactly-once.md", "// server.ts"), "prisma-store", "store");
-const shopContract = `import { service, string, struct, u32, unary } from "pipit";
-  const buy = unary(struct({ item: string }), struct({ id: u32 }), { idempotency: "once" });
-  export const Shop = service("example.Shop", { buy });`;
 
 test("the manual's stores compile without a cast, and transactionOf has each library's type", async (t) => {
   const projects: Project[] = [];
@@ -28,7 +23,7 @@ test("the manual's stores compile without a cast, and transactionOf has each lib
     project.write("inferred.ts", inferred);
     if (library.prismaSchema === undefined) continue;
     project.write("contract.ts", shopContract);
-    project.write("handler.ts", prismaHandler);
+    project.write("handler.ts", prismaServer);
   }
   const compilerOptions = {
     strict: true,

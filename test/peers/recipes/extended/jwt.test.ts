@@ -4,36 +4,28 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { test, type TestContext } from "node:test";
+import { createServer as createPipitServer, service, string, struct, unary } from "pipit";
 import { importCode } from "../../../../tooling/import-code.ts";
-import { codeBlock, replaced } from "../../../../tooling/manual.ts";
+import { shopJwt } from "../../../recipes/shop.ts";
 import { bearer, connect, listen, type Untyped } from "../../../recipes/support.ts";
 
 const libraries = process.env["RECIPES"];
-const printed = codeBlock("docs/authentication.md", "jwtVerify");
 const jose = await importCode<Untyped>('export * from "jose";', { libraries });
+const Account = service("test.Account", { whoAmI: unary(struct({}), string, { meta: { role: "anyone" } }) });
 
-/** Starts the recipe's server. With `keys`, it verifies with those instead of its own public key. */
+/** Starts a server with the recipe's `identify`. With `keys`, it verifies with those instead of the issuer's public key. */
 async function start(t: TestContext, keys?: unknown) {
-  let code = replaced(printed, /^const jwt = [^]*/m, "");
-  if (keys !== undefined) code = replaced(code, "token, publicKey", "token, keys");
-  const exports = ["server", "Account", "expected", "privateKey", "publicKey"];
-  const recipe = await importCode<Untyped>(code, { libraries, given: { keys }, exports });
-  const client = connect(t, await listen(t, recipe.server));
-  const account: Untyped = client.service(recipe.Account);
-  const { issuer, audience } = recipe.expected;
-  function sign(claims: object, alg = "ES256", key = recipe.privateKey): Promise<string> {
+  const { publicKey, privateKey } = await jose.generateKeyPair("ES256");
+  const { identify, expected } = await shopJwt(keys ?? publicKey, libraries);
+  const server = createPipitServer<{ id: string }>({ identify }).handle(Account, { whoAmI: (_, { user }) => user.id });
+  const account = connect(t, await listen(t, server)).service(Account);
+  function sign(claims: object, alg = "ES256", key = privateKey): Promise<string> {
     const inAnHour = Math.floor(Date.now() / 1000) + 3600;
-    const payload = { sub: "ada", iss: issuer, aud: audience, exp: inAnHour, ...claims };
+    const payload = { sub: "ada", iss: expected.issuer, aud: expected.audience, exp: inAnHour, ...claims };
     return new jose.SignJWT(payload).setProtectedHeader({ alg }).sign(key);
   }
-  return { ...recipe, account, sign, whoAmI: (token: string) => account.whoAmI({}, bearer(token)) };
+  return { publicKey, expected, account, sign, whoAmI: (token: string) => account.whoAmI({}, bearer(token)) };
 }
-
-test("the whole block runs, and prints its user", async () => {
-  const lines: string[] = [];
-  await importCode(printed, { libraries, given: { console: { log: (line: string) => lines.push(line) } } });
-  assert.deepEqual(lines, ["ada"]);
-});
 
 test("two users on one connection keep their own identities", async (t) => {
   const { sign, whoAmI } = await start(t);

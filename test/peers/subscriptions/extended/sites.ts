@@ -2,9 +2,11 @@
 import { once } from "node:events";
 import type { Server as HttpServer } from "node:http";
 import type { AddressInfo } from "node:net";
+import { createServer } from "pipit";
 import { httpHandler } from "pipit/http";
 import { importCode } from "../../../../tooling/import-code.ts";
 import { codeBlock, replaced } from "../../../../tooling/manual.ts";
+import { shopJwt } from "../../../recipes/shop.ts";
 import type { Untyped } from "../../../recipes/support.ts";
 
 const libraries = process.env["LIBRARIES"];
@@ -35,13 +37,16 @@ export const withSessions: Mount = async (app, port) => {
 
 /** The JWT recipe. The route /account/token issues tokens until the logout. */
 export const withJwt: Mount = async (app, port) => {
-  let code = replaced(codeBlock("docs/authentication.md", "jwtVerify"), /^const jwt = [^]*/m, "");
-  code = replaced(code, 'await generateKeyPair("ES256")', "keys");
-  const exports = ["server", "expected"];
-  const { server, expected } = await importCode<Untyped>(code, { libraries, given: { keys }, exports });
+  const { identify, expected } = await shopJwt(keys.publicKey, libraries);
+  const server = createServer({ identify });
   app.get("/account/token", async ({ session }: Untyped, response: Untyped) => {
     if (session.userId === undefined) return response.sendStatus(401);
-    const jwt = new jose.SignJWT({ sub: session.userId, iss: expected.issuer, aud: expected.audience });
+    const jwt = new jose.SignJWT({
+      sub: session.userId,
+      roles: ["admin"],
+      iss: expected.issuer,
+      aud: expected.audience,
+    });
     return response.send(await jwt.setProtectedHeader({ alg: "ES256" }).setExpirationTime("1m").sign(keys.privateKey));
   });
   await serve(server, app);

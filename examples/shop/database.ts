@@ -1,0 +1,14 @@
+// database.ts
+import { Pool } from "pg";
+import { postgresReplyStore } from "pipit/server/postgres";
+import * as z from "zod";
+import { readSettings } from "./settings.ts";
+
+const { DATABASE_URL } = readSettings({ DATABASE_URL: z.url() });
+
+export const db = new Pool({
+  connectionString: DATABASE_URL,
+  max: 20, // each running once call holds a connection
+  connectionTimeoutMillis: 5_000,
+});
+export const store = postgresReplyStore(db);

@@ -1,0 +1,13 @@
+// identify.ts
+import { type IdentifyRequest, RpcError } from "pipit";
+import { userOf } from "./tokens.ts";
+
+export async function identify({ method, metadata }: IdentifyRequest) {
+  const header = metadata.text("authorization") ?? "";
+  const user = await userOf(header.replace(/^Bearer /i, ""));
+  // Built-in methods and generated contracts have no meta.
+  const role = method.meta?.role ?? "admin";
+  if (user && role !== "anyone" && !user.roles.includes(role))
+    throw new RpcError("permission_denied", "Not allowed");
+  return user;
+}
