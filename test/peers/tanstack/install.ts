@@ -1,6 +1,6 @@
 import { installLibraries } from "../../../tooling/libraries.ts";
 
-const packages = ["@tanstack/react-query@5.109.0", "react@19.3.1", "react-dom@19.3.1", "@types/react@19.3.4"];
+const packages = ["@tanstack/react-query@5.109.2", "react@19.3.1", "react-dom@19.3.1", "@types/react@19.3.5"];
 /** The releases on either side of the change that gave `mutationFn` a context. They stay pinned in the stage `latest`. */
 const earlierCores = { "query-core-5.87": "5.87.4", "query-core-5.89": "5.89.0" };
 
