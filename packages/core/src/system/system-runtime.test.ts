@@ -31,16 +31,15 @@ test("on Bun, only the first heap sample visits every object", async () => {
   assert.deepEqual([visits, sample.limitBytes, sample.usedBytes > 0], [isBun ? 0 : 1, limitBytes, true]);
 });
 
-test("a small heap limit counts as half where most of it may be V8's young generation", {
+test("a small heap limit counts without V8's young generation, unless the machine is small", {
   skip: needsNode,
 }, async (t) => {
   const mib = 2 ** 20;
-  const hasLargeYoungGeneration = Number.parseInt(process.versions.v8, 10) >= 13 && totalmem() > 1024 * mib;
-  const half = hasLargeYoungGeneration ? 160 : 320;
+  const isLargeMachine = totalmem() > 1024 * mib;
   for (const [heapMib, containerMib, expectedMib] of [
-    [320, 0, half],
+    [224, 0, isLargeMachine ? 128 : 224],
     [320, 512, 320],
-    [131, 0, 131],
+    [160, 0, isLargeMachine ? 80 : 160],
     [560, 0, 560],
   ] as const) {
     t.mock.method(v8, "getHeapStatistics", () => ({ used_heap_size: 1, heap_size_limit: heapMib * mib }));

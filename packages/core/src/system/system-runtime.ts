@@ -44,14 +44,12 @@ export function heapStatistics(): { readonly usedBytes: number; readonly limitBy
 }
 
 /**
- * From V8 13, the heap limit includes up to 192 MiB for new objects, whatever `--max-old-space-size` says, unless
- * the machine is small. Lasting values cannot use that part, which can be most of a small heap. So that counts as half.
+ * The heap limit includes 96 MiB for V8's young generation, whatever `--max-old-space-size` says, unless the machine is
+ * small. Lasting values cannot use that part, so a small heap counts without it, but at least as half.
  */
 function usablePartOf(limitBytes: number): number {
-  const isSmall = limitBytes > 192 * 2 ** 20 && limitBytes < 2 ** 29;
-  const mayBeMostlyYoung =
-    isSmall && Number.parseInt(runtimeVersions["v8"] ?? "", 10) >= 13 && memoryLimitBytes() > 2 ** 30;
-  return mayBeMostlyYoung ? limitBytes / 2 : limitBytes;
+  if (limitBytes >= 2 ** 29 || memoryLimitBytes() <= 2 ** 30) return limitBytes;
+  return Math.max(limitBytes - 96 * 2 ** 20, limitBytes / 2);
 }
 
 /** The memory of this process's container, or else of its machine, in bytes. `Infinity` if the runtime reports neither. */
