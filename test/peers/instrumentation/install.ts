@@ -1,14 +1,16 @@
 import { run } from "../../../tooling/run.ts";
 import { installOnce } from "../../../tooling/tools.ts";
 
-/** Libraries that replace `http.request` or `fetch`, in the newest versions that run on Node 20. */
+/** Libraries that replace `http.request` or `fetch`. */
 const packages = [
-  "@opentelemetry/api@1.9.1",
-  "@opentelemetry/sdk-trace-node@2.12.2",
-  "@opentelemetry/instrumentation-http@0.223.3",
-  "@opentelemetry/instrumentation-undici@0.33.0",
-  "nock@14.0.17",
-  "msw@2.15.0",
+  "@opentelemetry/api@1.10.0",
+  "@opentelemetry/context-async-hooks@3.2.0",
+  "@opentelemetry/core@3.2.0",
+  "@opentelemetry/sdk-trace@3.2.0",
+  "@opentelemetry/instrumentation-http@0.303.0",
+  "@opentelemetry/instrumentation-undici@0.37.0",
+  "nock@15.0.7",
+  "msw@3.0.13",
 ];
 
 /** `INSTRUMENTATION` is a folder whose `node_modules` has the libraries. */

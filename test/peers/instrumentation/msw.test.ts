@@ -6,7 +6,7 @@ import { clientsWorkUnder, connect, Echo, load, serve, type Untyped } from "./cl
 
 const msw = load("msw");
 const mocks = load("msw/node").setupServer();
-mocks.listen({ onUnhandledRequest: "bypass" });
+mocks.listen({ onUnhandledFrame: "bypass" });
 
 clientsWorkUnder("msw");
 

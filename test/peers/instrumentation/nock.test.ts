@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { createFetchClient } from "pipit/http/client";
 import { clientsWorkUnder, connect, Echo, load, serve } from "./clients.ts";
 
-const nock = load("nock");
+const nock = load("nock").default;
 nock.disableNetConnect();
 nock.enableNetConnect(/^(?:127\.0\.0\.1|localhost):/);
 

@@ -4,10 +4,12 @@ import { test } from "node:test";
 import { startTelemetry } from "pipit/opentelemetry";
 import { clientsWorkUnder, connect, Echo, load, serve, type Untyped } from "./clients.ts";
 
-const { SpanKind, trace } = load("@opentelemetry/api");
-const { InMemorySpanExporter, NodeTracerProvider, SimpleSpanProcessor } = load("@opentelemetry/sdk-trace-node");
+const { context, propagation, SpanKind, trace } = load("@opentelemetry/api");
+const { InMemorySpanExporter, SimpleSpanProcessor, TracerProvider } = load("@opentelemetry/sdk-trace");
 const exporter = new InMemorySpanExporter();
-new NodeTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] }).register();
+trace.setGlobalTracerProvider(new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] }));
+context.setGlobalContextManager(new (load("@opentelemetry/context-async-hooks").AsyncLocalStorageContextManager)());
+propagation.setGlobalPropagator(new (load("@opentelemetry/core").W3CTraceContextPropagator)());
 const instrumentations = [
   new (load("@opentelemetry/instrumentation-http").HttpInstrumentation)(),
   new (load("@opentelemetry/instrumentation-undici").UndiciInstrumentation)(),

@@ -1,11 +1,12 @@
 import type * as Http from "node:http";
+import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { loadBuiltin } from "@pipit/core/internal";
 import type { RequestTarget } from "@pipit/grpc/internal";
 
 /**
  * Sends requests with node:http on one connection that is already open. Tracers and mocking libraries replace
- * `http.request`, so this class uses only its documented interface: the real host, headers as an object, and an `Agent`.
+ * `http.request`, so this class passes what they expect: the real host, headers as an object, and an `Agent`.
  */
 export class SocketAgent {
   readonly #http: Pick<typeof Http, "Agent" | "request">;
@@ -24,9 +25,17 @@ export class SocketAgent {
     this.#http = loadBuiltin(scheme === "https" ? "node:https" : "node:http") as typeof Http;
     // The methods of a socket that node:http, nock and msw call. The owner decides whether it keeps the process alive.
     const socket = Object.assign(connection, { ref() {}, address: () => ({}) });
+    socket.on("free", () => {
+      // Otherwise an idle socket would keep its last request alive.
+      Object.assign(socket, { _httpMessage: null });
+      // Bytes that follow a response must not answer the next request.
+      if (socket.writable && socket.readableLength === 0) onFree();
+      else socket.destroy();
+    });
     const agent = Object.assign(new this.#http.Agent({ keepAlive: true }), {
       createConnection: () => ((this.#isConnected = true), socket),
-      keepSocketAlive: () => (onFree(), true),
+      // Bypasses the agent's pool, in which msw 3 and nock 15 destroy every idle socket that they have not opened.
+      addRequest: (request: Http.ClientRequest) => request.onSocket(agent.createConnection() as Socket),
     });
     const [, hostname, port] = /^\[?(.*?)\]?(?::(\d+))?$/s.exec(authority) ?? [];
     const origin = { protocol: `${scheme}:`, hostname, port: Number(port ?? (scheme === "https" ? 443 : 80)) };
