@@ -32,7 +32,7 @@ const sections = readFileSync(changelog, "utf8")
 writeFileSync(changelog, head + sections);
 
 const pointer =
-  "All packages share one version, and [one changelog](../pipit/CHANGELOG.md), which includes their security fixes.";
+  "All packages share one version, and [one changelog](../pipit/CHANGELOG.md), which has the steps of each upgrade.";
 for (const { name, folder } of publicPackages()) {
   if (name !== "pipit") writeFileSync(join(root, folder, "CHANGELOG.md"), `# ${name}\n\n${pointer}\n`);
 }
