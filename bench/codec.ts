@@ -8,7 +8,7 @@ import type { Job } from "./codec/program.ts";
 import { messages } from "./codec/protobuf-messages.ts";
 import { type Row, runTables } from "./support/command.ts";
 import type { Side } from "./support/compare.ts";
-import { node, nodePrograms } from "./support/node-programs.ts";
+import { nodePrograms } from "./support/node-programs.ts";
 import { nodeFlags } from "./support/options.ts";
 import { startProgram } from "./support/processes.ts";
 import { versionsOf } from "./support/version.ts";
@@ -36,7 +36,7 @@ function rowsOf(
         const job = JSON.stringify({ format, message: name, operation, library, copy } satisfies Job);
         return async (checkout) => {
           const program = await startProgram("server", [
-            node,
+            process.execPath,
             ...nodeFlags,
             join(programsOf(checkout), "program.mjs"),
             job,

@@ -3,7 +3,6 @@
 import { type ManyServer, startMany } from "./realistic/many/setup.ts";
 import { choose } from "./support/choose.ts";
 import { machineLine } from "./support/machine.ts";
-import { nodeVersion } from "./support/node-programs.ts";
 import { options } from "./support/options.ts";
 
 /** Each method gets 5,000 calls until Pipit compiles its codecs, and 4,000 more until V8 optimizes them. */
@@ -17,7 +16,7 @@ const grpc: ManyServer = {
 const native: ManyServer = { ...grpc, protocol: "native" };
 const servers: Readonly<Record<string, ManyServer>> = { grpc, native, zod: { ...native, zod: true } };
 
-console.log(machineLine(nodeVersion));
+console.log(machineLine());
 for (const name of choose(options.only, Object.keys(servers))) {
   const side = await startMany(servers[name] as ManyServer, "uniform");
   await side.run(calls);

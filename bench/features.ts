@@ -4,7 +4,7 @@ import type { Job } from "./features/program.ts";
 import type { SystemName } from "./features/systems.ts";
 import { type Row, runTables } from "./support/command.ts";
 import type { Pace, Side } from "./support/compare.ts";
-import { node, nodePrograms } from "./support/node-programs.ts";
+import { nodePrograms } from "./support/node-programs.ts";
 import { nodeFlags } from "./support/options.ts";
 import { sideOf, startProgram } from "./support/processes.ts";
 import { versionsOf } from "./support/version.ts";
@@ -48,7 +48,7 @@ function rowOf(
 /** Measures the client and the server together, since a feature has a cost at each end. */
 function bothEnds(job: Job): Side {
   return async (checkout) => {
-    const command = [node, ...nodeFlags, join(programsOf(checkout), "program.mjs")];
+    const command = [process.execPath, ...nodeFlags, join(programsOf(checkout), "program.mjs")];
     const server = await startProgram("server", [...command, JSON.stringify(job)]);
     const client = await startProgram("client", [...command, JSON.stringify({ ...job, port: server.port })]);
     return { ...sideOf(client, [server, client]), verify: async () => void (await client.ask("verify")) };

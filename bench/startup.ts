@@ -11,7 +11,7 @@ import { Bench } from "./realistic/bench.gen.ts";
 import { protoPath } from "./realistic/install.ts";
 import { runTables } from "./support/command.ts";
 import type { Side } from "./support/compare.ts";
-import { node, nodePrograms } from "./support/node-programs.ts";
+import { nodePrograms } from "./support/node-programs.ts";
 import { nodeFlags } from "./support/options.ts";
 import { moveToClientCore, type Program, startProgram } from "./support/processes.ts";
 import { versionsOf } from "./support/version.ts";
@@ -54,7 +54,13 @@ function jsonSide(system: SystemName): Side {
 function grpcSide(library: string): Side {
   return coldSide(
     (checkout) =>
-      startProgram("server", [node, ...nodeFlags, join(programsOf(checkout), "grpc-server.mjs"), library, protoPath]),
+      startProgram("server", [
+        process.execPath,
+        ...nodeFlags,
+        join(programsOf(checkout), "grpc-server.mjs"),
+        library,
+        protoPath,
+      ]),
     async (port) => {
       const client = createClient({ target: `127.0.0.1:${port}`, transport: grpc() });
       const { data } = await client.service(Bench).bulk({ data: Uint8Array.of(1, 2, 3) });

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { node, nodePrograms } from "../support/node-programs.ts";
+import { nodePrograms } from "../support/node-programs.ts";
 import { nodeFlags } from "../support/options.ts";
 import { type Program, startProgram } from "../support/processes.ts";
 
@@ -11,5 +11,10 @@ export function startServer(
   args: readonly string[],
   checkout?: string,
 ): Promise<Program> {
-  return startProgram("server", [node, ...nodeFlags, join(programsOf(checkout), `${program}.mjs`), ...args]);
+  return startProgram("server", [
+    process.execPath,
+    ...nodeFlags,
+    join(programsOf(checkout), `${program}.mjs`),
+    ...args,
+  ]);
 }

@@ -1,7 +1,7 @@
 /** Starts the processes of a system for a workload. */
 import { join } from "node:path";
 import type { RunningSide } from "../support/compare.ts";
-import { node, nodePrograms } from "../support/node-programs.ts";
+import { nodePrograms } from "../support/node-programs.ts";
 import { nodeFlags, options } from "../support/options.ts";
 import { type Program, sideOf, startProgram } from "../support/processes.ts";
 import { writeDataFiles } from "./data-files.ts";
@@ -33,7 +33,7 @@ async function commandOf(library: string, job: Job, checkout: string | undefined
   const isLoadOnly = job.many !== undefined && job.ports !== undefined;
   const program = job.textLength === undefined ? library.toLowerCase() : "pipit-text";
   return [
-    node,
+    process.execPath,
     ...(job.nodeFlags ?? []),
     ...(isLoadOnly ? [] : nodeFlags),
     join(programsOf(checkout), job.gateway ? "gateway" : job.many ? "many" : "", `${program}.mjs`),

@@ -4,7 +4,6 @@ import { resolve } from "node:path";
 import { choose } from "./choose.ts";
 import { type Comparison, compare, type Mode, type Pace, type Side } from "./compare.ts";
 import { machineLine } from "./machine.ts";
-import { nodeVersion } from "./node-programs.ts";
 import { options } from "./options.ts";
 import { isPipit } from "./published.ts";
 import { saveRow } from "./results.ts";
@@ -46,7 +45,7 @@ export async function runTables(
     chosen.flatMap(([, { rows }]) => Object.keys(rows)),
   );
   const modes: Mode[] = options.turns || options.save ? ["together", "turns"] : ["together"];
-  const machine = machineLine(nodeVersion);
+  const machine = machineLine();
   console.log(`${machine}\nRatios of CPU time, with their 95 % intervals`);
   for (const [tableName, table] of chosen) {
     const rounds = Number(options.rounds ?? (options.quick ? 2 : (table.rounds ?? 5)));

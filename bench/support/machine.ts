@@ -2,7 +2,7 @@ import { cpus } from "node:os";
 import { pipitVersion } from "./version.ts";
 
 /** Describes where figures were measured: Pipit, Node and the machine. */
-export function machineLine(nodeVersion = process.version): string {
+export function machineLine(): string {
   const models = cpus().map(({ model }) => model.trim());
-  return `Pipit ${pipitVersion()}, Node ${nodeVersion}, ${process.platform} ${process.arch}, ${models.length} × ${models[0] ?? "unknown CPU"}`;
+  return `Pipit ${pipitVersion()}, Node ${process.version}, ${process.platform} ${process.arch}, ${models.length} × ${models[0] ?? "unknown CPU"}`;
 }

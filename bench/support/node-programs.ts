@@ -1,16 +1,8 @@
 /** Compiles the measured programs for Node.js. A TypeScript loader would add to their memory and startup time. */
-import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { buildSync } from "esbuild";
 import { root } from "../../tooling/repository.ts";
-import { installedTool } from "../../tooling/tools.ts";
-
-/** The Node.js that runs the programs: the version that the manual recommends, or PIPIT_BENCH_NODE. */
-export const node = process.env["PIPIT_BENCH_NODE"] ?? join(await installedTool("node", "24"), "../.bin/node");
-
-/** Its version, as in `v24.1.0`. */
-export const nodeVersion = String(execFileSync(node, ["--version"])).trim();
 
 /**
  * Returns a function that compiles the `entries` of a folder in bench/ once, and returns the folder of the resulting `.mjs` files.

@@ -29,6 +29,7 @@ await measureBento();
 await measureCache();
 
 async function measureBento(): Promise<void> {
+  // bentocache requires ioredis 5.
   const packages = ["bentocache@1.6.1", "ioredis@5.11.1"];
   const folder = await installOnce("bentocache-1.6.1", (to) => run("npm", ["install", "--prefix", to, ...packages]));
   const redis = join(await installedFromConda("redis-8", ["redis-server=8"]), "redis-server");

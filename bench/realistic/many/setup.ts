@@ -6,7 +6,6 @@ import { join } from "node:path";
 import { buildSync } from "esbuild";
 import { root } from "../../../tooling/repository.ts";
 import type { RunningSide } from "../../support/compare.ts";
-import { node } from "../../support/node-programs.ts";
 import { options } from "../../support/options.ts";
 import { sideOf } from "../../support/processes.ts";
 import { programsOf, start } from "../systems.ts";
@@ -41,7 +40,13 @@ function contractOf(checkout?: string): string {
   const source = join(programsOf(checkout), "many/many.gen.ts");
   const outfile = source.replace(/ts$/, "mjs");
   if (generated.has(outfile)) return outfile;
-  execFileSync(node, [join(checkout ?? root, "packages/pipit/dist/cli.js"), "generate", proto, "--out", source]);
+  execFileSync(process.execPath, [
+    join(checkout ?? root, "packages/pipit/dist/cli.js"),
+    "generate",
+    proto,
+    "--out",
+    source,
+  ]);
   buildSync({ entryPoints: [source], outfile, format: "esm" });
   generated.add(outfile);
   return outfile;
