@@ -10,15 +10,13 @@ import { replaced } from "../../../tooling/manual.ts";
 import { root } from "../../../tooling/repository.ts";
 import { run } from "../../../tooling/run.ts";
 import { Shell } from "../../../tooling/shell.ts";
-import { installedTool, installOnce } from "../../../tooling/tools.ts";
+import { installOnce } from "../../../tooling/tools.ts";
 import { packedTarball, writeFiles } from "../support/consumer.ts";
 import { type Host, hosts } from "../support/host-list.ts";
 import { checkHost, probeContract, probeHandlers } from "../support/host-suite.ts";
 
 const tarball = await packedTarball();
 const sections = readFileSync(join(root, "docs/frameworks.md"), "utf8").split(/^## /m);
-// Nuxt and SvelteKit 3 do not run on Node 20.
-const PATH = `${join(await installedTool("node", "24"), "../.bin")}:${process.env["PATH"]}`;
 
 test("every recipe in the manual is tested", () => {
   const recipes = sections
@@ -31,7 +29,7 @@ for (const [name, host] of Object.entries(hosts)) {
   test(name, { skip: noBrowser }, async (t) => {
     const shell = new Shell(t);
     const installed = await installOnce(`host-${host.packages.join("-").replaceAll(/[^\w.-]+/g, "-")}`, (to) =>
-      run("npm", ["install", "--prefix", to, "--no-audit", ...host.packages], { env: { PATH } }),
+      run("npm", ["install", "--prefix", to, "--no-audit", ...host.packages]),
     );
     // A project in this folder finds the host's packages above it, so they are installed only once.
     const project = mkdtempSync(join(installed, "project-"));
@@ -39,7 +37,7 @@ for (const [name, host] of Object.entries(hosts)) {
     writeProject(project, host);
     await shell.run(`mkdir node_modules && tar -xzf "${tarball}" && mv package node_modules/pipit`, project);
     const port = await freePort();
-    const path = `${installed}/node_modules/.bin:${root}/node_modules/.bin:${PATH}`;
+    const path = `${installed}/node_modules/.bin:${root}/node_modules/.bin:$PATH`;
     const environment = `export PATH="${path}" HOST=127.0.0.1 PORT=${port} NODE_ENV=production`;
     if (host.build !== undefined) await shell.run(`${environment}; ${host.build}`, project);
     const running = shell.start(`${environment}; ${host.start}`, project);

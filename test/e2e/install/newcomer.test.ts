@@ -1,4 +1,4 @@
-// Runs the README's commands as a newcomer might: on Node 24, not as root, in a download without `.git`, below a folder
+// Runs the README's commands as a newcomer might: not as root, in a download without `.git`, below a folder
 // with a space and an accent. `ONLY=PATH` selects the test files of the newcomer's `npm test`.
 import assert from "node:assert/strict";
 import { cpSync, existsSync, readFileSync, writeFileSync } from "node:fs";
@@ -8,7 +8,6 @@ import { codeBlock } from "../../../tooling/manual.ts";
 import { root } from "../../../tooling/repository.ts";
 import { run } from "../../../tooling/run.ts";
 import { Shell } from "../../../tooling/shell.ts";
-import { installedTool } from "../../../tooling/tools.ts";
 import { temporaryFolder } from "../support/consumer.ts";
 
 const nobody = 65_534;
@@ -27,14 +26,14 @@ const systemPath = (process.env["PATH"] ?? "").split(delimiter).filter((folder) 
 const environment = {
   ...Object.fromEntries(Object.entries(process.env).filter(([name]) => /_proxy$|^NODE_EXTRA_CA_CERTS$/i.test(name))),
   HOME: home,
-  PATH: [join(await installedTool("node", "24"), "bin"), ...systemPath].join(delimiter),
+  PATH: systemPath.join(delimiter),
   LANG: "C.UTF-8",
   TURBO_TELEMETRY_DISABLED: "1",
   npm_config_registry: (await outputOf("npm", "config", "get", "registry")).trim(),
 };
 
-test("the newcomer has Node 24, and is not root", async (t) => {
-  assert.match(await new Shell(t).run(asNewcomer("node --version && id -u"), project), /^v24\.\S+\n[1-9]/);
+test("the newcomer is not root", async (t) => {
+  assert.match(await new Shell(t).run(asNewcomer("id -u"), project), /^[1-9]/);
 });
 
 test("the README's command starts the demo, which serves its page", async (t) => {

@@ -3,6 +3,7 @@ import { installedPython, installOnce } from "../../../../../tooling/tools.ts";
 
 /** Returns a folder whose `node_modules` has openapi-typescript and its client, openapi-fetch. */
 export function typeScriptTools(): Promise<string> {
+  // openapi-typescript requires TypeScript 5.
   const packages = ["openapi-typescript@7.13.0", "openapi-fetch@0.17.0", "typescript@5.9.3"];
   return installOnce(packages.join("-"), (to) => run("npm", ["install", "--prefix", to, "--no-save", ...packages]));
 }
