@@ -22,7 +22,10 @@ for (const isIntercepted of [false, true]) {
       client.service(Words).join(Object.defineProperty(new ReadableStream(source), Symbol.asyncIterator, {}));
 
     const words = ["a", "b", "c"];
-    assert.equal(await join({ pull: (to) => (words.length > 0 ? to.enqueue(words.shift()) : to.close()) }), "abc");
+    assert.equal(
+      await join({ pull: (to) => (words.length > 0 ? to.enqueue(words.shift() as string) : to.close()) }),
+      "abc",
+    );
     await assert.rejects(join({ pull: (to) => to.error(new Error("unreadable")) }), /unreadable/);
     // The handler replies while a read is pending.
     await new Promise((cancel, reject) => void join({ start: (to) => to.enqueue("."), cancel }).catch(reject));
