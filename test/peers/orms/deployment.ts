@@ -37,7 +37,6 @@ const limits = { keepaliveMs: 60_000 };
 /** The processes of a test file, which share a database and follow the test's scripts. */
 export class Deployment {
   readonly #database: Database;
-  readonly #node: string;
   readonly #scripts = new Map<string, Script>();
   readonly #runs = new Map<string, number>();
   readonly #clients: PipitClient[] = [];
@@ -51,10 +50,8 @@ export class Deployment {
   });
   readonly #listening = this.#director.listen({ host: "127.0.0.1" });
 
-  /** @param node the binary that runs the servers */
-  constructor(database: Database, node: string = process.execPath) {
+  constructor(database: Database) {
     this.#database = database;
-    this.#node = node;
   }
 
   /** Sets what the handler does for an item, after it has inserted the order. By default, it replies. */
@@ -81,7 +78,6 @@ export class Deployment {
     const env = { ...process.env, DATABASE_URL: databaseUrl, DIRECTOR: `127.0.0.1:${port}` };
     const child = fork(program, {
       env,
-      execPath: this.#node,
       execArgv: [],
       stdio: ["ignore", "ignore", "inherit", "ipc"],
     });

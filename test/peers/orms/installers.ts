@@ -5,6 +5,7 @@ import { run } from "../../../tooling/run.ts";
 import { installOnce } from "../../../tooling/tools.ts";
 import { commits, peer } from "../../releases/sources.ts";
 
+/** The manual has a recipe for Prisma 7, and another for Prisma 8, whose API differs. */
 const prisma7Version = "7.10.1";
 /** It stays pinned in the stage `latest`, which otherwise tests Drizzle 1.0 as soon as that is released. */
 export const drizzleCandidate = "1.0.0-rc.6";

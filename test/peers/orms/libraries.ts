@@ -10,8 +10,6 @@ export interface Library {
   readonly kind: "postgres" | "guarded" | "unguarded";
   /** The variable of `install.ts` that names the library's folder. Default `ORMS`. */
   readonly installedIn?: "PRISMA_8" | "DRIZZLE_1";
-  /** The variable of `install.ts` that names the Node binary for the servers. Default: the test's own Node. */
-  readonly runsOn?: "NODE_24";
   /** A statement that the manual says to run once on the database. */
   readonly setUp?: string;
   /** For Prisma 7. */
@@ -141,7 +139,6 @@ export const kyselyOnPostgres: Library = {
 export const nodeSqlite: Library = {
   database: "SQLite",
   kind: "unguarded",
-  runsOn: "NODE_24",
   store: codeBlock("docs/reply-stores.md", "// sqlite-store.ts"),
   queries: `
     import { DatabaseSync } from "node:sqlite";

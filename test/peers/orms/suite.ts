@@ -24,7 +24,7 @@ export async function testLibrary(library: Library, { pgBouncer = false } = {}):
   const direct = await openDatabase(library.database);
   const database = pgBouncer ? await behindPgBouncer(direct) : direct;
   if (library.setUp !== undefined) await database.query(library.setUp);
-  const shops = new Deployment(database, library.runsOn && process.env[library.runsOn]);
+  const shops = new Deployment(database);
   const cleanUp = async (): Promise<void> => {
     await shops.stop();
     await database.stop();

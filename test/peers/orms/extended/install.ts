@@ -1,17 +1,12 @@
-import { join } from "node:path";
 import { installDebianPackages } from "../../../../tooling/debian-packages.ts";
 import { installLibraries } from "../../../../tooling/libraries.ts";
 import { installMariaDb } from "../../../../tooling/mariadb.ts";
-import { installedTool } from "../../../../tooling/tools.ts";
 import { drizzleCandidate, installPostgresAndRelease, installPrisma7 } from "../installers.ts";
 
 const pg = ["pg@8.23.1", "@types/pg@8.23.1"];
-const others = ["drizzle-orm@0.45.4", "typeorm@1.1.4", "kysely@0.28.21", "mysql2@3.27.0", ...pg];
+const others = ["drizzle-orm@0.45.4", "typeorm@1.1.4", "kysely@0.29.10", "mysql2@3.27.0", ...pg];
 
-/**
- * `ORMS`, `PRISMA_8`, `DRIZZLE_1`, `PG_CURSOR` and `NODE_24_TYPES` are folders whose `node_modules` have the libraries.
- * `NODE_24` is a Node that has `node:sqlite`.
- */
+/** `ORMS`, `PRISMA_8`, `DRIZZLE_1` and `PG_CURSOR` are folders whose `node_modules` have the libraries. */
 export async function install(): Promise<Readonly<Record<string, string>>> {
   const [ORMS, PRISMA_8, DRIZZLE_1, PG_CURSOR] = await Promise.all([
     installPrisma7("reply-store-orms", ["@prisma/adapter-pg", "@prisma/adapter-libsql"], others),
@@ -28,10 +23,6 @@ export async function install(): Promise<Readonly<Record<string, string>>> {
     PRISMA_8,
     DRIZZLE_1,
     PG_CURSOR,
-    NODE_24_TYPES: await installLibraries("node-24-types", ["@types/node@24.19.3"], {
-      latest: { "@types/node": "24" },
-    }),
-    NODE_24: join(await installedTool("node", "24"), "bin/node"),
     ...(await installPostgresAndRelease()),
     ...(await installMariaDb()),
   };

@@ -58,9 +58,9 @@ test("a million replies in SQLite", async (t) => {
     ${insertIntoSqlite(half, "2201-01-01")};
     CREATE VIEW expired AS SELECT count(*) AS n FROM pipit_reply WHERE expires < '2002-01-01'`);
 
-  async function testStore(t: TestContext, program: string, node?: string): Promise<void> {
+  async function testStore(t: TestContext, program: string): Promise<void> {
     await database.query(insertIntoSqlite(half - (await countExpired(database)), "2001-01-01"));
-    const server = await start(t, database, program, node);
+    const server = await start(t, database, program);
     await assertOneExpiry(database, () => server.insist(t.name));
     await assertOneExpiry(database, () => makeCalls(server, t.name));
   }
@@ -75,7 +75,7 @@ test("a million replies in SQLite", async (t) => {
 
   await t.test("nodeSqlite", async (t) => {
     const project = await createProject(t, libraries.nodeSqlite);
-    await testStore(t, await project.buildShop(patient), process.env["NODE_24"]);
+    await testStore(t, await project.buildShop(patient));
     await assertIndexedDelete(/DELETE [^`"]+/.exec(libraries.nodeSqlite.store)?.[0] ?? "");
   });
 
@@ -114,8 +114,8 @@ async function createProject(t: TestContext, library: libraries.Library): Promis
   return project;
 }
 
-function start(t: TestContext, database: Database, program: string, node?: string): Promise<Server> {
-  const shops = new Deployment(database, node);
+function start(t: TestContext, database: Database, program: string): Promise<Server> {
+  const shops = new Deployment(database);
   t.after(() => shops.stop());
   return shops.start(program);
 }

@@ -42,10 +42,8 @@ test("the manual's stores compile without a cast, and transactionOf has each lib
     },
   };
   const [first] = projects as [Project];
-  // The repository has the types of Node 20, which lack this module.
-  const sqliteTypes = join(process.env["NODE_24_TYPES"] as string, "node_modules/@types/node/sqlite.d.ts");
   const include = projects.map(({ folder }) => folder);
-  first.write("tsconfig.json", JSON.stringify({ compilerOptions, include, files: [sqliteTypes] }));
+  first.write("tsconfig.json", JSON.stringify({ compilerOptions, include }));
   const { ok, output } = await run("tsc", ["-p", first.folder]);
   assert.ok(ok, output);
 });
