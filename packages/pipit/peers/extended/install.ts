@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import { installLibraries } from "../../../../tooling/libraries.ts";
 
-/** The libraries of the manual's recipes, in the newest major versions that run on Node 20. */
-const packages = ["@modelcontextprotocol/sdk@1.32.3", "ai@6.0.347", "hono@4.13.28", "msw@2.15.0", "zod@4.6.7"];
+/** The libraries of the manual's recipes. */
+const packages = ["@modelcontextprotocol/sdk@1.32.3", "ai@7.1.27", "hono@5.0.9", "msw@3.0.13", "zod@4.7.4"];
 
 /** `RECIPE_LIBRARIES` is a `node_modules` folder with the libraries. */
 export async function install(): Promise<Record<"RECIPE_LIBRARIES", string>> {

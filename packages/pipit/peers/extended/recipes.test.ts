@@ -349,7 +349,7 @@ test("a model of the AI SDK calls only the offered tools, and never sees the tok
 
 test("MSW answers the fetch client with replies and errors", async (t) => {
   const [{ mocks }, { Shop }] = [await recipe("mocks.ts"), await recipe("shop.ts")];
-  mocks.listen({ onUnhandledRequest: "error" });
+  mocks.listen({ onUnhandledFrame: "error" });
   t.after(() => mocks.close());
   const shop: Untyped = createFetchClient(Shop, {
     url: "http://localhost/rpc",
