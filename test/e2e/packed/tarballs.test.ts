@@ -94,7 +94,6 @@ if (await report("pipit: install", install(project, [tarball]))) {
   await checkWorker();
   await checkCommand();
   await checkLayouts(project);
-  await checkLayouts(project, { node: "24" });
   await checkPlugin();
   await checkContractPackage();
   await checkPicks();

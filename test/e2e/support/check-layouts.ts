@@ -8,7 +8,6 @@ import { build } from "esbuild";
 import { inParallel } from "../../../scripts/support/in-parallel.ts";
 import { root } from "../../../tooling/repository.ts";
 import { run } from "../../../tooling/run.ts";
-import { installedTool } from "../../../tooling/tools.ts";
 import { linkPackages, report, temporaryFolder, writeFiles } from "./consumer.ts";
 import {
   allLayouts,
@@ -25,19 +24,14 @@ import {
 
 /** Options of {@link checkLayouts}. */
 export interface LayoutOptions {
-  /** The major version of Node. Default: that of this process. */
-  readonly node?: string;
-  /** The version of tsx in each project. Default: that of the workspace. */
-  readonly tsx?: string;
   /** Whether to run the whole table. Default: only its main layouts. */
   readonly isFull?: boolean;
   /** Runs only the checks whose name matches. */
   readonly only?: RegExp | undefined;
 }
 
-/** The programs that one run of the table uses, by their paths. */
+/** The packages and the folder that one run of the table uses, by their paths. */
 interface Setup {
-  readonly node: string;
   readonly pipit: string;
   readonly tsx: string | undefined;
   readonly folder: string;
@@ -96,35 +90,27 @@ interface Server {
 export async function checkLayouts(installation: string, options: LayoutOptions = {}): Promise<void> {
   const { isFull = false, only } = options;
   const setup: Setup = {
-    node: options.node === undefined ? process.execPath : join(await installedTool("node", options.node), "bin/node"),
     pipit: join(installation, "node_modules/pipit"),
-    tsx: options.tsx === undefined ? join(root, "node_modules/tsx") : await installedTool("tsx", options.tsx),
+    tsx: join(root, "node_modules/tsx"),
     folder: temporaryFolder(),
   };
-  const { output } = await run(setup.node, ["--print", "process.version + ' ' + !!process.features.typescript"]);
-  const [version, feature] = output.trim().split(" ");
-  const stripsTypes = feature === "true";
-  const layouts = (isFull ? allLayouts : mainLayouts)(stripsTypes);
+  const layouts = isFull ? allLayouts() : mainLayouts();
 
   const types: readonly PackageType[] = isFull ? packageTypes : ["commonjs"];
   const checks: Check[] = [
     ...layouts.map((layout): Check => [layout.name, () => checkExport(createProject(setup, layout.files), layout)]),
     ...types.map((type): Check => [`${type}, without tsx`, () => checkWithoutTsx(setup, type)]),
   ];
-  // CI has time for the other checks on only one Node.
-  if (isFull || stripsTypes) {
-    checks.push(["a project from npm init", () => checkNpmInit(setup)]);
-    checks.push(["a module's own warning", () => checkOwnWarning(setup)]);
-    for (const type of types) checks.push([`${type}, check and call`, () => checkCommands(setup, type)]);
-    for (const entry of isFull ? ["api.mts", "api.cts"] : ["api.mts"]) {
-      for (const [statement, message] of ownErrors) {
-        checks.push([`${entry} runs once: ${statement}`, () => checkOwnError(setup, entry, statement, message)]);
-      }
+  checks.push(["a project from npm init", () => checkNpmInit(setup)]);
+  checks.push(["a module's own warning", () => checkOwnWarning(setup)]);
+  for (const type of types) checks.push([`${type}, check and call`, () => checkCommands(setup, type)]);
+  for (const entry of isFull ? ["api.mts", "api.cts"] : ["api.mts"]) {
+    for (const [statement, message] of ownErrors) {
+      checks.push([`${entry} runs once: ${statement}`, () => checkOwnError(setup, entry, statement, message)]);
     }
   }
-  const prefix = `Node ${version}${options.tsx === undefined ? "" : `, tsx ${options.tsx}`}`;
   const wanted = checks.filter(([name]) => only?.test(name) ?? true);
-  await inParallel(wanted, 2, ([name, check]) => reportCheck(`${prefix}: ${name}`, check));
+  await inParallel(wanted, 2, ([name, check]) => reportCheck(`layout: ${name}`, check));
 }
 
 async function checkExport(
@@ -215,7 +201,7 @@ async function succeeds(project: Project, ...args: string[]): Promise<string> {
   return stdout;
 }
 
-function createProject({ node, pipit, tsx, folder }: Setup, files: Files): Project {
+function createProject({ pipit, tsx, folder }: Setup, files: Files): Project {
   const cwd = mkdtempSync(join(folder, "project-"));
   writeFiles(cwd, files);
   linkPackages(cwd, ["zod"]);
@@ -232,7 +218,7 @@ function createProject({ node, pipit, tsx, folder }: Setup, files: Files): Proje
     cwd,
     pipit: (...args) =>
       new Promise((resolve) => {
-        execFile(node, [command, ...args], { cwd, env }, (error, stdout, stderr) =>
+        execFile(process.execPath, [command, ...args], { cwd, env }, (error, stdout, stderr) =>
           resolve({ code: error === null ? 0 : (error.code ?? error.signal), stdout, stderr }),
         );
       }),

@@ -185,8 +185,8 @@ function combined(type: PackageType): Layout {
   return inImports(type, names);
 }
 
-/** Every feature by itself, with each package type. `stripsTypes` is true since Node 22.18. */
-export function allLayouts(stripsTypes: boolean): Layout[] {
+/** Every feature by itself, with each package type. */
+export function allLayouts(): Layout[] {
   return [
     ...packageTypes.flatMap((type) => [
       ...featuresOf(type).map((name) => inContract(type, name)),
@@ -199,7 +199,7 @@ export function allLayouts(stripsTypes: boolean): Layout[] {
     ]),
     // Only ES modules suffer from Node's cache of failures.
     ...featuresOf("module").map((name) => inImports("module", [name])),
-    ...(stripsTypes ? [inContract("no type", "a top-level await")] : []),
+    inContract("no type", "a top-level await"),
   ];
 }
 
@@ -207,11 +207,10 @@ export function allLayouts(stripsTypes: boolean): Layout[] {
  * The layouts that CI has time for. tsx treats a feature alike whatever else the project uses, so a few projects combine
  * all. But Node's first error decides whether tsx runs, so each kind of error has a project of its own.
  */
-export function mainLayouts(stripsTypes: boolean): Layout[] {
+export function mainLayouts(): Layout[] {
   const common = packageTypes.map(combined);
   const withTsconfig = (type: PackageType, name: string): Layout[] =>
     tsconfigLayouts(type).filter((layout) => layout.name.includes(name));
-  if (!stripsTypes) return [...common, ...withTsconfig("module", "working directory only")];
   return [
     ...common,
     ...withTsconfig("module", "beside another"),
