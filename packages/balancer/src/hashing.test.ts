@@ -7,7 +7,7 @@ import { Testbed } from "../test/support/testbed.ts";
 import { maglevTable } from "./policies/maglev.ts";
 
 // Processes of different releases must send a key to the same endpoint. The expected values in this file are the
-// results of release 1.5.0, and must never be regenerated from a later source.
+// results of commit d9203413, and must never be regenerated from a later source.
 
 const policies = [
   ["ring", ringHash],

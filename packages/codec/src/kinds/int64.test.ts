@@ -26,7 +26,7 @@ const Texts = struct({ id: string, more: array(string) });
 
 test("int64String decodes only 64-bit integers, with every decoder", async () => {
   const saved = await import(`data:text/javascript,${encodeURIComponent(compileToSource(Ids))}`);
-  // The module that earlier releases wrote for this type.
+  // A precompiled module for this type, as users have stored it.
   assert.equal(saved.fingerprint, "6ef55b18597a53ad");
   const older = struct({ id: string, more: array(string), note: string });
   const decoders = [...engines.map((engine) => engine.of(Ids)), precompiled(Ids, saved)];
