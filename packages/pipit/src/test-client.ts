@@ -22,7 +22,10 @@ export function testClient<S extends Service, U = unknown>(
   handlers: Partial<Implementation<S, { readonly user: NoInfer<U> }>>,
   options?: Omit<ServerOptions<U>, "observer">,
 ): Promise<Client<S> & AsyncDisposable>;
-/** Connects to your own server in memory. Disposing of the client leaves that server open. */
+/**
+ * Connects to your own server in memory. Disposing of the client leaves that server open. A handler's unexpected error
+ * goes only to the server's `onError`.
+ */
 export function testClient<S extends Service>(
   contract: S,
   server: Pick<Server, "listen" | "attach">,
