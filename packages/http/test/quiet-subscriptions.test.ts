@@ -93,7 +93,11 @@ test("a slow stream that is no subscription keeps its late cookie", async (t) =>
 });
 
 /** A gateway with `flushHeaders`, in virtual time, whose backend answers once `answer` is called. */
-async function gateway(t: TestContext, wrap: (forwarded: Handler<typeof Mail.methods.list>) => typeof forwarded) {
+async function gateway(
+  t: TestContext,
+  wrap: (forwarded: Handler<typeof Mail.methods.list>) => typeof forwarded,
+  replyMetadata = ["topic"],
+) {
   const [started, start] = signal();
   const [answered, answer] = signal();
   async function* list(_: string, context: Context): AsyncGenerator<string> {
@@ -105,13 +109,15 @@ async function gateway(t: TestContext, wrap: (forwarded: Handler<typeof Mail.met
   const backendServer = createServer().handle(Mail, { list, watch: list });
   const backend = createClient({ target: `127.0.0.1:${(await backendServer.listen()).port}` });
   const clock = virtualClock();
-  const handlers = forward(backend, Mail, { replyMetadata: ["topic"] });
-  const server = createServer({ strict, clock }).handle(Mail, { ...handlers, list: wrap(handlers.list) });
+  const handlers = forward(backend, Mail, { replyMetadata });
+  const errors: unknown[] = [];
+  const server = createServer({ strict, clock, onError: (error) => errors.push(error) });
+  server.handle(Mail, { ...handlers, list: wrap(handlers.list) });
   t.after(async () => {
     await clock.runUntil(server.close({ graceMs: 0 }));
     await Promise.all([backend.close({ graceMs: 0 }), backendServer.close({ graceMs: 0 })]);
   });
-  return { rpc: httpHandler(server, { flushHeaders: true }), clock, started, answer };
+  return { rpc: httpHandler(server, { flushHeaders: true }), clock, started, answer, errors };
 }
 
 test("a gateway with flushHeaders passes on the headers of its backend, also through a handler of its own", async (t) => {
@@ -123,6 +129,32 @@ test("a gateway with flushHeaders passes on the headers of its backend, also thr
     const topics: unknown[] = [];
     const items = createLocalClient(Mail, rpc).list("", { onMetadata: (got) => void topics.push(got.text("topic")) });
     assert.deepEqual([await collect(items), topics], [["hello"], ["inbox"]]);
+  }
+});
+
+/** Wraps a forwarding handler in one that runs `before`, and then waits. */
+function waitingFirst(before?: (context: Context) => void): Parameters<typeof gateway>[1] {
+  return (list) =>
+    async function* (request, context) {
+      before?.(context);
+      await nextTurn();
+      yield* list(request, context);
+    };
+}
+
+test("with flushHeaders, a gateway's handler that waits before it forwards fails rather than drop a header", async (t) => {
+  const { rpc, answer, errors } = await gateway(t, waitingFirst());
+  answer();
+  await assert.rejects(createLocalClient(Mail, rpc).list("").next(), { code: "internal" });
+  assert.equal(errors.length, 1);
+  assert.match(String(errors[0]), /"topic".*flushHeaders.*interceptor/);
+});
+
+test("a gateway's handler may wait first if no listed header is lost, or if it has sent its own", async (t) => {
+  const sendsOwn = waitingFirst((context) => context.sendMetadata());
+  for (const { rpc, answer } of [await gateway(t, waitingFirst(), ["other"]), await gateway(t, sendsOwn)]) {
+    answer();
+    assert.deepEqual(await collect(createLocalClient(Mail, rpc).list("")), ["hello"]);
   }
 });
 

@@ -1,7 +1,14 @@
-import { isThenable } from "@pipit/core/internal";
+import { isSealed, isThenable } from "@pipit/core/internal";
 import { reportUnsent } from "./end-call.ts";
 import { iteratorOf } from "./reply-pump.ts";
 import type { ServerCall } from "./server-call.ts";
+
+const flushedCalls = /* @__PURE__ */ new WeakSet<ServerCall>();
+
+/** Whether the option `flushHeaders`, and not the handler, has sent the call's response headers. */
+export function wasFlushed(call: ServerCall): boolean {
+  return flushedCalls.has(call);
+}
 
 /**
  * If the transport asks for it, wraps a streaming handler's result so that the response headers are sent when the handler
@@ -44,6 +51,7 @@ function flushAtFirstRead(call: ServerCall, items: unknown): unknown {
 function flush(call: ServerCall): void {
   // A forwarded stream waits for the headers of its backend.
   if (call.backendMetadata !== undefined) return call.incoming.beginSoon?.();
+  if (!isSealed(call.replyMetadata)) flushedCalls.add(call);
   try {
     call.sendMetadata();
   } catch (error) {
