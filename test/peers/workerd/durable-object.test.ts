@@ -12,6 +12,7 @@ const Shop = service("example.Shop", {
   buy: unary(string, string, { idempotency: "once", timeoutMs: 120_000 }),
   repeat: unary(string, string, { idempotency: "once", timeoutMs: 120_000 }),
   note: unary(string, string, { timeoutMs: 120_000 }),
+  late: unary(string, string, { timeoutMs: 120_000 }),
   sql: unary(string, string, { timeoutMs: 120_000 }),
   buyers: unary(string, string, { timeoutMs: 120_000 }),
 });`;
@@ -34,9 +35,11 @@ export class ShopObject {
       if (metadata.text("user") === "sleeper") await (waiting.resolve(), woken.promise);
       return metadata.text("user");
     }
+    let kept;
     server.handle(Shop, {
       async buy(item, context) {
-        insert(store.transactionOf(context), item, context.user);
+        kept = store.transactionOf(context);
+        insert(kept, item, context.user);
         woken.resolve();
         await scheduler.wait(context.metadata.text("ending") === "cancel" ? 2000 : 20);
         if (item === "bug") throw new Error("A bug");
@@ -46,6 +49,13 @@ export class ShopObject {
       },
       repeat: (encoded) => decodeURIComponent(encoded).repeat(40),
       note: (item, { user }) => store.transaction(async (tx) => (insert(tx, item, user), item)),
+      late(item, { user }) {
+        try {
+          return (insert(kept, item, user), "written");
+        } catch (error) {
+          return error.message;
+        }
+      },
       sql: (statement) => store.transaction(async (tx) => [...tx.exec(statement).raw()].join()),
       buyers: (item) =>
         store.transaction(async (tx) => [...tx.exec("SELECT user FROM orders WHERE item = ? ORDER BY 1", item).raw()].join()),
@@ -134,6 +144,15 @@ test("a write that begins during another call's transaction outlasts its rollbac
   await using worker = await start();
   await Promise.all([call(worker, "note", "lid", "sleeper"), call(worker, "buy", "bug", "waker")]);
   assert.equal(await call(worker, "buyers", "lid"), "sleeper");
+});
+
+test("a transaction that a handler has kept refuses queries after its commit or rollback", async () => {
+  await using worker = await start();
+  for (const item of ["salt", "bug"]) {
+    await call(worker, "buy", item);
+    assert.equal(await call(worker, "late", "pepper"), "The transaction has ended");
+  }
+  assert.equal(await call(worker, "buyers", "pepper"), "");
 });
 
 test("a retry after a cancellation, or after the object's crash, orders once", async () => {

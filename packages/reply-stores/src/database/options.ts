@@ -9,6 +9,7 @@ export interface DatabaseReplyStoreOptions<Transaction> {
    * result of `run` includes its argument, so that TypeScript infers the type of the transaction.
    *
    * Never reuse a connection whose rollback has failed, because the next call would commit the failed call's writes.
+   * The transaction must refuse queries after its end, when its connection may serve another call.
    *
    * @remarks The store refuses a library's own retry of a transaction whose handler has run, and leaves the retry to
    * the client. MongoDB's driver resolves write conflicts that way, so concurrent calls on one document often fail.
