@@ -184,6 +184,14 @@ test("base64 is the same without Buffer", (t) => {
       for (const text of texts[i] ?? []) assert.deepEqual(fromBase64(text), new Uint8Array(bytes));
     });
     for (const text of ["A", "AA=", "A===", "=", "AA==AA", "é"]) assert.equal(fromBase64(text), undefined);
+    // Decoders skip some of these characters, and `Buffer` takes "Ł" for "A".
+    for (const stray of [" ", "\n", "\0", "!", "é", "Ł", "=A", "    "])
+      for (const valid of ["", "QQ", "QUI", "QUJD", "QQ==", "QUI=", "QUJD".repeat(40)])
+        for (let at = 0; at <= valid.length; at++)
+          for (const replaced of [0, 1]) {
+            const text = valid.slice(0, at) + stray + valid.slice(at + replaced);
+            assert.equal(fromBase64(text), undefined, JSON.stringify(text));
+          }
   };
   check();
   const original = Object.getOwnPropertyDescriptor(globalThis, "Buffer") as PropertyDescriptor;

@@ -3,8 +3,11 @@ declare function atob(base64: string): string;
 declare function btoa(latin1: string): string;
 
 interface BufferClass {
-  from(text: string, encoding: "base64"): Uint8Array;
-  from(buffer: ArrayBufferLike, offset: number, length: number): { toString(encoding: "base64"): string };
+  from(
+    buffer: ArrayBufferLike,
+    offset?: number,
+    length?: number,
+  ): { toString(encoding: "base64"): string; write(text: string, encoding: "base64"): number };
 }
 
 const nodeBuffer = (): BufferClass | undefined => (globalThis as { readonly Buffer?: BufferClass }).Buffer;
@@ -27,12 +30,23 @@ export function toUnpaddedBase64(bytes: ArrayBufferView): string {
 
 /** Decodes the standard or the URL-safe alphabet, with or without padding. Returns `undefined` for invalid text. */
 export function fromBase64(text: string): Uint8Array | undefined {
-  if (!/^[\w+/-]*={0,2}$/.test(text) || (text.endsWith("=") ? text.length % 4 > 0 : text.length % 4 === 1)) return;
-  const native = nodeBuffer()?.from(text, "base64");
-  // A small `Buffer` shares its memory with unrelated data.
-  if (native !== undefined) return new Uint8Array(native);
+  const digits = text.length - (text.endsWith("==") ? 2 : text.endsWith("=") ? 1 : 0);
+  // `Buffer` reads only the low byte of a character. V8 knows without a search that Latin-1 text has no higher one.
+  if ((digits < text.length ? text.length % 4 > 0 : digits % 4 === 1) || /[\u0100-\uffff]/.test(text)) return;
+  const bytes = new Uint8Array((digits * 3) >>> 2);
+  try {
+    // A decoder throws on a character that is no digit, or skips it and gives fewer bytes. A search for one is slow.
+    return decodeInto(bytes, text) === bytes.length ? bytes : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Returns the number of decoded bytes. */
+function decodeInto(bytes: Uint8Array, text: string): number {
+  const size = nodeBuffer()?.from(bytes.buffer).write(text, "base64");
+  if (size !== undefined) return size;
   const latin1 = atob(text.replaceAll("-", "+").replaceAll("_", "/"));
-  const bytes = new Uint8Array(latin1.length);
   for (let i = 0; i < bytes.length; i++) bytes[i] = latin1.charCodeAt(i);
-  return bytes;
+  return latin1.length;
 }
