@@ -15,9 +15,14 @@ export const EnvelopeFlag = {
 /** Allocates an envelope for a message of `size` bytes, and writes its prefix. @param capacity 0 for only the prefix */
 export function allocateEnvelope(flags: number, size: number, capacity: number = size): Uint8Array<ArrayBuffer> {
   const bytes = new Uint8Array(envelopePrefixBytes + capacity);
-  bytes[0] = flags;
-  for (let i = 1; i < envelopePrefixBytes; i++) bytes[i] = size >>> (32 - 8 * i);
+  writeEnvelopePrefix(bytes, 0, flags, size);
   return bytes;
+}
+
+/** Writes the prefix of an envelope at `offset`, for a message of `size` bytes. */
+export function writeEnvelopePrefix(bytes: Uint8Array, offset: number, flags: number, size: number): void {
+  bytes[offset] = flags;
+  for (let i = 1; i < envelopePrefixBytes; i++) bytes[offset + i] = size >>> (32 - 8 * i);
 }
 
 /** Copies a message into an envelope. */

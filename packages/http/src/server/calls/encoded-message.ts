@@ -14,17 +14,18 @@ export function byteLengthOf(message: EncodedMessage): number {
   return message.reduce((sum, part) => sum + Buffer.byteLength(part), 0);
 }
 
-/** Writes text as UTF-8, from `offset` on. */
-export function writeText(bytes: Buffer, offset: number, text: string | string[]): void {
+/** Writes a message from `offset` on. Text is written as UTF-8. */
+export function writeMessage(bytes: Buffer, offset: number, message: EncodedMessage): void {
   let end = offset;
-  if (typeof text === "string") bytes.write(text, offset);
-  else for (const part of text) end += bytes.write(part, end);
+  if (typeof message === "string") bytes.write(message, offset);
+  else if (Array.isArray(message)) for (const part of message) end += bytes.write(part, end);
+  else bytes.set(message, offset);
 }
 
 /** Converts a message to bytes, unless it is bytes already. */
 export function toBytes(message: EncodedMessage): Uint8Array {
   if (!Array.isArray(message)) return typeof message === "string" ? Buffer.from(message) : message;
   const bytes = Buffer.allocUnsafe(byteLengthOf(message));
-  writeText(bytes, 0, message);
+  writeMessage(bytes, 0, message);
   return bytes;
 }

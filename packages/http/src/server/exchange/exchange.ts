@@ -81,6 +81,8 @@ export abstract class Exchange implements RequestHead {
   isPausable = false;
   /** Whether the application holds the response too, and may add headers until they are sent. */
   isShared = false;
+  /** Whether a {@link write} costs so much more than its bytes that small parts should be joined. */
+  readonly hasCostlyWrites: boolean = false;
   /** The key of the request body in the connection's flow control. */
   abstract readonly stream: object;
 
@@ -105,6 +107,9 @@ export abstract class Exchange implements RequestHead {
 
   /** Called when a server stream starts whose response headers may wait for its first item. */
   onHeadersDeferred(_method: Method): void {}
+
+  /** Sends the headers from {@link begin} now. Otherwise they may wait for the first part of the body. */
+  flushHeaders(): void {}
 
   /** Starts reading the request body. A body that is never read is discarded. */
   abstract read(handler: BodyHandler): void;
