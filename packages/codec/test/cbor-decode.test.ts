@@ -289,7 +289,7 @@ describe("decodeCbor", () => {
       },
     });
     try {
-      const keys = ['"]};process.exit()//', "\u2028", "`${evil}`", "evil", "*/evil"];
+      const keys = ['"]};process.exit()//', "__proto__", "\u2028", "`${evil}`", "evil", "*/evil"];
       const bytes = rawMap(...keys);
       for (let round = 0; round < 5000 && sources.length === 0; round++) decode(bytes);
       assert.deepEqual(Object.keys(decode(bytes) as object), keys);
@@ -299,7 +299,7 @@ describe("decodeCbor", () => {
     // One try even where the platform forbids generated code, unless an earlier test had it already.
     assert.ok(sources.length <= 1);
     for (const source of sources) assert.match(source, /^[\w\s,;:()[\]{}=<>!|&+*/?.-]*$/);
-    assert.ok(sources.every((source) => !/evil|process|2028/.test(source)));
+    assert.ok(sources.every((source) => !/evil|process|__proto__|2028/.test(source)));
   });
 
   it("unknown tags keep their number and content", () => {
