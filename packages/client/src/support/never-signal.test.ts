@@ -17,3 +17,12 @@ test("the signal that never fires keeps nothing, and works as any other", async 
   assert.ok(joined.every(({ aborted }) => aborted));
   assert.equal(neverSignal.aborted, false);
 });
+
+test("the module loads without AbortSignal.any", async (t) => {
+  const any = Object.getOwnPropertyDescriptor(AbortSignal, "any") ?? assert.fail();
+  t.after(() => Object.defineProperty(AbortSignal, "any", any));
+  Reflect.deleteProperty(AbortSignal, "any");
+  const copy = (await import(`${import.meta.resolve("./never-signal.ts")}?copy`)) as { neverSignal: AbortSignal };
+  assert.notEqual(copy.neverSignal, neverSignal);
+  assert.equal(copy.neverSignal.aborted, false);
+});
