@@ -1,7 +1,7 @@
 // Follows the nine pages that build examples/shop, with the packed tarball and PostgreSQL. Every command must succeed, and print what
 // its page shows. Only the ports and the database's address differ. After some pages, the test tries what their text promises.
 import assert from "node:assert/strict";
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { Client } from "pg";
@@ -68,7 +68,7 @@ test("a reader of the nine pages gets a shop that works", async (t) => {
         if (step.output !== undefined) assert.equal(output.trim(), localized(step.output).trim(), output);
       }
     }
-    await reader.type("npx tsc");
+    await reader.type("node_modules/.bin/tsc --incremental --tsBuildInfoFile ../types.json");
   }
 
   // Each page needs the one before it, so the first failure ends the test.
@@ -160,15 +160,17 @@ async function findsBreakingChange({ folder, type }: Reader): Promise<void> {
 async function runsImage(reader: Reader): Promise<void> {
   const { folder, type } = reader;
   const dockerfile = readFileSync(join(folder, "Dockerfile"), "utf8");
-  mkdirSync(join(folder, "../image"));
+  // `npm ci` would unpack everything again. With the same lockfile, `npm install` only removes what it would omit.
+  await type("mkdir ../image; cp -al node_modules ../image");
   for (const [, instruction, rest = ""] of dockerfile.matchAll(/^(COPY|RUN) (.+)$/gm)) {
-    await type(instruction === "RUN" ? `(cd ../image && ${rest})` : `cp ${replaced(rest, / \.\/$/, " ../image")}`);
+    if (instruction === "RUN") await type(`(cd ../image && ${replaced(rest, "npm ci", "npm install")})`);
+    else await type(`cp ${replaced(rest, / \.\/$/, " ../image")}`);
   }
   const page = readFileSync(join(root, "docs/deploying.md"), "utf8");
   for (const [, program, files = ""] of page.matchAll(/^\| `(\w+)\.ts` \| (.+) \|$/gm)) {
     const secrets = files.replaceAll(/[` ]/g, "");
     await type(
-      `cp -r ../image ../${program}; mkdir ../${program}/secrets; cp secrets/{${secrets}} ../${program}/secrets`,
+      `cp -al ../image ../${program}; mkdir ../${program}/secrets; cp secrets/{${secrets}} ../${program}/secrets`,
     );
   }
   const command = (JSON.parse(/^CMD (.+)$/m.exec(dockerfile)?.[1] ?? "") as string[]).join(" ");
