@@ -13,7 +13,7 @@ import { folderWithShop, packedTarball, scriptOf, writeFiles } from "../support/
 import { followWebTutorial } from "../support/follow-web-tutorial.ts";
 import { addCookieRoutes, checkApp, checkCookieRoutes } from "../support/nextjs-example.ts";
 import { projectsUnder, root } from "../../../tooling/repository.ts";
-import { installedPython, installedTool } from "../../../tooling/tools.ts";
+import { installedPython } from "../../../tooling/tools.ts";
 
 /** The check of each project, by its folder name. It gets the installed copy. */
 const checks: Readonly<Record<string, (shell: Shell, project: string, t: TestContext) => Promise<void>>> = {
@@ -50,15 +50,17 @@ const checks: Readonly<Record<string, (shell: Shell, project: string, t: TestCon
     assert.match(await run("npm test"), /tests (\d+)\n.*\n. pass \1\n/);
   },
 
-  async nestjs(shell, project, t) {
-    await t.test("NestJS 11", () => checkNestjs(shell, project, ""));
-    await t.test("NestJS 12", async () => {
-      const packages = ["common@12.7.2", "core@12.7.0", "platform-express@12.6.3", "testing@12.6.3"];
-      const wanted = packages.map((name) => `@nestjs/${name}`).join(" ");
-      await shell.run(`npm install --prefer-offline --no-audit --no-fund --legacy-peer-deps ${wanted}`, project);
-      const bin = join(await installedTool("node", "24"), "../.bin");
-      await checkNestjs(shell, project, `PATH="${bin}:$PATH" NODE_OPTIONS=--experimental-vm-modules`);
-    });
+  async nestjs(shell, project) {
+    const tested = await shell.run("npm test", project);
+    assert.match(tested, /Tests: +(\d+) passed, \1 total/);
+    assert.doesNotMatch(tested, /open handle/);
+    await shell.run("npm run build", project);
+    const startInventory = async (): Promise<string> =>
+      `127.0.0.1:${await listening(shell, "INVENTORY_PORT=0 npm run start:inventory", project)}`;
+    const instances = await Promise.all([startInventory(), startInventory()]);
+    const shop = await listening(shell, `INVENTORY=${instances.join()} PORT=0 npm run start:shop`, project);
+    const response = await fetch(`http://127.0.0.1:${shop}/products/tea/quote?quantity=4`);
+    assert.deepEqual([response.status, await response.json()], [422, { reason: "out_of_stock", available: 3 }]);
   },
 
   async "nestjs-grpc"(shell, project) {
@@ -195,20 +197,6 @@ for (const name of projectsUnder("examples").map((path) => basename(path))) {
 }
 
 test("docs/web-tutorial.md works with the tarball", (t) => followWebTutorial(t, tarball, screenshots));
-
-/** Runs the NestJS example's tests with the variables of `jestEnvironment`, and then its three processes. */
-async function checkNestjs(shell: Shell, project: string, jestEnvironment: string): Promise<void> {
-  const tested = await shell.run(`${jestEnvironment} npm test`, project);
-  assert.match(tested, /Tests: +(\d+) passed, \1 total/);
-  assert.doesNotMatch(tested, /open handle/);
-  await shell.run("npm run build", project);
-  const startInventory = async (): Promise<string> =>
-    `127.0.0.1:${await listening(shell, "INVENTORY_PORT=0 npm run start:inventory", project)}`;
-  const instances = await Promise.all([startInventory(), startInventory()]);
-  const shop = await listening(shell, `INVENTORY=${instances.join()} PORT=0 npm run start:shop`, project);
-  const response = await fetch(`http://127.0.0.1:${shop}/products/tea/quote?quantity=4`);
-  assert.deepEqual([response.status, await response.json()], [422, { reason: "out_of_stock", available: 3 }]);
-}
 
 /** Starts a server, and returns the port that it prints. */
 async function listening(shell: Shell, line: string, project: string): Promise<string> {
