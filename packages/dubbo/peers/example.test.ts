@@ -7,6 +7,7 @@ import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
+import { codeBlock, replaced } from "../../../tooling/manual.ts";
 import { examplesIn, writeExample } from "../../../tooling/readme-examples.ts";
 import { root } from "../../../tooling/repository.ts";
 import { run } from "../../../tooling/run.ts";
@@ -50,4 +51,30 @@ test("the client of the manual calls a provider in Java", { timeout }, async () 
   const { ok, output } = await run("node", [...node, "client.ts"], { cwd: files });
   assert.ok(ok, output);
   assert.equal(output.trim(), "{ id: 7, name: 'Bo of eu', status: 'ACTIVE' }");
+  server.kill("SIGKILL");
+  await once(server, "exit");
+});
+
+test("with the manual's settings for TLS, Java and Pipit call each other", { timeout }, async () => {
+  const certificates = join(root, "packages/transport-tcp/test/certificates");
+  const pem = (name: string): string => JSON.stringify(readFileSync(join(certificates, name), "utf8"));
+  const withTls = (name: string, tls: string): void =>
+    writeFileSync(join(files, name), replaced(example.files.get(name) ?? "", "dubbo()", `dubbo({ tls: { ${tls} } })`));
+  withTls("server.ts", `cert: ${pem("server.pem")}, key: ${pem("server.key")}`);
+  withTls("client.ts", `ca: ${pem("authority.pem")}`);
+  const [provider = [], consumer = []] = replaced(codeBlock(page, "dubbo.ssl"), "ca.pem", "authority.pem")
+    .split("# a consumer")
+    .map((settings) => (settings.match(/^dubbo.+/gm) ?? []).map((line) => `-D${line}`));
+
+  server = spawn("node", [...node, "server.ts"], { cwd: files, stdio: ["ignore", "pipe", "inherit"] });
+  await once(server.stdout as NodeJS.ReadableStream, "data");
+  const called = await run("java", [...java, ...consumer, "org.acme.example.Consumer"], { cwd: certificates });
+  assert.match(called.output, /^7 Ann of eu ACTIVE$/m);
+  server.kill("SIGKILL");
+  await once(server, "exit");
+
+  const command = [...java, ...provider, "org.acme.example.Provider"];
+  server = spawn("java", command, { cwd: certificates, stdio: ["ignore", "pipe", "inherit"] });
+  await once(server.stdout as NodeJS.ReadableStream, "data");
+  assert.match((await run("node", [...node, "client.ts"], { cwd: files })).output, /Bo of eu/);
 });
