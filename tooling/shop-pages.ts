@@ -56,7 +56,8 @@ export function shopExample(): Map<string, string> {
   return new Map(saved.filter(({ name }) => name !== ".env").map(({ name, text }) => [name, text]));
 }
 
-function patched(file: string, diff: string): string {
+/** Applies a `diff` block of the manual to a file. */
+export function patched(file: string, diff: string): string {
   let text = file;
   for (const hunk of diff.slice(diff.indexOf("\n") + 1).split("@@\n")) {
     const without = (sign: string): string =>

@@ -1,4 +1,4 @@
-import { createClient, gossipRegistry } from "pipit";
+import { type ClientOptions, createClient, type GossipRegistryOptions, gossipRegistry } from "pipit";
 import { roundRobin } from "pipit/balancer";
 import { Probe } from "../../../packages/conformance/test/support/contracts.ts";
 
@@ -12,10 +12,10 @@ export class WorkerCaller implements AsyncDisposable {
   readonly #registry;
   readonly #client;
 
-  /** @param seeds where the workers are found. Default: they join through this client; see {@link open}. */
-  constructor(seeds: readonly string[] = []) {
-    this.#registry = gossipRegistry({ seeds });
-    this.#client = createClient({ target: { registry: this.#registry }, balancer: () => roundRobin() });
+  /** @param gossip without `seeds`, the workers join through this client; see {@link open} */
+  constructor(gossip: GossipRegistryOptions = {}, options: Omit<ClientOptions, "target"> = {}) {
+    this.#registry = gossipRegistry(gossip);
+    this.#client = createClient({ ...options, target: { registry: this.#registry }, balancer: () => roundRobin() });
   }
 
   /** Opens the member that the workers join through, and returns its address. */

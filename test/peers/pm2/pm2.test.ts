@@ -1,25 +1,27 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { randomBytes } from "node:crypto";
+import { cp, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { build } from "esbuild";
+import { DocumentedProgram } from "../../../packages/registry/peers/machines/documented-program.ts";
 import { freePort } from "../../../tooling/free-port.ts";
+import { replaced } from "../../../tooling/manual.ts";
 import { WorkerCaller } from "../../integration/worker-processes/call-workers.ts";
 
-const root = fileURLToPath(new URL("../../../", import.meta.url));
 const workerCount = 4;
 
 test("PM2 starts the workers of the operations page, which all get calls, and reloads them without a failed call or a SIGKILL", {
   timeout: 180_000,
-}, async () => {
-  const port = await freePort();
-  await using pm2 = await Pm2.open(port);
+}, async (t) => {
+  const program = new DocumentedProgram("docs/systemd-and-pm2.md", "Multiple cores: PM2 and `node:cluster`");
+  t.after(() => program.close());
+  const [port, key] = [await freePort(), randomBytes(32)];
+  await using pm2 = await Pm2.open(program, port, key);
   await pm2.run("start", "ecosystem.config.cjs");
-  await using caller = new WorkerCaller([`127.0.0.1:${port}`]);
+  await using caller = new WorkerCaller({ seeds: [`127.0.0.1:${port}`], keys: [key] }, { ...program.asGateway(), defaults: { metadata: { "x-user": "ada" } } });
   await caller.sees(workerCount);
   const served = await caller.call(2000);
   assert.equal(served.size, workerCount);
@@ -27,7 +29,7 @@ test("PM2 starts the workers of the operations page, which all get calls, and re
 
   let isReloading = true;
   const meanwhile = caller.callWhile(() => isReloading);
-  await pm2.run("reload", "quotes");
+  await pm2.run("reload", "shop");
   isReloading = false;
   await meanwhile;
   const after = await caller.call(100);
@@ -50,15 +52,21 @@ class Pm2 implements AsyncDisposable {
     this.folder = folder;
   }
 
-  /** @param port for the gossip of `seed.js` */
-  static async open(port: number): Promise<Pm2> {
+  /** @param port for the gossip of `seed.ts` */
+  static async open(program: DocumentedProgram, port: number, key: Buffer): Promise<Pm2> {
     const folder = await mkdtemp(join(tmpdir(), "pipit-pm2-"));
-    const page = await readFile(join(root, "docs/systemd-and-pm2.md"), "utf8");
-    for (const [, code = "", name = ""] of page.matchAll(/```js\n(\/\/ ([\w.]+)[\s\S]*?)```/gu)) {
-      const text = code.replaceAll("7946", String(port)).replace('"max"', String(workerCount));
-      await writeFile(join(folder, name), name.endsWith(".cjs") ? text : await bundle(text));
+    const standIn = `export * from ${JSON.stringify(join(import.meta.dirname, "programs/shop.ts"))};`;
+    program.write({ "contract.ts": standIn, "handlers.ts": standIn });
+    for (const name of ["server.ts", "seed.ts"]) await program.bundle(name, join(folder, name));
+    await cp(join(program.folder, "secrets"), join(folder, "secrets"), { recursive: true });
+    const files = {
+      "ecosystem.config.cjs": replaced(program.files.get("ecosystem.config.cjs") ?? "", '"max"', String(workerCount)),
+      ".env": `GOSSIP_PORT=7946\nSEEDS=127.0.0.1:7946\nGOSSIP_KEY=${key.toString("base64")}\n`,
+      "package.json": '{ "type": "module" }',
+    };
+    for (const [name, text] of Object.entries(files)) {
+      await writeFile(join(folder, name), text.replaceAll("7946", String(port)));
     }
-    await writeFile(join(folder, "package.json"), '{ "type": "module" }');
     return new Pm2(folder);
   }
 
@@ -71,18 +79,4 @@ class Pm2 implements AsyncDisposable {
     await this.run("kill");
     await rm(this.folder, { recursive: true, force: true });
   }
-}
-
-/** The program in one file, with Pipit from its sources and the contract that the test calls. */
-async function bundle(program: string): Promise<string> {
-  const { outputFiles } = await build({
-    stdin: { contents: program, resolveDir: fileURLToPath(new URL("programs/", import.meta.url)) },
-    bundle: true,
-    write: false,
-    platform: "node",
-    format: "esm",
-    conditions: ["pipit-source"],
-    logLevel: "silent",
-  });
-  return outputFiles[0]?.text ?? "";
 }

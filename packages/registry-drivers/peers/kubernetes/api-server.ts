@@ -17,10 +17,12 @@ export interface ApiServerOptions {
   readonly etcdPort: number;
   /** Keeps keys and certificates, which must survive a restart. */
   readonly folder: string;
+  /** A further address for its certificate to name. */
+  readonly advertise?: string;
 }
 
 /** An API server of Kubernetes on loopback, with access rights by RBAC. */
-export function createApiServer({ port, etcdPort, folder }: ApiServerOptions): ServerProcess {
+export function createApiServer({ port, etcdPort, folder, advertise = "127.0.0.1" }: ApiServerOptions): ServerProcess {
   const keyFile = join(folder, "accounts.key");
   const tokenFile = join(folder, "tokens.csv");
   if (!existsSync(keyFile)) execFileSync("openssl", ["genrsa", "-out", keyFile, "2048"], { stdio: "ignore" });
@@ -28,7 +30,7 @@ export function createApiServer({ port, etcdPort, folder }: ApiServerOptions): S
   const flags = {
     "etcd-servers": `http://127.0.0.1:${etcdPort}`,
     "bind-address": "127.0.0.1",
-    "advertise-address": "127.0.0.1",
+    "advertise-address": advertise,
     "secure-port": port,
     "cert-dir": folder,
     "service-account-issuer": "https://kubernetes.default.svc",

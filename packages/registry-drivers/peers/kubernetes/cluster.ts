@@ -1,7 +1,9 @@
 import { execFile } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { connect, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { pipeline } from "node:stream";
 import { promisify } from "node:util";
 import { startEtcd } from "../servers/etcd-server.ts";
 import { ServerProcess } from "../servers/server-process.ts";
@@ -33,6 +35,8 @@ export interface Cluster {
   readonly api: KubernetesApi;
   /** Runs a kubectl command, and returns its output. */
   kubectl(...args: readonly string[]): Promise<string>;
+  /** Runs a Bash script in which `kubectl` reaches this cluster. */
+  bash(script: string, cwd: string): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -51,7 +55,7 @@ export async function startCluster(): Promise<Cluster> {
   try {
     const etcd = await startEtcd();
     started.push(etcd.process);
-    await start(createApiServer({ port, etcdPort: etcd.port, folder }));
+    await start(createApiServer({ port, etcdPort: etcd.port, folder, advertise: ownAddress }));
     const api = new KubernetesApi(port, folder);
     const kubeconfig = join(folder, "kubeconfig");
     writeFileSync(kubeconfig, kubeconfigFor(folder));
@@ -61,6 +65,10 @@ export async function startCluster(): Promise<Cluster> {
       api,
       kubectl: async (...args) =>
         (await run(join(programs, "kubectl"), [`--kubeconfig=${kubeconfig}`, ...args], { timeout: 240_000 })).stdout,
+      async bash(script, cwd) {
+        const env = { ...process.env, KUBECONFIG: kubeconfig, PATH: `${programs}:${process.env["PATH"]}` };
+        await run("bash", ["-e", "-c", script], { cwd, env, timeout: 240_000 });
+      },
       async close() {
         api.close();
         await close();
@@ -104,7 +112,11 @@ async function becomePod(api: KubernetesApi, folder: string): Promise<void> {
   mountText("/etc/resolv.conf", resolvConf);
   const { status } = await api.request<{ status: { token: string } }>("POST", `${accountPath}/token`, { spec: {} });
   writeServiceAccount({ token: `${status.token}\n`, "ca.crt": authorityOf(folder), namespace: "default" });
-  process.env["KUBERNETES_SERVICE_HOST"] = "127.0.0.1";
+  // The other pods cannot reach this one's loopback.
+  createServer((socket) => pipeline(socket, connect(port, "127.0.0.1"), socket, () => {}))
+    .listen(port, ownAddress)
+    .unref();
+  process.env["KUBERNETES_SERVICE_HOST"] = ownAddress;
   process.env["KUBERNETES_SERVICE_PORT"] = String(port);
 }
 

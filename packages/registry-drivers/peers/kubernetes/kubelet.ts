@@ -1,5 +1,8 @@
 import { type ChildProcess, spawn } from "node:child_process";
-import { request } from "node:http";
+import { cpSync, mkdirSync, writeFileSync } from "node:fs";
+import { request } from "node:https";
+import { connect } from "node:net";
+import { join, relative } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { KubernetesApi } from "./api-server.ts";
 import { addHost, removeHost } from "../../../registry/peers/machines/own-network.ts";
@@ -9,11 +12,14 @@ const nodeName = "node-1";
 const probeTimeoutMs = 1_000;
 
 interface Probe {
-  readonly httpGet: { readonly path: string; readonly port: number };
+  readonly httpGet?: { readonly path: string; readonly port: number; readonly scheme: string };
+  readonly tcpSocket?: { readonly port: number };
   readonly periodSeconds?: number;
 }
 
 interface Container {
+  readonly command?: readonly string[];
+  readonly volumeMounts: readonly { readonly name: string; readonly mountPath: string }[];
   readonly env?: readonly EnvironmentVariable[];
   readonly readinessProbe?: Probe;
   readonly lifecycle?: { readonly preStop?: { readonly sleep?: { readonly seconds: number } } };
@@ -33,22 +39,24 @@ interface Pod {
   readonly spec: {
     readonly terminationGracePeriodSeconds: number;
     readonly containers: readonly [Container];
+    readonly volumes: readonly { readonly name: string; readonly secret: { readonly secretName: string } }[];
   };
 }
 
 /** Options of {@link startKubelet}. */
 export interface KubeletOptions {
   readonly api: KubernetesApi;
-  /** Runs instead of each container's image. */
+  /** The folder that stands for `/app` in each container's image. Each pod gets a copy. */
+  readonly image: string;
+  /** The image's default command. */
   readonly command: readonly string[];
-  readonly cwd: string;
 }
 
 /**
  * Plays node and kubelet: each pod is a process on a host of its own in this network. Asks its readiness probe, and stops it as Kubernetes
  * does: after its preStop delay, by SIGTERM, then SIGKILL when the grace period is over.
  */
-export async function startKubelet({ api, command, cwd }: KubeletOptions): Promise<{ stop(): void }> {
+export async function startKubelet({ api, image, command }: KubeletOptions): Promise<{ stop(): void }> {
   const stopped = new AbortController();
   const pods = new Map<string, PodProcess>();
   await api.request("POST", "/api/v1/nodes", {
@@ -65,7 +73,7 @@ export async function startKubelet({ api, command, cwd }: KubeletOptions): Promi
     else if (known === undefined) {
       const started = new PodProcess(api, pod, `10.2.0.${pods.size + 1}`);
       pods.set(name, started);
-      started.run(command, cwd).catch(unlessStopped);
+      started.run(image, command).catch(unlessStopped);
     }
   };
   // Without a resource version, a watch waits for the API server's cache to reach etcd's latest revision. With etcd 3.4, only a change
@@ -99,8 +107,12 @@ class PodProcess {
     this.#address = address;
   }
 
-  async run(command: readonly string[], cwd: string): Promise<void> {
+  async run(image: string, defaultCommand: readonly string[]): Promise<void> {
     const { name } = this.#pod.metadata;
+    const [{ command = defaultCommand }] = this.#pod.spec.containers;
+    const cwd = `/run/pods/${name}`;
+    cpSync(image, cwd, { recursive: true });
+    await this.#mountSecrets(cwd);
     const [program, ...args] = [...addHost(name, this.#address), ...command];
     await this.#api.request("POST", `${this.#path}/binding`, {
       metadata: { name },
@@ -134,6 +146,16 @@ class PodProcess {
   kill(): void {
     this.#isStopping = true;
     this.#child?.kill("SIGKILL");
+  }
+
+  async #mountSecrets(app: string): Promise<void> {
+    const { volumes, containers } = this.#pod.spec;
+    for (const { name, mountPath } of containers[0].volumeMounts) {
+      const folder = join(app, relative("/app", mountPath));
+      mkdirSync(folder);
+      const files = await this.#secret(volumes.find((each) => each.name === name)?.secret.secretName ?? "");
+      for (const [file, data] of Object.entries(files)) writeFileSync(join(folder, file), data, "base64");
+    }
   }
 
   async #probe(): Promise<void> {
@@ -178,9 +200,20 @@ class PodProcess {
   }
 }
 
-function succeeds(host: string, { httpGet: { path, port } }: Probe): Promise<boolean> {
+function succeeds(host: string, { httpGet, tcpSocket }: Probe): Promise<boolean> {
   return new Promise((resolve) => {
-    const asked = request({ host, port, path, timeout: probeTimeoutMs }, (response) => {
+    if (tcpSocket !== undefined) {
+      const socket = connect({ host, port: tcpSocket.port, timeout: probeTimeoutMs }, () => {
+        resolve(true);
+        socket.destroy();
+      });
+      socket.on("timeout", () => socket.destroy(new Error("Timed out"))).on("error", () => resolve(false));
+      return;
+    }
+    if (httpGet?.scheme !== "HTTPS") throw new Error("This kubelet probes only by TCP and HTTPS");
+    // A kubelet verifies no certificate.
+    const { port, path } = httpGet;
+    const asked = request({ host, port, path, timeout: probeTimeoutMs, rejectUnauthorized: false }, (response) => {
       response.resume();
       resolve(response.statusCode === 200);
     });

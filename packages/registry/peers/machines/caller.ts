@@ -1,10 +1,10 @@
 import { EventEmitter, once } from "node:events";
 import { createClient, type Registry } from "pipit";
-import { Quotes } from "./documented-program.ts";
+import { type DocumentedProgram, Shop } from "./documented-program.ts";
 
 const callsPerSecond = 100;
 
-/** Calls the documented service a hundred times a second, and counts what fails. */
+/** Calls the shop as its gateway, a hundred times a second, and counts what fails. */
 export class Caller {
   readonly #registry: Registry;
   readonly #client: ReturnType<typeof createClient>;
@@ -14,9 +14,9 @@ export class Caller {
   #calls = 0;
   #errors: unknown[] = [];
 
-  constructor(registry: Registry) {
+  constructor(program: DocumentedProgram, registry: Registry) {
     this.#registry = registry;
-    this.#client = createClient({ target: { registry } });
+    this.#client = createClient({ target: { registry }, ...program.asGateway() });
     this.#timer = setInterval(() => this.#call(), 1_000 / callsPerSecond);
   }
 
@@ -44,7 +44,7 @@ export class Caller {
 
   #call(): void {
     this.#calls += 1;
-    const call = this.#client.call(Quotes.methods.price, "ACME").then(
+    const call = this.#client.call(Shop.methods.product, "ACME").then(
       (reply) => void this.#replies.emit(reply),
       (error: unknown) => void this.#errors.push(error),
     );

@@ -2,11 +2,11 @@ import { addHost, ownAddress } from "./own-network.ts"; // before everything els
 import assert from "node:assert/strict";
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { existsSync, mkdirSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { promisify } from "node:util";
+import { parseEnv, promisify } from "node:util";
 import { gossipRegistry } from "pipit";
 import { Caller } from "./caller.ts";
 import { DocumentedProgram } from "./documented-program.ts";
@@ -15,8 +15,8 @@ const timeout = 120_000;
 const run = promisify(execFile);
 /** Where this user's systemd has its sockets and units. */
 const runtimeFolder = "/run/systemd-of-test";
-/** Stands for `/opt/quotes`. The unit has a `/tmp` of its own. */
-const folder = "/run/quotes";
+/** Stands for `/opt/shop`. */
+const folder = "/run/shop";
 const environment = {
   ...process.env,
   XDG_RUNTIME_DIR: runtimeFolder,
@@ -39,38 +39,34 @@ test("the documented unit serves, comes back after a crash, and is restarted wit
 }, async (t) => {
   const { signal } = t;
   const { files } = program;
-  await program.bundle("server.js", join(folder, "server.js"));
+  await program.bundle("server.ts", join(folder, "server.ts"));
+  cpSync(join(program.folder, "secrets"), join(folder, "secrets"), { recursive: true });
   const key = randomBytes(32);
-  const settingsText = (files.get("quotes.env") as string).replace(/<.*>/, key.toString("base64"));
+  const settingsText = (files.get(".env") as string).replace(/<.*>/, key.toString("base64"));
   /** Sets the name that the unit's next process puts in its replies. */
   const nameNextProcess = (name: string): void =>
-    writeFileSync(join(folder, "quotes.env"), `${settingsText}\nHOSTNAME=${name}\n`);
+    writeFileSync(join(folder, ".env"), `${settingsText}\nHOSTNAME=${name}\n`);
   nameNextProcess("first");
-  const unit = (files.get("quotes.service") as string)
-    .replaceAll("/opt/quotes", folder)
+  const unit = (files.get("shop@.service") as string)
+    .replaceAll("/opt/shop", folder)
+    .replace("User=shop\n", "")
     .replaceAll("/usr/bin/node", process.execPath);
   const units = `${environment.XDG_CONFIG_HOME}/systemd/user`;
   for (const needed of [units, "/run/systemd/system"]) mkdirSync(needed, { recursive: true });
-  writeFileSync(join(units, "quotes.service"), unit);
+  writeFileSync(join(units, "shop@.service"), unit);
 
   // One machine has systemd; the other one runs the same program with the same settings.
   const [one, two] = [addHost("one", "10.2.0.1"), addHost("two", "10.2.0.2")];
-  const settings = Object.fromEntries(
-    settingsText
-      .trim()
-      .split("\n")
-      .map((line) => line.split(/=(.*)/s) as [string, string]),
-  );
-  start([...two, process.execPath, join(folder, "server.js")], { ...settings, HOST: "10.2.0.2", HOSTNAME: "two" });
+  start([...two, process.execPath, join(folder, "server.ts")], { HOST: "10.2.0.2", HOSTNAME: "two" });
   const systemctl = await startSystemd(one, signal);
-  await systemctl("enable", "--now", "quotes");
+  await systemctl("enable", "--now", "shop@server");
 
-  const seeds = settings["SEEDS"]?.split(" ");
+  const seeds = parseEnv(settingsText)["SEEDS"]?.split(",");
   const registry = gossipRegistry({ host: ownAddress, seeds, keys: [key], member: false });
   t.after(() => registry.close());
   /** Waits until a server on `host` is up whose generation is later than `previous`, and returns that generation. */
   const untilUp = async (host: string, previous = -1): Promise<number> => {
-    for await (const { instances } of registry.watch("example.Quotes", { signal })) {
+    for await (const { instances } of registry.watch("example.Shop", { signal })) {
       const found = instances.find((each) => each.host === host && each.state === "up" && each.generation > previous);
       if (found !== undefined) return found.generation;
     }
@@ -78,28 +74,28 @@ test("the documented unit serves, comes back after a crash, and is restarted wit
   };
   const first = await untilUp("10.2.0.1");
   await untilUp("10.2.0.2");
-  const caller = new Caller(registry);
+  const caller = new Caller(program, registry);
   t.after(() => caller.stop());
   for (const name of ["two", "first"]) await caller.untilAnsweredBy(name, signal);
 
   nameNextProcess("restarted");
-  await systemctl("restart", "quotes");
+  await systemctl("restart", "shop@server");
   const restarted = await untilUp("10.2.0.1", first);
   await caller.untilAnsweredBy("restarted", signal);
   assert.deepEqual(await caller.errors(), []);
 
   nameNextProcess("recovered");
-  await systemctl("kill", "--signal=SIGKILL", "quotes");
+  await systemctl("kill", "--signal=SIGKILL", "shop@server");
   await untilUp("10.2.0.1", restarted);
   await caller.untilAnsweredBy("recovered", signal);
-  await systemctl("stop", "quotes");
+  await systemctl("stop", "shop@server");
 });
 
 function start(
   [command, ...args]: readonly [string, ...string[]],
   variables: Readonly<Record<string, string>>,
 ): ChildProcess {
-  const child = spawn(command, args, { env: { ...environment, ...variables }, stdio: ["ignore", "ignore", "inherit"] });
+  const child = spawn(command, args, { cwd: folder, env: { ...environment, ...variables }, stdio: ["ignore", "ignore", "inherit"] });
   children.push(child);
   return child;
 }
