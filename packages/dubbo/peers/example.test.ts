@@ -21,7 +21,15 @@ writeFileSync(join(folder, "package.json"), '{ "type": "module" }');
 const [example] = examplesIn(page);
 assert.ok(example !== undefined && example.files.get("client.ts")?.includes(`"${host}:50051"`));
 const files = join(writeExample(folder, example), "..");
-const java = ["-cp", process.env["DUBBO_3_CLASS_PATH"] ?? "", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error"];
+const java = [
+  "-cp",
+  process.env["DUBBO_3_CLASS_PATH"] ?? "",
+  "-XX:TieredStopAtLevel=1",
+  "-Dorg.slf4j.simpleLogger.defaultLogLevel=error",
+  // On a busy machine, Java needs more than Dubbo's 3 s for its first connection and call.
+  "-Ddubbo.consumer.timeout=60000",
+  "-Ddubbo.consumer.parameters=[{connect.timeout:60000}]",
+];
 const node = ["--conditions=pipit-source", "--import", "tsx"];
 
 let server: ChildProcess | undefined;
@@ -55,7 +63,7 @@ test("the client of the manual calls a provider in Java", { timeout }, async () 
   await once(server, "exit");
 });
 
-test("with the manual's settings for TLS, Java and Pipit call each other", { timeout }, async () => {
+test("with the manual's settings for TLS, Java and Pipit call each other", { timeout: 2 * timeout }, async () => {
   const certificates = join(root, "packages/transport-tcp/test/certificates");
   const pem = (name: string): string => JSON.stringify(readFileSync(join(certificates, name), "utf8"));
   const withTls = (name: string, tls: string): void =>

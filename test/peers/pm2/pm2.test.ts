@@ -21,7 +21,10 @@ test("PM2 starts the workers of the operations page, which all get calls, and re
   const [port, key] = [await freePort(), randomBytes(32)];
   await using pm2 = await Pm2.open(program, port, key);
   await pm2.run("start", "ecosystem.config.cjs");
-  await using caller = new WorkerCaller({ seeds: [`127.0.0.1:${port}`], keys: [key] }, { ...program.asGateway(), defaults: { metadata: { "x-user": "ada" } } });
+  await using caller = new WorkerCaller(
+    { seeds: [`127.0.0.1:${port}`], keys: [key] },
+    { ...program.asGateway(), defaults: { metadata: { "x-user": "ada" } } },
+  );
   await caller.sees(workerCount);
   const served = await caller.call(2000);
   assert.equal(served.size, workerCount);

@@ -95,7 +95,11 @@ function start(
   [command, ...args]: readonly [string, ...string[]],
   variables: Readonly<Record<string, string>>,
 ): ChildProcess {
-  const child = spawn(command, args, { cwd: folder, env: { ...environment, ...variables }, stdio: ["ignore", "ignore", "inherit"] });
+  const child = spawn(command, args, {
+    cwd: folder,
+    env: { ...environment, ...variables },
+    stdio: ["ignore", "ignore", "inherit"],
+  });
   children.push(child);
   return child;
 }
