@@ -76,12 +76,14 @@ test("with the manual's settings for TLS, Java and Pipit call each other", { tim
 
   server = spawn("node", [...node, "server.ts"], { cwd: files, stdio: ["ignore", "pipe", "inherit"] });
   await once(server.stdout as NodeJS.ReadableStream, "data");
-  const called = await run("java", [...java, ...consumer, "org.acme.example.Consumer"], { cwd: certificates });
+  const called = await run("java", [...java, ...consumer, "org.acme.example.WithTls", "Consumer"], {
+    cwd: certificates,
+  });
   assert.match(called.output, /^7 Ann of eu ACTIVE$/m);
   server.kill("SIGKILL");
   await once(server, "exit");
 
-  const command = [...java, ...provider, "org.acme.example.Provider"];
+  const command = [...java, ...provider, "org.acme.example.WithTls", "Provider"];
   server = spawn("java", command, { cwd: certificates, stdio: ["ignore", "pipe", "inherit"] });
   await once(server.stdout as NodeJS.ReadableStream, "data");
   assert.match((await run("node", [...node, "client.ts"], { cwd: files })).output, /Bo of eu/);
