@@ -39,7 +39,7 @@ interface Pod {
   readonly spec: {
     readonly terminationGracePeriodSeconds: number;
     readonly containers: readonly [Container];
-    readonly volumes: readonly { readonly name: string; readonly secret: { readonly secretName: string } }[];
+    readonly volumes: readonly { readonly name: string; readonly secret?: { readonly secretName: string } }[];
   };
 }
 
@@ -151,9 +151,11 @@ class PodProcess {
   async #mountSecrets(app: string): Promise<void> {
     const { volumes, containers } = this.#pod.spec;
     for (const { name, mountPath } of containers[0].volumeMounts) {
+      const secret = volumes.find((each) => each.name === name)?.secret;
+      if (secret === undefined) continue; // the service account, which all pods here share
       const folder = join(app, relative("/app", mountPath));
       mkdirSync(folder);
-      const files = await this.#secret(volumes.find((each) => each.name === name)?.secret.secretName ?? "");
+      const files = await this.#secret(secret.secretName);
       for (const [file, data] of Object.entries(files)) writeFileSync(join(folder, file), data, "base64");
     }
   }

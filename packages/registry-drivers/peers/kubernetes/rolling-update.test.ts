@@ -1,9 +1,10 @@
-import "../../../registry/peers/machines/own-network.ts"; // before everything else
+// oxlint-disable-next-line import/no-unassigned-import -- it must run before everything else
+import "../../../registry/peers/machines/own-network.ts";
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Client, createClient, dnsRegistry } from "pipit";
+import { createClient, dnsRegistry } from "pipit";
 import { http } from "pipit/http";
 import { codeBlock } from "../../../../tooling/manual.ts";
 import { shopExample } from "../../../../tooling/shop-pages.ts";
@@ -97,7 +98,7 @@ async function buildImage(): Promise<void> {
 }
 
 /** This cluster has no load balancer, so the client calls one of the gateway's pods. */
-async function clientOfGateway(): Promise<Client> {
+async function clientOfGateway(): Promise<ReturnType<typeof createClient>> {
   const host = await cluster.kubectl("get", "pods", "-l", "app=gateway", "-o", "jsonpath={.items[0].status.podIP}");
   const tls = { ca: program.secret("ca.pem"), serverName: "localhost" };
   return createClient({ target: `${host}:8443`, transport: http({ tls }) });
