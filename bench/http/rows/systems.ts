@@ -105,7 +105,8 @@ const orpc: System = {
   },
   async call(_, url, fetch) {
     const { RPCLink } = await import("@orpc/client/fetch");
-    return new RPCLink({ url, fetch }).call(["list"], query, { context: {} });
+    const link = new RPCLink({ origin: url, fetch: (input, init) => fetch(new Request(input, init)) });
+    return link.call(["list"], query, { context: {} });
   },
 };
 
