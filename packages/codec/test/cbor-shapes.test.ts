@@ -12,7 +12,6 @@ test("a frequent map is a plain object with own properties, whatever its keys", 
   }
 });
 
-// Otherwise V8 stores a wide object as a hash table, which is five times as large as the memory limit assumes.
 test("a frequent map gets a compiled reader even if a key has an inherited name", () => {
   const bytes = encode({ id: 1, valueOf: 2 });
   for (let i = 0; i < 100; i++) decode(bytes);
