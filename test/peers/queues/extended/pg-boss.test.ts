@@ -171,7 +171,7 @@ async function startOrders(t: TestContext) {
 async function startProcess(t: TestContext) {
   const { host, user, database: name } = postgres.connection;
   const env = `DATABASE_URL="postgresql://${user}@localhost/${name}?host=${host}" PAYMENTS_PORT=${paymentsPort}`;
-  const running = new Shell(t).start(`${env} "${process.env["QUEUES_NODE"]}" "${program}"`, folder);
+  const running = new Shell(t).start(`${env} "${process.execPath}" "${program}"`, folder);
   const listening = /Listening on port (\d+)\n/;
   await running.prints(listening);
   return { port: listening.exec(running.output())?.[1], kill: () => running.kill(), running };
