@@ -117,13 +117,7 @@ async function startService(t: TestContext, setup: string) {
   await once(collector.listen(0, "127.0.0.1"), "listening");
   t.after(() => collector.close());
 
-  const flags = [
-    "--conditions=pipit-source",
-    "--import",
-    import.meta.resolve("tsx"),
-    "--import",
-    "./instrumentation.mjs",
-  ];
+  const flags = ["--conditions=pipit-source", "--throw-deprecation", "--import", "./instrumentation.mjs"];
   const child = spawn(process.execPath, [...flags, "service.mjs"], {
     cwd: projectWith(t, setup),
     stdio: ["ignore", "pipe", "inherit", "ipc"],
@@ -160,7 +154,7 @@ function projectWith(t: TestContext, setup: string): string {
   writeFileSync(join(folder, "service.mjs"), program);
   mkdirSync(join(folder, "node_modules"));
   const link = (from: string, name: string): void => symlinkSync(join(from, name), join(folder, "node_modules", name));
-  for (const name of ["@opentelemetry", "pino"]) link(process.env["INSTRUMENTED"] as string, name);
+  for (const name of ["@opentelemetry", "import-in-the-middle", "pino"]) link(process.env["INSTRUMENTED"] as string, name);
   for (const name of ["@pipit", "pipit"]) link(join(root, "node_modules"), name);
   return folder;
 }
