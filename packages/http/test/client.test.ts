@@ -152,6 +152,38 @@ test("a socket that the server has closed while it was idle fails no call", asyn
   assert.deepEqual(await say(hello), hello);
 });
 
+test("a second response that closely follows the first never answers the next call", async (t) => {
+  const stale = Buffer.from(
+    'HTTP/1.1 200 OK\r\ncontent-type: application/json\r\ncontent-length: 12\r\n\r\n{"text":"x"}',
+  );
+  const tcp = tcpStreams();
+  const after = (ticks: number, run: () => void): void =>
+    ticks === 0 ? run() : process.nextTick(after, ticks - 1, run);
+  // node:http takes several ticks to release a socket.
+  for (let ticks = 0; ticks < 8; ticks++) {
+    const connect: ByteTransport["connect"] = async (...to) => {
+      const stream = await tcp.connect(...to);
+      const startStream = stream.start.bind(stream);
+      stream.start = (handler) =>
+        startStream({
+          onData(chunk) {
+            handler.onData(chunk);
+            after(ticks, () => handler.onData(stale));
+          },
+          onDrain: () => handler.onDrain(),
+          onEnd: () => handler.onEnd(),
+          onClose: (error) => handler.onClose(error),
+        });
+      return stream;
+    };
+    const { say, sockets } = await start(t, reply, {
+      transport: createHttpTransport({ ...tcp, connect }),
+      retries: false,
+    });
+    assert.deepEqual([await say(hello), await say(hello), sockets.length], [hello, hello, 2], `after ${ticks} ticks`);
+  }
+});
+
 test("a proxy's error page gets the code of its status, and stays out of the message", async (t) => {
   let status = 0;
   const { say, list, sockets } = await start(

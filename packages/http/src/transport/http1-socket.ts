@@ -198,7 +198,7 @@ export class Http1Socket extends BaseClientConnection {
 
   protected receive(chunk: Uint8Array): void {
     // Bytes between responses, such as a 408 before an idle timeout, must not answer the next request.
-    if (this.#exchange === undefined) return this.discard();
+    if (this.#exchange === undefined || this.#exchange.response?.complete === true) return this.discard();
     this.receivedAtMs = this.options.clock.now();
     this.heard = true;
     this.#duplex.push(chunk);

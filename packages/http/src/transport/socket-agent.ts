@@ -28,8 +28,7 @@ export class SocketAgent {
     socket.on("free", () => {
       // Otherwise an idle socket would keep its last request alive.
       Object.assign(socket, { _httpMessage: null });
-      // Bytes that follow a response must not answer the next request.
-      if (socket.writable && socket.readableLength === 0) onFree();
+      if (socket.writable) onFree();
       else socket.destroy();
     });
     const agent = Object.assign(new this.#http.Agent({ keepAlive: true }), {
