@@ -236,6 +236,14 @@ describe("the CLI and reflection describe Zod contracts", () => {
     }
   });
 
+  test("reflection leaves no unhandled rejection if an async default fails", async (t) => {
+    const fail = (): never => Promise.reject(new Error("No current user")) as never;
+    const request = z.object({ a: z.string().default(fail), b: z.string().prefault(fail) });
+    const given = { a: "1", b: "2" };
+    await assertReceives(t, request, given, given);
+    assert.equal("toJSON" in Promise.prototype, false);
+  });
+
   test("a schema that is too large for a message does not keep call from working", async (t) => {
     const large = z.literal("x".repeat(5 * 2 ** 20)).optional();
     const echo = await serveEcho(t, z.object({ large, name: z.string() }));

@@ -12,7 +12,7 @@ export const plainForms: ReadonlyMap<unknown, JsonSchema> = new Map<unknown, Jso
 
 /** The part of Standard JSON Schema (https://standardschema.dev/json-schema) that is used here. */
 interface JsonSchemaSource {
-  readonly "~standard": { readonly jsonSchema?: { input(options: object): JsonSchema } };
+  readonly "~standard": { readonly vendor: string; readonly jsonSchema?: { input(options: object): JsonSchema } };
 }
 
 /** What Zod passes to its `override` hook for each schema. */
@@ -65,8 +65,27 @@ export function arkTypeName({ code, domain, proto }: ArkTypeContext): string {
 
 /** Describes the input of a validator, with options for its library. Undefined without Standard JSON Schema. */
 export function inputJsonSchema(validator: unknown, options: object): JsonSchema | undefined {
-  const converter = (validator as JsonSchemaSource | undefined)?.["~standard"].jsonSchema;
-  return converter?.input({ target: "draft-2020-12", libraryOptions: options });
+  const standard = (validator as JsonSchemaSource | undefined)?.["~standard"];
+  const convert = () => standard?.jsonSchema?.input({ target: "draft-2020-12", libraryOptions: options });
+  return standard?.vendor === "zod" ? ignoringRejectedDefaults(convert) : convert();
+}
+
+/**
+ * Zod calls the functions that compute defaults, and passes each result straight to `JSON.stringify`. So only `toJSON`
+ * can reach the promise of an async function, whose unhandled rejection would end the process. `convert` is synchronous.
+ */
+function ignoringRejectedDefaults<Result>(convert: () => Result): Result {
+  if ("toJSON" in Promise.prototype) return convert();
+  function toJSON(this: Promise<unknown>): object {
+    this.catch(() => undefined);
+    return {};
+  }
+  Reflect.defineProperty(Promise.prototype, "toJSON", { value: toJSON, configurable: true });
+  try {
+    return convert();
+  } finally {
+    Reflect.deleteProperty(Promise.prototype, "toJSON");
+  }
 }
 
 /** The key in `$defs` that a `$ref` points to (RFC 6901). */
