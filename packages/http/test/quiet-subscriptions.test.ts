@@ -158,6 +158,20 @@ test("a gateway's handler may wait first if no listed header is lost, or if it h
   }
 });
 
+test("a gateway's handler may yield an item before it forwards, as without flushHeaders", async (t) => {
+  const { rpc, answer } = await gateway(
+    t,
+    (list) =>
+      async function* (request, context) {
+        await nextTurn();
+        yield "cached";
+        yield* list(request, context);
+      },
+  );
+  answer();
+  assert.deepEqual(await collect(createLocalClient(Mail, rpc).list("")), ["cached", "hello"]);
+});
+
 test("a gateway with flushHeaders begins its response without a quiet backend, whose headers follow", async (t) => {
   const { rpc, clock, started, answer } = await gateway(t, (list) => list);
   const sent = rpc.fetch(requestOf("list", page));

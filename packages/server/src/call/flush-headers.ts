@@ -5,7 +5,7 @@ import type { ServerCall } from "./server-call.ts";
 
 const flushedCalls = /* @__PURE__ */ new WeakSet<ServerCall>();
 
-/** Whether the option `flushHeaders`, and not the handler, has sent the call's response headers. */
+/** Whether the option `flushHeaders`, and not the handler, has sent the call's response headers, and no item has followed. */
 export function wasFlushed(call: ServerCall): boolean {
   return flushedCalls.has(call);
 }
@@ -40,6 +40,8 @@ function flushAtFirstRead(call: ServerCall, items: unknown): unknown {
   const iterator = iteratorOf(items);
   let isFirst = true;
   function next(): unknown {
+    // The handler has yielded an item, which would have sent the headers anyway.
+    if (!isFirst) flushedCalls.delete(call);
     const step = iterator.next();
     if (isFirst) flush(call);
     isFirst = false;
