@@ -50,8 +50,8 @@ export class TestRegistry {
   }
 
   connect(protocol: "dubbo" | "triple", options: DubboRegistryOptions = {}): PipitClient {
-    const { version, group } = options;
-    const transport = dubbo({ protocol, overloads, version, group });
+    const { version, group, providerTls: tls } = options;
+    const transport = dubbo({ protocol, overloads, version, group, tls });
     const limits = { keepaliveMs: 500, keepaliveTimeoutMs: 500 };
     return createClient({ target: { registry: this.open(options) }, transport, limits });
   }

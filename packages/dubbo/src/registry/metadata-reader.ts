@@ -1,3 +1,4 @@
+import { dubbo, type DubboOptions } from "../transport/dubbo.ts";
 import { type ApplicationInstance, type ApplicationService, readMetadata } from "./application-instance.ts";
 import { fetchMetadata } from "./fetch-metadata.ts";
 import type { ProviderStore } from "./provider-store.ts";
@@ -11,12 +12,17 @@ const maxQueried = 3;
 /** Loads the list of services that a Dubbo application exports, and caches it by its immutable metadata revision. */
 export class MetadataReader {
   readonly #store: Pick<ProviderStore, "readMetadata">;
+  readonly #tls: DubboOptions["tls"];
   readonly #known = new Map<string, Promise<readonly ApplicationService[]>>();
   /** Count of failed metadata requests. Used as an offset into the instances, so that a retry asks different ones. */
   #failures = 0;
 
-  constructor(store: Pick<ProviderStore, "readMetadata">) {
+  /** @throws TypeError for invalid TLS options */
+  constructor(store: Pick<ProviderStore, "readMetadata">, tls?: DubboOptions["tls"]) {
+    // Validates the options now, and not at the first request.
+    if (tls !== undefined) dubbo({ tls });
     this.#store = store;
+    this.#tls = tls;
   }
 
   /** Loads the services that the instances export. @throws Error if neither the store nor an instance has them */
@@ -43,7 +49,7 @@ export class MetadataReader {
     let failure: unknown;
     for (const instance of [...instances.slice(from), ...instances.slice(0, from)].slice(0, maxQueried)) {
       try {
-        return readMetadata(await fetchMetadata(instance));
+        return readMetadata(await fetchMetadata(instance, this.#tls));
       } catch (error) {
         failure = error;
         this.#failures++;

@@ -1,4 +1,5 @@
 import { describeValue, type OptionNames } from "@pipit/core/internal";
+import type { TlsOptions } from "@pipit/transport-tcp";
 import type { ServiceSelector } from "./dubbo-url.ts";
 
 /** How providers register, which Java calls `dubbo.application.register-mode`. */
@@ -17,6 +18,11 @@ export interface DubboServiceOptions {
   readonly version?: string | undefined;
   /** Service group, as for `dubbo()`. Providers of other groups are ignored; `*` accepts all. Default: no group. */
   readonly group?: string | undefined;
+  /**
+   * The `tls` of the clients' `dubbo()`, with which the registry asks a Dubbo 3 provider for its list of services.
+   * Default: no TLS.
+   */
+  readonly providerTls?: TlsOptions | true | undefined;
 }
 
 /** The names of {@link DubboServiceOptions}. */
@@ -25,6 +31,7 @@ export const dubboServiceOptionNames: OptionNames<DubboServiceOptions> = {
   registerMode: 1,
   version: "string",
   group: "string",
+  providerTls: "object | true",
 };
 
 /** {@link DubboServiceOptions} with their defaults. */

@@ -15,6 +15,7 @@ import org.apache.dubbo.config.ProtocolConfig;
 import org.apache.dubbo.config.ReferenceConfig;
 import org.apache.dubbo.config.RegistryConfig;
 import org.apache.dubbo.config.ServiceConfig;
+import org.apache.dubbo.config.SslConfig;
 import org.apache.dubbo.config.bootstrap.DubboBootstrap;
 import org.apache.dubbo.rpc.RpcContext;
 import org.apache.dubbo.rpc.RpcException;
@@ -48,6 +49,7 @@ public class Peer {
     ApplicationConfig application = new ApplicationConfig("java-peer");
     application.setQosEnable(false);
     bootstrap.application(application);
+    if (Boolean.getBoolean("dubbo.protocol.ssl-enabled")) bootstrap.ssl(new SslConfig());
     for (String line; (line = input.readLine()) != null; ) {
       String[] words = line.split(" ");
       try {
