@@ -69,7 +69,7 @@ export { createJsonVariants, jsonVariants, typedMark } from "./json/typed-json.t
 export { maxBigintDigits } from "./json/typed-values.ts";
 
 // The values of contracts, in any format.
-export { itemsOf, toContainer, type TypedArrayName } from "./containers.ts";
+export { itemsOf, toContainer, type TypedArrayName } from "./lists/containers.ts";
 export {
   contractRanges,
   integerChecker,

@@ -22,7 +22,7 @@ import {
   viewOf,
 } from "@pipit/codec/internal";
 import { budgetFor } from "./budget.ts";
-import { type ListContainer, toContainer } from "../containers.ts";
+import { type ListContainer, toContainer } from "../lists/containers.ts";
 import { absentValue, isPlainName, mayBeLeftOut, type MemberBase, type MessageForm } from "./members.ts";
 import { textReader } from "./text-and-varints.ts";
 

@@ -11,7 +11,7 @@ import {
   tablesOf,
   toUuid,
 } from "@pipit/codec/internal";
-import { itemsOf, type ListContainer } from "../containers.ts";
+import { itemsOf, type ListContainer } from "../lists/containers.ts";
 import {
   assertPlainObject,
   isPlainName,

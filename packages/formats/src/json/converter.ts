@@ -29,7 +29,7 @@ import {
   withSegment,
 } from "@pipit/codec/internal";
 import type { LeafType, Schema } from "@pipit/codec";
-import { itemsOf, toContainer, type TypedArrayName } from "../containers.ts";
+import { itemsOf, toContainer, type TypedArrayName } from "../lists/containers.ts";
 import { type Convert, leafConverter, omitted, readBytes } from "./leaves.ts";
 
 type SchemaOf<T> = Extract<Schema, { readonly type: T }>;

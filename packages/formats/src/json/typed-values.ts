@@ -21,7 +21,7 @@ import {
   toMs,
   withSegment,
 } from "@pipit/codec/internal";
-import { toContainer } from "../containers.ts";
+import { toContainer } from "../lists/containers.ts";
 import { attachedFiles, isUntaggedFile } from "./attached-files.ts";
 import { checkNesting, nonFinite, omitted, readBytes, readDate } from "./leaves.ts";
 

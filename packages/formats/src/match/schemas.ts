@@ -2,7 +2,7 @@
 import type { FieldSchema, LeafType, Schema } from "@pipit/codec";
 import { contractRanges, isBigintType, type ScalarType } from "../values/integers.ts";
 import { copyBytes, fail, toUuid, unknownKey } from "@pipit/codec/internal";
-import type { TypedArrayName } from "../containers.ts";
+import type { TypedArrayName } from "../lists/containers.ts";
 
 /** The matchers of Protobuf and Thrift each list the IDL types that these contract types match. */
 type NonInteger = "bool" | "f32" | "f64" | "string" | "bytes" | "date" | "uuid" | "any";
