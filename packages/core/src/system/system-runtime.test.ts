@@ -40,6 +40,7 @@ test("a small heap limit counts without V8's young generation, unless the machin
     [224, 0, isLargeMachine ? 128 : 224],
     [320, 512, 320],
     [160, 0, isLargeMachine ? 80 : 160],
+    [64, 0, 64],
     [560, 0, 560],
   ] as const) {
     t.mock.method(v8, "getHeapStatistics", () => ({ used_heap_size: 1, heap_size_limit: heapMib * mib }));

@@ -48,8 +48,9 @@ export function heapStatistics(): { readonly usedBytes: number; readonly limitBy
  * small. Lasting values cannot use that part, so a small heap counts without it, but at least as half.
  */
 function usablePartOf(limitBytes: number): number {
-  if (limitBytes >= 2 ** 29 || memoryLimitBytes() <= 2 ** 30) return limitBytes;
-  return Math.max(limitBytes - 96 * 2 ** 20, limitBytes / 2);
+  const youngBytes = 96 * 2 ** 20;
+  const isSmall = limitBytes > youngBytes && limitBytes < 2 ** 29;
+  return isSmall && memoryLimitBytes() > 2 ** 30 ? Math.max(limitBytes - youngBytes, limitBytes / 2) : limitBytes;
 }
 
 /** The memory of this process's container, or else of its machine, in bytes. `Infinity` if the runtime reports neither. */
