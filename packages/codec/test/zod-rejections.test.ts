@@ -5,7 +5,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { z as zod4 } from "zod";
 import * as mini from "zod/mini";
 import { z as zod3 } from "zod/v3";
-import { requireSync, runSchema } from "../src/validators/run-schema.ts";
+import { AsyncSchemaError, requireSync, runSchema } from "../src/validators/run-schema.ts";
 import type { StandardSchemaV1 } from "../src/engine/types.ts";
 
 const failure = new Error("The database is down");
@@ -93,8 +93,10 @@ test("Zod 4: a caller that cannot wait gets Zod's faster, synchronous mode, unti
   const modes: unknown[] = [];
   const run = schema._zod.run.bind(schema._zod);
   schema._zod.run = (payload, context) => (modes.push(context.async), run(payload, context));
-  for (const text of ["Ada", "", "Ada"])
-    assert.deepEqual(runSchema(schema, { name: text }, { canWait: false }), { value: { name: text } });
+  const validate = (text: string) => runSchema(schema, { name: text }, { canWait: false });
+  assert.deepEqual(validate("Ada"), { value: { name: "Ada" } });
+  assert.ok(validate("") instanceof Promise);
+  assert.deepEqual(validate("Ada"), { value: { name: "Ada" } });
   assert.deepEqual(modes, [false, false, true, true]);
 });
 
@@ -103,7 +105,10 @@ test("Zod 4: a transform that changes its input and then throws fails the valida
   assert.throws(() => runSchema(schema, ["a"], { canWait: false }), failure);
 });
 
-test("Zod 4: a union's async member does not reject a value that a synchronous member accepts", () => {
-  const schema = zod4.object({ email: zod4.string().refine(rejects).or(zod4.literal("")) });
-  assert.deepEqual(runSchema(schema, { email: "" }, { canWait: false }), { value: { email: "" } });
+test("Zod 4: a union's async member needs a caller that can wait, unless an earlier member accepts the value", () => {
+  const [email, empty] = [zod4.string().refine(rejects), zod4.literal("")];
+  const validate = (schema: zod4.ZodType) => requireSync(runSchema(schema, "", { canWait: false }));
+  assert.deepEqual(validate(empty.or(email)), { value: "" });
+  // The first member that matches wins, so the result depends on the promise.
+  assert.throws(() => validate(email.or(empty)), AsyncSchemaError);
 });
