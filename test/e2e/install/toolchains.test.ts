@@ -19,16 +19,14 @@ import { type RunResult, run } from "../../../tooling/run.ts";
 import { setupBlock } from "../support/setup-page.ts";
 import { installedTool, oldestTypeScript } from "../../../tooling/tools.ts";
 
-const oldestNode = "20.0.0";
-
 const otherManagers = [
   { name: "pnpm", version: "10.33.0", program: "bin/pnpm.cjs" },
   { name: "yarn", version: "1.22.22", program: "bin/yarn.js" },
 ] as const;
 
-/** The test setup of NestJS's default template. */
+/** The test setup of NestJS's templates for CommonJS. ts-jest needs the compiler API, which TypeScript 7 lacks. */
 const nestTemplate = {
-  tools: ["jest@30.5.2", "ts-jest@29.4.6", "@types/jest@30.0.0", "typescript@5.9.3"],
+  tools: ["jest@30.5.2", "ts-jest@29.4.16", "@types/jest@30.0.1", "typescript@6.0.3"],
   jest: {
     moduleFileExtensions: ["js", "json", "ts"],
     rootDir: "src",
@@ -66,12 +64,12 @@ for (const [name, step] of Object.entries({ tools, managers, "git-others": gitOt
   if (only.test(name)) await step();
 }
 
-/** The oldest Node and TypeScript, Jest with ts-jest, and the test runners in ES modules. */
+/** The oldest TypeScript, Jest with ts-jest, and the test runners in ES modules. */
 async function tools(): Promise<void> {
   const cwd = emptyProject(join(folder, "tools"));
   const install = ["install", "--prefer-offline", "--no-audit", "--ignore-scripts", tarball, ...nestTemplate.tools];
-  if (!(await report("tools: install", run("npm", [...install, "@types/node@20.19.31"], { cwd })))) return;
-  await checkLoading(`Node ${oldestNode}`, cwd, join(await installedTool("node", oldestNode), "../.bin/node"));
+  if (!(await report("tools: install", run("npm", [...install, "@types/node@26.6.13"], { cwd })))) return;
+  await checkLoading("npm: tarball", cwd);
 
   const tsc = join(await installedTool("typescript", oldestTypeScript), "bin/tsc");
   for (const [module, file] of Object.entries({ commonjs: "a.ts", node16: "a.mts" })) {
@@ -85,7 +83,7 @@ async function tools(): Promise<void> {
   const spec = importsOf(entries) + test;
   writeFiles(cwd, { "package.json": { jest: nestTemplate.jest }, "src/greeter.spec.ts": spec });
   for (const compilerOptions of nestTemplate.compilerOptions) {
-    writeFiles(cwd, { "tsconfig.json": { compilerOptions } });
+    writeFiles(cwd, { "tsconfig.json": { compilerOptions: { ...compilerOptions, types: ["node", "jest"] } } });
     await report(`Jest with ts-jest, module ${compilerOptions.module}`, run("node", [jest], { cwd }));
   }
   const converting = {
@@ -95,7 +93,7 @@ async function tools(): Promise<void> {
     injectGlobals: false,
   };
   const importingTest = `import { expect, test } from "@jest/globals";\n${spec}`;
-  const compilerOptions = { module: "commonjs", target: "es2022", allowJs: true, isolatedModules: true };
+  const compilerOptions = { module: "commonjs", target: "es2022", allowJs: true, isolatedModules: true, rootDir: "." };
   writeFiles(cwd, {
     "package.json": { jest: converting },
     "tsconfig.json": { compilerOptions },
@@ -104,7 +102,7 @@ async function tools(): Promise<void> {
   await report("Jest with a bundler's export condition, converting only pipit", run("node", [jest], { cwd }));
   writeFiles(cwd, { "package.json": { type: "module" }, "greeter.test.js": test, "src/greeter.spec.ts": spec });
   await report("Jest in ES modules", run("node", ["--experimental-vm-modules", jest, "greeter.test.js"], { cwd }));
-  const vitest = join(await installedTool("vitest", "4.1.0"), "vitest.mjs");
+  const vitest = join(await installedTool("vitest", "5.1.2"), "vitest.mjs");
   await report("Vitest", run("node", [vitest, "run", "--globals"], { cwd }));
 }
 
@@ -140,7 +138,7 @@ async function git(): Promise<void> {
 }
 
 async function checkInstall(name: string, cwd: string): Promise<void> {
-  await checkLoading(name, cwd, "node");
+  await checkLoading(name, cwd);
   await report(`${name}: pipit --version`, run(join(cwd, "node_modules/.bin/pipit"), ["--version"], { cwd }));
   const hasIndex = existsSync(join(cwd, "node_modules/pipit/llms.txt"));
   await report(`${name}: llms.txt`, { ok: hasIndex, output: "The file is missing", durationMs: 0 });
@@ -150,8 +148,8 @@ async function checkInstall(name: string, cwd: string): Promise<void> {
   await report(`${name}: types`, run("tsc", [], { cwd }));
 }
 
-async function checkLoading(name: string, cwd: string, node: string): Promise<void> {
-  const load = (code: string): Promise<RunResult> => run(node, ["--eval", code], { cwd });
+async function checkLoading(name: string, cwd: string): Promise<void> {
+  const load = (code: string): Promise<RunResult> => run("node", ["--eval", code], { cwd });
   await report(`${name}: require`, load(entries.map((entry) => `require("${entry}");`).join("")));
   await report(`${name}: import`, load(entries.map((entry) => `import("${entry}");`).join("")));
 }
