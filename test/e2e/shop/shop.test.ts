@@ -1,5 +1,6 @@
 // Follows the nine pages that build examples/shop, with the packed tarball and PostgreSQL. Every command must succeed, and print what
-// its page shows. Only the ports and the database's address differ. After some pages, the test tries what their text promises.
+// its page shows. Only the ports, the database's address and the libraries' exact versions differ. After some pages, the test tries
+// what their text promises.
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -25,6 +26,7 @@ interface Reader {
 
 Object.assign(process.env, await installPostgres());
 const steps = shopSteps();
+const example = join(root, "examples/shop");
 const curl = "curl --silent --cacert secrets/ca.pem";
 const api = "https://localhost:8443/example.Shop";
 
@@ -64,7 +66,7 @@ test("a reader of the nine pages gets a shop that works", async (t) => {
       if (step.kind === "file") writeFileSync(join(folder, step.name), localized(step.text));
       else {
         // The tarball is packed already.
-        const output = await reader.type(step.text.replace(/^npm ci && .*npm pack.*\n/, ""));
+        const output = await reader.type(pinned(step.text.replace(/^npm ci && .*npm pack.*\n/, "")));
         if (step.output !== undefined) assert.equal(output.trim(), localized(step.output).trim(), output);
       }
     }
@@ -80,6 +82,26 @@ test("a reader of the nine pages gets a shop that works", async (t) => {
     }
   }
 });
+
+/** Replaces each `pg@8` of an `npm install` with the version in examples/shop, so that a library's release cannot fail the test. */
+function pinned(commands: string): string {
+  const pins = dependenciesOf(example).flat();
+  return commands.replaceAll(/(?<=npm install .*)(?<= )\S+@\d+(?=\s|$)/g, (major) => {
+    const pin = pins.find((each) => each.startsWith(`${major}.`));
+    assert.ok(pin, `examples/shop/package.json pins no version of ${major}`);
+    return pin;
+  });
+}
+
+/** A project's dependencies and its development dependencies, without Pipit, as `pg@8.23.1`. */
+function dependenciesOf(project: string): string[][] {
+  const manifest = JSON.parse(readFileSync(join(project, "package.json"), "utf8")) as Record<string, object>;
+  return ["dependencies", "devDependencies"].map((kind) =>
+    Object.entries(manifest[kind] ?? {})
+      .filter(([name]) => name !== "pipit")
+      .map(([name, version]) => `${name}@${String(version)}`),
+  );
+}
 
 async function refusesWrongSetting({ type }: Reader): Promise<void> {
   assert.match(await type("PORT=http node server.ts || echo exit $?"), /"PORT"[^]*exit 1\n$/);
@@ -199,13 +221,5 @@ async function runsImage(reader: Reader): Promise<void> {
 }
 
 async function hasSameDependencies({ folder }: Reader): Promise<void> {
-  const [example, built] = [join(root, "examples/shop"), folder].map((project) => {
-    const manifest = JSON.parse(readFileSync(join(project, "package.json"), "utf8")) as Record<string, object>;
-    return ["dependencies", "devDependencies"].map((kind) =>
-      Object.entries(manifest[kind] ?? {})
-        .filter(([name]) => name !== "pipit")
-        .map(([name, version]) => `${name}@${/\d+/.exec(String(version))?.[0]}`),
-    );
-  });
-  assert.deepEqual(example, built);
+  assert.deepEqual(dependenciesOf(example), dependenciesOf(folder));
 }

@@ -36,6 +36,7 @@ export class Terminal {
       DATABASE_URL: undefined,
       NO_COLOR: "1",
       npm_config_prefer_offline: "true",
+      npm_config_save_exact: "true",
       npm_config_audit: "false",
       npm_config_fund: "false",
       GIT_CONFIG_GLOBAL: "/dev/null",
