@@ -12,6 +12,7 @@ import {
   unary,
 } from "pipit";
 import { collect, failure } from "../support/outcome.ts";
+import { runAtRealPace } from "../support/real-pace.ts";
 import type { Guarantee } from "../support/suite.ts";
 import type { World } from "../support/world.ts";
 
@@ -100,8 +101,8 @@ export const requestLimits: Guarantee = (it) => {
     it(`a server rejects a ${kind} above maxRequestBytes, and serves the next`, { needs }, async (world) => {
       const { uploads } = await connect(world, { atServer: 200, atClient: undefined, compress });
       for (const length of lengths) {
-        assert.deepEqual(await world.run(uploads.put(textOf(100))), { count: 100 });
-        const { code, message } = await world.run(failure(uploads.put(textOf(length))));
+        assert.deepEqual(await runAtRealPace(world, uploads.put(textOf(100))), { count: 100 });
+        const { code, message } = await runAtRealPace(world, failure(uploads.put(textOf(length))));
         assert.equal(code, "resource_exhausted");
         assert.match(message, /200 .*maxRequestBytes/);
       }
