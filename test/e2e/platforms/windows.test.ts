@@ -1,5 +1,5 @@
 // Tests the packed package in Node for Windows, under Wine. Needs Debian and root.
-// Wine 8 cannot run Node 24, npm, tsc or esbuild, so the package is built and installed on Linux.
+// Wine 8 cannot run npm, tsc or esbuild, so the package is built and installed on Linux.
 import assert from "node:assert/strict";
 import { cpSync, mkdirSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -11,6 +11,7 @@ import { run, type RunOptions } from "../../../tooling/run.ts";
 import { installOnce } from "../../../tooling/tools.ts";
 import { emptyProject, packedTarball, report, temporaryFolder, writeFiles } from "../support/consumer.ts";
 
+/** Wine 8 runs nothing newer: Node 26 crashes at startup, when V8 reserves its memory. */
 const nodeVersion = "22.20.0";
 
 /** Node under Wine needs files as its standard streams. The project is on drive D:, and the temporary folder on C:. */
