@@ -121,13 +121,13 @@ function writeItem(value: unknown, depth: number, node: KeyNode): void {
     case "number":
       return writeNumber(value);
     case "boolean":
-      return writeHead(writer, majorSimple, value ? 21 : 20);
+      return writeSimple(value ? 21 : 20);
     case "undefined":
-      return writeHead(writer, majorSimple, 23);
+      return writeSimple(23);
     case "bigint":
       return writeBigint(value);
     case "object":
-      return value === null ? writeHead(writer, majorSimple, 22) : writeObject(value, depth, node);
+      return value === null ? writeSimple(22) : writeObject(value, depth, node);
     default:
       return expected("a serializable value", value);
   }
@@ -137,6 +137,11 @@ function writeObject(value: object, depth: number, node: KeyNode): void {
   if (Array.isArray(value)) return writeArray(value, depth, node);
   const prototype: unknown = Object.getPrototypeOf(value);
   if (prototype === Object.prototype || prototype === null) return writeFields(value, depth, node, prototypeHasKeys);
+  writeInstance(value, depth, node);
+}
+
+/** Apart from `writeObject`, where the closure below would make V8 allocate its context for every object and array. */
+function writeInstance(value: object, depth: number, node: KeyNode): void {
   if (value instanceof Simple) return writeHead(writer, majorSimple, value.value);
   if (value instanceof Tagged) return writeTagged(value, depth, node);
   const kind = classNameOf(value);
@@ -227,6 +232,7 @@ function writeArray(values: readonly unknown[], depth: number, node: KeyNode, co
       const next = typeof value === "number" ? writeNumbers(values, i, Math.min(length, i + valuesPerCall)) : i;
       // If the element is a getter that now returned something else, no number was written.
       if (next > i) i = next - 1;
+      else if (typeof value === "string") writeText(writer, value);
       else writeItem(value, depth - 1, node);
     }
   } catch (error) {
@@ -262,7 +268,8 @@ function writeFields(value: object, depth: number, node: KeyNode, inherits: bool
       // The most frequent types first, without the call of `writeItem`.
       if (typeof field === "string") writeText(out, field);
       else if (typeof field === "number") writeNumber(field);
-      else if (typeof field === "boolean") writeHead(out, majorSimple, field ? 21 : 20);
+      else if (typeof field === "boolean") writeSimple(field ? 21 : 20);
+      else if (field === null) writeSimple(22);
       else {
         // A field that `toJSON` omits may be a method, or lead back to this object. Flat objects skip the slow lookup.
         if (mayHaveToJson) {
@@ -356,6 +363,13 @@ function addToPath(error: unknown, segment: string, container: object): unknown 
   const cycle = new Fault("cycle", "the value contains itself");
   cycle.path.push(...cyclePath);
   return cycle;
+}
+
+/** Writes `false`, `true`, `null` or `undefined`, by its number. */
+function writeSimple(number: number): void {
+  const out = writer;
+  out.reserve(1);
+  out.bytes[out.pos++] = majorSimple | number;
 }
 
 function writeNumber(value: number): void {

@@ -18,8 +18,8 @@ const maxBranches = 16;
 /** An entry in the CBOR encoder's key cache: an encoded object key, linked to the keys that have followed it. */
 export interface KeyNode {
   readonly key: string;
-  /** The encoded key, zero-padded to whole 32-bit words. */
-  readonly words: DataView;
+  /** The encoded key, zero-padded to whole 32-bit words, which are little-endian. */
+  readonly words: readonly number[];
   /** Size of the encoded key in bytes. */
   readonly size: number;
   /** The key's position in its object, starting at 1. The placeholder entry before an object's first key has 0. */
@@ -42,9 +42,10 @@ function newNode(key: string, depth: number): KeyNode {
   const size = writer.pos;
   const bytes = new Uint8Array((size + 3) & ~3);
   bytes.set(writer.bytes.subarray(0, size));
+  const view = new DataView(bytes.buffer);
   return {
     key,
-    words: new DataView(bytes.buffer),
+    words: Array.from({ length: bytes.length >> 2 }, (_, i) => view.getInt32(4 * i, true)),
     size,
     depth,
     next: undefined,
@@ -93,6 +94,6 @@ export function writeKey(writer: Writer, node: KeyNode): void {
   // Copying whole words writes up to 3 extra bytes, which land in the space reserved for the number.
   writer.reserve(size + 12);
   const { view, pos } = writer;
-  for (let i = 0; i < size; i += 4) view.setUint32(pos + i, words.getUint32(i));
+  for (let i = 0; i < words.length; i++) view.setInt32(pos + 4 * i, words[i]!, true);
   writer.pos = pos + size;
 }
