@@ -7,7 +7,7 @@
 export const maxListLength: number = 64 * 1024;
 
 /** The approximate number of characters in each part of a list. */
-const partLength = 4096;
+const partLength = 8192;
 
 /** An object with more keys, such as a record by id, is faster to write whole. */
 const maxKeys = 64;
