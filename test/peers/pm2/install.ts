@@ -3,5 +3,5 @@ import { installedTool } from "../../../tooling/tools.ts";
 
 /** Installs PM2. Its command is in the environment variable PM2. */
 export async function install(): Promise<Readonly<Record<string, string>>> {
-  return { PM2: join(await installedTool("pm2", "7.0.4"), "bin/pm2") };
+  return { PM2: join(await installedTool("pm2", "7.1.5"), "bin/pm2") };
 }
