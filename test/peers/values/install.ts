@@ -1,7 +1,7 @@
 import { run } from "../../../tooling/run.ts";
 import { installOnce } from "../../../tooling/tools.ts";
 
-const packages = ["arktype@3.0.7", "effect@4.2.1", "effect3@npm:effect@3.19.0", "typeorm@1.1.4", "sql.js@1.17.0"];
+const packages = ["arktype@3.0.11", "effect@4.2.3", "effect3@npm:effect@3.19.0", "typeorm@1.1.4", "sql.js@1.17.0"];
 
 /** `VALUE_LIBRARIES` is a folder whose `node_modules` has further validators, and an ORM with an in-process database. */
 export async function install(): Promise<Readonly<Record<string, string>>> {

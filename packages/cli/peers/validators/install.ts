@@ -5,9 +5,9 @@ import { installOnce } from "../../../../tooling/tools.ts";
 const packages = [
   "zod3@npm:zod@3.25.76",
   "zod41@npm:zod@4.1.12",
-  "valibot@1.5.0",
+  "valibot@1.6.0",
   "@valibot/to-json-schema@1.8.1",
-  "arktype@3.0.7",
+  "arktype@3.0.11",
 ];
 
 /** `VALIDATORS` is a `node_modules` folder with older releases of Zod, Valibot's converter to JSON Schema, and ArkType. */
