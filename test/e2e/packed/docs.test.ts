@@ -18,9 +18,9 @@ import { installedTool, oldestTypeScript } from "../../../tooling/tools.ts";
 /** Packages that readers install beside Pipit. They are linked from the workspace. */
 const linked = ["tsx", ".bin/tsx", "zod", "@opentelemetry/api", "@types/node", "undici-types"];
 
-/** Third-party packages, and a module that Node 20 lacks, that only blocks which are not run here import. */
+/** Third-party packages that only blocks which are not run here import. */
 const notInstalled =
-  /^(?:express(?:-session)?|fastify|(?:drizzle-orm|hono|msw)(?:\/.+)?|jose|kysely|mysql2|next\/.+|node:sqlite|p-limit|pg|pg-boss|pino|react|serverless-http|typeorm(?:\/.+)?|vite|@(?:bufbuild|codegenie|grpc|hono|nestjs|prisma|sentry|sveltejs|tanstack|trpc)\/.+|@opentelemetry\/(?!api$).+)$/;
+  /^(?:express(?:-session)?|fastify|(?:drizzle-orm|hono|msw)(?:\/.+)?|import-in-the-middle\/.+|jose|kysely|mysql2|next\/.+|p-limit|pg|pg-boss|pino|react|serverless-http|typeorm(?:\/.+)?|vite|@(?:bufbuild|codegenie|grpc|hono|nestjs|prisma|sentry|sveltejs|tanstack|trpc)\/.+|@opentelemetry\/(?!api$).+)$/;
 
 const folder = temporaryFolder();
 const project = join(folder, "project");
