@@ -22,7 +22,7 @@ export interface Host {
   readonly maxBodyBytes?: number;
 }
 
-const sveltePackages = ["@sveltejs/vite-plugin-svelte@7.4.0", "svelte@5.63.0", "vite@8.4.6"];
+const sveltePackages = ["@sveltejs/vite-plugin-svelte@7.5.0", "svelte@5.66.0", "vite@8.4.6"];
 const svelteKit: Omit<Host, "packages"> = {
   heading: "SvelteKit",
   folder: "src/lib",
@@ -45,30 +45,30 @@ const svelteKit: Omit<Host, "packages"> = {
 /** Runs a bundled Worker as `wrangler dev` would, but without downloads, and without a proxy in front of it. */
 const startWorker = `
   import { readFileSync } from "node:fs";
-  import { Miniflare } from "miniflare";
+  import { convertV4MiniflareOptions, Miniflare } from "miniflare";
   const config = JSON.parse(readFileSync("wrangler.jsonc", "utf8"));
-  await new Miniflare({
+  await new Miniflare(convertV4MiniflareOptions({
     modules: [{ type: "ESModule", path: "worker.js" }],
     compatibilityDate: config.compatibility_date,
     compatibilityFlags: config.compatibility_flags,
     cf: false,
     unsafeDirectSockets: [{ host: process.env.HOST, port: Number(process.env.PORT) }],
-  }).ready;`;
+  })).ready;`;
 
 /** The hosts, by the name that selects them on the command line. */
 export const hosts: Readonly<Record<string, Host>> = {
   express: { heading: "Express", packages: ["express@5.3.0"], start: "node main.ts" },
   fastify: { heading: "Fastify", packages: ["fastify@5.12.10"], start: "node main.ts" },
-  hono: { heading: "Hono", packages: ["hono@4.13.28", "@hono/node-server@2.1.13"], start: "node main.ts" },
+  hono: { heading: "Hono", packages: ["hono@5.0.9", "@hono/node-server@2.2.0"], start: "node main.ts" },
   nextjs: {
     heading: "Next.js",
     packages: [
       "next@16.5.3",
       "react@19.3.1",
       "react-dom@19.3.1",
-      "typescript@5.9.3",
-      "@types/node@20.19.43",
-      "@types/react@19.3.4",
+      "typescript@7.1.2",
+      "@types/node@26.6.13",
+      "@types/react@19.3.5",
     ],
     folder: "lib",
     scaffold: {
@@ -92,10 +92,10 @@ export const hosts: Readonly<Record<string, Host>> = {
   },
   // Version 2 reports that a page has left only by cancelling the response. Version 3 also aborts the request's signal.
   sveltekit2: { ...svelteKit, packages: ["@sveltejs/kit@2.70.4", "@sveltejs/adapter-node@5.5.8", ...sveltePackages] },
-  sveltekit3: { ...svelteKit, packages: ["@sveltejs/kit@3.7.0", "@sveltejs/adapter-node@6.0.6", ...sveltePackages] },
+  sveltekit3: { ...svelteKit, packages: ["@sveltejs/kit@3.7.1", "@sveltejs/adapter-node@6.0.7", ...sveltePackages] },
   nuxt: {
     heading: "Nuxt",
-    packages: ["nuxt@4.7.1"],
+    packages: ["nuxt@4.8.0"],
     folder: "lib",
     scaffold: {
       "nuxt.config.ts":
@@ -109,7 +109,7 @@ export const hosts: Readonly<Record<string, Host>> = {
   },
   workers: {
     heading: "Cloudflare Workers",
-    packages: ["miniflare@4.20260426.0"],
+    packages: ["miniflare@5.20261225.1"],
     scaffold: { "start.js": startWorker },
     build:
       "esbuild worker.ts --bundle --format=esm --conditions=workerd,worker,browser '--external:node:*' --outfile=worker.js",
