@@ -17,6 +17,11 @@ export interface PostgresReplyStoreOptions<Orm extends PostgresOrm | undefined =
   /**
    * The client of Drizzle, Kysely, Prisma or TypeORM that runs on the store's pool. Handlers then get its transactions.
    * By default they get a connection of `pg`.
+   *
+   * @remarks The ORM's hooks and logs do not see the store's own SQL.
+   *
+   * Kysely sees a new connection in each transaction of the store, and runs `onCreateConnection` for it. Set up
+   * connections in the pool's option `onConnect` instead.
    */
   readonly orm?: Orm;
   /**
@@ -28,6 +33,13 @@ export interface PostgresReplyStoreOptions<Orm extends PostgresOrm | undefined =
   /**
    * How long to wait for the database to begin a transaction, and past the call's deadline for any other step, in
    * milliseconds. The connection is then closed as dead, and the call fails with `unavailable`. Default 5,000.
+   *
+   * @remarks A deadline counts as at most an hour away, also for a call without one. A call waits for the same call on
+   * another server until its deadline, and for at most 60 s.
+   *
+   * A handler and its queries have until 60 s after the deadline. The store sets that limit in PostgreSQL too, as
+   * `idle_in_transaction_session_timeout`, and as `statement_timeout` unless the session has one. Handlers keep the
+   * session's `lock_timeout`.
    */
   readonly timeoutMs?: number | undefined;
 }
@@ -50,6 +62,7 @@ const defaultTimeoutMs = 5_000;
  * - A handler's own `BEGIN`, `COMMIT` or `ROLLBACK` fails the call. Use a savepoint or a nested transaction.
  * - A handler's transaction is rolled back 60 s after the call's deadline.
  * - The store changes the pool as {@link transactionGuard} does, so never send `BEGIN` through `pool.query`.
+ * - Read in pages instead of with `pg-cursor` or `pg-query-stream`, which can hang the call.
  *
  * @example
  * ```ts

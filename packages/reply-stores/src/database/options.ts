@@ -15,13 +15,21 @@ export interface DatabaseReplyStoreOptions<Transaction> {
    * the client. MongoDB's driver resolves write conflicts that way, so concurrent calls on one document often fail.
    * After a server crashes, MongoDB blocks the keys of its running calls for about 75 seconds.
    *
+   * A `ROLLBACK` can time out behind a slow query, or on a stalled network. If the next call then commits the failed
+   * call's writes, a retry of the failed call gets `data_loss`.
+   *
    * @param timeoutMs how long the transaction may need, for a library that would end it earlier, as Prisma does
    */
   transaction(
     run: <T>(transaction: T) => Promise<{ readonly transaction: T }>,
     timeoutMs: number,
   ): PromiseLike<{ readonly transaction: Transaction }>;
-  /** Inserts a row. **It must fail if the id exists**, so do not use an upsert. */
+  /**
+   * Inserts a row. **It must fail if the id exists**, so do not use an upsert.
+   *
+   * @remarks A duplicate's insert fails on the primary key, and so does one in the store's own test. Your database or
+   * ORM may log these errors.
+   */
   insert(transaction: Transaction, row: ReplyRow): Awaitable<unknown>;
   /** Returns the row with this id, or else null or undefined. */
   find(
