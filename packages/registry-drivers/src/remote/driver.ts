@@ -18,6 +18,10 @@ export interface RemoteEntry {
  *
  * A driver only performs I/O; `remoteRegistry` handles retries, outages and notifications. Every method may reject, and
  * every request must time out within seconds.
+ *
+ * @remarks `encodeEntry` and `decodeEntry` convert an entry to and from the JSON that the built-in registries store.
+ * Throw a `RegistryRefusal` for an error that a retry cannot fix, such as wrong credentials, so that `register` fails
+ * at once.
  */
 export interface RegistryDriver {
   /** Describes the server in error messages, such as `etcd at https://10.0.0.1:2379`. */
