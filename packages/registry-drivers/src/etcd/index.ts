@@ -26,9 +26,6 @@ export interface EtcdRegistryOptions extends RemoteRegistryOptions {
    *
    * @remarks Behind one balanced address, a frozen member cannot be told from a quiet service. So a watch is renewed
    * after five minutes of silence, or after 5 s if a client cannot reach an instance.
-   *
-   * List every member, so that Pipit leaves a frozen one within seconds. Behind one balanced address, it renews a watch
-   * after five minutes of silence, or after 5 s if a client cannot reach an instance.
    */
   readonly endpoints?: readonly string[] | undefined;
   /** The etcd user name. A client certificate must then have no common name, because etcd rejects the combination. */
