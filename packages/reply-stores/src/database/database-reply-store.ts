@@ -55,6 +55,7 @@ const stuckMs = 5000;
  *   `unavailable`. This ends when the table has a few thousand rows.
  * - The store's queries run after the handler's, in the same transaction. If a handler changes the role or the search
  *   path, they must still reach the reply table.
+ * - On PostgreSQL without `transactionGuard`, any failed query of a handler gives `unavailable`, which clients retry.
  *
  * @example
  * ```ts
