@@ -154,7 +154,8 @@ function projectWith(t: TestContext, setup: string): string {
   writeFileSync(join(folder, "service.mjs"), program);
   mkdirSync(join(folder, "node_modules"));
   const link = (from: string, name: string): void => symlinkSync(join(from, name), join(folder, "node_modules", name));
-  for (const name of ["@opentelemetry", "import-in-the-middle", "pino"]) link(process.env["INSTRUMENTED"] as string, name);
+  for (const name of ["@opentelemetry", "import-in-the-middle", "pino"])
+    link(process.env["INSTRUMENTED"] as string, name);
   for (const name of ["@pipit", "pipit"]) link(join(root, "node_modules"), name);
   return folder;
 }
