@@ -5,7 +5,7 @@
 import { minKeys } from "../bytes/colliding-keys.ts";
 import { chargeMemory, decodedSize, entryWords } from "../bytes/decoded-size.ts";
 import { isSmallIndex } from "../support/own-properties.ts";
-import { needsRowCheck } from "../support/wide-rows.ts";
+import { maxExtensibleFields, needsRowCheck } from "../support/wide-rows.ts";
 import type { Compiled, Factory } from "./compile.ts";
 import type { Node } from "./node.ts";
 import type { Plan } from "./plan.ts";
@@ -74,10 +74,9 @@ function minCostlyChargeOf(node: Node): number {
 
 function hasCheckedRows(node: Node): boolean {
   const fields = fieldsOf(node);
-  return needsRowCheck(
-    fields,
-    fields.some(({ optional }) => optional),
-  );
+  // Saved code has plain object literals, of which wide ones become hash tables.
+  const mayVary = fields.some(({ optional }) => optional);
+  return fields.length > maxExtensibleFields || needsRowCheck(fields, mayVary);
 }
 
 /** The part of a struct's node that matters here. The engine does not import the kinds. */

@@ -10,6 +10,7 @@ import {
   type EnumChoices,
   grownArrayWords,
   heavyWords,
+  literalStart,
   maxExtensibleFields,
   needsRowCheck,
   objectWords,
@@ -130,7 +131,7 @@ export class DecoderSource extends Source {
     if (form === "tuple") return `[${members.map((_, i) => `f${i}`).join()}]`;
     const key = (name: string): string => (isPlainName(name) ? name : `[${this.external(name)}]`);
     const literal = (list: readonly MemberBase[]): string =>
-      `{${list.map(({ name }, i) => `${key(name)}:f${i}`).join()}}`;
+      `{${literalStart(this, list)}${list.map(({ name }, i) => `${key(name)}:f${i}`).join()}}`;
     const checked = (row: string, mayVary: boolean): string =>
       needsRowCheck(members, mayVary) ? `${this.external(checkRow)}(${row})` : row;
     const whole = checked(literal(members), false);

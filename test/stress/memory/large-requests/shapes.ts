@@ -165,7 +165,7 @@ export const shapes: Readonly<Record<string, Shape>> = {
   "complete wide rows": {
     ...flags([], wide),
     zod: z.object(objectOf(wide, z.boolean())),
-    schemas: ["Pipit", "another version", "Zod"],
+    schemas: ["Pipit", "precompiled", "another version", "Zod"],
     rows: repeated(objectOf(wide, true)),
   },
   "wide rows of zeros that take no bytes": {
