@@ -1,9 +1,10 @@
-import { createTRPCClient, httpBatchLink, httpSubscriptionLink, retryLink, splitLink } from "@trpc/client";
+import { createTRPCClient, httpBatchLink, httpSubscriptionLink, retryLink, routerType, splitLink } from "@trpc/client";
 import superjson from "superjson";
 import type { TrpcRouter } from "./routers.ts";
 
 const options = { url: "/rpc", transformer: superjson };
-const posts = createTRPCClient<TrpcRouter>({
+const posts = createTRPCClient({
+  router: routerType<TrpcRouter>(),
   links: [
     retryLink({ retry: ({ attempts }) => attempts < 3 }),
     splitLink({
