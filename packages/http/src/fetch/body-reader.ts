@@ -11,26 +11,22 @@ export function bodyReader(response: Response, signal: AbortSignal, startTimeout
   signal.addEventListener("abort", () => {
     reader?.cancel().catch(() => undefined);
   });
-  let bytes: Uint8Array | undefined;
-  /** The position of the first unread byte. */
-  let start = 0;
+  let unread: Uint8Array | undefined;
   return async (size) => {
     // React Native's responses have no stream.
-    bytes ??= new Uint8Array(reader ? [] : await response.arrayBuffer());
-    let length = bytes.length - start;
-    if (length < size) {
-      const chunks = [bytes.subarray(start)];
-      while (length < size) {
-        const chunk = (await reader?.read().finally(startTimeout?.()))?.value;
-        if (chunk === undefined) break;
-        chunks.push(chunk);
-        length += chunk.length;
-      }
-      bytes = concat(chunks, length);
-      start = 0;
+    unread ??= reader === undefined ? new Uint8Array(await response.arrayBuffer()) : new Uint8Array();
+    const chunks = unread.length > 0 ? [unread] : [];
+    let { length } = unread;
+    while (length < size) {
+      const chunk = (await reader?.read().finally(startTimeout?.()))?.value;
+      if (chunk === undefined) break;
+      chunks.push(chunk);
+      length += chunk.length;
     }
     if (signal.aborted) throw new Error("The read was aborted");
-    return bytes.subarray(start, (start += Math.min(size, length)));
+    const bytes = chunks.length === 1 ? (chunks[0] as Uint8Array) : concat(chunks, length);
+    unread = bytes.subarray(size);
+    return bytes.subarray(0, size);
   };
 }
 
