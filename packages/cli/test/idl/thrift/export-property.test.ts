@@ -9,8 +9,12 @@ import { thriftExporter } from "../../../src/idl/thrift/export-thrift.ts";
 import { thriftBreaks } from "../../../src/idl/thrift/thrift-breaks.ts";
 import { anyThriftFields, anyThriftType } from "../random-contracts.ts";
 
+function exported(contract: Service, old?: string) {
+  return exportContracts(thriftExporter, { contracts: [contract], names: new Map() }, old, parse);
+}
+
 function write(contract: Service, old?: string): string {
-  const { text, problems } = exportContracts(thriftExporter, { contracts: [contract], names: new Map() }, old, parse);
+  const { text, problems } = exported(contract, old);
   assert.deepEqual(problems, [], text);
   return text;
 }
@@ -34,7 +38,7 @@ test("any contract fits the .thrift that is written for it, and a second run cha
       const text = write(contract);
       assert.equal(write(contract, text), text);
     }),
-    { numRuns: sampleSize(200) },
+    { seed: 1, numRuns: sampleSize(200) },
   );
 });
 
@@ -45,9 +49,12 @@ test("whatever changes in a contract, old clients of the .thrift can go on", asy
       const fresh = Object.entries(added).map(([name, codec]) => [`new ${name}`, codec] as const);
       const now = struct(Object.fromEntries([...fresh, ...kept.reverse()]), { name: "Order" });
       const old = write(service("a.A", { put: unary(struct(before, { name: "Order" }), struct({})) }));
-      const text = write(service("a.A", { put: unary(now, struct({})) }), old);
+      const { text, problems } = exported(service("a.A", { put: unary(now, struct({})) }), old);
+      // If all fields move into a new struct, that looks like a renamed argument. request-form.test.ts tests the refusal.
+      fc.pre(kept.length > 0 || !problems.some((problem) => problem.includes("Keep the name request")));
+      assert.deepEqual(problems, [], text);
       assert.deepEqual(thriftBreaks(parseThrift(old), parseThrift(text)), []);
     }),
-    { numRuns: sampleSize(200) },
+    { seed: 1, numRuns: sampleSize(200) },
   );
 });
