@@ -94,7 +94,7 @@ describe("CBOR properties", () => {
         assert.equal(toHex(encode(back)), toHex(bytes));
         assert.deepStrictEqual(decode(bytes, { views: true }), x);
       }),
-      { numRuns: 1500 },
+      { seed: 1, numRuns: 1500 },
     );
   });
 
@@ -124,7 +124,7 @@ describe("CBOR properties", () => {
           }
         },
       ),
-      { numRuns: 300 },
+      { seed: 1, numRuns: 300 },
     );
   });
 
@@ -137,7 +137,7 @@ describe("CBOR properties", () => {
           assert.ok(!accepts(bytes.subarray(0, size)), `${toHex(bytes)} cut to ${size}`);
         }
       }),
-      { numRuns: 150 },
+      { seed: 1, numRuns: 150 },
     );
   });
 
@@ -156,7 +156,7 @@ describe("CBOR properties", () => {
           }
         },
       ),
-      { numRuns: 1000 },
+      { seed: 1, numRuns: 1000 },
     );
   });
 
@@ -191,7 +191,7 @@ describe("CBOR properties", () => {
       fc.property(fc.array(heads, { maxLength: 60 }), (bytes) => {
         accepts(Uint8Array.from(bytes));
       }),
-      { numRuns: 10_000 },
+      { seed: 1, numRuns: 10_000 },
     );
   });
 });

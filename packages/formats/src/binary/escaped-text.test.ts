@@ -13,6 +13,6 @@ test("invalid UTF-8 is replaced as by TextDecoder, and escapes restore it", asyn
       assert.equal(readReplaced(bytes, 0, bytes.length), decoder.decode(bytes));
       assert.deepEqual(bytesOfEscaped(readEscaped(bytes, 0, bytes.length)), bytes);
     }),
-    { numRuns: 1000 },
+    { seed: 1, numRuns: 1000 },
   );
 });

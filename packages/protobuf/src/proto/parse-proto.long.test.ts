@@ -293,7 +293,7 @@ test("whatever is wrong in a file, the error has a place in it", async () => {
         assert.match(error.message, /^line \d+, column \d+: /);
       }
     }),
-    { numRuns: 3000 },
+    { seed: 1, numRuns: 3000 },
   );
 });
 

@@ -34,6 +34,7 @@ test("key and value of a record give back the registered instance, which speaks 
       const expected = { instance: { protocols: ["pipit"], ...instance }, draining };
       assert.deepEqual(JSON.parse(JSON.stringify(read)), JSON.parse(JSON.stringify(expected)));
     }),
+    { seed: 1 },
   );
 });
 
@@ -99,6 +100,7 @@ test("every malformed record is refused with an InstanceRecordError", async () =
     fc.property(fc.string(), fc.uint8Array(), (key, value) => {
       assert.throws(() => decodeInstance(key, value, 1), InstanceRecordError);
     }),
+    { seed: 1 },
   );
 });
 

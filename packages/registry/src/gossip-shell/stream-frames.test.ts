@@ -21,6 +21,7 @@ test("any split of the bytes gives the same frames", async () => {
       );
       assert.equal(reader.incompleteBytes, 0);
     }),
+    { seed: 1 },
   );
 });
 

@@ -76,6 +76,7 @@ test("there is always something to expire at nextExpiryMs, which is never later 
       }
       assert.equal(shown(protection).stale, "");
     }),
+    { seed: 1 },
   );
 });
 

@@ -16,7 +16,7 @@ test("a counter is accepted once, and never when it is 64 or more behind the hig
         highest = Math.max(highest, counter);
       }
     }),
-    { numRuns: 500 },
+    { seed: 1, numRuns: 500 },
   );
 });
 

@@ -39,7 +39,7 @@ test("any contract fits the file that is written for it, and a second run change
       const again = exportContracts(protoExporter, { contracts: [contract], names: new Map() }, text, parse);
       assert.deepEqual([again.text, again.problems], [text, []]);
     }),
-    { numRuns: 300 },
+    { seed: 1, numRuns: 300 },
   );
 });
 
@@ -53,7 +53,7 @@ test("whatever changes in a contract, old clients can go on", async () => {
       const text = write(service("a.A", { put: unary(now, struct({})) }), old);
       assert.deepEqual(protoBreaks(parseProto(old), parseProto(text)), []);
     }),
-    { numRuns: 300 },
+    { seed: 1, numRuns: 300 },
   );
 });
 

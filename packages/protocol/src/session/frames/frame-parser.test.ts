@@ -71,6 +71,7 @@ test("frames from borrowed bytes do not change when the memory is overwritten", 
         frames.map(({ payload }) => payload),
       );
     }),
+    { seed: 1 },
   );
 });
 
@@ -111,6 +112,7 @@ test("the frames do not depend on how the bytes are split", async () => {
       assert.deepEqual(sink.frames, frames);
       assert.equal(parser.partial, false);
     }),
+    { seed: 1 },
   );
 });
 

@@ -29,5 +29,6 @@ test("deadlines come in the order of their times, then in that of setting, whate
         assert.equal(d.isSet, false);
       }
     }),
+    { seed: 1 },
   );
 });

@@ -61,7 +61,10 @@ function readUpdate(bytes: Uint8Array): Update | undefined {
 }
 
 test("an update decodes to what was encoded, with the fields of later versions", async () => {
-  await fc.assert(fc.property(update, (u) => assert.deepEqual(readUpdate(written((w) => writeUpdate(w, u))), u)));
+  await fc.assert(
+    fc.property(update, (u) => assert.deepEqual(readUpdate(written((w) => writeUpdate(w, u))), u)),
+    { seed: 1 },
+  );
 });
 
 test("a record decodes to what was encoded, and is as long as recordBytes says", async () => {
@@ -71,6 +74,7 @@ test("a record decodes to what was encoded, and is as long as recordBytes says",
       assert.equal(bytes.length, recordBytes(entry));
       assert.deepEqual(readRecord(new Reader().reset(bytes, 0, bytes.length)), entry);
     }),
+    { seed: 1 },
   );
 });
 
@@ -80,7 +84,7 @@ test("no bytes make a reader throw", async () => {
       readUpdate(bytes);
       readRecord(new Reader().reset(bytes, 0, bytes.length));
     }),
-    { numRuns: 2_000 },
+    { seed: 1, numRuns: 2_000 },
   );
 });
 
