@@ -150,26 +150,12 @@ test("with flushHeaders, a gateway's handler that waits before it forwards fails
   assert.match(String(errors[0]), /"topic".*flushHeaders.*interceptor/);
 });
 
-test("a gateway's handler may wait first if no listed header is lost, or if it has sent its own", async (t) => {
-  const sendsOwn = waitingFirst((context) => context.sendMetadata());
+test("a gateway's handler may wait first if the caller misses no listed header", async (t) => {
+  const sendsOwn = waitingFirst((context) => context.sendMetadata({ topic: "own" }));
   for (const { rpc, answer } of [await gateway(t, waitingFirst(), ["other"]), await gateway(t, sendsOwn)]) {
     answer();
     assert.deepEqual(await collect(createLocalClient(Mail, rpc).list("")), ["hello"]);
   }
-});
-
-test("a gateway's handler may yield an item before it forwards, as without flushHeaders", async (t) => {
-  const { rpc, answer } = await gateway(
-    t,
-    (list) =>
-      async function* (request, context) {
-        await nextTurn();
-        yield "cached";
-        yield* list(request, context);
-      },
-  );
-  answer();
-  assert.deepEqual(await collect(createLocalClient(Mail, rpc).list("")), ["cached", "hello"]);
 });
 
 test("a gateway with flushHeaders begins its response without a quiet backend, whose headers follow", async (t) => {

@@ -1,14 +1,7 @@
-import { isSealed, isThenable } from "@pipit/core/internal";
+import { isThenable } from "@pipit/core/internal";
 import { reportUnsent } from "./end-call.ts";
 import { iteratorOf } from "./reply-pump.ts";
 import type { ServerCall } from "./server-call.ts";
-
-const flushedCalls = /* @__PURE__ */ new WeakSet<ServerCall>();
-
-/** Whether the option `flushHeaders`, and not the handler, has sent the call's response headers, and no item has followed. */
-export function wasFlushed(call: ServerCall): boolean {
-  return flushedCalls.has(call);
-}
 
 /**
  * If the transport asks for it, wraps a streaming handler's result so that the response headers are sent when the handler
@@ -40,8 +33,6 @@ function flushAtFirstRead(call: ServerCall, items: unknown): unknown {
   const iterator = iteratorOf(items);
   let isFirst = true;
   function next(): unknown {
-    // The handler has yielded an item, which would have sent the headers anyway.
-    if (!isFirst) flushedCalls.delete(call);
     const step = iterator.next();
     if (isFirst) flush(call);
     isFirst = false;
@@ -53,7 +44,6 @@ function flushAtFirstRead(call: ServerCall, items: unknown): unknown {
 function flush(call: ServerCall): void {
   // A forwarded stream waits for the headers of its backend.
   if (call.backendMetadata !== undefined) return call.incoming.beginSoon?.();
-  if (!isSealed(call.replyMetadata)) flushedCalls.add(call);
   try {
     call.sendMetadata();
   } catch (error) {
