@@ -152,6 +152,10 @@ public class LedgerPeer implements Ledger {
     return new Point();
   }
 
+  public Receipt receipt() {
+    return new Receipt();
+  }
+
   public Bill bill() {
     return new Bill();
   }
