@@ -8,6 +8,7 @@ import { wildcard } from "../idl/java/class-path.ts";
 import { generateJava } from "../idl/java/generate-java.ts";
 import { isClassPath } from "../idl/java/java-services.ts";
 import { movedNames } from "../idl/java/moved-names.ts";
+import { gainedDefaults } from "../idl/proto/gained-defaults.ts";
 import { generateProto } from "../idl/proto/generate-proto.ts";
 import { generateThrift } from "../idl/thrift/generate-thrift.ts";
 import { readIfThere } from "../shell/node-files.ts";
@@ -72,10 +73,18 @@ export async function writeModule(text: string, { out, check }: CommandOptions, 
   return true;
 }
 
-/** @throws Error if replacing the file would lose handwritten code, or make its callers call other Java overloads */
+/** @throws Error if replacing the file would lose handwritten code, fill in absent fields, or call other Java overloads */
 function assertReplaceable(out: string, oldText: string, text: string): void {
   if (oldText.trim() !== "" && !isGeneratedModule(oldText)) {
     throw new Error(`${out} was not written by pipit generate. Choose another --out, or delete the file`);
+  }
+  const fields = gainedDefaults(oldText, text);
+  if (fields.length > 0) {
+    throw new Error(
+      `${out} is kept, because absent fields would decode to their [default = …]. If your code tests them for ` +
+        "undefined, as a partial update does, add --no-defaults. Otherwise delete the module, and generate it again:\n" +
+        `  ${fields.join(", ")}`,
+    );
   }
   const moves = movedNames(oldText, text);
   if (moves.length === 0) return;

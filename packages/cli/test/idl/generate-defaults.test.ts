@@ -1,5 +1,6 @@
 // Generated contracts, and those of `loadProto`, apply `[default = …]` when they decode, and never send it unasked.
 import assert from "node:assert/strict";
+import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import {
@@ -17,7 +18,7 @@ import { grpc, loadProto } from "pipit/grpc";
 import { protobuf, protoJson } from "pipit/protobuf";
 import { modulesFolder } from "../../peers/modules-folder.ts";
 import { writeIn } from "../project.ts";
-import { generated } from "./generated.ts";
+import { generated, pipit } from "./generated.ts";
 
 const folder = modulesFolder();
 const path = writeIn(
@@ -119,5 +120,33 @@ test("with --no-defaults, an absent field is undefined", async () => {
   for (const contract of [Store, loadProto(path, { defaults: false })["Store"]]) {
     const codec = protobuf(contract?.methods["put"]?.request as Codec<unknown>);
     assert.deepEqual(codec.decode(Uint8Array.of(8, 1)), { enabled: true });
+  }
+});
+
+test("a module whose fields stay absent is not replaced by one that gives them defaults", async () => {
+  const out = join(folder, "kept.ts");
+  const generate = (...flags: string[]) => pipit("generate", path, "--out", out, ...flags);
+  await generate("--no-defaults");
+  const kept = readFileSync(out, "utf8");
+  for (const flags of [[], ["--check"]]) {
+    const { code, errors } = await generate(...flags);
+    assert.equal(code, 1);
+    assert.match(
+      errors,
+      /kept\.ts is kept.*--no-defaults.*delete the module.*\n  enabled, mode, size, id, limit, code$/,
+    );
+  }
+  assert.equal(readFileSync(out, "utf8"), kept);
+  assert.equal((await generate("--no-defaults", "--check")).code, 0);
+  rmSync(out);
+  assert.equal((await generate()).code, 0);
+});
+
+test("a module is replaced if a new field has a default, beside one whose default its type cannot hold", async () => {
+  const big = "optional uint64 size = 1 [default = 18446744073709551615];";
+  for (const fields of [big, `${big} optional bool enabled = 2 [default = true];`]) {
+    const input = writeIn(folder, "growing.proto", `syntax = "proto2"; message Growing { ${fields} }`);
+    const { code, errors } = await pipit("generate", input, "--int64", "number", "--out", join(folder, "growing.ts"));
+    assert.equal(code, 0, errors);
   }
 });
