@@ -93,3 +93,12 @@ test("a field may leave its oneof in a request, but not in a reply", () => {
   assert.deepEqual(protoBreaks(...files("(M) returns (E)")), []);
   assert.match(protoBreaks(...files("(E) returns (M)")).join(), /^M\.voucher = 2: left the oneof pay/);
 });
+
+test("a field cannot change its message encoding", () => {
+  const file = (options: string) => parseProto(`edition = "2023"; message M { M a = 1 ${options}; }`);
+  const [prefixed, delimited] = [file(""), file("[features.message_encoding = DELIMITED]")];
+  assert.deepEqual(protoBreaks(prefixed, delimited), ["M.a = 1: its encoding was LENGTH_PREFIXED, now DELIMITED"]);
+  assert.deepEqual(protoBreaks(delimited, prefixed), ["M.a = 1: its encoding was DELIMITED, now LENGTH_PREFIXED"]);
+  assert.deepEqual(protoBreaks(prefixed, file("[features.message_encoding = LENGTH_PREFIXED]")), []);
+  assert.deepEqual(protoBreaks(delimited, delimited), []);
+});
