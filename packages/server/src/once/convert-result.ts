@@ -85,7 +85,7 @@ export function schemaOf(type: unknown): CompactSchema | undefined {
 }
 
 /** The codec with which a method encodes this result, if that is a {@link positionalCodec}. */
-function codecOf(result: StoredReply, { response, errors }: Method): Codec<unknown> | undefined {
+export function codecOf(result: StoredReply, { response, errors }: Method): Codec<unknown> | undefined {
   return positionalCodec(select<unknown>(result, response, { ...errors }));
 }
 
