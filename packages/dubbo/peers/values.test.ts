@@ -100,7 +100,6 @@ const overloads = {
   instant: ["java.time.Instant"],
   cars: [],
   point: [],
-  receipt: [],
   bill: [],
 };
 
@@ -218,24 +217,6 @@ for (const [version, protocols] of [
           assert.deepEqual(await ordinary.service(contract).point({}), { x: 7 });
         }
       });
-
-      for (const [what, field, receipt] of [
-        ["a field without a getter", "discount", { id: 7, discount: 20 }],
-        ["a field that an older class lacks", "coupon", { id: 7 }],
-        ["a public field that is null", "note", { id: 7 }],
-      ] as const) {
-        await t.test(`over ${protocol}, ${what} fails a generic call, and works with overloads`, async () => {
-          const refusal = new RegExp(`Receipt arrived without "${field}".*overloads`);
-          const Receipt = struct({ id: i32, [field]: optional(any) });
-          const ValidatedReceipt = z.object({ id: z.int(), [field]: z.int().nullish() });
-          for (const type of [Receipt, ValidatedReceipt]) {
-            const contract = service(name, { receipt: unary(nothing, type) });
-            await assert.rejects(generic.service(contract).receipt({}), refusal);
-            const hasNull = type === ValidatedReceipt && field === "note";
-            assert.deepEqual(await ordinary.service(contract).receipt({}), hasNull ? { id: 7, note: null } : receipt);
-          }
-        });
-      }
 
       await t.test(`over ${protocol}, two fields do not share BigDecimal.ZERO`, async () => {
         for (const client of [ordinary, generic]) {

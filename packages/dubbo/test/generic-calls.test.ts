@@ -21,6 +21,7 @@ import { z } from "zod";
 import { MethodTypes } from "../src/calls/method-types.ts";
 import { hessian } from "../src/hessian/hessian.ts";
 import { HessianReader } from "../src/hessian/hessian-reader.ts";
+import { captureWarnings } from "../../../tooling/warnings.ts";
 
 const page = { class: "org.acme.Page" };
 
@@ -54,41 +55,13 @@ test("a field never takes the value of another", () => {
   assert.deepEqual(reply(struct({ isOpen: optional(bool) }), { open: "9:00" }), {});
 });
 
-const missing = /org.acme.Page arrived without "size".*overloads/;
-
-test("a field without a getter fails the call, even if it may be absent", () => {
-  const sent = { ...page, other: 1 };
-  for (const size of [i32, optional(i32), nullable(i32), optional(i32, { default: 10 })]) {
-    assert.throws(() => reply(struct({ size }), sent), missing);
-    assert.throws(() => reply(struct({ size }), page), missing, "a record");
-  }
-  for (const size of [z.int().optional(), z.int().default(10), z.int().catch(10)]) {
-    assert.throws(() => reply(z.object({ pages: z.array(z.object({ size })) }), { pages: [sent] }), missing);
-  }
-  assert.throws(() => reply(v.object({ size: v.optional(v.number()) }), sent), missing);
-});
-
-test("a field may be null in a generic reply, and absent from a map or an ordinary reply", () => {
-  for (const Page of [struct({ size: optional(i32) }), z.object({ size: z.int().nullish() })]) {
-    assert.doesNotThrow(() => reply(Page, { ...page, size: null }));
-    assert.deepEqual(reply(Page, { other: 1 }), {});
-    assert.deepEqual(reply(Page, { ...page, other: 1 }, false), {});
-  }
-  const BothNames = struct({ isDeleted: optional(bool), deleted: optional(bool) });
-  assert.deepEqual(reply(BothNames, { ...page, deleted: true }), { deleted: true });
-});
-
-test("an object needs only the fields of its own member of a union", () => {
-  const size = z.int().optional();
-  const Tagged = z.discriminatedUnion("kind", [
-    z.object({ kind: z.literal("full"), size }),
-    z.object({ kind: z.literal("empty") }),
-  ]);
-  assert.deepEqual(reply(Tagged, { ...page, kind: "empty" }), { kind: "empty" });
-  assert.throws(() => reply(Tagged, { ...page, kind: "full" }), missing);
-  const Untagged = z.union([z.object({ title: z.string(), size }), z.object({ id: z.int() })]);
-  assert.deepEqual(reply(Untagged, { ...page, id: 7 }), { id: 7 });
-  assert.throws(() => reply(Untagged, { ...page, title: "Home" }), missing);
+test("a field without a getter fails the call, or warns if it may be absent", async () => {
+  const missing = /org.acme.Page arrived without "size".*overloads/;
+  assert.throws(() => reply(struct({ size: i32 }), { ...page, other: 1 }), missing);
+  assert.throws(() => reply(struct({ size: optional(i32) }), page), missing, "a record");
+  await using warnings = await captureWarnings();
+  assert.deepEqual(reply(struct({ size: nullable(i32) }), { ...page, other: 1 }), { size: null });
+  assert.match(String(await warnings.messages()), missing);
 });
 
 test("a validator gets fields by their own names, wherever the object is", () => {

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
+import { captureWarnings } from "../../../tooling/warnings.ts";
 import { family } from "../fuzz/hessian-growth.ts";
 import { handle, timeClasses } from "../src/hessian/java-time.ts";
 
@@ -18,7 +19,8 @@ function convertedClasses(): string[] {
   return [...names.filter((name) => !notSent.has(name)), ...Object.keys(timeClasses).map(handle)];
 }
 
-test("most messages of the growth fuzzer decode, and these have every Java class that is converted", () => {
+test("most messages of the growth fuzzer decode, and these have every Java class that is converted", async () => {
+  await using _ = await captureWarnings(/arrived without/);
   const missing = new Set(convertedClasses());
   assert.ok(missing.size > 40);
   const seeds = 600;

@@ -50,13 +50,6 @@ public interface Ledger {
     }
   }
 
-  /** A generic call returns only `id`: `discount` has no getter, and Java omits a public field that is null. */
-  class Receipt implements Serializable {
-    public int id = 7;
-    public String note;
-    private int discount = 20;
-  }
-
   class Bill implements Serializable {
     public BigDecimal discount = BigDecimal.ZERO;
     public BigDecimal tax = BigDecimal.ZERO;
@@ -86,8 +79,6 @@ public interface Ledger {
   List<Car> cars();
 
   Point point();
-
-  Receipt receipt();
 
   Bill bill();
 }

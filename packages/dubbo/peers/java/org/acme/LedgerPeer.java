@@ -152,10 +152,6 @@ public class LedgerPeer implements Ledger {
     return new Point();
   }
 
-  public Receipt receipt() {
-    return new Receipt();
-  }
-
   public Bill bill() {
     return new Bill();
   }
