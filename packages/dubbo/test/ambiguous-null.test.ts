@@ -8,21 +8,16 @@ import { dubbo } from "@pipit/dubbo";
 import { createServer } from "@pipit/server";
 
 const Plan = struct({ limit: optional(nullable(i32), { default: 10 }) });
-const refusal = /org.acme.Plans\/save: The field "limit" is nullable and has a default.*remove the default/;
 const echo = <T>(value: T): T => value;
 
 for (const protocol of ["dubbo", "triple"] as const) {
-  test(`over ${protocol}, a server refuses the field before any call`, async () => {
-    for (const save of [unary(Plan, i32), unary(i32, Plan), unary(i32, i32, { errors: { full: Plan } })]) {
-      const Plans = service("org.acme.Plans", { save });
-      const handlers = { save: echo } as never;
-      await using server = createServer().handle(Plans, handlers);
-      await assert.rejects(server.listen({ transport: dubbo({ protocol }) }), refusal);
-
-      await using listening = createServer();
-      await listening.listen({ transport: dubbo({ protocol }) });
-      assert.throws(() => listening.handle(Plans, handlers), refusal);
-    }
+  test(`beside ${protocol}, another protocol of the same server still serves the field`, async () => {
+    const Plans = service("org.acme.Plans", { save: unary(Plan, Plan) });
+    await using server = createServer().handle(Plans, { save: echo });
+    await server.listen({ transport: dubbo({ protocol }) });
+    const { port } = await server.listen();
+    await using client = createClient({ target: `127.0.0.1:${port}` });
+    assert.deepEqual(await client.service(Plans).save({ limit: null }), { limit: null });
   });
 
   test(`over ${protocol}, a server without the default keeps null, also for a client that has such a method`, async () => {

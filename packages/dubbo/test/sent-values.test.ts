@@ -20,20 +20,23 @@ interface Setup {
 }
 
 for (const protocol of ["dubbo", "triple"] as const) {
-  /** Serves one method. Returns its caller, and the requests that have reached its handler. */
+  /** Serves one method. Returns its caller, the requests that have reached its handler, and the logged errors. */
   async function start(t: TestContext, served: unknown, { called = served, reply, overloads }: Setup = {}) {
     const contractOf = (method: unknown) => service("org.acme.Shop", { run: method as Method });
-    const received: unknown[] = [];
-    const server = createServer({ replyStore: memoryReplyStore() }).handle(contractOf(served), {
-      run(request) {
-        received.push(request);
-        return reply ?? request;
+    const [received, logged]: [unknown[], unknown[]] = [[], []];
+    const server = createServer({ replyStore: memoryReplyStore(), onError: (error) => void logged.push(error) }).handle(
+      contractOf(served),
+      {
+        run(request) {
+          received.push(request);
+          return reply ?? request;
+        },
       },
-    });
+    );
     const { port } = await server.listen({ transport: dubbo({ protocol }) });
     const client = createClient({ target: `127.0.0.1:${port}`, transport: dubbo({ protocol, overloads }) });
     t.after(() => Promise.all([client.close(), server.close({ graceMs: 0 })]));
-    return { run: client.service(contractOf(called)).run, received };
+    return { run: client.service(contractOf(called)).run, received, logged };
   }
 
   test(`over ${protocol}, an undefined property is absent in requests and replies`, async (t) => {
@@ -83,7 +86,10 @@ for (const protocol of ["dubbo", "triple"] as const) {
     for (const method of [unary(Plan, any), unary(any, Plan), unary(any, any, { errors: { full: Plan } })]) {
       const asClient = await start(t, unary(any, any), { called: method });
       await assert.rejects(asClient.run({}), refusal);
-      assert.deepEqual(asClient.received, []);
+      const asServer = await start(t, method, { called: unary(any, any) });
+      await assert.rejects(asServer.run({}));
+      assert.match(String(asServer.logged), refusal);
+      assert.deepEqual([...asClient.received, ...asServer.received], []);
     }
   });
 

@@ -1,10 +1,8 @@
 import { Writer } from "@pipit/codec";
 import type { ByteTransport, Transport, Wire } from "@pipit/core";
-import { streamsInput, streamsOutput } from "@pipit/core/internal";
 import { openPort } from "@pipit/connection";
 import { isReservedName } from "../calls/attachments.ts";
 import type { DubboContext } from "../calls/dubbo-context.ts";
-import { assertServable } from "../calls/method-types.ts";
 import { ClassicClientConnection } from "./client-connection.ts";
 import { beginsAsDubbo } from "./frames.ts";
 import { ClassicServerConnection } from "./server-connection.ts";
@@ -19,11 +17,6 @@ export function createClassicTransport(streams: ByteTransport, context: DubboCon
     protocol: "dubbo",
     recognises: beginsAsDubbo,
     silenceMs,
-    prepare: (acceptor) =>
-      acceptor.checkMethods?.((method) => {
-        // This protocol has no streams, which another one may serve on the same port.
-        if (!streamsInput(method) && !streamsOutput(method)) assertServable(method);
-      }),
     serve: (stream, options) => new ClassicServerConnection(stream, options, context),
   };
   return {

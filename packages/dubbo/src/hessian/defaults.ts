@@ -33,10 +33,9 @@ function canEncode(graph: TypeGraph, field: FieldSchema, value: unknown): boolea
  * Checks that `null` has one meaning in each field of a handwritten contract. Stored values and peers can have `null`
  * for an omitted field, so it cannot be told from Java's `null`.
  *
- * @param prefix starts the error's message
  * @throws TypeError for a nullable or `any` field whose default is not `null`
  */
-export function assertNullIsUnambiguous({ defaults }: TypeGraph, prefix = ""): void {
+export function assertNullIsUnambiguous({ defaults }: TypeGraph): void {
   for (const [field, makeDefault] of defaults) {
     if (isNullAbsent(field) || (makeDefault.isConstant && makeDefault() === null)) continue;
     const [kind, step] =
@@ -44,7 +43,7 @@ export function assertNullIsUnambiguous({ defaults }: TypeGraph, prefix = ""): v
         ? ["of type any", "Declare a type without null, such as record(any)"]
         : ["nullable", "Remove nullable"];
     throw new TypeError(
-      `${prefix}The field "${field.name}" is ${kind} and has a default, but Hessian cannot tell its null from an omitted value. ` +
+      `The field "${field.name}" is ${kind} and has a default, but Hessian cannot tell its null from an omitted value. ` +
         `${step}, so that null reads as the default, or remove the default, and apply it in your code. A generated type needs a service with the idl of its module`,
     );
   }
