@@ -150,3 +150,11 @@ test("a module is replaced if a new field has a default, beside one whose defaul
     assert.equal(code, 0, errors);
   }
 });
+
+test("a module is also kept for a deprecated field", async () => {
+  const field = "optional int32 size = 1 [default = 3, deprecated = true];";
+  const input = writeIn(folder, "deprecated.proto", `syntax = "proto2"; message Old { ${field} }`);
+  const generate = (...flags: string[]) => pipit("generate", input, "--out", join(folder, "deprecated.ts"), ...flags);
+  await generate("--no-defaults");
+  assert.match((await generate()).errors, /is kept.*\n  size$/);
+});

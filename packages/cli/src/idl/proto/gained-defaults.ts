@@ -1,7 +1,8 @@
 /** Compares two modules that `pipit generate` wrote for `.proto` files. Tested in packages/cli/test/idl/generate-defaults.test.ts. */
 
 /** The end of the comment that documents a default which is not applied, and the field below it. */
-const absentField = /If absent, its value is [^\n]*?\s*\*\/\s*["']?([\w$]+)["']?: optional\(/g;
+const absentField =
+  /If absent, its value is [^\n]*?\s*(?:\* @deprecated[^\n]*\s*)?\*\/\s*["']?([\w$]+)["']?: optional\(/g;
 
 /** A field with a default, as the generator writes it. */
 const fieldWithDefault = /([\w$]+)"?: optional\([\w$.]+, \{ default: /g;
