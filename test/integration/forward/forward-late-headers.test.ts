@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import {
+  afterCall,
   type Context,
   createClient,
   createServer,
@@ -103,4 +104,16 @@ test("a listed header after the gateway's sendMetadata fails a unary call, which
   }));
   const { code, handled } = await failure(mail.read("a=1"));
   assert.deepEqual([code, handled], ["internal", "yes"]);
+});
+
+test("a stream that is forwarded after the call has ended reports no late header", async (t) => {
+  const copied = Promise.withResolvers<unknown>();
+  const { mail, errors } = await start(t, "topic", ({ list }) => ({
+    list(value, context) {
+      afterCall(context, () => collect(list(value, context)).then(copied.resolve));
+      return ["own"];
+    },
+  }));
+  assert.deepEqual(await collect(mail.list("inbox")), { items: ["own"], error: undefined });
+  assert.deepEqual([await copied.promise, errors], [{ items: ["inbox"], error: undefined }, []]);
 });
