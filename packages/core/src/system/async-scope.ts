@@ -1,4 +1,4 @@
-import { asyncHooks, type AsyncScope, type AsyncStorage, isWorkerd, runtimeVersions } from "./system-runtime.ts";
+import { asyncHooks, type AsyncScope, type AsyncStorage, isNode } from "./system-runtime.ts";
 
 export type { AsyncScope };
 
@@ -30,7 +30,7 @@ export function markScopeOpen(scope: AsyncScope, isOpen: boolean): void {
  */
 export function scopesFrom(home: AsyncScope): () => AsyncScope {
   // Runtimes other than Node also discard such a value when `runInAsyncScope` returns.
-  if (scopesAreImmutable() || !isNode()) return () => home;
+  if (scopesAreImmutable() || !isNode) return () => home;
   return () => home.runInAsyncScope(keepScope);
 }
 
@@ -46,7 +46,7 @@ export function scopesAreImmutable(): boolean {
 let hasContextFrames: boolean | undefined;
 
 function probeContextFrames(): boolean {
-  if (!isNode()) return false;
+  if (!isNode) return false;
   const probe = new asyncHooks.AsyncLocalStorage() as NodeStorage;
   // A sandbox may report a version of Node without offering its modules.
   if (typeof probe.enterWith !== "function") return false;
@@ -60,9 +60,4 @@ function probeContextFrames(): boolean {
 interface NodeStorage extends AsyncStorage<unknown> {
   enterWith(store: unknown): void;
   disable(): void;
-}
-
-/** Bun, Deno and workerd also report a version of Node. */
-function isNode(): boolean {
-  return "node" in runtimeVersions && !("bun" in runtimeVersions || "deno" in runtimeVersions || isWorkerd);
 }

@@ -90,6 +90,10 @@ export const runtimeVersions: Readonly<Record<string, string | undefined>> =
 export const isWorkerd: boolean =
   !runtimeVersions["v8"] && (globalThis as Host).navigator?.userAgent === "Cloudflare-Workers";
 
+/** Whether this is Node itself. Bun, Deno and workerd also report a version of Node, but reimplement its modules. */
+export const isNode: boolean = /* @__PURE__ */ (() =>
+  "node" in runtimeVersions && !("bun" in runtimeVersions || "deno" in runtimeVersions || isWorkerd))();
+
 /**
  * On Cloudflare Workers: keeps the current request running until the returned function is called, but at most for 30 s
  * after its response or its client's disconnect. https://developers.cloudflare.com/workers/runtime-apis/context/

@@ -1,6 +1,7 @@
 // Tested in packages/conformance/test/protocols/read-buffers.test.ts.
 import type { OnReadOpts, Socket, SocketConstructorOpts } from "node:net";
-import { builtin, isNode } from "../support/builtin.ts";
+import { isNode } from "@pipit/core/internal";
+import { builtin } from "../support/builtin.ts";
 
 /** Size of the shared read buffer: large enough to save system calls, small enough to stay in the CPU cache. */
 const sharedReadBytes = 128 * 1024;
@@ -13,7 +14,7 @@ let shared: Uint8Array | undefined;
 
 /**
  * Whether sockets may share a read buffer. Not on Windows, where the kernel takes the buffer before data arrives, and
- * not in Bun or Deno, which have their own `node:net`.
+ * not in other runtimes, which have their own `node:net`.
  */
 export function canShareReads(): boolean {
   return process.platform !== "win32" && isNode;
