@@ -16,17 +16,16 @@ export async function openStream(
   options: Omit<ConnectOptions, "handler" | "limits" | "random">,
   connecting: AbortController,
 ): Promise<ByteStream> {
-  const { clock, serverName, proxy } = options;
   let stopGrace: (() => void) | undefined;
   let abandon: (error: RpcError) => void;
   const abandoned = new Promise<never>((_, reject) => (abandon = reject));
   const timeout = new ConnectTimeout(options, (afterMs, reason) => {
     const text = `No connection to ${address} within ${afterMs} ms${reason}`;
     const error = new RpcError("unavailable", text, { handled: "no" });
-    stopGrace = clock.after(abortGraceMs, () => abandon(error));
+    stopGrace = options.clock.after(abortGraceMs, () => abandon(error));
     connecting.abort(error);
   });
-  const streamOptions = { signal: connecting.signal, clock, serverName, proxy, onLookup: timeout.onLookup };
+  const streamOptions = { ...options, signal: connecting.signal, onLookup: timeout.onLookup };
   const opening = (async () => streams.connect(address, streamOptions))();
   try {
     return await Promise.race([opening, abandoned]);

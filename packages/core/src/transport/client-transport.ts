@@ -11,6 +11,8 @@ export interface ConnectOptions extends EndOptions {
   readonly handler: ConnectionHandler;
   /** The name that the server's certificate must be for. Default: the host of the address. */
   readonly serverName?: string | undefined;
+  /** @internal See {@link ByteConnectOptions.serverNameOption}. */
+  readonly serverNameOption?: string | undefined;
   /** The client's option `proxy`. Pass it on to {@link ByteTransport.connect}. */
   readonly proxy?: ByteConnectOptions["proxy"];
   /** @internal The client's option `authority`. */

@@ -21,7 +21,7 @@ import type { ClientTls } from "../tls/tls-setup.ts";
 /** Connects to an address, with TLS if `tls` is given. @throws RpcError, or the signal's reason */
 export async function connect(
   address: string,
-  { signal, clock, serverName, proxy: proxyOption, onLookup }: ByteConnectOptions,
+  { signal, clock, serverName, serverNameOption, proxy: proxyOption, onLookup }: ByteConnectOptions,
   options: SocketOptions,
   tls: ClientTls | undefined,
 ): Promise<ByteStream> {
@@ -56,7 +56,7 @@ export async function connect(
     socket?.destroy();
     signal.throwIfAborted();
     const via = proxy === undefined ? "" : ` through the proxy ${formatAddress(proxy.host, proxy.port)}`;
-    throw connectError(address + via, error);
+    throw connectError(address + via, error, serverNameOption);
   }
 }
 
