@@ -1,7 +1,18 @@
-// Setting an option to its documented default changes nothing.
+// Setting an option to its documented default changes nothing. test/stress/options/every-default.test.ts tries every
+// option in ordinary use; these rows need a situation of their own.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type ClientOptions, createClient, createServer, dnsRegistry, service, string, unary } from "pipit";
+import {
+  type ClientOptions,
+  createClient,
+  createServer,
+  dnsRegistry,
+  RpcError,
+  service,
+  type ServiceOptions,
+  string,
+  unary,
+} from "pipit";
 import { createInstance, remoteRegistry, type WatchListener } from "pipit/registry/driver";
 import { createTransport, fakeClock, seededRandom, simulatedNetwork } from "pipit/testing";
 import { fakeResolver } from "../../../packages/registry/test/fake-resolver.ts";
@@ -24,6 +35,26 @@ const rows: readonly Row[] = [
   },
   { option: "maxInstances of dnsRegistry", documented: 1_000, other: 999, observe: dnsWarnings },
   { option: "maxInstances of a registry with a server", documented: 10_000, other: 9_999, observe: remoteWarnings },
+  {
+    option: "concurrency.maxWaitMs of a second proxy",
+    documented: 1_000,
+    other: 999,
+    observe: (maxWaitMs) =>
+      attemptsOfTwoProxies(
+        { concurrency: { max: 1, maxQueued: 0 } },
+        { concurrency: { max: 1, maxQueued: 0, maxWaitMs } },
+      ),
+  },
+  {
+    option: "retry.budget.windowMs of a second proxy",
+    documented: 10_000,
+    other: 10_001,
+    observe: (windowMs) =>
+      attemptsOfTwoProxies(
+        { retry: { budget: { ratio: 0, perSecond: 0.1 } } },
+        { retry: { budget: { ratio: 0, perSecond: 0.1, windowMs } } },
+      ),
+  },
 ];
 
 for (const { option, documented, other, observe } of rows) {
@@ -51,6 +82,26 @@ async function firstCallMs(options: Partial<ClientOptions>): Promise<number> {
   } finally {
     await clock.runUntil(Promise.all([client.close(), server.close()]));
   }
+}
+
+/** Returns how many attempts reach a failing handler, if each of two proxies of one client makes a call. */
+async function attemptsOfTwoProxies(...proxies: readonly ServiceOptions<typeof Echo>[]): Promise<number> {
+  const clock = fakeClock();
+  const network = simulatedNetwork({ clock });
+  let attempts = 0;
+  const server = createServer({ clock }).handle(Echo, {
+    say() {
+      attempts++;
+      throw new RpcError("unavailable", "Down");
+    },
+  });
+  await server.listen({ port: 1, transport: createTransport(network.host("server")) });
+  const transport = createTransport(network.host("client"));
+  const client = createClient({ target: "server:1", transport, clock, random: seededRandom(1) });
+  const calls = proxies.map((options) => client.service(Echo, { idempotency: "safe", ...options }).say("a"));
+  await clock.runUntil(Promise.allSettled(calls));
+  await clock.runUntil(Promise.all([client.close(), server.close()]));
+  return attempts;
 }
 
 function hosts(count: number): string[] {
