@@ -10,7 +10,10 @@ export interface BackoffOptions {
    * Random variation of each delay, as a fraction either way, so that clients do not reconnect in step. Default 0.2.
    */
   readonly jitter?: number | undefined;
-  /** Maximum backoff delay between connection attempts, in milliseconds, before jitter. Default 120,000. */
+  /**
+   * Maximum backoff delay, in milliseconds, before jitter. Default: depends on the use. It is 120 s between connection
+   * attempts, and 30 s in `resumeStream`.
+   */
   readonly maxMs?: number | undefined;
 }
 
