@@ -167,6 +167,8 @@ const idleKubernetes = creating((options) =>
 /** The options for which the use of their interface is unsuitable. */
 const byOption: Readonly<Record<string, Use | Sites>> = {
   "CallOptions.waitForReady": { call: at(outage, "call"), defaults: at(outage, "client.defaults") },
+  // `thriftHttp` does not have it.
+  "ThriftOptions.framed": bothEnds("thrift"),
   // The fake ZooKeeper throws at a TLS handshake.
   "ZooKeeperServerOptions.tls": creating(zookeeperRegistry),
   // Nagle's algorithm waits in real time.

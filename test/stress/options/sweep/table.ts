@@ -7,6 +7,7 @@ export interface Option {
   readonly name: string;
   /** The members of its union type, such as `boolean` and `"optional"`. Nested types are blanked. */
   readonly types: readonly string[];
+  readonly description: string;
 }
 
 /** Reads `docs/options.md`, which `test/repository/options.test.ts` keeps equal to the exported types. */
@@ -15,8 +16,13 @@ export function listOptions(): Option[] {
   const [, ...sections] = page.split("\n## ");
   return sections.flatMap((section) => {
     const owner = /\n`(\w+)`\./.exec(section)?.[1] ?? "";
-    const rows = section.matchAll(/^\| `(\w+)` \| `(.*?)` \|/gm);
-    return Array.from(rows, ([, name = "", type = ""]) => ({ owner, name, types: membersOf(type) }));
+    const rows = section.matchAll(/^\| `(\w+)` \| `(.*?)` \| (.*) \|$/gm);
+    return Array.from(rows, ([, name = "", type = "", description = ""]) => ({
+      owner,
+      name,
+      types: membersOf(type),
+      description,
+    }));
   });
 }
 
