@@ -1,5 +1,5 @@
-// Setting an option to its documented default changes nothing. test/stress/options/every-default.test.ts tries every
-// option in ordinary use; these rows need a situation of their own.
+// Setting an option to its documented default changes nothing. test/stress/options/every-default.long.test.ts tries
+// every option in ordinary use; these rows need a situation of their own.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
@@ -85,7 +85,7 @@ async function firstCallMs(options: Partial<ClientOptions>): Promise<number> {
 }
 
 /** Returns how many attempts reach a failing handler, if each of two proxies of one client makes a call. */
-async function attemptsOfTwoProxies(...proxies: readonly ServiceOptions<typeof Echo>[]): Promise<number> {
+async function attemptsOfTwoProxies(...proxies: readonly ServiceOptions<"say">[]): Promise<number> {
   const clock = fakeClock();
   const network = simulatedNetwork({ clock });
   let attempts = 0;

@@ -1,14 +1,24 @@
-// Setting an option to its default changes nothing. The defaults are read from docs/options.md.
+// Setting an option to its default changes nothing, so the source must not ask whether such an option is present.
+// Reading the source also finds a case that only a rare situation shows. every-default.long.test.ts runs the options.
 import assert from "node:assert/strict";
-import { execFile } from "node:child_process";
+import { globSync, readFileSync } from "node:fs";
+import { join } from "node:path";
 import { test } from "node:test";
-import { fileURLToPath } from "node:url";
-import { isDeepStrictEqual, promisify } from "node:util";
-import { sampleVariable } from "../../../tooling/sample.ts";
-import type { Comparison } from "./sweep/compare-defaults.ts";
+import { root } from "../../../tooling/repository.ts";
 import { listDefaults } from "./sweep/documented-defaults.ts";
+import { listOptions } from "./sweep/table.ts";
 
-const skip = process.platform !== "linux" && "the sweep's virtual time needs Linux's immediate loopback delivery";
+/** The comparisons with `undefined` that keep the rule, by reason. */
+const exceptions: Readonly<Record<string, readonly string[]>> = {
+  "It only decides whether to validate the value": ["reply-stores/src/database/options.ts: ttlMs"],
+  "It is no option, and only has the name of one": [
+    "protocol/src/session/bindings/foreign-schemas.ts: maxBytes",
+    "protocol/src/session/server-session.ts: maxBytes",
+    "registry/src/dns/dns-lookup.ts: ttlMs",
+    "registry/src/dns/dns-registry.ts: ttlMs",
+    "transport-tcp/src/sockets/listen.ts: maxStreams",
+  ],
+};
 
 test("the documented defaults are read with their units and types", () => {
   const defaults = new Map(listDefaults().map(({ option, value }) => [`${option.owner}.${option.name}`, value]));
@@ -25,21 +35,22 @@ test("the documented defaults are read with their units and types", () => {
   );
 });
 
-test("every option at its documented default acts as if it were left out", { skip }, async () => {
-  // The sweep replaces parts of Node, so it has its own process. No variable tells it of a proxy or a cluster.
-  const program = fileURLToPath(new URL("sweep/compare-defaults.ts", import.meta.url));
-  const { stdout } = await promisify(execFile)(
-    process.execPath,
-    ["--conditions=pipit-source", "--import", "tsx", program],
-    {
-      env: { [sampleVariable]: process.env[sampleVariable] },
-      maxBuffer: Infinity,
-    },
+test("no option with a number or boolean as its default is compared with undefined", () => {
+  const plain = listDefaults().filter(({ value }) => typeof value === "number" || typeof value === "boolean");
+  // A name does not tell its option, so all options of that name must have such a default.
+  // Names of one word, such as `size`, are left out: they are mostly those of other variables.
+  const names = [...Map.groupBy(listOptions(), ({ name }) => name)]
+    .filter(([name, all]) => all.length === plain.filter(({ option }) => option.name === name).length)
+    .map(([name]) => name)
+    .filter((name) => /[A-Z]/.test(name))
+    .join("|");
+  const presence = new RegExp(`\\b(${names})\\)? [!=]==? (?:undefined|null)`, "g");
+  const cwd = join(root, "packages");
+  const found = globSync("*/src/**/*.ts", { cwd, exclude: ["**/*.test.ts"] }).flatMap((file) =>
+    Array.from(
+      readFileSync(join(cwd, file), "utf8").matchAll(presence),
+      ([, name]) => `${file.replaceAll("\\", "/")}: ${name}`,
+    ),
   );
-  const comparisons = stdout
-    .trimEnd()
-    .split("\n")
-    .map((line) => JSON.parse(line) as Comparison);
-  const differing = comparisons.filter(({ set, unset }) => !isDeepStrictEqual(set, unset));
-  assert.deepEqual(differing, []);
+  assert.deepEqual([...new Set(found)].sort(), Object.values(exceptions).flat().sort());
 });

@@ -1,6 +1,5 @@
 // Runs each use of an option with its documented default and without the option, and prints one line of JSON for each.
 import { isDeepStrictEqual } from "node:util";
-import { sampleOf } from "../../../../tooling/sample.ts";
 import { listDefaults } from "./documented-defaults.ts";
 import { type Outcome, prepareProcess, runTrial } from "./run-trial.ts";
 import { isSetByUse, usesOf } from "./sites.ts";
@@ -24,8 +23,8 @@ function comparable(outcome: Outcome): Outcome {
 }
 
 prepareProcess();
-for (const [turn, { option, value }] of listDefaults().entries()) {
-  for (const [site, use] of sampleOf(Object.entries(usesOf(option)), turn)) {
+for (const { option, value } of listDefaults()) {
+  for (const [site, use] of Object.entries(usesOf(option))) {
     const compare = async (idleTurns: number): Promise<Comparison> => ({
       name: `${option.owner}.${option.name} = ${JSON.stringify(value)} ${site}`,
       set: comparable(await runTrial(use, option, value, idleTurns)),
