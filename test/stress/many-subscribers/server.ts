@@ -1,6 +1,5 @@
 // Serves `Feed` over WebSockets. Its arguments are a port, and the manual's code that creates the server.
 // After a graceful shutdown, it prints its peak resident memory in KiB.
-import { readFileSync } from "node:fs";
 import { compileFunction } from "node:vm";
 import {
   type Channel,
@@ -13,6 +12,7 @@ import {
   shutdownOnSignals,
 } from "pipit";
 import { http } from "pipit/http";
+import { peakResidentBytes } from "../../../tooling/peak-memory.ts";
 import { Feed, patientLimits, textOf } from "./contract.ts";
 
 const [port, code = ""] = process.argv.slice(2);
@@ -64,10 +64,7 @@ server.handle(Feed, {
 });
 
 await server.listen({ host: "127.0.0.1", port: Number(port), transport: http({ webSocket: true }) });
-shutdownOnSignals(server, {
-  // Not `resourceUsage().maxRSS`, which starts at the size of the parent process.
-  onClosed: () => console.log(/VmHWM:\s*(\d+)/.exec(readFileSync("/proc/self/status", "utf8"))?.[1]),
-});
+shutdownOnSignals(server, { onClosed: () => console.log(peakResidentBytes() / 1024) });
 // Ends with the test's process, however that ends.
 process.stdin
   .on("end", () => process.exit(1))

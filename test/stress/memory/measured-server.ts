@@ -16,8 +16,8 @@ export const memories = {
   "a heap of 128 MB": { flags: ["--max-old-space-size=128"] },
   "a heap of 512 MB": { flags: ["--max-old-space-size=512"] },
   "a heap of 4 GB": { flags: ["--max-old-space-size=4096"] },
-  // The heap that Node 20 to 24 choose in such a container.
-  "a container of 512 MB": { flags: ["--max-old-space-size=256", "--max-semi-space-size=1"], containerBytes: 2 ** 29 },
+  // The heap that Node chooses in such a container.
+  "a container of 512 MB": { flags: ["--max-old-space-size=256", "--max-semi-space-size=4"], containerBytes: 2 ** 29 },
 } as const satisfies Record<string, Memory>;
 
 /** A server's process. */

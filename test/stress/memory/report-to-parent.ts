@@ -1,5 +1,6 @@
 /** The server's side of measured-server.ts. Importing it puts the process into its pretended container. */
 import { defaultMaxRequestValues } from "@pipit/core/internal";
+import { peakResidentBytes } from "../../../tooling/peak-memory.ts";
 
 const containerBytes = Number(process.env["CONTAINER_BYTES"]);
 if (Number.isFinite(containerBytes)) process.constrainedMemory = () => containerBytes;
@@ -16,9 +17,9 @@ export interface Report {
 /** Sends a report now, and one for each message of the parent. */
 export function reportToParent(port: number): void {
   function send(): void {
-    const { userCPUTime, systemCPUTime, maxRSS } = process.resourceUsage();
+    const { userCPUTime, systemCPUTime } = process.resourceUsage();
     const cpuSeconds = (userCPUTime + systemCPUTime) / 1e6;
-    process.send?.({ port, maxRequestValues: defaultMaxRequestValues(), cpuSeconds, peakBytes: maxRSS * 1024 });
+    process.send?.({ port, maxRequestValues: defaultMaxRequestValues(), cpuSeconds, peakBytes: peakResidentBytes() });
   }
   process.on("message", send).on("disconnect", () => process.exit());
   send();

@@ -7,6 +7,7 @@ import { createServer as createHost } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createServer } from "pipit";
 import { httpHandler } from "pipit/http";
+import { peakResidentBytes } from "../../../../tooling/peak-memory.ts";
 import { containerBytes, containerProtocols, Feeds, Files, longTimeouts, type Order } from "./container-contract.ts";
 import type { Protocol } from "./contract.ts";
 
@@ -66,5 +67,5 @@ if (isMounted) await once(createHost(hostOptions, httpHandler(server).node).list
 else await server.listen({ path, transport: transport() });
 
 process.send?.("listening");
-process.on("message", () => process.send?.({ ...counts, peakBytes: process.resourceUsage().maxRSS * 1024 }));
+process.on("message", () => process.send?.({ ...counts, peakBytes: peakResidentBytes() }));
 process.on("disconnect", () => process.exit());

@@ -56,9 +56,9 @@ export const loads = {
 async function startServer(t: TestContext, protocol: string, { cacheMib = 0, reservedMib }: Load) {
   const path = socketPath();
   const child = fork(program.path, [protocol, path, String(cacheMib), String(reservedMib !== undefined)], {
-    // The heap that Node 20 to 24 choose in such a container. Without the second flag, the machine's memory sizes the
+    // The heap that Node chooses in such a container. Without the second flag, the machine's memory sizes the
     // young generation, at up to 192 MiB.
-    execArgv: ["--max-old-space-size=256", "--max-semi-space-size=1"],
+    execArgv: ["--max-old-space-size=256", "--max-semi-space-size=4"],
     env: { ...process.env, PIPIT_TEST_CERTIFICATES: certificates },
   });
   t.after(() => child.kill("SIGKILL"));
