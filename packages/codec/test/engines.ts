@@ -8,7 +8,8 @@ import { mayCompile } from "../src/support/may-compile.ts";
 /** Returns a copy of the codec that is compiled before its first message, where allowed. */
 export function compiledAtOnce<C extends HasDef>(codec: C): C {
   const plan = planOf(codec["~def"]);
-  return plan.foreign || !mayCompile() ? interpreted(codec) : withCompiledCode(codec["~def"], plan, compile(plan));
+  const code = plan.foreign || !mayCompile() ? undefined : compile(plan);
+  return code === undefined ? interpreted(codec) : withCompiledCode(codec["~def"], plan, code);
 }
 
 /** What is needed to run a codec under either engine. */

@@ -27,7 +27,7 @@ const codecs: Record<string, Pick<Codec<typeof row>, "encode" | "decode">> = {
 for (const [name, codec] of Object.entries(codecs))
   test(`${name}: a decoded row of 172 fields is no hash table, which would exceed its charge ninefold`, () => {
     const bytes = codec.encode(row);
-    // The first rows are interpreted, and the later ones come from generated code.
+    // After so many, a narrower row would come from generated code.
     const rows = Array.from({ length: 3000 }, () => codec.decode(bytes));
     assert.deepEqual(Object.entries(rows.at(-1) as object), Object.entries(row));
     assert.equal(rows.filter((each) => !isCompact(each)).length, 0);

@@ -1,6 +1,8 @@
 /** Assembles a schema's generated statements into one program and compiles it. generator.ts lists the variables. */
 import { Generator } from "./generator.ts";
-import type { Plan } from "./plan.ts";
+import type { Node } from "./node.ts";
+import { nodesOf, type Plan } from "./plan.ts";
+import { maxMembersPerFunction } from "../support/function-size.ts";
 import { viewOf } from "../bytes/reader.ts";
 import { programOf } from "../support/source.ts";
 import { minFreeValues, freeValuesPerByte } from "./state.ts";
@@ -29,13 +31,13 @@ export type Factory = (externals: readonly unknown[]) => Compiled;
 /** Generates the source of a schema's encoder and decoder, as a function body that returns a {@link Compiled}. */
 export function generate({ node, hasText }: Plan, { isSaved = false }: { readonly isSaved?: boolean } = {}): Program {
   const externals = new Map<unknown, string>();
-  const encoder = new Generator(true, externals, isSaved);
+  const encoder = new Generator(node, true, externals, isSaved);
   const writeStatements = encoder.capture(() => {
     encoder.reserved = encoder.maxBytes(node) + Math.ceil(node.headBits / 8);
     encoder.reserve(0);
     encoder.encodeWithHead(node, "v");
   });
-  const decoder = new Generator(false, externals, isSaved);
+  const decoder = new Generator(node, false, externals, isSaved);
   const readStatements = decoder.capture(() => decoder.line(`const v=${decoder.decodeWithHead(node)};`));
   const encode = encoderSource(encoder, writeStatements, hasText);
   const decode = decoderSource(decoder, readStatements, hasText);
@@ -160,8 +162,13 @@ return{encode,decode};
 `;
 }
 
-/** Generates and evaluates the code of a plan. Needs `new Function`. */
-export function compile(plan: Plan): Compiled {
+/** Generates and evaluates the code of a plan. Needs `new Function`. Returns `undefined` if it must stay interpreted. */
+export function compile(plan: Plan): Compiled | undefined {
+  if ([...nodesOf(plan.node)].some(isTooWide)) return undefined;
   const { source, externals } = generate(plan);
   return (new Function("x", source) as Factory)(externals);
+}
+
+function isTooWide({ kind, children }: Node): boolean {
+  return (kind === "struct" || kind === "tuple") && children.length > maxMembersPerFunction;
 }

@@ -46,11 +46,10 @@
 import { chargeMemory } from "../bytes/decoded-size.ts";
 import { genStructDecode, genStructEncode } from "./generator-members.ts";
 import type { Node } from "./node.ts";
+import { nodesOf } from "./plan.ts";
+import { maxMembersPerFunction } from "../support/function-size.ts";
 import { Source } from "../support/source.ts";
 import { maxDepth, writeVarint } from "./state.ts";
-
-/** The number of uses in a schema from which a type is compiled to its own function instead of being inlined. */
-const functionUses = 2;
 
 /** Builds the source of an encoder or a decoder. Strings such as `v` and `head` are expressions in that source. */
 export class Generator extends Source {
@@ -64,6 +63,8 @@ export class Generator extends Source {
   readonly genStructEncode: typeof genStructEncode = genStructEncode;
   readonly genStructDecode: typeof genStructDecode = genStructDecode;
   readonly #isEncoder: boolean;
+  /** The number of uses in the schema from which a container is compiled to its own function instead of being inlined. */
+  readonly #functionUses: number;
   readonly #functionNames = new Map<Node, string>();
   /** The variable of the generated encoder that collects the message's Latin-1 strings. */
   textName: "t" | "S.t" = "t";
@@ -74,11 +75,13 @@ export class Generator extends Source {
    */
   readonly isSaved: boolean;
 
-  constructor(isEncoder: boolean, externals: Map<unknown, string>, isSaved: boolean) {
+  constructor(root: Node, isEncoder: boolean, externals: Map<unknown, string>, isSaved: boolean) {
     super();
     this.isSaved = isSaved;
     this.externals = externals;
     this.#isEncoder = isEncoder;
+    const memberCount = [...nodesOf(root)].reduce((sum, { children }) => sum + children.length, 0);
+    this.#functionUses = memberCount > maxMembersPerFunction && !isSaved ? 1 : 2;
   }
 
   /** Returns the source of a call of a string's method. code-units.ts explains the longer form. */
@@ -107,9 +110,9 @@ export class Generator extends Source {
     if (inner !== "") this.line(`${header}{\n${inner}}`);
   }
 
-  /** Whether a type is compiled to its own function: if it is recursive, or is a container used in several places. */
-  #isFunction({ recursive, uses = 0, children, kind }: Node): boolean {
-    return recursive === true || (uses >= functionUses && children.length > 0 && kind !== "nullable");
+  /** Whether a type is compiled to its own function: if it is recursive, or is a container that is used often enough. */
+  #isFunction({ recursive, uses = 1, children, kind }: Node): boolean {
+    return recursive === true || (uses >= this.#functionUses && children.length > 0 && kind !== "nullable");
   }
 
   /** Returns the output bytes that generated code reserves for a value. 0 if it calls a function that reserves them. */

@@ -54,6 +54,13 @@ export function planOf(root: Declaration): Plan {
   return { node, hasText, foreign };
 }
 
+/** Returns each type of a schema once. */
+export function nodesOf(root: Node): ReadonlySet<Node> {
+  const nodes = new Set([root]);
+  for (const { children } of nodes) for (const child of children) nodes.add(child);
+  return nodes;
+}
+
 /** Wraps `encode` and `decode` of a recursive type so that they track nesting depth and enforce the depth limit. */
 export function limitDepth(node: Node): void {
   const { encode, decode } = node;

@@ -8,7 +8,7 @@ import { isSmallIndex } from "../support/own-properties.ts";
 import { maxExtensibleFields, needsRowCheck } from "../support/wide-rows.ts";
 import type { Compiled, Factory } from "./compile.ts";
 import type { Node } from "./node.ts";
-import type { Plan } from "./plan.ts";
+import { nodesOf, type Plan } from "./plan.ts";
 import { decimalCheckOf } from "./saved-decimals.ts";
 
 /** The machine words that saved code decodes of a request with costly keys: 1,600 map entries, or 1,000 structs. */
@@ -16,8 +16,7 @@ const maxWordsWithCostlyKeys = 8192;
 
 /** Creates the encoder and decoder of a saved module. */
 export function loadSavedCode(plan: Plan, create: Factory, externals: readonly unknown[]): Compiled {
-  const nodes = new Set([plan.node]);
-  for (const { children } of nodes) for (const child of children) nodes.add(child);
+  const nodes = nodesOf(plan.node);
   const code = withRequestLimits(nodes, create, externals);
   const hasValidDecimals = decimalCheckOf(plan.node, nodes);
   if (hasValidDecimals === undefined) return code;

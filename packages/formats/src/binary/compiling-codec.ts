@@ -17,8 +17,9 @@ export interface MessageEngine<I extends { readonly pos: number }> {
   input(bytes: Uint8Array, start: number, end: number, views: boolean): I;
   /** Reads a whole message, using the interpreter. */
   read(from: I): unknown;
-  compileEncoder(): CompiledEncoder;
-  compileDecoder(): CompiledDecoder;
+  /** Both return `undefined` for a type that must stay interpreted. */
+  compileEncoder(): CompiledEncoder | undefined;
+  compileDecoder(): CompiledDecoder | undefined;
 }
 
 /**
@@ -28,8 +29,8 @@ export interface MessageEngine<I extends { readonly pos: number }> {
 export class CompilingCodec<I extends { readonly pos: number }> {
   readonly #engine: MessageEngine<I>;
   /** One counter for each direction. Absent if the type is never compiled. */
-  readonly #encodes: CompileCounter | undefined;
-  readonly #decodes: CompileCounter | undefined;
+  #encodes: CompileCounter | undefined;
+  #decodes: CompileCounter | undefined;
   readonly #mustCompile: boolean;
   readonly #slabs = new Slabs();
   #encode: CompiledEncoder | undefined;
@@ -111,9 +112,11 @@ export class CompilingCodec<I extends { readonly pos: number }> {
   }
 
   /** Compiling fails with a nearly full stack, and is then retried later. */
-  #tryCompile<Code>(compile: (engine: MessageEngine<I>) => Code): Code | undefined {
+  #tryCompile<Code>(compile: (engine: MessageEngine<I>) => Code | undefined): Code | undefined {
     try {
-      return mayCompile() ? compile(this.#engine) : undefined;
+      const code = mayCompile() ? compile(this.#engine) : undefined;
+      if (code === undefined) this.#encodes = this.#decodes = undefined;
+      return code;
     } catch (error) {
       if (this.#mustCompile) throw error;
       return undefined;

@@ -8,10 +8,11 @@ import {
   defineOwn,
   entryWords,
   type EnumChoices,
+  type FieldStore,
+  genStores,
   grownArrayWords,
   heavyWords,
-  literalStart,
-  maxExtensibleFields,
+  maxMembersPerFunction,
   needsRowCheck,
   objectWords,
   propertyWords,
@@ -73,6 +74,7 @@ const maxTableSize = 256;
 export class DecoderSource extends Source {
   /** Whether any field has a default. Defaults run user code, so the generated decoder must guard against re-entry. */
   #usesDefaults = false;
+  #isTooWide = false;
 
   /** Returns a source statement that counts `words` machine words against the decoded message's memory limit. */
   chargeMemory(words: string | number): string {
@@ -123,6 +125,7 @@ export class DecoderSource extends Source {
   /** Emits the code that builds a decoded message from its field variables (`f0`, `f1` …). Returns its expression. */
   assemble(form: MessageForm, members: readonly MemberBase[]): string {
     this.#usesDefaults ||= members.some(({ makeDefault }) => makeDefault !== undefined);
+    this.#isTooWide ||= members.length > maxMembersPerFunction;
     if (form === "value") return members.length === 0 ? "undefined" : "f0";
     const optionalWords = members.map((member, i) => (mayBeLeftOut(member) ? `+(f${i}===undefined?0:1)` : "")).join("");
     this.line(
@@ -131,7 +134,7 @@ export class DecoderSource extends Source {
     if (form === "tuple") return `[${members.map((_, i) => `f${i}`).join()}]`;
     const key = (name: string): string => (isPlainName(name) ? name : `[${this.external(name)}]`);
     const literal = (list: readonly MemberBase[]): string =>
-      `{${literalStart(this, list)}${list.map(({ name }, i) => `${key(name)}:f${i}`).join()}}`;
+      `{${list.map(({ name }, i) => `${key(name)}:f${i}`).join()}}`;
     const checked = (row: string, mayVary: boolean): string =>
       needsRowCheck(members, mayVary) ? `${this.external(checkRow)}(${row})` : row;
     const whole = checked(literal(members), false);
@@ -141,30 +144,28 @@ export class DecoderSource extends Source {
     // Use a single literal if all members are present: V8 stores properties that are added later out of object.
     const all = members.flatMap((member, i) => (mayBeLeftOut(member) ? [`f${i}!==undefined`] : [])).join("&&");
     this.line(`let ${o};if(${all})${o}=${whole};else{${o}=${literal(members.slice(0, first))};`);
-    members.slice(first).forEach((member, k) => {
-      const f = `f${first + k}`;
+    const stores = members.map((member, i): FieldStore => {
       const { name } = member;
-      const set = isPlainName(name)
-        ? `${o}.${name}=${f};`
-        : `${this.external(defineOwn)}(${o},${this.external(name)},${f});`;
-      this.line(mayBeLeftOut(member) ? `if(${f}!==undefined)${set}` : set);
+      const statement = (object: string, value: string): string =>
+        isPlainName(name)
+          ? `${object}.${name}=${value};`
+          : `${this.external(defineOwn)}(${object},${this.external(name)},${value});`;
+      return { condition: mayBeLeftOut(member) ? `f${i}!==undefined` : "", value: `f${i}`, statement };
     });
+    genStores(this, o, stores.slice(first));
     this.line(`${o}=${checked(o, true)};}`);
     return o;
   }
 
-  /** Keeps a wide message compact. `message` is an expression that adds `$unknown` to it, and returns it. */
-  extended(members: readonly MemberBase[], message: string): string {
-    return members.length > maxExtensibleFields ? `${this.external(checkRow)}(${message})` : message;
-  }
-
   /**
-   * Compiles the generated source to a function that decodes one message.
+   * Compiles the generated source to a function that decodes one message. Returns `undefined` if one of its types has
+   * more members than {@link maxMembersPerFunction}.
    *
    * @param helpers the source of the wire format's helper functions
    * @param body statements that read the message between the positions `p` and `end` into the variable `v`
    */
-  compile(helpers: string, body: string): CompiledDecoder {
+  compile(helpers: string, body: string): CompiledDecoder | undefined {
+    if (this.#isTooWide) return undefined;
     const { functions } = this;
     const [usesBudget, usesView] = ["Q-=", "V.get"].map((use) => functions.some((text) => text.includes(use)));
     const [view, budget] = [viewOf, budgetFor].map((value) => this.external(value));

@@ -6,6 +6,7 @@ import {
   mapPairs,
   maxDepth,
   recordPairs,
+  maxMembersPerFunction,
   runProgram,
   Source,
   tablesOf,
@@ -48,6 +49,7 @@ export class EncoderSource extends Source {
   /** The output bytes that the function being generated reserves on entry, for its fixed-size fields. */
   reserved = 0;
   readonly #names = new Map<object, string>();
+  #isTooWide = false;
 
   /** Returns the name of the generated function that encodes a message type. `emit` builds its body on first use. */
   functionFor(plan: object, reserved: number, emit: () => void): string {
@@ -75,6 +77,7 @@ export class EncoderSource extends Source {
     isStrict = false,
     typeName?: string,
   ): readonly string[] {
+    this.#isTooWide ||= members.length > maxMembersPerFunction;
     if (form === "value") return ["v"];
     if (form === "tuple") {
       this.line(`if(!Array.isArray(v)||v.length!==${members.length})bad();`);
@@ -132,12 +135,14 @@ export class EncoderSource extends Source {
   }
 
   /**
-   * Compiles the generated source to a function that encodes one message.
+   * Compiles the generated source to a function that encodes one message. Returns `undefined` if one of its types has
+   * more members than {@link maxMembersPerFunction}.
    *
    * @param helpers the source of the wire format's helper functions
    * @param write an expression that writes the message `v` at the position `p`, and evaluates to the end position
    */
-  compile(helpers: string, write: string): CompiledEncoder {
+  compile(helpers: string, write: string): CompiledEncoder | undefined {
+    if (this.#isTooWide) return undefined;
     return runProgram(
       this,
       `var w,B,V,L,busy=0;

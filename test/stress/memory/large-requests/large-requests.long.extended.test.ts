@@ -44,7 +44,9 @@ async function measure(t: TestContext, server: MeasuredServer, send: Send, count
   }
   const [full, tenth] = costs.slice(-2) as [Cost, Cost];
   const times = costs.map(({ seconds, refusal }) => `${seconds.toFixed(2)}${refusal ? " (refused)" : ""}`);
-  t.diagnostic(`${t.name}: CPU seconds ${times.join(", ")}; ratio ${(full.seconds / tenth.seconds).toFixed(1)}`);
+  const ratio = (full.seconds / tenth.seconds).toFixed(1);
+  const peakMiB = Math.round((await server.report()).peakBytes / 2 ** 20);
+  t.diagnostic(`${t.name}: CPU seconds ${times.join(", ")}; ratio ${ratio}; peak ${peakMiB} MiB`);
   return costs;
 }
 
@@ -61,13 +63,17 @@ function canCarry(name: string, { idl }: Protocol, shape: Shape, schema: Schema)
   return (idl === undefined || shape[idl] !== undefined) && shape.protocols?.test(name) !== false;
 }
 
-async function checkShape(t: TestContext, shapeName: string, schema: Schema, protocolName: string): Promise<void> {
+async function checkShape(
+  t: TestContext,
+  [shapeName, schema, protocolName]: [shape: string, schema: Schema, protocol: string],
+  memory?: Memory,
+): Promise<void> {
   const shape = shapes[shapeName] as Shape;
   const protocol = protocols[protocolName] as Protocol;
   const row = shape.sent ?? shape;
   const isTyped = protocol.idl !== undefined || (schema !== "Zod" && schema !== "no schema");
   const request = isTyped ? tableOf(row.codec) : any;
-  const server = await startServer(t, [shapeName, schema, protocolName]);
+  const server = await startServer(t, [shapeName, schema, protocolName], memory);
   const call = async (rows: unknown[]): Promise<string | undefined> => {
     const target = `127.0.0.1:${server.port}`;
     // The server cannot answer a ping while it decodes.
@@ -96,7 +102,20 @@ for (const [shapeName, shape] of Object.entries(shapes))
   for (const schema of shape.schemas)
     for (const [name, protocol] of Object.entries(protocols))
       if (canCarry(name, protocol, shape, schema))
-        test(`${shapeName}, ${schema}, ${name}`, (t) => checkShape(t, shapeName, schema, name));
+        test(`${shapeName}, ${schema}, ${name}`, (t) => checkShape(t, [shapeName, schema, name]));
+
+const container = memories["a container of 512 MB"];
+/** The shapes whose generated code takes V8's optimizer the most memory. It is beside the heap, so only a container limits it. */
+const costlyToOptimize = [
+  "wide rows that each have other fields",
+  "nested rows that each have other fields",
+  "complete wide rows",
+];
+
+for (const shapeName of costlyToOptimize)
+  for (const [name, protocol] of Object.entries(protocols))
+    if (canCarry(name, protocol, shapes[shapeName] as Shape, "Pipit"))
+      test(`in a container: ${shapeName}, ${name}`, (t) => checkShape(t, [shapeName, "Pipit", name], container));
 
 /** Searches for the largest request that the limit on the decoded size admits, and then sends a stream of those. */
 async function checkNearLimit(t: TestContext, shapeName: string, memory: Memory): Promise<void> {

@@ -90,6 +90,14 @@ function randomRows(names: readonly string[]): Shape["rows"] {
   };
 }
 
+/** Rows that have one of `rows` in each of their {@link parts}. */
+function nestedRows(rows: Shape["rows"]): Shape["rows"] {
+  return (count) => {
+    const inner = rows(count * parts.length);
+    return times(count, (i) => Object.fromEntries(parts.map((part, k) => [part, inner[i * parts.length + k]])));
+  };
+}
+
 const mapOf = (keys: readonly unknown[]): Map<unknown, boolean> => new Map(keys.map((key) => [key, true]));
 /** Building a colliding collection is as slow here as on the server, so large requests repeat one of this size. */
 const maxColliding = 5000;
@@ -106,6 +114,7 @@ function collections(create: (size: number) => unknown): Pick<Shape, "rows" | "i
 const longStrings = (count: number): string[] => times(count, (i) => String(i).padStart(16_400, "x"));
 
 const [wide, sparse, few, required] = [namesOf(172), namesOf(60), namesOf(20), namesOf(100, "r")];
+const parts = namesOf(12, "p");
 /** A client with this type sends the shortest empty rows. */
 const narrow = flags(["f0"]);
 const messageOf = (fields: Record<string, unknown>): unknown => message(fields as never, { name: "test.Row" });
@@ -186,6 +195,12 @@ export const shapes: Readonly<Record<string, Shape>> = {
     zod: z.object(objectOf(sparse, z.boolean().optional())),
     schemas: [...everyCodec, "Zod", "no schema"],
     rows: randomRows(sparse),
+  },
+  "nested rows that each have other fields": {
+    codec: rowOf(Object.fromEntries(parts.map((part) => [part, struct(objectOf(few, optional(bool)) as never)]))),
+    schemas: ["Pipit"],
+    rows: nestedRows(randomRows(few)),
+    protocols: /native/,
   },
   "rows with a few optional fields before many zeros": {
     ...flags(few, required),

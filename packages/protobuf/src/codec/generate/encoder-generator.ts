@@ -36,7 +36,7 @@ import { defaultedFieldsOf } from "../wire/declared-defaults.ts";
 import { insertLength } from "../wire/output.ts";
 
 /** Generates and compiles the JavaScript function that encodes the Protobuf message type that `plan` describes. */
-export function compileEncoder(plan: ValuePlan): CompiledEncoder {
+export function compileEncoder(plan: ValuePlan): CompiledEncoder | undefined {
   const generator = new EncoderGenerator();
   const { source } = generator;
   const body = source.capture(() => generator.messageFields(plan, "v", "1"));

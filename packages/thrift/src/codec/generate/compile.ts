@@ -10,7 +10,7 @@ import { EncoderGenerator } from "./encoder-generator.ts";
 const dialects = { binary: binaryDialect, compact: compactDialect } as const;
 
 /** Generates and compiles the JavaScript function that encodes a Thrift struct in the given protocol. */
-export function compileEncoder({ name }: Protocol, plan: StructPlan): CompiledEncoder {
+export function compileEncoder({ name }: Protocol, plan: StructPlan): CompiledEncoder | undefined {
   const dialect = dialects[name];
   const generator = new EncoderGenerator(dialect);
   const write = generator.functionOf(plan);
@@ -18,7 +18,7 @@ export function compileEncoder({ name }: Protocol, plan: StructPlan): CompiledEn
 }
 
 /** Generates and compiles the JavaScript function that decodes a Thrift struct in the given protocol. */
-export function compileDecoder(protocol: Protocol, plan: StructPlan): CompiledDecoder {
+export function compileDecoder(protocol: Protocol, plan: StructPlan): CompiledDecoder | undefined {
   const isCompact = protocol.name === "compact";
   const skip = (bytes: Uint8Array, start: number, end: number, type: number): number => {
     const from = protocol.input(bytes, start, end);

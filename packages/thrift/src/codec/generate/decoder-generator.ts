@@ -204,7 +204,7 @@ export class DecoderGenerator {
       if (!mayBeLeftOut(member)) source.line(`if(f${i}===undefined)${source.setAbsent(member, `f${i}`)}`);
     });
     const value = source.assemble(form, members);
-    return keepsUnknown ? `x===undefined?${value}:${source.extended(members, `x.addTo(${value})`)}` : value;
+    return keepsUnknown ? `x===undefined?${value}:x.addTo(${value})` : value;
   }
 }
 

@@ -1,0 +1,34 @@
+/** Encodes and decodes rows of many strings until V8 has optimized the code, and prints how far the process grew, in MiB. */
+import assert from "node:assert/strict";
+import { array, type Codec, string, struct } from "pipit";
+import { parseProto, protobuf } from "pipit/protobuf";
+import { parseThrift, thriftCodec } from "pipit/thrift";
+import { peakResidentBytes } from "../../../../tooling/peak-memory.ts";
+
+const [format, partCount, fieldCount] = process.argv.slice(2) as [string, string, string];
+const namesOf = (count: string): string[] => Array.from({ length: Number(count) }, (_, i) => `f${i}`);
+const [parts, fields] = [namesOf(partCount), namesOf(fieldCount)];
+const objectOf = <T>(names: string[], create: () => T) => Object.fromEntries(names.map((name) => [name, create()]));
+
+const Table = struct({ rows: array(struct(objectOf(parts, () => struct(objectOf(fields, () => string))))) });
+const protoOf = (type: string, names: string[]): string =>
+  names.map((name, i) => `${type} ${name} = ${i + 1};`).join(" ");
+const thriftOf = (type: string, names: string[]): string =>
+  names.map((name, i) => `${i + 1}: required ${type} ${name}`).join(", ");
+const proto = `syntax = "proto3"; message Part { ${protoOf("string", fields)} } message Row { ${protoOf("Part", parts)} }
+  message Table { repeated Row rows = 1; }`;
+const thrift = `struct Part { ${thriftOf("string", fields)} } struct Row { ${thriftOf("Part", parts)} }
+  struct Table { 1: required list<Row> rows }`;
+const codecs: Record<string, () => Pick<Codec<typeof table>, "encode" | "decode">> = {
+  native: () => Table,
+  Protobuf: () => protobuf(Table, parseProto(proto), "Table"),
+  Thrift: () => thriftCodec(Table, parseThrift(thrift), "Table"),
+};
+
+const table = { rows: Array.from({ length: 50 }, () => objectOf(parts, () => objectOf(fields, () => "text"))) };
+const codec = codecs[format]?.();
+assert.ok(codec);
+const before = peakResidentBytes();
+for (let i = 0; i < 200; i++) codec.decode(codec.encode(table));
+assert.deepEqual(codec.decode(codec.encode(table)), table);
+console.log((peakResidentBytes() - before) / 2 ** 20);
