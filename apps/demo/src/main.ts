@@ -17,7 +17,8 @@ const usage = `Usage: npm run demo -- [options]
                  or date,sample,value or sample,x1,x2,x3, or with one column
   --value NAMES  its column with the readings, or several that make a subgroup: left,middle,right
                  (without a header, the columns are A, B, C)
-  --subgroup X   the column that groups its readings, or the subgroup size (1: individual values)
+  --subgroup X   the column that groups its readings, or the subgroup size (1: individual values),
+                 or "columns" if each column is a subgroup
   --characteristic NAME, --station NAME, --time NAME
                  its columns for these, if they have other headings; date and time apart: --time day,clock
                  (--characteristic none: all rows measure the same)
@@ -139,6 +140,8 @@ function readOptions(): Options | string {
       },
     });
     if (values.help === true) return usage;
+    const byColumn = values.subgroup === "columns";
+    const subgroup = byColumn ? undefined : values.subgroup;
     return {
       port: wholeNumber("--port", values.port ?? "0", 0, 65_535),
       headless: values.headless ?? false,
@@ -147,9 +150,10 @@ function readOptions(): Options | string {
       csv: values.csv === undefined ? undefined : inputFile(values.csv),
       format: {
         value: values.value,
-        subgroup: /^[-\d.]+$/.test(values.subgroup ?? "")
-          ? wholeNumber("--subgroup", values.subgroup ?? "", 1, maxSubgroup)
-          : values.subgroup,
+        subgroup: /^[-\d.]+$/.test(subgroup ?? "")
+          ? wholeNumber("--subgroup", subgroup ?? "", 1, maxSubgroup)
+          : subgroup,
+        byColumn,
         characteristic: values.characteristic,
         station: values.station,
         time: values.time,

@@ -30,16 +30,16 @@ writeFileSync(join(folder, "m.csv"), ["timestamp,station,characteristic,sample,v
 writeFileSync(join(folder, "plan.json"), JSON.stringify({ length: limits, [worst]: limits }));
 const { stdout } = await runDemo(folder);
 
-function runDemo(out: string): Promise<{ stdout: string }> {
+function runDemo(out: string, csv = "m.csv", ...options: string[]): Promise<{ stdout: string }> {
   const main = fileURLToPath(new URL("../src/main.ts", import.meta.url));
-  const args = ["--csv", join(folder, "m.csv"), "--plan", join(folder, "plan.json"), "--out", out];
+  const args = ["--csv", join(folder, csv), "--plan", join(folder, "plan.json"), "--out", out, ...options];
   return promisify(execFile)(process.execPath, [...process.execArgv, main, ...args]);
 }
 
-async function openReport(t: TestContext, width: number): Promise<Page> {
+async function openReport(t: TestContext, width: number, out = folder): Promise<Page> {
   const { page } = await openPage(t, "about:blank", { width, scheme: "dark", ready: "html" });
   page.setDefaultTimeout(0);
-  await page.goto(pathToFileURL(join(folder, "report.html")).href);
+  await page.goto(pathToFileURL(join(out, "report.html")).href);
   return page;
 }
 
@@ -116,6 +116,22 @@ for (const [format, widthMm, heightMm] of [
     assert.deepEqual(names, [`X̄ chart of ${worst}`, `R chart of ${worst}`, `Histogram of ${worst}`]);
   });
 }
+
+test("the terminal and the top of the report say how a table was read", { skip: noBrowser }, async (t) => {
+  writeFileSync(join(folder, "parts.csv"), "No.,Part 1,Part 2\n1,10.01,10.05\n2,10.02,10.06\n3,10.01,10.07");
+  const out = join(folder, "parts");
+  for (const [options, expected] of [
+    [[], /row by row.*"Part 1" to "Part 2".*with --subgroup columns.*3 subgroups of 2, one per row/s],
+    [["--subgroup", "columns"], /"Part 1" to "Part 2" is read as one subgroup.*2 subgroups of 3, one per column/s],
+  ] as const) {
+    assert.match((await runDemo(out, "parts.csv", ...options)).stdout, expected);
+    const page = await openReport(t, 680, out);
+    for (const media of ["screen", "print"] as const) {
+      await page.emulateMedia({ media });
+      assert.match(await page.locator(".overview + aside:visible").allInnerTexts().then(String), expected);
+    }
+  }
+});
 
 test("the terminal does not count readings that were not judged", () => {
   assert.match(stdout, /^colour +1500 +not judged +300 /m);

@@ -1,5 +1,6 @@
 import { maxSubgroup } from "../statistics/constants.ts";
 import { quote } from "../unusable-file.ts";
+import { letterOf } from "./cells.ts";
 import type { Header } from "./columns.ts";
 
 /** The label of a subgroup's first reading. */
@@ -18,9 +19,12 @@ export function transposedNames({ cells, names }: Header, firstLabel: string): s
 
 /** The refusal of a table that seems transposed. It continues a sentence that begins with the file or the characteristic. */
 export function transposedMessage(evidence: string, columnCount: number): string {
-  const otherwise = columnCount > maxSubgroup ? "" : `. If each row already is one, add --subgroup ${columnCount}`;
-  return (
-    `seems to have a subgroup in each column, since ${evidence}. Transpose it, so that each row is a subgroup ` +
-    `(in Excel: Paste Special, Transpose)${otherwise}`
-  );
+  const otherwise = columnCount > maxSubgroup ? "" : `. If each row is one, add --subgroup ${columnCount}`;
+  return `seems to have a subgroup in each column, since ${evidence}. If so, add --subgroup columns${otherwise}`;
+}
+
+/** A distinct label for each column of readings: the headings, or the letters if a heading is missing or repeats. */
+export function columnLabels({ cells, names }: Header): string[] {
+  const headings = cells.value.map((index) => names[index] ?? "");
+  return headings.includes("") || new Set(headings).size < headings.length ? cells.value.map(letterOf) : headings;
 }

@@ -68,7 +68,7 @@ test("the columns, the grouping and any reordering are stated", () => {
   const { summary, columns, arrangement } = chart("Sample,Piece,Width / 2,1,7 / 2,2,8 / 1,1,5 / 1,2,6");
   assert.equal(summary, "width by 2: 5 6 7 8");
   assert.equal(columns, 'Columns, read from line 2: "Width" (readings); "Sample" (label); "Piece" (ignored)');
-  assert.equal(arrangement, '"Width": subgroups of 2, by "Sample"; rows were reordered by sample number');
+  assert.equal(arrangement, '"Width": 2 subgroups of 2, by "Sample"; rows were reordered by sample number');
   assert.equal(chart("sample,x1,x2 / 2,7,8 / 1,5,6 / signed,,").summary, summary);
   assert.match(chart("date,x1,x2 / 2026-03-03,7,8 / 2026-03-02,5,6").arrangement, /reordered by time$/);
 });
@@ -183,7 +183,7 @@ test("a table with a subgroup in each column is refused, unless --subgroup confi
     "Lot 1,Lot 2,Lot 3 / 1,2,3 / 4,5,6 / 7,8,9",
     "Sample 1,Sample 2,Sample 3 / 1,2,3 / 4,5,6",
   ]) {
-    assert.throws(() => chart(table), /a subgroup in each column.*Transpose it.*--subgroup 3$/);
+    assert.throws(() => chart(table), /a subgroup in each column.*--subgroup columns.*--subgroup 3$/);
     assert.match(chart(table, { subgroup: 3 }).summary, /by 3: 1 2 3 4 5 6/);
   }
   const numbers = Array.from({ length: 12 }, (_, index) => index + 1);
@@ -250,9 +250,52 @@ test("an unread column of codes is refused, but not piece numbers, statistics, d
   }
 });
 
-test("an unread column whose labels do not repeat gets a warning, since they may be serial numbers", () => {
-  const { warnings } = parseMeasurements("Test,value\nLead,1.5\nZinc,7.5\nIron,1.6", "m.csv");
-  assert.match(warnings.join(), /charted together. Ignored columns: "Test"/);
+test("labels that do not repeat may be analytes, so their column is named whatever its heading is", () => {
+  const assumed = (header: string, format?: FileFormat): string =>
+    parseMeasurements(`${header}\nLead,1.5\nZinc,7.5\nIron,1.6`, "m.csv", format).assumptions.join();
+  for (const heading of ["Test", "Sample", "Lot", "Remark", "Station"]) {
+    const named = new RegExp(`as one characteristic. If the column "${heading}" .* wrong: .*--characteristic$`);
+    assert.match(assumed(`${heading},value`), named);
+    assert.match(assumed(`${heading},width`, { planned: ["width"] }), named);
+    assert.equal(assumed(`${heading},value`, { characteristic: heading }), "");
+  }
+  assert.match(assumed("Test,value", { characteristic: "none" }), /as one characteristic$/);
+});
+
+test("every table that is read by rows says so, and names the option for columns", () => {
+  for (const [table, format] of [
+    ["No.,Part 1,Part 2 / 1,1,2 / 2,3,4 / 3,5,6"],
+    ["date,x1,x2 / 2026-03-02,5,6 / 2026-03-03,7,8"],
+    ["Left,Right / 1,2 / 3,4", { value: ["Left,Right"] }],
+    ["Lot 1,Lot 2 / 1,2 / 3,4", { subgroup: 2 }],
+    ["x1,x2 / 1,2 / 3,4", { subgroup: 1 }],
+  ] as const) {
+    const [direction = ""] = parseMeasurements(table.replaceAll(" / ", "\n"), "m.csv", format).assumptions;
+    assert.match(direction, /row by row, across the 2 columns from ".+" to ".+"\. .* wrong: .*--subgroup columns$/);
+  }
+});
+
+test("--subgroup columns makes a subgroup of each column", () => {
+  for (const [table, format] of [
+    ["No.,Part 1,Part 2 / 1,1,4 / 2,2,5 / 3,3,6"],
+    ["Lot 1;Lot 2 / 1,0;4,0 / 2,0;5,0 / 3,0;6,0"],
+    ["Drawing 4711 / Subgroup,1,2 / x1,1,4 / x2,2,5 / x3,3,6 / Mean,2,5"],
+    ["date,time,x1,x2 / 2026-03-03,8:00,1,4 / 2026-03-02,8:00,2,5 / 2026-03-01,8:00,3,6"],
+    ["Part 1,Part 2 / ,4 / 1,5 / 2,6 / 3,"],
+    ["Early,Early / 1,4 / 2,5 / 3,6", { value: ["A,B"] }],
+  ] as const) {
+    const { summary, arrangement } = chart(table, { ...format, byColumn: true });
+    assert.match(summary, / by 3: 1 2 3 4 5 6$/, table);
+    assert.match(arrangement, /: 2 subgroups of 3, one per column;/);
+  }
+});
+
+test("--subgroup columns reports a short column, and refuses a single or overlong one", () => {
+  const { summary, leftOut } = chart("Lot 1,Lot 2,Lot 3 / 1,3,5 / 2,,6", { byColumn: true });
+  assert.equal(summary, "width by 2: 1 2 5 6");
+  assert.match(leftOut[0]?.reason ?? "", /^subgroup "Lot 2" .* has 1 reading instead of 2/);
+  assert.throws(() => chart("width / 1 / 2", { byColumn: true }), /needs several columns/);
+  assert.throws(() => chart(`x1,x2${" / 1.5,2.5".repeat(26)}`, { byColumn: true }), /26 readings in a column/);
 });
 
 test("without a plan, readings that were taken together are subgroups, and evenly spaced ones are not", () => {

@@ -39,7 +39,7 @@ export async function runFile(options: FileOptions): Promise<void> {
   const plan = readControlPlan(planPath);
   const file = readMeasurements({ path: csvPath, format: { ...format, planned: [...plan.keys()] } });
   const { rows, bad, badCount } = file;
-  const notes = [file.columns, ...file.warnings];
+  const notes = [file.columns, ...file.assumptions, ...file.warnings];
   const measurements = countOf(rows.length, "measurement");
   const badRows = countOf(badCount, "bad row");
   for (const note of notes) console.log(note);
@@ -48,6 +48,7 @@ export async function runFile(options: FileOptions): Promise<void> {
 
   const planned = planForFile(plan, file, csvPath).map((chart) => (isSamplePlan ? noteSampleLimits(chart) : chart));
   for (const note of planned.flatMap((chart) => [chart.arrangement, ...chart.notes])) console.log(note);
+  for (const { arrangement } of planned) notes.push(arrangement);
   for (const note of planNotes(plan, planned, isSamplePlan ?? false)) {
     console.log(note);
     notes.push(note);

@@ -13,6 +13,9 @@ dt { color: var(--soft); font-size: .85rem; }
 dd { margin: 0; }
 pre { margin: 0; font: inherit; white-space: pre-wrap; }
 figure { margin: 0; }
+aside { margin: 1rem 0; padding-left: .75rem; border-left: 3px solid var(--values); }
+aside h2 { margin: 0; border: 0; font-size: 1rem; }
+aside p { margin: .35rem 0; }
 
 table { border-collapse: collapse; width: 100%; font-variant-numeric: tabular-nums; }
 tr { border-bottom: 1px solid var(--line); }
