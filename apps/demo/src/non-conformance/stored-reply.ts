@@ -3,7 +3,15 @@ import { bytes, optional, Code, enumeration, type ReplyClaim, string, struct, un
 /** The stored reply of a `once` call. */
 export type StoredReply = Extract<ReplyClaim, { readonly type: "replied" }>["reply"];
 
-/** Its form in the database. */
+/** A stored reply as the database has it. */
+export interface ReplyRow {
+  readonly body: Uint8Array;
+  readonly fingerprint: string | null;
+  /** An error's details, as JSON. */
+  readonly details: string | null;
+}
+
+/** The column `body`. Earlier releases read and write it too, so it cannot get new fields. */
 const StoredReplyCodec = union({
   reply: bytes,
   error: struct({
@@ -14,13 +22,19 @@ const StoredReplyCodec = union({
   }),
 });
 
-export function encodeReply(reply: StoredReply): Uint8Array {
-  return StoredReplyCodec.encode(
-    reply.type === "reply" ? { type: "reply", value: reply.bytes } : { type: "error", value: reply },
-  );
+export function encodeReply(reply: StoredReply): ReplyRow {
+  return {
+    body: StoredReplyCodec.encode(
+      reply.type === "reply" ? { type: "reply", value: reply.bytes } : { type: "error", value: reply },
+    ),
+    fingerprint: reply.fingerprint ?? null,
+    details: reply.type === "error" && reply.details !== undefined ? JSON.stringify(reply.details) : null,
+  };
 }
 
-export function decodeReply(body: Uint8Array): StoredReply {
+export function decodeReply({ body, fingerprint, details }: ReplyRow): StoredReply {
   const kept = StoredReplyCodec.decode(body);
-  return kept.type === "reply" ? { type: "reply", bytes: kept.value } : { type: "error", ...kept.value };
+  const common = fingerprint === null ? {} : { fingerprint };
+  if (kept.type === "reply") return { type: "reply", bytes: kept.value, ...common };
+  return { type: "error", ...kept.value, ...common, ...(details === null ? {} : { details: JSON.parse(details) }) };
 }
