@@ -1,10 +1,14 @@
 // Tested in test/integration/server/strict-setup.test.ts.
 import { checkOptions, describeValue } from "@pipit/core/internal";
-
-const ruleNames = ["authentication", "tls", "listed-services", "schemas", "once-key"] as const;
+import { rules } from "./rules.ts";
 
 /** The name of a safety rule that the server option `strict` can waive. */
-export type RuleName = (typeof ruleNames)[number];
+export type RuleName = keyof typeof rules | "once-key";
+
+/** Returns the names of the rules of the setup, and of the one rule for calls. */
+function ruleNames(): RuleName[] {
+  return [...(Object.keys(rules) as RuleName[]), "once-key"];
+}
 
 /** What to do instead of waiving a rule that always applies. */
 const replacements: ReadonlyMap<unknown, string> = new Map([
@@ -41,10 +45,10 @@ export function waivedRules(strict: unknown = true): ReadonlySet<RuleName> {
   const steps = wrong.flatMap((name) =>
     replacements.has(name) ? `- ${String(name)} always applies. ${replacements.get(name)}` : [],
   );
-  const title = `Option strict.except: expected an array with some of ${ruleNames.join(", ")}, got ${got}`;
+  const title = `Option strict.except: expected an array with some of ${ruleNames().join(", ")}, got ${got}`;
   throw new TypeError([title, ...steps].join("\n"));
 }
 
 function isRuleName(name: unknown): name is RuleName {
-  return ruleNames.includes(name as RuleName);
+  return ruleNames().includes(name as RuleName);
 }
