@@ -16,7 +16,7 @@ test("every option that takes a function has a row", () => {
     { name: "${option}", context: …, result: …, setup: (hook) => … }
   \`setup\` passes \`hook.fn()\` as the option, as the row "ServerOptions.onError" does.
 - Otherwise, add it to ${folder}/user-functions-outside-calls.ts.
-- If the option's type holds no function, add that type to \`data\` in ${folder}/function-options.ts instead.`,
+- If Pipit itself implements the option's functions, add its type to \`ours\` in ${folder}/function-options.ts instead.`,
   );
   assert.ok(missing.length === 0, advice.join("\n\n"));
 });
