@@ -18,7 +18,6 @@ import {
   propertyWords,
   runProgram,
   setEntry,
-  Source,
   tablesOf,
   toUuid,
   viewOf,
@@ -26,6 +25,7 @@ import {
 import { budgetFor } from "./budget.ts";
 import { type ListContainer, toContainer } from "../lists/containers.ts";
 import { absentValue, isPlainName, mayBeLeftOut, type MemberBase, type MessageForm } from "./members.ts";
+import { MessageSource } from "./message-source.ts";
 import { textReader } from "./text-and-varints.ts";
 
 /**
@@ -71,10 +71,9 @@ const maxTableSize = 256;
  * is its successor, and goes back to the `switch` otherwise. Single reads are not bounds-checked: an overrun leaves `p`
  * past the end, which is checked once per message. Lengths and counts are checked immediately.
  */
-export class DecoderSource extends Source {
+export class DecoderSource extends MessageSource {
   /** Whether any field has a default. Defaults run user code, so the generated decoder must guard against re-entry. */
   #usesDefaults = false;
-  #isTooWide = false;
 
   /** Returns a source statement that counts `words` machine words against the decoded message's memory limit. */
   chargeMemory(words: string | number): string {
@@ -125,7 +124,7 @@ export class DecoderSource extends Source {
   /** Emits the code that builds a decoded message from its field variables (`f0`, `f1` …). Returns its expression. */
   assemble(form: MessageForm, members: readonly MemberBase[]): string {
     this.#usesDefaults ||= members.some(({ makeDefault }) => makeDefault !== undefined);
-    this.#isTooWide ||= members.length > maxMembersPerFunction;
+    this.isTooLong ||= members.length > maxMembersPerFunction;
     if (form === "value") return members.length === 0 ? "undefined" : "f0";
     const optionalWords = members.map((member, i) => (mayBeLeftOut(member) ? `+(f${i}===undefined?0:1)` : "")).join("");
     this.line(
@@ -159,13 +158,13 @@ export class DecoderSource extends Source {
 
   /**
    * Compiles the generated source to a function that decodes one message. Returns `undefined` if one of its types has
-   * more members than {@link maxMembersPerFunction}.
+   * more members than {@link maxMembersPerFunction}, or too much code.
    *
    * @param helpers the source of the wire format's helper functions
    * @param body statements that read the message between the positions `p` and `end` into the variable `v`
    */
   compile(helpers: string, body: string): CompiledDecoder | undefined {
-    if (this.#isTooWide) return undefined;
+    if (this.isTooLong) return undefined;
     const { functions } = this;
     const [usesBudget, usesView] = ["Q-=", "V.get"].map((use) => functions.some((text) => text.includes(use)));
     const [view, budget] = [viewOf, budgetFor].map((value) => this.external(value));

@@ -8,7 +8,6 @@ import {
   recordPairs,
   maxMembersPerFunction,
   runProgram,
-  Source,
   tablesOf,
   toUuid,
 } from "@pipit/codec/internal";
@@ -21,6 +20,7 @@ import {
   type MemberBase,
   type MessageForm,
 } from "./members.ts";
+import { MessageSource } from "./message-source.ts";
 
 /** Writes a message at `writer.pos`, which advances only on success. Throws a dummy value on any error. */
 export type CompiledEncoder = (writer: Writer, value: unknown) => void;
@@ -45,11 +45,10 @@ const maxCompared = 8;
  * Each function reserves the maximum size of its fixed-size fields on entry. Strings, lists and nested messages reserve
  * their own size, and then renew that reservation.
  */
-export class EncoderSource extends Source {
+export class EncoderSource extends MessageSource {
   /** The output bytes that the function being generated reserves on entry, for its fixed-size fields. */
   reserved = 0;
   readonly #names = new Map<object, string>();
-  #isTooWide = false;
 
   /** Returns the name of the generated function that encodes a message type. `emit` builds its body on first use. */
   functionFor(plan: object, reserved: number, emit: () => void): string {
@@ -77,7 +76,7 @@ export class EncoderSource extends Source {
     isStrict = false,
     typeName?: string,
   ): readonly string[] {
-    this.#isTooWide ||= members.length > maxMembersPerFunction;
+    this.isTooLong ||= members.length > maxMembersPerFunction;
     if (form === "value") return ["v"];
     if (form === "tuple") {
       this.line(`if(!Array.isArray(v)||v.length!==${members.length})bad();`);
@@ -136,13 +135,13 @@ export class EncoderSource extends Source {
 
   /**
    * Compiles the generated source to a function that encodes one message. Returns `undefined` if one of its types has
-   * more members than {@link maxMembersPerFunction}.
+   * more members than {@link maxMembersPerFunction}, or too much code.
    *
    * @param helpers the source of the wire format's helper functions
    * @param write an expression that writes the message `v` at the position `p`, and evaluates to the end position
    */
   compile(helpers: string, write: string): CompiledEncoder | undefined {
-    if (this.#isTooWide) return undefined;
+    if (this.isTooLong) return undefined;
     return runProgram(
       this,
       `var w,B,V,L,busy=0;

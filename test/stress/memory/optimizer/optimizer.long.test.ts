@@ -12,7 +12,12 @@ after(() => program[Symbol.asyncDispose]());
 const flags = ["--single-threaded", "--max-old-space-size=48", "--max-semi-space-size=4"];
 const maxGrowthMiB = 200;
 
-const rows = { "127 strings": [1, 127], "500 strings": [1, 500], "30 structs of 20 strings": [30, 20] };
+const rows = {
+  "127 strings": [1, 127, "string"],
+  "500 strings": [1, 500, "string"],
+  "30 structs of 20 strings": [30, 20, "string"],
+  "127 maps": [1, 127, "map"],
+};
 
 for (const format of ["native", "Protobuf", "Thrift"])
   for (const [name, sizes] of Object.entries(rows))

@@ -1,23 +1,34 @@
-/** Encodes and decodes rows of many strings until V8 has optimized the code, and prints how far the process grew, in MiB. */
+/** Encodes and decodes rows of many fields until V8 has optimized the code, and prints how far the process grew, in MiB. */
 import assert from "node:assert/strict";
-import { array, type Codec, string, struct } from "pipit";
+import { array, type Codec, record, string, struct } from "pipit";
 import { parseProto, protobuf } from "pipit/protobuf";
 import { parseThrift, thriftCodec } from "pipit/thrift";
 import { peakResidentBytes } from "../../../../tooling/peak-memory.ts";
 
-const [format, partCount, fieldCount] = process.argv.slice(2) as [string, string, string];
+const fieldTypes = {
+  string: { codec: string, proto: "string", thrift: "string", value: "text" },
+  map: { codec: record(string), proto: "map<string, string>", thrift: "map<string, string>", value: { key: "text" } },
+};
+
+const [format, partCount, fieldCount, type] = process.argv.slice(2) as [
+  string,
+  string,
+  string,
+  keyof typeof fieldTypes,
+];
+const field = fieldTypes[type];
 const namesOf = (count: string): string[] => Array.from({ length: Number(count) }, (_, i) => `f${i}`);
 const [parts, fields] = [namesOf(partCount), namesOf(fieldCount)];
 const objectOf = <T>(names: string[], create: () => T) => Object.fromEntries(names.map((name) => [name, create()]));
 
-const Table = struct({ rows: array(struct(objectOf(parts, () => struct(objectOf(fields, () => string))))) });
+const Table = struct({ rows: array(struct(objectOf(parts, () => struct(objectOf(fields, () => field.codec))))) });
 const protoOf = (type: string, names: string[]): string =>
   names.map((name, i) => `${type} ${name} = ${i + 1};`).join(" ");
 const thriftOf = (type: string, names: string[]): string =>
   names.map((name, i) => `${i + 1}: required ${type} ${name}`).join(", ");
-const proto = `syntax = "proto3"; message Part { ${protoOf("string", fields)} } message Row { ${protoOf("Part", parts)} }
+const proto = `syntax = "proto3"; message Part { ${protoOf(field.proto, fields)} } message Row { ${protoOf("Part", parts)} }
   message Table { repeated Row rows = 1; }`;
-const thrift = `struct Part { ${thriftOf("string", fields)} } struct Row { ${thriftOf("Part", parts)} }
+const thrift = `struct Part { ${thriftOf(field.thrift, fields)} } struct Row { ${thriftOf("Part", parts)} }
   struct Table { 1: required list<Row> rows }`;
 const codecs: Record<string, () => Pick<Codec<typeof table>, "encode" | "decode">> = {
   native: () => Table,
@@ -25,7 +36,7 @@ const codecs: Record<string, () => Pick<Codec<typeof table>, "encode" | "decode"
   Thrift: () => thriftCodec(Table, parseThrift(thrift), "Table"),
 };
 
-const table = { rows: Array.from({ length: 50 }, () => objectOf(parts, () => objectOf(fields, () => "text"))) };
+const table = { rows: Array.from({ length: 50 }, () => objectOf(parts, () => objectOf(fields, () => field.value))) };
 const codec = codecs[format]?.();
 assert.ok(codec);
 const before = peakResidentBytes();

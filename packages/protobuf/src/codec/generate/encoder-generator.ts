@@ -33,6 +33,7 @@ import { createNodes } from "../nodes/create-nodes.ts";
 import { StructNode } from "../nodes/messages.ts";
 import { tagOf, Wire, wireTypeOf } from "../wire/wire-type.ts";
 import { defaultedFieldsOf } from "../wire/declared-defaults.ts";
+import { codeWeightOf } from "./code-weight.ts";
 import { insertLength } from "../wire/output.ts";
 
 /** Generates and compiles the JavaScript function that encodes the Protobuf message type that `plan` describes. */
@@ -70,6 +71,7 @@ class EncoderGenerator {
   #members(plan: MessagePlan): void {
     const { form, members, isStrict, acceptsDate } = plan;
     const { source } = this;
+    source.weighFunction(members.map(codeWeightOf));
     if (acceptsDate) source.line(`v=${source.external(toTimestamp)}(v);`);
     const values = [...source.bindMembers(form, members, isStrict)];
     for (const { i, isUnset } of defaultedFieldsOf(plan))

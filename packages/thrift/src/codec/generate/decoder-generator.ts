@@ -6,6 +6,7 @@ import { minBytes, WireType, wireTypeOf } from "../../protocol/wire-type.ts";
 import { fromHalves, isPlain } from "../values/integers.ts";
 import { costOf, inOrder, scalarWords, tableCost } from "../values/members.ts";
 import { unknownCase, UnknownFields } from "../values/unknown-fields.ts";
+import { codeWeightsOf } from "./code-weight.ts";
 import { type Dialect, isShort } from "./dialect.ts";
 
 /** Skips the value of type `type` at `start`. Returns its end. */
@@ -37,6 +38,7 @@ export class DecoderGenerator {
     const { source } = this;
     const name = source.newName();
     this.#names.set(plan, name);
+    source.weighFunction(codeWeightsOf(plan));
     const cost = costOf(plan);
     let result = "";
     const body = source.capture(() => {

@@ -5,6 +5,7 @@ import type { ListPlan, MapPlan, MemberPlan, ScalarPlan, StructPlan, ValuePlan }
 import { WireType, wireTypeOf } from "../../protocol/wire-type.ts";
 import { isPlain, toWireInteger } from "../values/integers.ts";
 import { inOrder } from "../values/members.ts";
+import { codeWeightsOf } from "./code-weight.ts";
 import { type Dialect, isShort } from "./dialect.ts";
 
 /** The bytes to reserve for one encoded field with its header. Strings, containers and structs reserve more. */
@@ -22,6 +23,7 @@ export class EncoderGenerator {
   /** Generates the function that encodes a struct type, once per type, and returns the function's name. */
   functionOf(plan: StructPlan): string {
     return this.source.functionFor(plan, (plan.members.length + 1) * maxFieldBytes, () => {
+      this.source.weighFunction(codeWeightsOf(plan));
       if (plan.form === "union") this.#cases(plan);
       else this.#members(plan);
       this.source.line("B[p++]=0;");
