@@ -2,7 +2,10 @@ import { host } from "./own-network.ts"; // before everything else
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
+import { appendBytes } from "@pipit/codec/internal";
 import { dubbo, type DubboOptions } from "@pipit/dubbo";
+import { createGrpcTransport, type Formats } from "@pipit/grpc/internal";
+import { tcpStreams } from "@pipit/transport-tcp";
 import { createClient, createServer, int, memoryReplyStore, RpcError, service, string, struct, unary } from "pipit";
 import { until } from "../../../tooling/until.ts";
 import { type DubboVersion, JavaPeer } from "./java-peer.ts";
@@ -38,6 +41,32 @@ const overloads = { purge: ["long"], buy: ["java.lang.String"], split: ["java.la
 const schemes = { dubbo: "dubbo", triple: "tri" } as const;
 const javaPorts = { dubbo: 20880, triple: 50051 } as const;
 type Protocol = keyof typeof schemes;
+
+/** The transport of `grpc()`, for Java methods that take a short string. A reply is the text of Triple's wrapper. */
+function plainGrpc(): ReturnType<typeof createGrpcTransport> {
+  const field = (number: number, value: string): string => String.fromCharCode(number * 8 + 2, value.length) + value;
+  const format: ReturnType<Formats["of"]>["request"] = {
+    encodeTo(writer, value) {
+      const text = value as string;
+      const hessian = String.fromCharCode(0x30, text.length) + text;
+      appendBytes(writer, Buffer.from(field(1, "hessian4") + field(2, hessian) + field(3, "java.lang.String")));
+    },
+    decodeFrom(reader) {
+      const text = Buffer.from(reader.bytes.subarray(reader.pos, reader.end)).toString();
+      reader.pos = reader.end;
+      return text;
+    },
+  };
+  return createGrpcTransport(tcpStreams(), {
+    of: (method) => ({
+      path: `/${method.service}/${method.name}`,
+      request: format,
+      response: format,
+      errors: new Map(),
+    }),
+    find: () => undefined,
+  });
+}
 
 /** Starts a bank, whose handlers record their runs. */
 async function startBank(protocol: Protocol, options: { readonly needsKeys?: boolean } = {}) {
@@ -169,6 +198,19 @@ export function callsSuite(version: DubboVersion, protocols: readonly Protocol[]
           assert.match(await client.service(Store).pay(strict.url), /^threw .*idempotency key/);
           assert.deepEqual(strict.runs, []);
         });
+
+        if (protocol === "triple") {
+          test(`Java's nested calls over ${nested} do not share the key of a gRPC client`, async () => {
+            await using client = createClient({
+              target: `${host}:${javaPorts.triple}`,
+              transport: plainGrpc(),
+              defaults: { timeoutMs: 60_000 },
+            });
+            await using bank = await startBank(nested, { needsKeys: false });
+            assert.match(await client.service(Store).pay(bank.url), /charge 1, charge 2/);
+            assert.match(await client.service(Store).payWithKeys(bank.url), /charge 3;charge 4;charge 3;/);
+          });
+        }
 
         test(`Java's nested calls of the same method over ${nested} do not share the key either`, async () => {
           let runs = 0;

@@ -20,10 +20,10 @@ export const PipitHeader = {
    * server that finds another method here knows that the call fields were not meant for it.
    */
   method: "pipit-method",
-  /** Header in which a Dubbo client repeats its idempotency key, to tell a copied key from one that Java has set. */
+  /** Header in which a Dubbo or gRPC client repeats its idempotency key, to tell a copy from a key that Java has set. */
   originalKey: "pipit-original-key",
   /**
-   * Header in which a Dubbo client repeats the name of a Java application that its metadata passes on. Java names its
+   * Header in which a client repeats the name of a Java application that its metadata passes on. Java names its
    * own in every call, so with any other name, the call fields are a copy, even if Java calls the same method.
    */
   originalApplication: "pipit-original-application",

@@ -39,3 +39,12 @@ test("the call fields are a copy if Java has named its application, also for the
   assert.equal(keyOf({ "remote.application": "shop", "pipit-original-application": "front" }), undefined);
   assert.equal(keyOf({ "remote.application": "shop", "pipit-original-application": "shop" }), "k");
 });
+
+test("the key of a grpc() client, which names no method, is a copy if Java has named its application", () => {
+  const keyOf = (more: Record<string, string>): string | undefined =>
+    readRequestAttachments(attachments({ "pipit-key": "k", "remote.application": "shop", ...more }), charge)
+      .idempotencyKey;
+  assert.equal(keyOf({ "pipit-original-key": "k" }), undefined);
+  assert.equal(keyOf({ "pipit-original-key": "caller's" }), "k");
+  assert.equal(keyOf({}), "k");
+});

@@ -35,7 +35,10 @@ export interface Formats {
   of(method: Method): MethodFormat;
   /** Returns the format for one call, if it depends on the endpoint. Must return the same object while it is valid. */
   ofCall?(call: OutgoingCall): MethodFormat | undefined;
-  /** Returns the protocol's own request headers for a call with metadata, a key or a tag, as names and values. */
+  /**
+   * Returns the protocol's own request headers for a call with metadata, a key or a tag, as names and values. They
+   * replace gRPC's `originalKeyFields`.
+   */
   callFields?(call: OutgoingCall): readonly string[];
   /** Finds the method for a request path, if any. @throws RpcError `failed_precondition` on a contract mismatch */
   find(path: string, lookup: Lookup, services?: ListServices): FoundMethod | undefined;
