@@ -1,7 +1,12 @@
 // A `grpc()` client's idempotency key, after a Java service or a proxy has passed the request's headers on.
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { connect, createServer as createHttp2Server, type IncomingHttpHeaders } from "node:http2";
+import {
+  connect,
+  createServer as createHttp2Server,
+  type IncomingHttpHeaders,
+  type ServerHttp2Stream,
+} from "node:http2";
 import type { AddressInfo } from "node:net";
 import { test } from "node:test";
 import { createClient, createServer, memoryReplyStore, service, string, struct, unary } from "pipit";
@@ -22,7 +27,7 @@ const fromJava = { "tri-consumer-appname": "store" };
 /** The request headers that a `grpc()` client sends. */
 async function headersOf(method: "pay" | "read", metadata: Record<string, string> = {}): Promise<IncomingHttpHeaders> {
   let seen: IncomingHttpHeaders = {};
-  await using server = createHttp2Server().on("stream", (stream, headers) => {
+  await using server = createHttp2Server().on("stream", (stream: ServerHttp2Stream, headers) => {
     seen = headers;
     stream.respond({ "content-type": "application/grpc", "grpc-status": "5" }, { endStream: true });
   });

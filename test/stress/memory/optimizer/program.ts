@@ -1,6 +1,6 @@
 /** Encodes and decodes rows of many fields until V8 has optimized the code, and prints how far the process grew, in MiB. */
 import assert from "node:assert/strict";
-import { array, type Codec, record, string, struct } from "pipit";
+import { array, record, string, struct } from "pipit";
 import { parseProto, protobuf } from "pipit/protobuf";
 import { parseThrift, thriftCodec } from "pipit/thrift";
 import { peakResidentBytes } from "../../../../tooling/peak-memory.ts";
@@ -19,7 +19,8 @@ const [format, partCount, fieldCount, type] = process.argv.slice(2) as [
 const field = fieldTypes[type];
 const namesOf = (count: string): string[] => Array.from({ length: Number(count) }, (_, i) => `f${i}`);
 const [parts, fields] = [namesOf(partCount), namesOf(fieldCount)];
-const objectOf = <T>(names: string[], create: () => T) => Object.fromEntries(names.map((name) => [name, create()]));
+const objectOf = <T>(names: string[], create: () => T): Record<string, T> =>
+  Object.fromEntries(names.map((name) => [name, create()]));
 
 const Table = struct({ rows: array(struct(objectOf(parts, () => struct(objectOf(fields, () => field.codec))))) });
 const protoOf = (type: string, names: string[]): string =>
@@ -30,7 +31,7 @@ const proto = `syntax = "proto3"; message Part { ${protoOf(field.proto, fields)}
   message Table { repeated Row rows = 1; }`;
 const thrift = `struct Part { ${thriftOf(field.thrift, fields)} } struct Row { ${thriftOf("Part", parts)} }
   struct Table { 1: required list<Row> rows }`;
-const codecs: Record<string, () => Pick<Codec<typeof table>, "encode" | "decode">> = {
+const codecs: Record<string, () => { encode(value: typeof table): Uint8Array; decode(bytes: Uint8Array): unknown }> = {
   native: () => Table,
   Protobuf: () => protobuf(Table, parseProto(proto), "Table"),
   Thrift: () => thriftCodec(Table, parseThrift(thrift), "Table"),
