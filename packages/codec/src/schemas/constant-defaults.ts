@@ -4,7 +4,7 @@ import { Writer } from "../bytes/writer.ts";
 import { withPlan } from "../engine/codec.ts";
 import { interpretEncode } from "../engine/interpreter.ts";
 import type { Field } from "../engine/members.ts";
-import { planOf } from "../engine/plan.ts";
+import { nodesOf, planOf } from "../engine/plan.ts";
 import { typeGraphOf } from "../engine/schema.ts";
 import type { CodecOf, Types } from "../engine/types.ts";
 import type { StructNode } from "../kinds/struct.ts";
@@ -17,9 +17,7 @@ export function writingConstantDefaults(codec: CodecOf<Types>): Pick<CodecOf<Typ
   if (constants.size === 0) return codec;
 
   const plan = planOf(codec["~def"]);
-  const nodes = new Set([plan.node]);
-  for (const node of nodes) {
-    for (const child of node.children) nodes.add(child);
+  for (const node of nodesOf(plan.node)) {
     for (const field of (node as Partial<StructNode>).fields ?? [])
       field.writesDefault = constants.has(field.makeDefault) && isDefaultInType(field);
   }
