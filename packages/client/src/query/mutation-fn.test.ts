@@ -76,17 +76,34 @@ test("a wrapper's own key precedes the automatic one, which it may pass to any m
 });
 
 test("the automatic key passes through wrappers, defaults and interceptors", async () => {
-  const { client, clock, transport } = scriptedClient({ defaults: { metadata: { tenant: "a" } } });
+  const defaults = { metadata: { tenant: "a" } };
+  const { client, clock, transport, failAttempts } = scriptedClient({ defaults, retries: false });
   const shop = client.use((request, next) => next(request)).service(Shop);
   const buy = (item: string, options?: CallOptions) => shop.buy(item, { timeoutMs: 1000, ...options });
   const context = { client: {} };
-  const replies = [shop, { buy }].map((each) => attempt(createQueries(Shop, each).buy.mutationOptions(), context));
-  await clock.advance(1);
-  const [first, second] = transport.last.calls.map(({ idempotencyKey }) => idempotencyKey);
-  assert.match(String(first), /^[0-9a-f]{32}$/);
-  assert.equal(second, first);
-  for (const _ of replies) transport.last.answer("paid");
-  await Promise.all(replies);
+  const keys: unknown[] = [];
+  for (const each of [shop, { buy }]) {
+    const failed = assert.rejects(attempt(createQueries(Shop, each).buy.mutationOptions(), context));
+    await clock.advance(1);
+    keys.push(transport.last.calls.at(-1)?.idempotencyKey);
+    failAttempts();
+    await failed;
+  }
+  assert.match(String(keys[0]), /^[0-9a-f]{32}$/);
+  assert.equal(keys[1], keys[0]);
+});
+
+test("a wrapper that gives one context to two writes is refused, unless it has its own keys", async () => {
+  const bought: unknown[] = [];
+  const { buy } = createQueries(Shop, { buy: async (item: string) => String(bought.push(item)) });
+  const context = { client: {} };
+  const first = attempt(buy.mutationOptions(), context);
+  await assert.rejects(attempt(buy.mutationOptions(), context), /passed its context to a second call/);
+  await first;
+  await assert.rejects(attempt(buy.mutationOptions(), context), /passed its context to a second call/);
+  assert.deepEqual(bought, ["tea"]);
+  await attempt(buy.mutationOptions({ idempotencyKey: () => "cart-2" }), context);
+  assert.deepEqual(bought, ["tea", "tea"]);
 });
 
 test("a method that is not once gets no key", async () => {

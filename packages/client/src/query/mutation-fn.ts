@@ -3,8 +3,16 @@ import { automaticKey, describeValue, getOrInsert, plainOptions, syncResult, toH
 
 type Call = (request: unknown, options?: object) => Promise<unknown>;
 
+/** The calls of one `once` method within one mutation. */
+interface Attempts {
+  /** Never replaced: no error proves that an earlier attempt has not run. */
+  readonly key: string;
+  /** Whether the last call is under way or has succeeded, so that a further one may be another write. */
+  isTaken: boolean;
+}
+
 /** By mutation context and method. Not per `mutationFn`, since each render replaces the function of a running mutation. */
-const automaticKeys = new WeakMap<object, Map<Method, string>>();
+const mutations = new WeakMap<object, Map<Method, Attempts>>();
 
 /** Returns the function of a mutation. For a `once` method, all attempts of a mutation send the same key. */
 export function mutationFn(
@@ -16,15 +24,28 @@ export function mutationFn(
     const copy = plainOptions(options ?? {});
     const own: unknown = copy.idempotencyKey;
     if (typeof own === "function") return call(request, { ...copy, idempotencyKey: checkedKey(own(request)) });
-    const isAutomatic = method.idempotency === "once" && isMutationContext(context);
-    return call(request, isAutomatic ? { ...copy, [automaticKey]: keyOf(context, method) } : options);
+    if (own !== undefined || method.idempotency !== "once" || !isMutationContext(context))
+      return call(request, options);
+    const attempts = attemptsOf(context, method);
+    if (attempts.isTaken) {
+      throw new TypeError(
+        "A wrapper of mutationFn has passed its context to a second call, which could be a retry or another write. " +
+          "Give mutationOptions an idempotencyKey that differs for each write",
+      );
+    }
+    attempts.isTaken = true;
+    try {
+      return await call(request, { ...copy, [automaticKey]: attempts.key });
+    } catch (error) {
+      attempts.isTaken = false;
+      throw error;
+    }
   };
 }
 
-/** The key is never replaced: no error proves that an earlier attempt has not run. */
-function keyOf(context: object, method: Method): string {
-  const keys = getOrInsert(automaticKeys, context, () => new Map<Method, string>());
-  return getOrInsert(keys, method, () => toHex(systemRandom.bytes(16)));
+function attemptsOf(context: object, method: Method): Attempts {
+  const byMethod = getOrInsert(mutations, context, () => new Map<Method, Attempts>());
+  return getOrInsert(byMethod, method, () => ({ key: toHex(systemRandom.bytes(16)), isTaken: false }));
 }
 
 /** Since 5.89, TanStack Query passes the same context object to all attempts of a mutation. */
