@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { isFilledDefault, withFilledDefaults } from "@pipit/codec/internal";
 import { type RpcError, service, unary } from "@pipit/core";
 import { type Failback, failback, type FailbackOptions } from "../src/index.ts";
 import { scriptedClient } from "./support/scripted-client.ts";
@@ -101,6 +102,16 @@ test("each try of failback gives interceptors the request and the metadata as th
   await clock.advance(100);
   const [retry] = transport.last.calls;
   assert.deepEqual([retry?.request, retry?.metadata?.text("tenant")], [{ ...create(), stamps: 1 }, "a"]);
+});
+
+test("failback's copy for interceptors keeps hidden fields, and which defaults a decoder has filled in", async () => {
+  const { client, clock, transport, failFirst } = mailQueue();
+  client.use((request, next) => next(request));
+  await failFirst(withFilledDefaults({ limit: 10 }, ["limit"]));
+  await failFirst(Object.defineProperty({}, "to", { value: "ada" }));
+  await clock.advance(100);
+  const [decoded, hidden] = transport.last.calls.map(({ request }) => request as { to?: string });
+  assert.deepEqual([isFilledDefault(decoded ?? {}, "limit"), hidden?.to], [true, "ada"]);
 });
 
 class Mail {

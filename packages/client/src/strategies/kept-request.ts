@@ -1,3 +1,4 @@
+import { copyFilledDefaults } from "@pipit/codec/internal";
 import { type Method, RpcError } from "@pipit/core";
 import { asReceived, requestToSend } from "@pipit/core/internal";
 import type { ClientCore } from "../call/client-core.ts";
@@ -62,6 +63,7 @@ export class KeptRequest {
       return value;
     }
     copies.set(value, copy);
+    copyFilledDefaults(value, copy);
     const copyOf = (part: unknown): unknown => this.#copy(part, copies);
     if (copy instanceof Map) for (const [key, item] of value as typeof copy) copy.set(copyOf(key), copyOf(item));
     else if (copy instanceof Set) for (const item of value as typeof copy) copy.add(copyOf(item));
@@ -79,10 +81,12 @@ function tryDecodedCopy(method: Method, request: unknown): unknown {
   }
 }
 
-/** An empty `Map` or `Set`, or a shallow copy of an array or plain object. Undefined for an instance of another class. */
+/** An empty `Map` or `Set`, or a shallow copy of an array or plain object. Undefined if a copy would lose data. */
 function containerFor(value: object, prototype: object | null): object | undefined {
   if (prototype === Map.prototype) return new Map();
   if (prototype === Set.prototype) return new Set();
   if (prototype === Array.prototype) return Array.from(value as unknown[]);
-  return prototype === Object.prototype || prototype === null ? { ...value } : undefined;
+  if (prototype !== Object.prototype && prototype !== null) return undefined;
+  const hasHiddenFields = Object.getOwnPropertyNames(value).length > Object.keys(value).length;
+  return hasHiddenFields ? undefined : { ...value };
 }
