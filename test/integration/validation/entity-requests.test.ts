@@ -156,3 +156,8 @@ test("a fetch client refuses a Mongoose document, whose getters it cannot check"
     else assert.deepEqual(await users.echo(document), { id: "7" }, transport);
   });
 });
+
+test("the error of a toJSON that changes a field's type names the toJSON", async (t) => {
+  const users = await overGrpc(t, Required);
+  assert.match((await failure(users.echo(new User({ id: 7, card: "4242" })))).message, hidesField);
+});

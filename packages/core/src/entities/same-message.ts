@@ -7,15 +7,16 @@ type Encode = () => ArrayLike<unknown>;
 /**
  * Refuses a request whose entities give one message by their own fields, and another by their `toJSON`. A third party
  * must not get a field that `toJSON` masks, and a backend must not store the mask, so only the caller can choose.
- * There is nothing to choose if one of the two cannot be encoded.
+ * There is nothing to choose if the fields cannot be encoded.
  *
  * @throws CodecError
  */
 export function assertSameMessage(byFields: Encode, byToJson: Encode): void {
+  let real: ArrayLike<unknown> | undefined;
   try {
-    if (isSame(byFields(), byToJson())) return;
+    if (isSame((real = byFields()), byToJson())) return;
   } catch {
-    return;
+    if (real === undefined) return;
   }
   throw new CodecError(
     "type",
