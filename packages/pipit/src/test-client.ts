@@ -3,6 +3,7 @@ import type { Client, Implementation, Observer, Service } from "@pipit/core";
 import { assertContract, errorIdOf } from "@pipit/core/internal";
 import { createTransport } from "@pipit/protocol";
 import { createServer, memoryReplyStore, type Server, type ServerOptions } from "@pipit/server";
+import { unregistered } from "@pipit/server/internal";
 import { memoryTransport, type VirtualClock } from "@pipit/simulation";
 
 /**
@@ -23,8 +24,8 @@ export function testClient<S extends Service, U = unknown>(
   options?: Omit<ServerOptions<U>, "observer">,
 ): Promise<Client<S> & AsyncDisposable>;
 /**
- * Connects to your own server in memory. Disposing of the client leaves that server open. A handler's unexpected error
- * goes only to the server's `onError`.
+ * Connects to your own server in memory. Disposing of the client leaves that server open, and its registry unchanged. A
+ * handler's unexpected error goes only to the server's `onError`.
  */
 export function testClient<S extends Service>(
   contract: S,
@@ -40,7 +41,8 @@ export async function testClient(contract: Service, served: object, options?: Se
   const server = isOwn ? serve(contract, served, options ?? {}, causes) : (served as Server);
   const streams = memoryTransport();
   const transport = createTransport(streams);
-  await server.listen({ transport });
+  const listenOptions = { transport, [unregistered]: true };
+  await server.listen(listenOptions);
   const client = createClient({
     target: streams.address,
     transport,

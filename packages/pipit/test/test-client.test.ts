@@ -6,6 +6,7 @@ import {
   afterCall,
   createServer,
   databaseReplyStore,
+  memoryRegistry,
   memoryReplyStore,
   RpcError,
   serverStream,
@@ -145,4 +146,15 @@ test("a client that is left open keeps no process alive", async () => {
   const flags = ["--conditions=pipit-source", "--import", "tsx", "--input-type=module", "--eval", program];
   const { stdout } = await promisify(execFile)(process.execPath, flags, { timeout: 120_000 });
   assert.equal(stdout, "done\n");
+});
+
+test("a test client adds no instance to its server's registry", async (t) => {
+  const registry = memoryRegistry();
+  const register = t.mock.method(registry, "register");
+  await using server = createServer({ registry }).handle(Shop, { list: (text) => text } as never);
+  await using shop = await testClient(Shop, server);
+  assert.equal(await shop.list("tea"), "tea");
+  assert.equal(register.mock.callCount(), 0);
+  await server.listen({ host: "127.0.0.1" });
+  assert.equal(register.mock.callCount(), 1);
 });

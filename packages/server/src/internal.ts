@@ -6,3 +6,4 @@ export { sha256Hex } from "./once/digest.ts";
 export { isSameRequest, unavailable } from "./once/reply-store.ts";
 export { calledMethod, type ConvertibleReply, type MethodClaimRequest } from "./once/store-extensions.ts";
 export { attempt } from "./validation/members.ts";
+export { unregistered } from "./registration.ts";
