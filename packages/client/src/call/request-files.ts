@@ -41,7 +41,9 @@ export async function encodeWithFiles(
 ): Promise<Uint8Array> {
   const size = files.reduce((sum, file) => sum + file.size, 0);
   if (size > maxBytes) {
-    const text = `Files of ${size} bytes: at most ${maxBytes} can be sent (the method's maxRequestBytes)`;
+    const limitName =
+      "the method's maxRequestBytes, or else the client's limits.maxMessageBytes or maxSendMessageBytes";
+    const text = `Files of ${size} bytes: at most ${maxBytes} can be sent (${limitName})`;
     throw new RpcError("resource_exhausted", text, { handled: "no" });
   }
   let contents: ArrayBuffer[];
