@@ -61,7 +61,7 @@ const defaultTimeoutMs = 5_000;
  * @remarks
  * - A handler's own `BEGIN`, `COMMIT` or `ROLLBACK` fails the call. Use a savepoint or a nested transaction.
  * - A handler's transaction is rolled back 60 s after the call's deadline.
- * - The store changes the pool as {@link transactionGuard} does, so never send `BEGIN` through `pool.query`.
+ * - The store changes the pool as {@link transactionGuard} does.
  * - Read in pages instead of with `pg-cursor` or `pg-query-stream`, which can hang the call.
  * - An error is stored after the rollback. In between, a duplicate that was waiting on another server may run the
  *   handler too. Only one result is stored, and all callers get that one.

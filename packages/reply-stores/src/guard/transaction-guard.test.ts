@@ -457,6 +457,24 @@ test("a connection that was returned within a transaction is closed, and serves 
   }
 });
 
+test("pool.query refuses to begin a transaction that it does not end", async () => {
+  const { own, pool } = await setUp();
+  const refusal = /through pool\.query/;
+  for (const text of ["BEGIN", " begin;", "START TRANSACTION READ ONLY", "BEGIN; INSERT"])
+    await assert.rejects(pool.query(text), refusal);
+  await assert.rejects(pool.query({ text: "BEGIN" }), refusal);
+  assert.match(String(await new Promise((resolve) => pool.query("BEGIN", resolve))), refusal);
+  assert.deepEqual(own.sent, []);
+});
+
+test("pool.query runs a whole transaction, and a statement that only contains BEGIN", async () => {
+  const { own, pool } = await setUp();
+  const texts = ["BEGIN; INSERT; COMMIT", "BEGIN; SELECT; ROLLBACK", "DO $$ BEGIN END $$", "SELECT 'BEGIN'"];
+  for (const text of texts) await pool.query(text);
+  assert.equal(await new Promise((resolve) => pool.query("UPDATE", resolve)), undefined);
+  assert.equal(own.sent.join("; "), [...texts, "UPDATE"].join("; "));
+});
+
 test("a transaction that returns to the pool ends without a further checkout, with one warning", async (t) => {
   const warn = t.mock.method(process, "emitWarning", () => {});
   const { connect } = await setUp({ max: 3 });

@@ -8,6 +8,7 @@ import { checkOutIdle } from "./checkout.ts";
 import type { Connection, Pool } from "./connection.ts";
 import { ignoreConnectionErrors } from "./connection-errors.ts";
 import { Lease } from "./lease.ts";
+import { refuseBeginThroughPool } from "./pool-query.ts";
 import { type SlotRequest, TransactionSlots } from "./transaction-slots.ts";
 
 /**
@@ -88,11 +89,8 @@ const permanentClasses = /^(0A|21|22|23|25001|2D|34|3B|3F|42|44|54|P0)/;
  * Guarded transactions leave one connection of the pool free, so that handlers can also read through the pool. A guarded
  * transaction within a `once` handler may use that connection.
  *
- * The guard replaces `pool.connect`. For all users of the pool, a lost connection no longer ends the process, and a
- * connection that was returned within a transaction is closed.
- *
- * Never send `BEGIN` through `pool.query`, because the guard closes that connection, and the following statements would
- * each commit.
+ * The guard replaces `pool.connect` and `pool.query`. For all users of the pool, a lost connection no longer ends the
+ * process, a connection that was returned within a transaction is closed, and `pool.query("BEGIN")` fails.
  *
  * @remarks A lost connection fails the call with `unavailable`. A connection to a read-only database, as after a
  * failover, is closed. A wrong query, bad data, a trigger's exception, or a `BEGIN` within the transaction fails the
@@ -171,6 +169,7 @@ export function guardPool(given: PostgresPool): void {
   const pool = given as Pool & PostgresPool;
   ignoreConnectionErrors(pool);
   closeAbandonedTransactions(pool);
+  refuseBeginThroughPool(pool);
   interceptConnect(pool);
   guardedPools.add(pool);
 }
