@@ -1,4 +1,4 @@
-// Which of a backend's reply metadata passes `forward`, and that none fails a call that has run.
+// Which of a backend's reply metadata passes `forward`, and that no listed value is lost in a call that succeeds.
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import {
@@ -24,7 +24,7 @@ import { http } from "pipit/http";
 import { parseProto } from "pipit/protobuf";
 import { parseThrift } from "pipit/thrift";
 import { thriftHttp } from "pipit/thrift/http";
-import { captureWarnings, warningsOf } from "../../../tooling/warnings.ts";
+import { captureWarnings } from "../../../tooling/warnings.ts";
 import { collect, failure } from "../../../packages/conformance/test/support/outcome.ts";
 
 const roomy = { limits: { maxMetadataBytes: 64 * 1024 } };
@@ -75,17 +75,45 @@ for (const [name, transport] of Object.entries({
   Dubbo: dubbo({ protocol: "dubbo" }),
   "Thrift over HTTP": thriftHttp({ idl }),
 })) {
-  test(`a backend's reply metadata does not fail the call, and the usable part arrives [${name}]`, async (t) => {
-    await using _ = await captureWarnings(/was dropped/);
-    const gateway = createServer().handle(Shop, forward(await shop(t), Shop, { replyMetadata: allNames }));
-    const { buy } = (await connect(t, gateway, transport)).service(Shop);
+  async function buyThrough(t: TestContext, replyMetadata: string[]) {
+    const logged: unknown[] = [];
+    const gateway = createServer({ onError: (error) => logged.push(error) });
+    gateway.handle(Shop, forward(await shop(t), Shop, { replyMetadata }));
+    return { logged, buy: (await connect(t, gateway, transport)).service(Shop).buy };
+  }
+
+  test(`listed metadata arrives, whatever else the backend sends [${name}]`, async (t) => {
+    const { buy } = await buyThrough(t, ["etag", "cost"]);
     let names = new Set<string>();
     assert.deepEqual(await buy({ text: "tea" }, { onEnd: (end) => (names = namesOf(end)) }), { text: "tea" });
-    const arrived = ["etag", "cost", "large"].filter((each) => names.has(each));
-    assert.deepEqual(arrived, ["etag", "cost"]);
+    assert.ok(names.has("etag") && names.has("cost"));
+  });
+
+  test(`listed metadata that cannot be sent fails a reply, but does not replace an error [${name}]`, async (t) => {
+    const { buy, logged } = await buyThrough(t, allNames);
+    const { code, handled } = await failure(buy({ text: "tea" }));
+    assert.deepEqual([code, handled, logged.length], ["internal", "yes", 1]);
     assert.equal((await failure(buy({ text: "" }))).serverMessage, "Nothing");
   });
 }
+
+test("a listed header that the caller's protocol cannot carry fails a call and a stream, and is named", async (t) => {
+  const Feed = service("test.Feed", { watch: serverStream(Text, Text) });
+  const feed = createServer(roomy).handle(Feed, { watch: (request, context) => (setMetadata(context), [request]) });
+  const logged: unknown[] = [];
+  const options = { replyMetadata: ["city"] };
+  const gateway = createServer({ onError: (error) => logged.push(error) })
+    .handle(Shop, forward(await shop(t), Shop, options))
+    .handle(Feed, forward(await connect(t, feed, tcp(), roomy), Feed, options));
+  const client = await connect(t, gateway, http());
+  await using warnings = await captureWarnings();
+  const expected = { code: "internal", handled: "yes" };
+  await assert.rejects(client.service(Shop).buy({ text: "tea" }), expected);
+  await assert.rejects(client.service(Feed).watch({ text: "tea" }).next(), expected);
+  assert.equal(logged.length, 2);
+  for (const error of logged) assert.match(String(error), /"city"/);
+  assert.deepEqual(await warnings.messages(), []);
+});
 
 test("only the listed reply metadata passes, with a reply, an error and a stream", async (t) => {
   const options = { replyMetadata: ["ETag", "cost"] };
@@ -109,6 +137,12 @@ test("a name that could never pass is refused at the start", async (t) => {
     assert.throws(() => forward(backend, Shop, { replyMetadata } as never), /Option replyMetadata: expected/);
 });
 
+test("the trailer with gRPC's encoded status cannot be listed, since its details would pass unfiltered", async (t) => {
+  const backend = await shop(t);
+  assert.throws(() => forward(backend, Shop, { replyMetadata: ["Grpc-Status-Details-Bin"] }), /unfiltered/);
+  forward(backend, Shop, { replyMetadata: ["status-details-bin"] });
+});
+
 test("a failure of the option metadata is not a once call's reply", async (t) => {
   const Orders = service("test.Orders", { place: unary(string, string, { idempotency: "once" }) });
   const backend = await connect(
@@ -125,17 +159,6 @@ test("a failure of the option metadata is not a once call's reply", async (t) =>
   const { place } = (await connect(t, gateway, tcp())).service(Orders);
   await assert.rejects(place("tea", { idempotencyKey: "first" }), { code: "aborted" });
   assert.equal(await place("tea", { idempotencyKey: "first" }), "placed");
-});
-
-test("dropped reply metadata warns once per method, but not if it is unlisted or the call fails", async (t) => {
-  const Own = service(Shop.name, { buy: unary(Text, Text) });
-  const backend = await shop(t);
-  async function count(text: string, replyMetadata?: string[]) {
-    const gateway = createServer().handle(Own, forward(backend, Own, { replyMetadata }));
-    const { buy } = (await connect(t, gateway, http())).service(Own);
-    return (await warningsOf(() => Promise.allSettled([buy({ text }), buy({ text })]))).length;
-  }
-  assert.deepEqual([await count("tea", ["etag"]), await count("", allNames), await count("tea", allNames)], [0, 0, 1]);
 });
 
 test("a backend's retry delay reaches the caller, and its header causes no warning", async (t) => {
@@ -177,20 +200,20 @@ test("the gateway's own unsendable header still fails the call", async (t) => {
   await assert.rejects((await connect(t, gateway, http())).service(Shop).buy({ text: "tea" }), { code: "internal" });
 });
 
-test("a backend's large cookie does not displace the gateway's own", async (t) => {
-  await using _ = await captureWarnings(/was dropped/);
+test("a backend's large cookie fails the call, and does not displace the gateway's own", async (t) => {
   const backend = createServer().handle(Shop, {
     buy: (request, { replyMetadata }) => (replyMetadata.set("set-cookie", "cart=".padEnd(5000, "x")), request),
   });
   const forwarded = forward(await connect(t, backend, tcp()), Shop, { replyMetadata: ["set-cookie"] });
   const session = "session=".padEnd(4000, "x");
-  const gateway = createServer({ limits: { maxMetadataBytes: 8192 } }).handle(Shop, {
+  const gateway = createServer({ limits: { maxMetadataBytes: 8192 }, onError() {} }).handle(Shop, {
     buy: (request, context) =>
       forwarded.buy(request, context).finally(() => context.replyMetadata.append("set-cookie", session)),
   });
   const { buy } = (await connect(t, gateway, http())).service(Shop);
   let cookies: unknown;
-  await buy({ text: "tea" }, { onEnd: ({ metadata }) => (cookies = metadata?.getAll("set-cookie")) });
+  const onEnd = ({ metadata }: CallEnd) => (cookies = metadata?.getAll("set-cookie"));
+  await assert.rejects(buy({ text: "tea" }, { onEnd }), { code: "internal" });
   assert.deepEqual(cookies, [session]);
 });
 

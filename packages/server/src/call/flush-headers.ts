@@ -43,7 +43,7 @@ function flushAtFirstRead(call: ServerCall, items: unknown): unknown {
 
 function flush(call: ServerCall): void {
   // A forwarded stream waits for the headers of its backend.
-  if (call.backendMetadata !== undefined) return call.incoming.beginSoon?.();
+  if (call.backendHeaders !== undefined) return call.incoming.beginSoon?.();
   try {
     call.sendMetadata();
   } catch (error) {

@@ -3,7 +3,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Context, Metadata, RpcError } from "@pipit/core";
 import { replayedTrailer } from "@pipit/core/internal";
-import { warningsOf } from "../../../../tooling/warnings.ts";
 import { cancelled, scriptedServer } from "../../test/support/scripted-server.ts";
 import { serverCallOf } from "./handler-context.ts";
 
@@ -78,15 +77,14 @@ test("an error keeps the call's trailers, and its own metadata if that fits and 
   }
 });
 
-test("a backend's trailers get the space that the gateway's own leave, in order, with one warning", async (t) => {
+test("with an error, a backend's headers get the space that the gateway's own leave, in order", async (t) => {
   const { call } = await scriptedServer(t);
-  const trailers = new Metadata({ a: "1", b: "too long to fit", c: "1", d: "1", e: "1" });
-  const forwarded = (context: Context): void => {
-    (serverCallOf(context) ?? assert.fail()).backendMetadata = { trailers };
-    context.trailers.setAll(trailers).set("z", "1");
+  const headers = new Metadata({ a: "1", b: "too long to fit", c: "1", d: "1", e: "1" });
+  const forwarded = (context: Context): never => {
+    (serverCallOf(context) ?? assert.fail()).backendHeaders = headers;
+    context.replyMetadata.setAll(headers).set("z", "1");
+    throw new RpcError("not_found", "");
   };
   const more = { maxMetadataBytes: 3 * small.byteLength, canSendMetadata: (name: string) => name !== "c" };
-  const sent: unknown[] = [];
-  const warnings = await warningsOf(() => sent.push(namesOf(call("unary", forwarded, more).trailers)));
-  assert.deepEqual([sent, warnings.length], [[["a", "d", "z"]], 1]);
+  assert.deepEqual(namesOf(call("unary", forwarded, more).headers[0]), ["a", "d", "z"]);
 });
