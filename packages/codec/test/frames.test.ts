@@ -96,11 +96,12 @@ describe("frames", () => {
     assert.deepEqual(await textsOf([foreign, encodeFrame(foreign.subarray(4))]), ["a", "a"]);
   });
 
-  test("are not skipped in silence after a message's buffer was transferred", async () => {
+  test("own their memory, so a message's buffer shows no other message, and can be transferred", async () => {
     const messages = decodeFrames([Buffer.concat([hi, hi])]);
     const first = (await messages.next()).value as Uint8Array;
+    assert.equal(Buffer.from(first.buffer).toString(), "hi");
     structuredClone(first, { transfer: [first.buffer as ArrayBuffer] });
-    await assert.rejects(messages.next(), /detached/);
+    assert.deepEqual((await messages.next()).value, Uint8Array.of(104, 105));
   });
 
   test("are read on demand from a web stream that is not iterable, which leaving the loop cancels", async () => {
