@@ -2,8 +2,10 @@
 import type { ZodSchema } from "@pipit/codec/internal";
 import type { ValidatorSchema } from "../messages/validator-schema.ts";
 import type { Finding } from "./finding.ts";
+import { pairedParts, validatorGraph } from "./paired-parts.ts";
 import { renamedNumber, renumberedValue, without } from "./risks.ts";
 import type { MessageSnapshot, NumericEnum } from "./snapshot.ts";
+import { partsOf } from "./validator-cases.ts";
 
 /** Holds an enum's members during a conversion. It is never stored. */
 const membersKeyword = "x-members";
@@ -26,22 +28,34 @@ export function numericEnumsOf(part: ValidatorSchema): NumericEnum[] {
 /**
  * Warns of each member that has different numbers in two versions of a message, or else of each number that has
  * different names.
- *
- * It may miss an enum in a schema that a message uses twice, and that is recursive or has an `id`.
  */
 export function compareNumericEnums(written: MessageSnapshot, read: MessageSnapshot, root: string): Finding[] {
-  return Object.entries(written.numericEnums ?? {}).flatMap(([path, writtenEnums]) => {
-    const readEnums = read.numericEnums?.[path] ?? [];
+  if (written.numericEnums === undefined || read.numericEnums === undefined) return [];
+  const [sent, accepted] = [written.validator ?? {}, read.validator ?? {}];
+  const [writtenEnumsOf, readEnumsOf] = [enumReader(written), enumReader(read)];
+  return pairedParts(validatorGraph(sent), validatorGraph(accepted), root).flatMap(({ path, parts }) => {
+    const [writtenEnums, readEnums] = [writtenEnumsOf(parts[0]), readEnumsOf(parts[1])];
     const names = new Set(writtenEnums.flatMap((members) => Object.keys(members)));
     const renumbered = [...names].filter((name) =>
       isRenumbered(numbersOf(name, writtenEnums), numbersOf(name, readEnums)),
     );
-    const at = root + path.slice(1);
-    if (renumbered.length > 0) return renumbered.map((name) => renumberedValue(at, name));
+    if (renumbered.length > 0) return renumbered.map((name) => renumberedValue(path, name));
     return [...new Set(writtenEnums.flatMap((members) => Object.values(members)))]
       .filter((number) => isRenamed(namesOf(number, writtenEnums), namesOf(number, readEnums)))
-      .map((number) => renamedNumber(at, number));
+      .map((number) => renamedNumber(path, number));
   });
+}
+
+/** Returns a function that finds the enums of some parts. A snapshot lists those of a shared type at its first use. */
+function enumReader({
+  validator = {},
+  numericEnums,
+}: MessageSnapshot): (parts: readonly ValidatorSchema[]) => NumericEnum[] {
+  const firstUses = partsOf(validator);
+  return (parts) => {
+    const paths = new Set(parts.filter((part) => part.enum !== undefined).map((part) => firstUses.get(part) ?? ""));
+    return [...paths].flatMap((path) => numericEnums?.[path] ?? []);
+  };
 }
 
 /**

@@ -101,3 +101,14 @@ test("a snapshot without the table is not stale, and what it lacks counts as not
     new Set(["S/m request.a[]: a transform"]),
   );
 });
+
+test("a rule within many maps is compared, and one beyond the limit is listed as not judged", () => {
+  const nested = (max: number, depth = 8): z.ZodType =>
+    depth === 0 ? page(max) : z.object({ a: z.map(z.string(), nested(max, depth - 1)).optional() });
+  assert.match(failures(request(nested(500)), request(nested(5))).join(), /server requires maximum 5,/);
+  const tooDeep = request(nested(5, 70));
+  assert.deepEqual(
+    findingsOf(tooDeep, tooDeep).map(({ level, text }) => [level, text]),
+    [["not judged", "the entries of a Map"]],
+  );
+});

@@ -95,3 +95,12 @@ test("a snapshot without the table, as release 1.8 wrote it, is not stale, and h
   assert.deepEqual(stalePaths(earlier, state), []);
   assert.deepEqual(compareSnapshots(earlier, snapshotOf(request(state))), []);
 });
+
+test("an enum is compared at each use of a schema with an id", () => {
+  const order = (type: z.ZodEnum, id: string) => z.object({ type }).meta({ id });
+  const [Old, New] = [order(state, "Order"), order(swapped, "NewOrder")];
+  const old = request(z.object({ a: Old, b: Old }));
+  assert.deepEqual(renumbered(old, request(z.object({ a: Old, b: New }))), ["Open", "Paid"]);
+  assert.deepEqual(renumbered(old, request(z.object({ b: New, a: New }))), ["Open", "Paid"]);
+  assert.deepEqual(renumbered(old, request(z.object({ b: Old, a: Old }))), []);
+});

@@ -166,12 +166,36 @@ test("a reply's removed field fails the check only if old clients would get its 
   assert.deepEqual(failureLines(request(field(text.default("a"))), request(z.object({}))), []);
 });
 
-test("the harmful edits that are known to pass the check are among its printed limits", () => {
+test("an optional field that moves to another object fails the check", () => {
+  const [zip, code] = [text.optional(), p.optional(p.string)];
+  const [empty, address] = [z.object({}), z.object({ zip }).meta({ id: "Address" })];
+  const Address = p.struct({ zip: code });
+  const moves = [
+    [z.object({ zip, a: empty }), field(z.object({ zip }))],
+    [z.object({ a: z.object({ zip }).optional(), b: empty }), z.object({ b: z.object({ zip }) })],
+    [z.object({ zip, a: address, b: empty }), z.object({ a: address, b: address })],
+    [p.struct({ zip: code, a: p.array(p.struct({})) }), p.struct({ a: p.array(Address) })],
+    [p.struct({ zip: code, a: Address, b: p.struct({}) }), p.struct({ a: Address, b: Address })],
+  ] as const;
+  for (const [old, now] of moves) {
+    assert.match(failureLines(request(old), request(now)).join(), /lost zip, and request\.\S+ gained it.*ignores/);
+    assert.match(failureLines(reply(old), reply(now)).join(), /lost zip, and reply\.\S+ gained it.*never get/);
+  }
+});
+
+test("a field may be removed beside a namesake that stays, or beside another object's new field", () => {
   const zip = text.optional();
+  const old = z.object({ zip, a: z.object({ zip }) });
+  assert.deepEqual(failureLines(request(old), request(field(z.object({ zip, city: zip })))), []);
+  const Address = p.struct({ zip: p.optional(p.string) });
+  const renamed = p.struct({ b: Address }, { aliases: { b: ["a"] } });
+  assert.deepEqual(failureLines(request(p.struct({ a: Address })), request(renamed)), []);
+});
+
+test("the harmful edits that are known to pass the check are among its printed limits", () => {
   const address = field(text.refine(Boolean)).meta({ id: "Address" });
   const union = (a: z.ZodType, b: z.ZodType) => either(tagged("a").extend({ v: a }), tagged("b").extend({ v: b }));
   const edits = [
-    [/moves to another object/, request, z.object({ zip, a: z.object({}) }), field(z.object({ zip }))],
     [/numeric enums other than z.enum/, request, field(z.literal([0, 1])), field(z.literal([0, 1, 2]))],
     [/between a union's cases/, request, union(text.trim(), text), union(text, text.trim())],
     [/schema with an id/, request, z.object({ a: address, b: field(text) }), z.object({ a: address, b: address })],
