@@ -67,3 +67,16 @@ test("an ignored import does not hide the version that the revision has in anoth
   writeIn(folder, "vendor/money.proto", money(2));
   assert.match((await check(folder, "-I", join(folder, "vendor"))).out, /Money\.cents = 1: its number is now 2/);
 });
+
+test("an import in a submodule is read from the commit that the revision records", async () => {
+  const types = repository("parent/types", { "v1/money.proto": money() });
+  const folder = repository("parent", { "api.proto": api("types/v1/money.proto") });
+  const recorded = git(types, "rev-parse", "HEAD");
+  assert.equal((await check(folder)).code, 0);
+  writeIn(types, "v1/money.proto", money(2));
+  git(types, "commit", "-am", "renumber");
+  assert.match((await check(folder)).out, /Money\.cents = 1: its number is now 2/);
+  // A shallow clone of the submodule lacks the commit.
+  rmSync(join(types, ".git/objects", recorded.slice(0, 2), recorded.slice(2)), { force: true });
+  assert.match((await check(folder)).errors, new RegExp(`submodule .*types lacks .*git fetch origin ${recorded}`));
+});
