@@ -133,7 +133,7 @@ test("a module whose fields stay absent is not replaced by one that gives them d
     assert.equal(code, 1);
     assert.match(
       errors,
-      /kept\.ts is kept.*--no-defaults.*delete the module.*\n  enabled, mode, size, id, limit, code$/,
+      /kept\.ts is kept.*--no-defaults.*delete the module.*\n  Flag\.enabled, Settings\.enabled, Settings\.mode, .*, Tree\.enabled$/,
     );
   }
   assert.equal(readFileSync(out, "utf8"), kept);
@@ -156,5 +156,18 @@ test("a module is also kept for a deprecated field", async () => {
   const input = writeIn(folder, "deprecated.proto", `syntax = "proto2"; message Old { ${field} }`);
   const generate = (...flags: string[]) => pipit("generate", input, "--out", join(folder, "deprecated.ts"), ...flags);
   await generate("--no-defaults");
-  assert.match((await generate()).errors, /is kept.*\n  size$/);
+  assert.match((await generate()).errors, /is kept.*\n  Old\.size$/);
+});
+
+test("a field of the same name in another message neither hides a gained default nor counts as one", async () => {
+  const big = "message Big { optional uint64 size = 1 [default = 18446744073709551615]; }";
+  const small = "message Small { optional int32 size = 1 [default = 3]; }";
+  const generate = (out: string, messages: string, ...flags: string[]) => {
+    const input = writeIn(folder, "namesakes.proto", `syntax = "proto2"; ${messages}`);
+    return pipit("generate", input, "--int64", "number", "--out", join(folder, out), ...flags);
+  };
+  await generate("hidden.ts", big + small, "--no-defaults");
+  assert.match((await generate("hidden.ts", big + small)).errors, /is kept.*\n  Small\.size$/);
+  await generate("replaced.ts", big);
+  assert.equal((await generate("replaced.ts", small)).code, 0);
 });

@@ -7,13 +7,20 @@ const absentField =
 /** A field with a default, as the generator writes it. */
 const fieldWithDefault = /([\w$]+)"?: optional\([\w$.]+, \{ default: /g;
 
-/** Names the fields that stay absent in the old module, and decode to their `[default = …]` in the new one. */
+/** The end of a message's declaration, with its full name. Declarations are never nested. */
+const endOfMessage = /\}, \{ idl: \[idl, "([\w.]+)"\] \}\)/g;
+
+/** Names the fields, such as `shop.Order.paid`, that stay absent in the old module, and decode to their `[default = …]` in the new one. */
 export function gainedDefaults(oldModule: string, newModule: string): readonly string[] {
-  const noLongerAbsent = namesIn(oldModule, absentField).difference(namesIn(newModule, absentField));
-  const withDefault = namesIn(newModule, fieldWithDefault);
-  return [...noLongerAbsent].filter((name) => withDefault.has(name));
+  return [...fieldsIn(oldModule, absentField).intersection(fieldsIn(newModule, fieldWithDefault))];
 }
 
-function namesIn(module: string, pattern: RegExp): Set<string> {
-  return new Set(Array.from(module.matchAll(pattern), ([, name = ""]) => name));
+function fieldsIn(module: string, pattern: RegExp): Set<string> {
+  const fields = new Set<string>();
+  let start = 0;
+  for (const { index, 1: message } of module.matchAll(endOfMessage)) {
+    for (const [, name] of module.slice(start, index).matchAll(pattern)) fields.add(`${message}.${name}`);
+    start = index;
+  }
+  return fields;
 }
