@@ -261,6 +261,22 @@ test("a first burst of one-way calls arrives whole, although each waits for a to
   assert.equal(runs.length, 400);
 });
 
+test("one-way calls that wait for a token are not overtaken by later calls", async () => {
+  const settings = { keyring: keyring(7), maxCallsInFlight: 1024 };
+  const { serve, connect, run, clock, runs } = scene(1, { minLatencyMs: 40, maxLatencyMs: 40 }, settings);
+  await serve();
+  const { report } = connect();
+  const calls: Promise<void>[] = [];
+  // Five calls a millisecond, for longer than the first round trip.
+  for (let i = 0; i < 600; i++) {
+    calls.push(report(request(String(i))));
+    if (i % 5 === 4) await clock.advance(1);
+  }
+  await run(Promise.all(calls));
+  await clock.advance(5000);
+  assert.equal(runs.length, 600);
+});
+
 test("calls beyond maxCallsInFlight wait in the client", async () => {
   const { serve, connect, run, clock, runs } = scene();
   await serve();
