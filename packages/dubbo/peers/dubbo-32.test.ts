@@ -1,4 +1,4 @@
-// Dubbo 3.2 with its default settings, as provider and as consumer. All tests share one Java process until it restarts.
+// Dubbo 3.2 with its default settings, as provider and as consumer. The tests share one Java process at a time.
 import { TestRegistry } from "./test-registry.ts"; // before everything else
 import assert from "node:assert/strict";
 import { after, describe, test } from "node:test";
@@ -82,6 +82,57 @@ describe("Dubbo 3.2", { timeout }, () => {
       instances.map(({ tag }) => tag),
       ["gray", "gray"],
     );
+  });
+
+  // This test must precede those that change rules or providers which Java watches. Dubbo 3.2 delays each such
+  // notification by 5 s, so they queue up. One that arrives during the shutdown makes Java keep its ports open while
+  // it unexports its services, and a changed override even registers the provider again.
+  test("a graceful restart of the provider fails no call, with or without a registry", async () => {
+    const calls = protocols.flatMap(({ protocol, port }) => {
+      const tracer = connect(protocol).service(Tracer);
+      const target = [`${host}:${port}`, `${host}:${pipitPort}`];
+      // The default backoff grows with the time that Java takes to start.
+      const connection = { backoff: { maxMs: 2_000 } };
+      const client = closeLater(createClient({ target, transport: dubbo({ protocol }), defaults, connection }));
+      // Dubbo 3.2 closes Triple connections without waiting for open calls. Without a registry, only a retry saves them.
+      const attachment = unary(string, string, { idempotency: protocol === "triple" ? "safe" : "none" });
+      const users = client.service(service(Users.name, { attachment }));
+      const byAddress = async (): Promise<string> => {
+        let server = "";
+        await users.attachment("a", {
+          metadata: { a: "b" },
+          onEnd: ({ trailers }) => void (server = trailers?.text("served-by") ?? ""),
+        });
+        return server;
+      };
+      return [() => tracer.trace({}, { tag: "gray" }), byAddress];
+    });
+    const failures: string[] = [];
+    const reachedJava = new Set<unknown>();
+    const end = new AbortController();
+    let pauseMs = 5;
+    const loops = [...calls, ...calls].map(async (call) => {
+      while (!end.signal.aborted) {
+        await call().then(
+          (server) => server.startsWith("java") && reachedJava.add(call),
+          (error: unknown) => failures.push(String(error)),
+        );
+        await sleep(pauseMs);
+      }
+    });
+    try {
+      await until(() => reachedJava.size === calls.length, polling);
+      await java.terminate();
+      reachedJava.clear();
+      pauseMs = 100; // leaves the processor to the starting JVM
+      java = new JavaPeer({ version: "3.2" });
+      await java.ask(`provide-canary ${zooKeeper.url}`);
+      await until(() => reachedJava.size === calls.length, polling);
+    } finally {
+      end.abort();
+      await Promise.all(loops);
+      assert.deepEqual(failures.slice(0, 10), []);
+    }
   });
 
   for (const { protocol, scheme, port } of protocols) {
@@ -215,51 +266,5 @@ describe("Dubbo 3.2", { timeout }, () => {
     await watch.return?.();
     for (const path of [...early, ...late]) await admin.remove(path);
     admin.close();
-  });
-
-  test("a graceful restart of the provider fails no call, with or without a registry", async () => {
-    const calls = protocols.flatMap(({ protocol, port }) => {
-      const tracer = connect(protocol).service(Tracer);
-      const target = [`${host}:${port}`, `${host}:${pipitPort}`];
-      const client = closeLater(createClient({ target, transport: dubbo({ protocol }), defaults }));
-      // Dubbo 3.2 closes Triple connections without waiting for open calls. Without a registry, only a retry saves them.
-      const attachment = unary(string, string, { idempotency: protocol === "triple" ? "safe" : "none" });
-      const users = client.service(service(Users.name, { attachment }));
-      const byAddress = async (): Promise<string> => {
-        let server = "";
-        await users.attachment("a", {
-          metadata: { a: "b" },
-          onEnd: ({ trailers }) => void (server = trailers?.text("served-by") ?? ""),
-        });
-        return server;
-      };
-      return [() => tracer.trace({}, { tag: "gray" }), byAddress];
-    });
-    const failures: string[] = [];
-    const reachedJava = new Set<unknown>();
-    const end = new AbortController();
-    let pauseMs = 5;
-    const loops = [...calls, ...calls].map(async (call) => {
-      while (!end.signal.aborted) {
-        await call().then(
-          (server) => server.startsWith("java") && reachedJava.add(call),
-          (error: unknown) => failures.push(String(error)),
-        );
-        await sleep(pauseMs);
-      }
-    });
-    try {
-      await until(() => reachedJava.size === calls.length, polling);
-      await java.terminate();
-      reachedJava.clear();
-      pauseMs = 100; // leaves the processor to the starting JVM
-      java = new JavaPeer({ version: "3.2" });
-      await java.ask(`provide-canary ${zooKeeper.url}`);
-      await until(() => reachedJava.size === calls.length, polling);
-    } finally {
-      end.abort();
-      await Promise.all(loops);
-      assert.deepEqual(failures.slice(0, 10), []);
-    }
   });
 });
