@@ -1,8 +1,8 @@
 import { cpus } from "node:os";
-import { pipitVersion } from "./version.ts";
+import { pipitCommit } from "./version.ts";
 
 /** Describes where figures were measured: Pipit, Node and the machine. */
 export function machineLine(): string {
   const models = cpus().map(({ model }) => model.trim());
-  return `Pipit ${pipitVersion()}, Node ${process.version}, ${process.platform} ${process.arch}, ${models.length} × ${models[0] ?? "unknown CPU"}`;
+  return `Pipit at ${pipitCommit()}, Node ${process.version}, ${process.platform} ${process.arch}, ${models.length} × ${models[0] ?? "unknown CPU"}`;
 }

@@ -12,7 +12,7 @@ export interface Results {
 
 /** Where figures come from. */
 export interface Source {
-  /** Pipit's release and commit, the version of Node.js, and the machine. */
+  /** Pipit's commit, the version of Node.js, and the machine. */
   readonly machine: string;
   /** The rivals' versions. */
   readonly versions: string;
@@ -49,6 +49,7 @@ export function sectionsOf({ times, counts }: Results): Record<string, Record<st
   return {
     "README.md": { results: summaryOf(rowsOf("workloads", "methods"), times["calls"]?.["echo"]) },
     "docs/benchmarks.md": {
+      sources: sourcesOf([...rowsOf(...Object.keys(times)), ...Object.values(counts)]),
       ...Object.fromEntries(["workloads", "methods", "clients", "calls", "lists"].map(timesOf)),
       features: oneRivalTable(rowsOf("features", "tuning"), ["baseline", "÷ baseline"]),
       native: oneRivalTable(rowsOf("native"), ["fastest rival", "÷ that rival"]),
@@ -140,7 +141,7 @@ function tableOfSetups(
         return [`${row.title}${ours.slice("Pipit".length)}`, twoDigits(time), ...cellsOf(row, ours)];
       }),
   );
-  return `${markdownTable(["workload", `Pipit, ${unit}`, ...titles], lines)}\n\n${sourcesOf(rows)}`;
+  return markdownTable(["workload", `Pipit, ${unit}`, ...titles], lines);
 }
 
 function ratioCell(row: SavedRow, ours: string, rival: string): string {
@@ -155,13 +156,13 @@ function memoryTable(rows: readonly SavedRow[]): string {
     row.title,
     ...sides.map((side) => (side in row.peakMiB ? String(peakOf(row, side)) : "")),
   ]);
-  return `${markdownTable(["peak resident memory, MiB", ...sides], lines)}\n\n${sourcesOf(rows.map((row) => ({ ...row, versions: "" })))}`;
+  return markdownTable(["peak resident memory, MiB", ...sides], lines);
 }
 
 function countTable(counts: SavedCounts | undefined): string {
   if (counts === undefined) return notMeasured;
   const lines = counts.lines.map((line) => Object.values(line));
-  return `${markdownTable(Object.keys(counts.lines[0] ?? {}), lines)}\n\n${sourcesOf([counts])}`;
+  return markdownTable(Object.keys(counts.lines[0] ?? {}), lines);
 }
 
 function sidesOf(rows: readonly SavedRow[]): string[] {
@@ -177,16 +178,11 @@ function peakOf({ peakMiB }: SavedRow, side: string): number {
   return Math.round(Math.max(...(peakMiB[side] ?? [])));
 }
 
-/** Rows are saved one by one, so a table can have several sources. */
+/** Rows are saved one by one, so they can have several sources until all are measured again. */
 function sourcesOf(sources: readonly Source[]): string {
-  const lines = [
-    ...sources.map(({ machine }) => machine),
-    ...sources.map(({ versions }) => versions && `Rivals: ${versions}`),
-  ];
-  return [...new Set(lines)]
-    .filter((line) => line !== "")
-    .map((line) => `${line}.`)
-    .join("\n");
+  const machines = new Set(sources.map(({ machine }) => machine));
+  const rivals = new Set(sources.flatMap(({ versions }) => versions.split(/[,;] /)).filter((rival) => rival !== ""));
+  return `The figures are those of ${[...machines].join("; and of ")}.\n\nThe rivals are ${[...rivals].join(", ")}.`;
 }
 
 function markdownTable(titles: readonly string[], rows: readonly (readonly string[])[]): string {

@@ -15,10 +15,10 @@ test("the README and the manual show the saved results", () => {
   }
 });
 
-test("every published table has saved results, from a commit without edits", () => {
+test("every published table has saved results, all from one commit without edits, on one machine", () => {
   for (const [name, text] of Object.values(sectionsOf(readResults())).flatMap((page) => Object.entries(page))) {
     assert.notEqual(text, notMeasured, name);
-    assert.doesNotMatch(text, /NaN|Infinity|, edited\)/, name);
+    assert.doesNotMatch(text, /NaN|Infinity|with edits|; and of /, name);
   }
 });
 
@@ -36,7 +36,7 @@ function row(title: string, togetherUs: number, turnsUs = togetherUs, ours = "Pi
   });
   return {
     title,
-    machine: "Pipit 1.0.0 (commit abc)",
+    machine: "Pipit at commit abc",
     versions: "tonic 2.0.0",
     cpuUs: { together: samples(togetherUs, 100), turns: samples(turnsUs, 100) },
     peakMiB: samples(togetherUs, 20),
@@ -56,7 +56,13 @@ test("a table shows and marks the worse ratio where the modes differ by more tha
   assert.match(table, /^\| agrees \| 59 \| 0.50 \(0.50 to 0.50\) \|/m);
   assert.match(table, /^\| worse in turns \| 70 \| 0.70 \(0.70 to 0.70\) † \|/m);
   assert.match(table, /^\| better in turns \| 100 \| 2.00 \(2.00 to 2.00\) † \|/m);
-  assert.ok(table.endsWith("\n\nPipit 1.0.0 (commit abc).\nRivals: tonic 2.0.0."));
+});
+
+test("the page names each source and each rival once", () => {
+  const sourcesOf = (saved: Results): string | undefined => sectionsOf(saved)["docs/benchmarks.md"]?.["sources"];
+  assert.equal(sourcesOf(results), "The figures are those of Pipit at commit abc.\n\nThe rivals are tonic 2.0.0.");
+  const distance = { machine: "Pipit at commit def", versions: "", lines: [] };
+  assert.match(sourcesOf({ ...results, counts: { distance } }) ?? "", /commit abc; and of Pipit at commit def\./);
 });
 
 test("the README has the best, median and worst published ratio, the memory and a JSON call", () => {
