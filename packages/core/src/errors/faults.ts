@@ -1,9 +1,19 @@
 // Which errors of another service a caller may read, through `forward` and `RpcError.forward`. Tested in:
+// - packages/conformance/test/guarantees/9-unexpected-errors.test.ts
 // - test/integration/forward/forward.test.ts
-// - test/integration/forward/forward-java.test.ts
-import { typeGraphOf } from "@pipit/codec/internal";
-import type { Code, Method, RpcError } from "@pipit/core";
-import { faultCodes } from "./handler-error.ts";
+import type { Code } from "./code.ts";
+import { isRpcError, originOf, type RpcError } from "./rpc-error.ts";
+import { subscriptionExpired } from "./subscription-expired.ts";
+
+/** The codes of a failure of the server, and not of the request. Over HTTP, their status is 500 or more. */
+export const faultCodes: readonly Code[] = [
+  "unknown",
+  "internal",
+  "unimplemented",
+  "unavailable",
+  "deadline_exceeded",
+  "data_loss",
+];
 
 /**
  * Frameworks reject calls with these codes, before a handler runs. Dubbo then sends a stack trace or its address, and
@@ -22,13 +32,13 @@ export function isAnswer({ code, handled, serverMessage, error, details, retryAf
   return retryAfterMs !== undefined || (details?.length ?? 0) > 0;
 }
 
-/**
- * Whether a declared error is an exception of Java's own packages, whose text may hold paths, addresses or SQL. Dubbo
- * marks one that it decodes. Where another protocol carries it, the type that `method` declares has the class's name.
- */
-export function isJdkException({ errors }: Method, { error, raisedBy }: RpcError): boolean {
-  if (raisedBy === "JDK exception") return true;
-  if (error === undefined) return false;
-  const schema = typeGraphOf((errors as Readonly<Record<string, unknown>>)[error])?.schema;
-  return typeof schema === "object" && schema.type === "struct" && /^javax?\./.test(schema.name ?? "");
+/** Whether `RpcError.from` or `RpcError.forward` has taken an error's text from a fault, so that only the log may show it. */
+export function wrapsFault(error: RpcError): boolean {
+  const origin = originOf(error);
+  if (origin === undefined) return false;
+  const { thrown } = origin;
+  if (!isRpcError(thrown)) return faultCodes.includes(error.code);
+  // The caller recognizes an expiry by its message.
+  if (thrown.serverMessage === subscriptionExpired) return false;
+  return !isAnswer(thrown) || thrown.raisedBy === "JDK exception";
 }
