@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Code, RpcError } from "@pipit/core";
+import { Code, RpcError, type RpcErrorOptions } from "@pipit/core";
 import { outcomeOf } from "./outcome.ts";
 
 const codes = Object.values(Code);
@@ -34,4 +34,24 @@ test("the error of a nested call is not stored, even with another message", () =
   const nested = Object.defineProperty(new RpcError("not_found", ""), "record", { value: { attempts: [] } });
   assert.ok(!isStored(nested, "not_found"));
   assert.ok(!isStored(RpcError.with(nested, "No such card", {}), "not_found"));
+});
+
+test("of the errors that a handler forwards or wraps, answers are stored, and faults are not", () => {
+  const forwarded = (code: Code, options: RpcErrorOptions = {}): RpcError =>
+    RpcError.forward(new RpcError(code, "text", { serverMessage: "text", handled: "yes", ...options }));
+  const faults = [
+    forwarded("unimplemented"),
+    forwarded("data_loss"),
+    forwarded("permission_denied", { raisedBy: "JSON page" }),
+    forwarded("invalid_argument", { handled: "no" }),
+    RpcError.from(new Error("Bad checksum"), "data_loss"),
+  ];
+  for (const error of faults) assert.ok(!isStored(error, error.code), error.code);
+  const answers = [
+    forwarded("not_found"),
+    forwarded("invalid_argument"),
+    forwarded("data_loss", { error: "declined" }),
+    RpcError.from(new Error("Bad date"), "invalid_argument"),
+  ];
+  for (const error of answers) assert.ok(isStored(error, error.code, error.error), error.code);
 });

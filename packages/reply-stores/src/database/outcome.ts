@@ -1,5 +1,5 @@
 import { type Code, isRpcError } from "@pipit/core";
-import { isFromCall, messageOf } from "@pipit/core/internal";
+import { isFromCall, messageOf, wrapsFault } from "@pipit/core/internal";
 import { attempt } from "@pipit/server/internal";
 import type { StoredReply } from "@pipit/server";
 
@@ -8,7 +8,8 @@ import type { StoredReply } from "@pipit/server";
  *
  * - `succeeded`: the handler's writes are committed with the reply.
  * - `rejected`: the handler chose an error. Its writes are rolled back, and the error is stored.
- * - `failed`: a bug, an outage or the error of a nested call. The writes are rolled back, which frees the key.
+ * - `failed`: a bug, an outage, the error of a nested call, or a fault that the handler has forwarded or wrapped. The
+ *   writes are rolled back, which frees the key.
  * - `released`: the handler has not run, or was cancelled. The writes are rolled back, which frees the key.
  */
 export type Outcome =
@@ -46,7 +47,7 @@ const transientCodes: readonly Code[] = [
 export function outcomeOf(reply: StoredReply, thrown: unknown): Outcome {
   if (reply.type === "reply") return { type: "succeeded", reply };
   const isDeclared = reply.error !== undefined;
-  const isOwn = isRpcError(thrown) && !isFromCall(thrown);
+  const isOwn = isRpcError(thrown) && !isFromCall(thrown) && !wrapsFault(thrown);
   return isDeclared || (isOwn && !transientCodes.includes(reply.code))
     ? { type: "rejected", reply }
     : { type: "failed" };
