@@ -60,6 +60,26 @@ for (const place of ["shared port", "mounted"]) {
       });
       assert.match(warnings.join(), /db\.internal/);
     });
+
+    test("of the errors that the locals forward, a handshake shows only the text of an answer", async (t) => {
+      const cases = [
+        [undefined, /HTTP\/1.1 403 [^]*db\.internal/, 0],
+        ["JSON page", /HTTP\/1.1 403 (?![^]*db\.internal)/, 1],
+        ["JDK exception", /HTTP\/1.1 403 (?![^]*db\.internal)/, 1],
+        ["token service", /HTTP\/1.1 500 (?![^]*db\.internal)/, 1],
+      ] as const;
+      for (const [raisedBy, expected, warningCount] of cases) {
+        const serverMessage = `No access to db.internal, says ${raisedBy ?? "a handler"}`;
+        const nested = new RpcError("permission_denied", serverMessage, { serverMessage, handled: "yes", raisedBy });
+        const { lab } = (
+          await start(t, { locals: createLocals(() => Promise.reject(RpcError.forward(nested))) })
+        ).connect();
+        const warnings = await warningsOf(async () => {
+          assert.match((await failure(lab.echo({ text: "a" }))).message, expected);
+        });
+        assert.equal(warnings.length, warningCount);
+      }
+    });
   }
 
   test(`an invalid or foreign handshake is rejected with its cause [${place}]`, async (t) => {

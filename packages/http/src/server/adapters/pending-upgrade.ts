@@ -1,6 +1,6 @@
 import type { Duplex } from "node:stream";
 import { type EndOptions, isRpcError } from "@pipit/core";
-import { originOf, startPeerTimeout, warn } from "@pipit/core/internal";
+import { originOf, startPeerTimeout, warn, wrapsFault } from "@pipit/core/internal";
 import { httpStatusOf } from "../../rules/codes.ts";
 import { type Rejection, rejectUpgrade } from "../../websocket/upgrade.ts";
 import type { Abortable } from "./node-connection.ts";
@@ -51,10 +51,12 @@ export class PendingUpgrade implements Abortable {
 function toRejection(thrown: unknown): Rejection {
   if (isRpcError(thrown) && thrown.record === undefined) {
     const status = httpStatusOf(thrown.code);
-    const origin = originOf(thrown);
-    if (origin === undefined || status < 500) return { status, message: thrown.message };
-    warn(origin.thrown);
-    return { status, message: "Internal error" };
+    if (!wrapsFault(thrown)) return { status, message: thrown.message };
+    const origin = originOf(thrown)?.thrown;
+    warn(origin);
+    // A token service has refused this server, and not the client.
+    const isOfTokenService = isRpcError(origin) && origin.raisedBy === "token service";
+    return { status: isOfTokenService ? 500 : status, message: "Internal error" };
   }
   warn(thrown);
   return { status: 500, message: "Internal error" };
