@@ -49,10 +49,25 @@ test("small rows that several lists share count once", () => {
 });
 
 test("a store with too many objects is measured only in part, and only for the first item that links to it", () => {
-  const store = { rows: Array.from({ length: 300_000 }, () => ({ id: 1 })) };
+  const store = { rows: Array.from({ length: 1_100_000 }, () => ({ id: 1 })) };
   const first = estimateSize({ store });
   assert.ok(first.bytes <= 100_000 * 8);
   assert.deepEqual([first.heapBytes, estimateSize({ store }).heapBytes], [Infinity, 56]);
+});
+
+test("a large batch counts with all its rows, also if they are nested or link back", () => {
+  const group = () => {
+    const parent = { rows: [] as object[] };
+    for (let i = 0; i < 1000; i++) parent.rows.push({ parent });
+    return parent;
+  };
+  const { bytes, heapBytes } = estimateSize(Array.from({ length: 150 }, group));
+  assert.deepEqual([bytes, heapBytes], [150 * 8000, 48 + 150 * (96 + 56_000)]);
+});
+
+test("a large batch is not measured beyond the heap that its caller cares about", () => {
+  const batch = () => [Array.from({ length: 110_000 }, () => ({})), Array.from({ length: 110_000 }, () => ({}))];
+  assert.equal(estimateSize(batch(), 8_000_000).heapBytes, Infinity);
 });
 
 test("an estimate runs no trap of a Proxy, and no iterator of a subclass", (t) => {

@@ -6,13 +6,16 @@ const stringBytes = 24;
 const objectBytes = 48;
 
 /** Bounds the time and memory of one estimate. An entity may link to a store with millions of rows. */
-const maxObjects = 100_000;
+const maxObjects = 1_000_000;
+
+/** How many objects one estimate adds to {@link counted}, whose entries live as long as their objects. */
+const maxRememberedObjects = 100_000;
 
 /** A longer key counts as the data of a dictionary. The field names of structs are shared, and take no memory. */
 const maxNameLength = 32;
 
 /**
- * The objects that any estimate has visited. A broadcast's event takes its memory once, however many streams hold it.
+ * The objects that earlier estimates have visited. A broadcast's event takes its memory once, however many streams hold it.
  * So does an index that every entity links to, and listing its keys for each item would block the process.
  */
 const counted = /* @__PURE__ */ new WeakSet<object>();
@@ -47,43 +50,65 @@ export interface Size {
 interface Walk extends Size {
   /** The objects that are still to be measured. Recursion would overflow the stack on a linked list. */
   readonly pending: object[];
-  /** The objects that no earlier estimate has visited. */
+  /** The objects that no earlier estimate has visited, including the deferred ones. */
   objectCount: number;
+  readonly maxCount: number;
+  /** The objects beyond {@link maxRememberedObjects}, which only this estimate remembers. They are measured last. */
+  deferred: Set<object> | undefined;
 }
 
 /**
  * Estimates the memory that a value adds to those estimated before. It visits every element, since a sample says nothing
  * about the others, and takes linear time. It runs no getter of a field, and no trap of a Proxy.
+ *
+ * @param maxHeapBytes the size above which the caller needs no exact result
  */
-export function estimateSize(value: unknown): Size {
+export function estimateSize(value: unknown, maxHeapBytes: number = Number.POSITIVE_INFINITY): Size {
   try {
     isProxy ??= (loadBuiltin("node:util") as { types: { isProxy: (value: object) => boolean } }).types.isProxy;
   } catch {
     // A runtime without Node's modules does not report its memory either, so no reply is refused there.
     return { bytes: 0, heapBytes: 0, isOpaque: false };
   }
-  const walk: Walk = { bytes: 0, heapBytes: 0, isOpaque: false, pending: [], objectCount: 0 };
+  const maxCount = Math.min(maxObjects, Math.max(maxRememberedObjects, maxHeapBytes / objectBytes));
+  const pending: object[] = [];
+  const walk: Walk = {
+    bytes: 0,
+    heapBytes: 0,
+    isOpaque: false,
+    pending,
+    objectCount: 0,
+    maxCount,
+    deferred: undefined,
+  };
   add(walk, value);
-  for (let object = walk.pending.pop(); object !== undefined; object = walk.pending.pop()) {
-    if (isProxy(object)) {
-      walk.isOpaque = true;
-      grow(walk, scalarBytes, scalarBytes);
-    } else measure(walk, object);
+  for (let object = pending.pop(); object !== undefined; object = pending.pop()) measure(walk, object);
+  const { bytes, isOpaque } = walk;
+  // The loop also reaches the objects that it adds to the set.
+  for (const object of walk.deferred ?? []) {
+    if (walk.objectCount > maxCount) break;
+    measure(walk, object);
   }
+  // So many objects are rather a store that the value links to, whose bytes are not sent.
+  if (walk.objectCount > maxCount) return { bytes, heapBytes: Number.POSITIVE_INFINITY, isOpaque };
   return { bytes: walk.bytes, heapBytes: walk.heapBytes, isOpaque: walk.isOpaque };
 }
 
 function add(walk: Walk, value: unknown): void {
   if (typeof value === "string") grow(walk, value.length, stringBytes + value.length);
-  else if (typeof value !== "object" || value === null || counted.has(value)) grow(walk, scalarBytes, scalarBytes);
-  else if (++walk.objectCount > maxObjects) walk.heapBytes = Number.POSITIVE_INFINITY;
-  else {
+  else if (typeof value !== "object" || value === null || counted.has(value) || walk.deferred?.has(value) === true)
+    grow(walk, scalarBytes, scalarBytes);
+  else if (++walk.objectCount <= maxRememberedObjects) {
     counted.add(value);
     walk.pending.push(value);
-  }
+  } else if (walk.objectCount <= walk.maxCount) (walk.deferred ??= new Set()).add(value);
 }
 
 function measure(walk: Walk, object: object): void {
+  if (isProxy?.(object) === true) {
+    walk.isOpaque = true;
+    return grow(walk, scalarBytes, scalarBytes);
+  }
   grow(walk, 0, objectBytes);
   walk.isOpaque ||= !plainPrototypes.has(Object.getPrototypeOf(object)) && !ArrayBuffer.isView(object);
   try {

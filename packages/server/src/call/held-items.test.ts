@@ -15,3 +15,11 @@ test("one item that links to a large cache leaves room for others, but a connect
   for (const release of held) if (typeof release === "function") release();
   assert.deepEqual(held.map(isRpcError), [false, false, false, true]);
 });
+
+test("a connection holds several batches of over 100,000 small rows", () => {
+  const source = { running: 0 } as CallSource;
+  const batches = Array.from({ length: 3 }, () => Array.from({ length: 101_000 }, () => ({ x: 1 })));
+  const held = batches.map((item) => holdItem(source, item, () => item));
+  for (const release of held) if (typeof release === "function") release();
+  assert.deepEqual(held.map(isRpcError), [false, false, false]);
+});

@@ -22,13 +22,14 @@ let heapLimit = 0;
  * @returns an error instead if the server cannot afford to keep the item
  */
 export function holdItem(source: CallSource, item: unknown, asReceived: () => unknown): (() => void) | RpcError {
-  const size = sizeOf(item, asReceived);
+  heapLimit ||= Math.floor(heapStatistics().limitBytes / 4);
+  // The first item that links to a large cache is charged for all of it, and must leave room for other items.
+  const maxHeapBytes = Math.floor(heapLimit / 4);
+  const size = sizeOf(item, asReceived, maxHeapBytes);
   const { bytes } = size;
   const replies = unsentRepliesOf(source);
   const own = heapOfConnections.get(source) ?? 0;
-  heapLimit ||= Math.floor(heapStatistics().limitBytes / 4);
-  // The first item that links to a large cache is charged for all of it, and must leave room for other items.
-  const heapBytes = Math.min(size.heapBytes, Math.floor(heapLimit / 4));
+  const heapBytes = Math.min(size.heapBytes, maxHeapBytes);
   if (heapBytes > alwaysKeptHeapBytes && own >= heapLimit - heapOfProcess) {
     return new RpcError(
       "resource_exhausted",
@@ -48,11 +49,11 @@ export function holdItem(source: CallSource, item: unknown, asReceived: () => un
 }
 
 /** Only encoding finds the data behind getters and private fields, so an item that may have some is measured both ways. */
-function sizeOf(item: unknown, asReceived: () => unknown): Size {
-  const size = estimateSize(item);
+function sizeOf(item: unknown, asReceived: () => unknown, maxHeapBytes: number): Size {
+  const size = estimateSize(item, maxHeapBytes);
   if (!size.isOpaque) return size;
   try {
-    const { bytes, heapBytes } = estimateSize(asReceived());
+    const { bytes, heapBytes } = estimateSize(asReceived(), maxHeapBytes);
     return { ...size, bytes: Math.max(size.bytes, bytes), heapBytes: Math.max(size.heapBytes, heapBytes) };
   } catch {
     // The stream fails with this error when the item is sent.
