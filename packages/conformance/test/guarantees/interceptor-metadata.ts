@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { type CallEnd, type Context, type Interceptor, type InterceptorReply, Metadata } from "pipit";
+import { type CallEnd, type Context, type Interceptor, type InterceptorReply, Metadata, RpcError } from "pipit";
 import { Probe } from "../support/contracts.ts";
 import { collect } from "../support/outcome.ts";
 import type { Guarantee } from "../support/suite.ts";
@@ -7,11 +7,15 @@ import type { World } from "../support/world.ts";
 
 const message = { text: "" };
 
-/** Starts a server whose handlers set `x-internal`. Returns a function that gives the metadata of one call's end. */
+/**
+ * Starts a server whose handlers set `x-internal`, and then fail for the user `unlucky`. Returns a function that gives
+ * the metadata of one call's end.
+ */
 async function serve(world: World, ...interceptors: Interceptor[]) {
-  function plain(_: unknown, { replyMetadata, trailers }: Context): typeof message {
+  function plain(_: unknown, { metadata, replyMetadata, trailers }: Context): typeof message {
     replyMetadata.set("x-internal", "1");
     trailers.set("x-internal-end", "1");
+    if (metadata.text("x-user") === "unlucky") throw new RpcError("unavailable", "The store is down");
     return message;
   }
   const server = world
@@ -138,6 +142,18 @@ export const interceptorMetadata: Guarantee = (it) => {
       assert.deepEqual(await (await serve(world, replacing(new Metadata())))("ada", name), []);
     });
   }
+
+  it("a fallback after a failed next only adds headers", { needs: ["metadata"] }, async (world) => {
+    const fallback: Interceptor = (request, next) =>
+      next(request).catch(() => {
+        const metadata = new Metadata({ "x-stale": "1" });
+        return { streaming: false, message, metadata, trailers: new Metadata() };
+      });
+    const both: Interceptor = (request, next) => renewSession(request, (passed) => fallback(passed, next));
+    const expected = ["x-internal-end=1", "x-internal=1", "x-session=unlucky", "x-stale=1"];
+    for (const chain of [[renewSession, fallback], [both]])
+      assert.deepEqual(await (await serve(world, ...chain))("unlucky"), expected);
+  });
 
   it("a reply that an interceptor makes without next only adds headers", { needs: ["metadata"] }, async (world) => {
     const reply = {

@@ -5,13 +5,13 @@ import { addMetadata, CallMetadata, filterMetadata, setCookie } from "./response
 import type { ServerCall } from "./server-call.ts";
 
 /**
- * Moves the headers and trailers of an interceptor's reply into those of the call. They replace the call's if the
- * interceptor has called `next`, and are added otherwise. Those of another call, as in a cached reply, are ignored,
- * because they may hold another user's cookie. A copy of those loses that call's cookies.
+ * Moves the headers and trailers of an interceptor's reply into those of the call. They replace the call's if
+ * `next` has given the interceptor a reply, and are added otherwise. Those of another call, as in a cached reply, are
+ * ignored, because they may hold another user's cookie. A copy of those loses that call's cookies.
  */
-export function adoptMetadata(call: ServerCall, reply: InterceptorReply, hasCalledNext: boolean): void {
+export function adoptMetadata(call: ServerCall, reply: InterceptorReply, hasNextReplied: boolean): void {
   if (!call.open) return;
-  const merge = hasCalledNext ? replaceMetadata : addMetadata;
+  const merge = hasNextReplied ? replaceMetadata : addMetadata;
   if (isNew(reply.metadata)) merge(call.replyMetadata, withoutOtherCookies(call, reply.metadata));
   if (isNew(reply.trailers)) merge(call.trailers, withoutOtherCookies(call, reply.trailers));
 }
@@ -25,19 +25,24 @@ export function interceptorsOf(call: ServerCall): readonly Interceptor[] {
     (interceptor): Interceptor =>
       (request, next) => {
         let fromNext: Promise<InterceptorReply> | undefined;
-        const result = interceptor(request, (passed) => (fromNext = next(passed)));
+        let hasNextReplied = false;
+        const noteReply = (reply: InterceptorReply): InterceptorReply => {
+          hasNextReplied = true;
+          return reply;
+        };
+        const result = interceptor(request, (passed) => (fromNext = next(passed).then(noteReply)));
         if (fromNext !== undefined && result === fromNext) return fromNext;
-        return Promise.resolve(result).then((reply) => withOwnMetadata(call, reply, fromNext !== undefined));
+        return Promise.resolve(result).then((reply) => withOwnMetadata(call, reply, hasNextReplied));
       },
   );
 }
 
-function withOwnMetadata(call: ServerCall, reply: InterceptorReply, hasCalledNext: boolean): InterceptorReply {
+function withOwnMetadata(call: ServerCall, reply: InterceptorReply, hasNextReplied: boolean): InterceptorReply {
   // An untyped interceptor may return anything. The end of the chain rejects it.
   if (typeof reply !== "object" || reply === null) return reply;
   const { replyMetadata: metadata, trailers } = call;
   if (reply.metadata === metadata && reply.trailers === trailers) return reply;
-  adoptMetadata(call, reply, hasCalledNext);
+  adoptMetadata(call, reply, hasNextReplied);
   // The reply may be shared, and its stream may be a getter.
   return Object.create(Object.getPrototypeOf(reply) as object | null, {
     ...Object.getOwnPropertyDescriptors(reply),
