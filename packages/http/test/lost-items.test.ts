@@ -217,6 +217,19 @@ test("a call that is cancelled during its probe sends nothing more", async (t) =
   assert.equal(kinds().includes("counted"), false);
 });
 
+test("if a proxy resets or holds the probe, the call's error names the probe's path", async (t) => {
+  const message = /POST \/shop.Shop\/pipit-probe/;
+  const resetting = await clientOf(t, async ({ socket }) => void socket.destroy());
+  await assert.rejects(resetting.service(Shop).upload(items), { code: "unavailable", handled: "no", message });
+  const holding = await clientOf(t, async (incoming, outgoing) => {
+    if (!isProbe(incoming)) outgoing.writeHead(404).end();
+  });
+  const shop = holding.service(Shop);
+  // Connects, so that the deadline cannot pass before the probe has begun.
+  await assert.rejects(shop.echo({ text: "a" }));
+  await assert.rejects(shop.upload(items, { timeoutMs: 500 }), { code: "deadline_exceeded", message });
+});
+
 test("an upload uses the socket of its probe", async (t) => {
   const server = createShop(t);
   const { port } = await server.listen({ transport: http() });

@@ -197,6 +197,8 @@ export interface OutgoingStream {
   send(item: unknown): void;
   /** @internal The size of the item that was sent last, in bytes, so that fewer long items are sent per turn. */
   readonly lastItemBytes?: number;
+  /** @internal What the transport waits for before it can send the call, if anything. A timeout's error names it. */
+  readonly awaited?: string | undefined;
   /** Half-closes the stream: no more request items follow. */
   endInput(): void;
   /** Returns the bytes of consumed reply items to the flow control window. */

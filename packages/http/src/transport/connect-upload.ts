@@ -51,6 +51,10 @@ export class ConnectUpload extends ConnectStream {
     return this.isReading && this.#isOpen && this.compression?.isReady !== false && this.exchange.writable;
   }
 
+  get awaited(): string | undefined {
+    return this.#mode === undefined ? `the response to POST ${this.method.probe.path}` : undefined;
+  }
+
   get closesConnection(): boolean {
     return this.#mode?.closesConnection === true;
   }

@@ -1,5 +1,5 @@
 // Tested in packages/http/test/lost-items.test.ts.
-import type { Clock, RpcError } from "@pipit/core";
+import { type Clock, RpcError } from "@pipit/core";
 import { fieldOf } from "@pipit/grpc/internal";
 import type { ClientExchangeHandler, ExchangeFailure, RequestTemplate } from "./exchange.ts";
 
@@ -119,7 +119,8 @@ export class CountProbe implements ClientExchangeHandler {
   }
 
   onError({ error }: ExchangeFailure): void {
-    this.#options.onDone(this.#mode, error);
+    const message = `${error.message}, during POST ${this.template.path}, which precedes a request stream`;
+    this.#options.onDone(this.#mode, RpcError.with(error, message, {}));
   }
 
   onOpen(): void {}
