@@ -12,6 +12,11 @@ import type { Responder } from "./responders.ts";
  */
 export type LateMetadata = "all" | "all but cookies" | "none";
 
+/** Whether a header can still reach the client after the response headers. */
+export function canFollow(name: string, late: LateMetadata): boolean {
+  return late === "all" || (late === "all but cookies" && name !== "set-cookie");
+}
+
 /** Response headers that a quiet stream sends before its handler has finished its metadata. */
 export class EarlyHeaders {
   readonly #late: LateMetadata;
@@ -32,7 +37,7 @@ export class EarlyHeaders {
     const rest = new Metadata();
     for (const [name, value] of eachValue(metadata)) {
       if (this.#sent.getAll(name).includes(value)) continue;
-      if (this.#late === "none" || (this.#late === "all but cookies" && name === "set-cookie")) throw tooLate(name);
+      if (!canFollow(name, this.#late)) throw tooLate(name);
       rest.append(name, value);
     }
     return rest;
@@ -42,6 +47,7 @@ export class EarlyHeaders {
 function tooLate(name: string): RpcError {
   return new RpcError(
     "unavailable",
-    `The reply metadata "${name}" came too late for this client: a quiet stream sends its headers after 5 s`,
+    `The reply metadata "${name}" came too late for this client: a quiet stream sends its headers after 5 s. ` +
+      "Set it earlier. Behind a gateway, also call context.sendMetadata() in the backend",
   );
 }
