@@ -71,6 +71,7 @@ for (const [source, contract] of Object.entries({ generate: Store, loadProto: lo
     const { encode, decode } = protobuf(Settings);
     for (const bytes of [[], [8, 1], [8, 0, 16, 1], [50, 1, 1]])
       assert.deepEqual([...encode(decode(Uint8Array.from(bytes)))], bytes);
+    assert.deepEqual([...encode(Settings.decode(Settings.encode({ enabled: true })))], [8, 1]);
     const json = protoJson(Settings);
     for (const text of ["{}", '{"enabled":true}']) assert.equal(json.encode(json.decode(text)), text);
   });

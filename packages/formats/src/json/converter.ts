@@ -172,7 +172,9 @@ export function jsonConverter(
       makeDefault: evolves ? graph.defaults.get(field) : undefined,
     }));
     const words = schema.fields.reduce((sum, { of }) => sum + 1 + wordsOf(of), objectWords);
-    const checkKeys = isRead ? typed?.checkKeys : (graph.declarations.get(schema) as StructDef | undefined)?.checkKeys;
+    const def = graph.declarations.get(schema) as StructDef | undefined;
+    const checkKeys = isRead ? typed?.checkKeys : def?.checkKeys;
+    const recordDefaults = def?.createDefaultRecorder?.();
     const acceptsDate = !isRead && schema.strict && schema.name === "Timestamp";
     // A user's own message may also be called Timestamp, and declare its seconds as a string.
     const parsesSeconds = schema.fields.some(({ name, of }) => name === "seconds" && of === "i64");
@@ -199,6 +201,7 @@ export function jsonConverter(
       if (isRead) chargeMemory(words);
       if (isSimple && hasExactly(value, fields)) return convertExact(value, depth);
       const result: Members = {};
+      const filled: string[] | undefined = recordDefaults && [];
       let isEmpty = true;
       for (const { name, isSpecial, isOptional, skipsNull, convert, aliases, oneof, makeDefault } of fields) {
         try {
@@ -210,7 +213,10 @@ export function jsonConverter(
           if (typeof tag === "string" && !oneof?.includes(tag)) member = undefined;
           if (member !== undefined || !isOptional) member = convert(member, depth);
           else if (makeDefault === undefined) continue;
-          else member = makeDefault();
+          else {
+            member = makeDefault();
+            filled?.push(name);
+          }
           if (isSpecial) setOwn(result, name, member);
           else result[name] = member;
           isEmpty = false;
@@ -218,6 +224,7 @@ export function jsonConverter(
           throw withSegment(error, fieldSegment(name));
         }
       }
+      recordDefaults?.(result, filled as string[]);
       // A `Map` or a promise would otherwise pass as an empty object.
       return isEmpty && classNameOf(value) !== "Object" ? expected("object", value) : checkRow(result);
     };
