@@ -8,6 +8,7 @@ import { dubbo, type DubboOptions } from "@pipit/dubbo";
 import { createServer, memoryReplyStore } from "@pipit/server";
 import * as v from "valibot";
 import { z } from "zod";
+import { z as z3 } from "zod/v3";
 
 type Method = ReturnType<typeof unary>;
 
@@ -55,6 +56,24 @@ for (const protocol of ["dubbo", "triple"] as const) {
     for (const type of [z.array(Row), v.array(ValibotRow), checked(any, z.array(Row))]) {
       const { run, received } = await start(t, unary(type, type), { reply: sent });
       assert.deepEqual([await run(sent), ...received], [[{ settings: null }], [{ settings: null }]]);
+    }
+  });
+
+  test(`over ${protocol}, undefined in a union with null is sent as null only if the schema needs the key`, async (t) => {
+    const note = z.union([z.string(), z.null(), z.undefined()]);
+    const valibotNote = v.union([v.string(), v.null(), v.undefined()]);
+    const { run } = await start(t, unary(z.object({ note }), any));
+    assert.equal(((await run({ note: undefined })) as { note?: unknown }).note ?? null, null);
+    for (const [type, sent] of [
+      [v.object({ note: valibotNote }), { note: null }],
+      [v.object({ note: v.optional(valibotNote) }), {}],
+      [v.object({ note: v.union([v.string(), v.undefined()]) }), {}],
+      [z.object({ note: note.optional() }), {}],
+      [z.object({ note: z.union([z.string().optional(), note]) }), {}],
+      [z3.object({ note: z3.union([z3.string(), z3.null(), z3.undefined()]) }), {}],
+    ]) {
+      const echo = await start(t, unary(any, any), { called: unary(type as typeof note, any) });
+      assert.deepEqual(await echo.run({ note: undefined }), sent);
     }
   });
 

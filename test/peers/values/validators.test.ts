@@ -73,3 +73,24 @@ test("an ArkType schema is matched with a .proto by its JSON Schema", async () =
   await assert.rejects(call({ age: "number" }, {}), /\$\.age: expected/);
   await assert.rejects(call({ "email?": "string | null" }, { email: null }), /cannot carry null/);
 });
+
+test("an ArkType field of a type that JSON lacks is required, or has its default, as any other", async () => {
+  const proto = parseProto(`syntax = "proto3"; package t; service Bank { rpc Pay(Payment) returns (Payment); }
+    message Payment { fixed64 cents = 1; bytes receipt = 2; }`);
+  async function call(request: object, payment: object): Promise<unknown> {
+    const Bank = service("t.Bank", { pay: unary(type(request), type({})) });
+    let received: unknown;
+    await using server = createServer().handle(Bank, { pay: (given: unknown) => ((received = given), {}) });
+    const { port } = await server.listen({ host: "127.0.0.1", transport: grpc({ proto }) });
+    await using client = createClient({ target: `127.0.0.1:${port}`, transport: grpc({ proto }) });
+    await (client.service(Bank) as Untyped).pay(payment);
+    return (received as { cents: unknown }).cents;
+  }
+  for (const cents of ["bigint", "0n | 1n"]) {
+    await assert.rejects(call({ cents }, {}), /\$\.cents: expected/);
+    assert.equal(await call({ cents }, { cents: 0n }), 0n);
+  }
+  await assert.rejects(call({ receipt: "TypedArray.Uint8" }, { receipt: null }), /\$\.receipt: expected/);
+  assert.equal(await call({ cents: "bigint = 0n" }, {}), 0n);
+  await assert.rejects(call({ cents: "bigint = 5n" }, {}), /request\.cents: .* arrives as 0/);
+});

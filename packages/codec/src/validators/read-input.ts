@@ -23,8 +23,7 @@ export function readInput(validator: StandardSchemaV1): ValidatorInput {
   const hasDefinition = vendor === "zod" || (vendor === "valibot" && "kind" in validator);
   if (hasDefinition) return reader(definitionInput)(validator);
   try {
-    // ArkType otherwise throws for a type that JSON lacks.
-    const libraryOptions = { fallback: ({ base }: Members) => base, errorMode: "ignore" };
+    const libraryOptions = { fallback: arkTypeFallback, errorMode: "ignore" };
     const convert = jsonSchema?.["input"] as ((options: object) => Members) | undefined;
     const root = convert?.({ target: "draft-2020-12", libraryOptions });
     return reader((part, read) => jsonSchemaInput(part, read, root))(root);
@@ -32,6 +31,14 @@ export function readInput(validator: StandardSchemaV1): ValidatorInput {
     // A validator that cannot describe itself can still validate.
     return opaqueInput;
   }
+}
+
+/** Describes a type or default that JSON lacks, such as a `bigint`, for which ArkType would otherwise throw. */
+function arkTypeFallback({ code, base, value, unit }: Members): unknown {
+  if (code === "defaultValue") return value;
+  // Without a `type`, the part would count as accepting any value, and so as one that may be absent.
+  const isValue = code === "domain" || code === "date" || code === "proto" || (code === "unit" && unit !== undefined);
+  return isValue ? { ...(base as Members), type: "other" } : base;
 }
 
 /** Returns a function that reads each part once, so that the cycles of a validator are cycles of its input. */
@@ -68,12 +75,18 @@ const valueOf = (member: unknown): unknown => (typeof member === "function" ? me
 const plainKinds = ["array", "set", "map", "record", "string", "number", "bigint", "boolean"];
 
 function definitionInput(part: Members, read: Read): ValidatorInput {
-  const input = inputOfKind(part, read);
+  const ofKind = inputOfKind(part, read);
+  const input = ofKind.needsKey === true && hasOptionalKey(part) ? { ...ofKind, needsKey: false } : ofKind;
   const { catchValue, fallback = catchValue, innerType = part } = definitionOf(part);
   // A function that reads the error may return another value each time.
   if (fallback === undefined || (typeof fallback === "function" && fallback.length > 0)) return input;
   const isPlain = plainKinds.includes(kindOf(innerType as Members)) && !Array.isArray(part["pipe"]);
   return isPlain ? { ...input, makeFallback: () => valueOf(fallback) } : input;
+}
+
+/** Whether Zod lets an object lack the key of a part that accepts `undefined`. Zod 3 always does. */
+function hasOptionalKey(part: Members): boolean {
+  return "_zod" in part ? (part["_zod"] as Members)["optin"] !== undefined : "_def" in part;
 }
 
 function inputOfKind(part: Members, read: Read): ValidatorInput {
@@ -116,7 +129,8 @@ function inputOfKind(part: Members, read: Read): ValidatorInput {
       const own = def["default"] === undefined ? undefined : () => valueOf(def["default"]);
       // Only Zod 4 applies a default that is inside of an optional schema.
       const makeDefault = isZod4 ? inner.makeDefault : own;
-      return { ...inner, presence: "optional", makeDefault, acceptsNull: kind === "nullish" || inner.acceptsNull };
+      const acceptsNull = kind === "nullish" || inner.acceptsNull;
+      return { ...inner, presence: "optional", makeDefault, acceptsNull, needsKey: false };
     }
     case "default":
     case "prefault": {
@@ -185,8 +199,7 @@ function inputOfKind(part: Members, read: Read): ValidatorInput {
         : openInput;
     case "any":
     case "unknown":
-      // Zod 3 makes such a key optional.
-      return { ...openInput, needsKey: def["typeName"] === undefined };
+      return { ...openInput, needsKey: true };
     case "transform":
       return openInput;
     case undefined:
@@ -202,7 +215,7 @@ function preprocessed({ presence, acceptsNull, makeDefault }: ValidatorInput): V
 }
 
 function literalInput(literal: unknown): ValidatorInput {
-  if (literal === undefined) return { ...scalarInput, presence: "optional", isEmpty: true };
+  if (literal === undefined) return { ...scalarInput, presence: "optional", isEmpty: true, needsKey: true };
   return { ...scalarInput, literals: [literal], acceptsNull: literal === null };
 }
 
@@ -227,7 +240,7 @@ function jsonSchemaInput(schema: Members, read: Read, root: Members | undefined)
     const makeDefault = field["default"] === undefined ? undefined : () => field["default"];
     return required.includes(name) && makeDefault === undefined
       ? read(field)
-      : { ...read(field), presence: "optional", makeDefault };
+      : { ...read(field), presence: "optional", makeDefault, needsKey: false };
   };
   const fields = Object.entries(properties as Readonly<Record<string, Members>>);
   return { ...objectInput(() => fields.map(([name, field]) => [name, fieldOf(name, field)])), acceptsNull, items };

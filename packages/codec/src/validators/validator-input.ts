@@ -14,7 +14,7 @@ export interface ValidatorInput {
   readonly makeFallback?: (() => unknown) | undefined;
   /** Set if the part accepts no value other than `undefined`. */
   readonly isEmpty?: boolean | undefined;
-  /** Set if the part accepts any value, including `undefined`, but an object must have its key unless it is optional. */
+  /** Set if the part accepts `undefined`, but an object must have its key. */
   readonly needsKey?: boolean | undefined;
   /** Set if the part converts any value to a string, even `null`. */
   readonly coercesToText?: boolean | undefined;
@@ -62,6 +62,7 @@ export function unionInput(members: readonly ValidatorInput[]): ValidatorInput {
     acceptsNull: members.some(({ acceptsNull }) => acceptsNull),
     makeDefault: optional[0]?.makeDefault,
     isEmpty: members.every(({ isEmpty }) => isEmpty),
+    needsKey: members.some(({ needsKey }) => needsKey) && optional.every(({ needsKey }) => needsKey),
     isOpen: members.some(({ isOpen }) => isOpen),
     literals: members.every(({ literals }) => literals) ? members.flatMap(({ literals }) => literals) : undefined,
     objects: [...new Set(members.flatMap(({ objects }) => objects))],
