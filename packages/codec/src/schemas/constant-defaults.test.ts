@@ -1,7 +1,21 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { z } from "zod";
 import { sourcesOf } from "../../test/engines.ts";
-import { array, bool, implicit, nullable, optional, string, struct, u32, union, versioned } from "../index.ts";
+import {
+  array,
+  bool,
+  checked,
+  implicit,
+  int64,
+  nullable,
+  optional,
+  string,
+  struct,
+  u32,
+  union,
+  versioned,
+} from "../index.ts";
 
 function notesWith(isPublic: boolean, readers: string[], owner: string | null) {
   const Access = struct({
@@ -44,4 +58,31 @@ test("a recursive type whose default omits itself is stored", () => {
     },
   });
   assert.deepEqual([...versioned(Link).encode({}).subarray(10)], [0]);
+});
+
+test("a default in the input's form is stored", () => {
+  const Access = struct({ role: string, level: optional(u32, { default: 1 }) });
+  const notesWith = (role: string, limit: number) =>
+    versioned(
+      struct({
+        access: optional(Access, { default: { role } as never }),
+        limit: optional(int64, { default: limit as never }),
+      }),
+    );
+  const stored = notesWith("private", 5).encode({});
+  assert.deepEqual(notesWith("public", 9).decode(stored), { access: { role: "private", level: 1 }, limit: 5n });
+});
+
+test("a default that omits a computed field is not stored", () => {
+  const Stamp = struct({ at: optional(u32, { default: () => 1 }) });
+  const Row = versioned(struct({ stamp: optional(Stamp, { default: {} as never }) }));
+  assert.deepEqual([...Row.encode({}).subarray(10)], [0]);
+});
+
+test("a checked codec with a constant default still refuses a field that only its validator has", () => {
+  const Row = struct({ size: optional(u32, { default: 5 }) });
+  const Sized = z.object({ size: z.number() });
+  const Noted = versioned(checked(Row, Sized.extend({ note: z.string().optional() })));
+  assert.throws(() => Noted.encode({ note: "lost" } as never), /the codec lacks \$\.note/);
+  assert.deepEqual([...versioned(checked(Row, Sized)).encode({}).subarray(10)], [1, 5]);
 });
