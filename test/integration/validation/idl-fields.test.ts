@@ -188,6 +188,46 @@ test("the fields of a oneof and of a wrapper are matched", async () => {
   }
 });
 
+test("the cases of a oneof may share one object, whose value is a union", () => {
+  const file = parseProto(`syntax = "proto3"; message Card { optional string number = 1; }
+    message Bank { optional string iban = 1; } message Order { oneof means { Card card = 1; Bank bank = 2; } }`);
+  const [Card, Bank] = [z.object({ number: z.string() }), z.object({ iban: z.string() })];
+  const ordersOf = (value: Untyped): Untyped =>
+    protobuf(z.object({ means: z.object({ type: z.enum(["card", "bank"]), value }) }), file, "Order");
+  const { encode, decode } = ordersOf(z.union([Card, Bank]));
+  for (const means of [
+    { type: "card", value: { number: "1" } },
+    { type: "bank", value: { iban: "2" } },
+  ]) {
+    assert.deepEqual(decode(encode({ means })), { means });
+  }
+  assert.throws(() => encode({ means: { type: "card", value: { iban: "2" } } }), /unknown field "iban"/);
+  assert.throws(() => ordersOf(Card), /value\.number: Bank has no field/);
+  assert.throws(() => ordersOf(z.union([Card, Bank, Card.extend({ cvc: text })])), /value\.cvc: Card has no field/);
+});
+
+test("a Thrift default may set only some fields of a struct, and the validator decides whether it needs more", async () => {
+  const file = parseThrift(`namespace * t struct Page { 1: i32 size, 2: string token }
+    struct Patch { 1: Page page = { "size": 1 } } service Users { Patch update(1: Patch request) }`);
+  const decode = (validator: Untyped): unknown => thriftCodec(validator, file, "Patch").decode(Uint8Array.of(0));
+  const Page = z.object({ size: z.number() });
+  assert.deepEqual(decode(Empty), {});
+  assert.deepEqual(decode(z.object({ page: Page })), { page: { size: 1 } });
+  assert.throws(() => decode(z.object({ page: Page.extend({ token: z.string() }) })), { path: "$.page.token" });
+  const listenWith = (size: number): Promise<void> =>
+    listen(() => thrift({ idl: file }), usersOf(z.object({ page: Page.default({ size }) })));
+  await listenWith(1);
+  await assert.rejects(listenWith(2), /request\.page: the field is optional, but arrives as the file's default/);
+});
+
+test("a server starts although an optional field has a Thrift default that cannot be decoded", async () => {
+  const file = parseThrift(`namespace * t union Owner { 1: string user }
+    struct Patch { 1: Owner owner = {} } service Users { Patch update(1: Patch request) }`);
+  const Patch = z.object({ owner: z.object({ type: z.literal("user"), value: z.string() }).optional() });
+  await listen(() => thrift({ idl: file }), usersOf(Patch));
+  assert.throws(() => thriftCodec(Patch, file, "Patch").decode(Uint8Array.of(0)), { name: "CodecError" });
+});
+
 test("a validator may rename its input, hide its fields, forbid a field, or be endless", async () => {
   const rename = (patch: unknown): unknown => ({ display_name: (patch as { displayName: string }).displayName });
   const endless = (): Untyped => z.lazy(() => z.object({ displayName: text, next: endless().optional() }));

@@ -76,7 +76,7 @@ export function pairValidator(schema: Schema, validator: StandardSchemaV1): Pair
       case "union":
         addMissing(type, ["type", "value"], input, path);
         return {
-          of: type.of.map((one) => ({ ...one, of: pair(one.of, caseInput(input, one.tag), `${path}.value`, depth) })),
+          of: type.of.map((one) => ({ ...one, of: pair(one.of, caseInput(input, one, type), `${path}.value`, depth) })),
         };
       case "array":
       case "set":
@@ -171,7 +171,21 @@ function fieldInput(objects: readonly ObjectInput[], name: string): ValidatorInp
 }
 
 /** What a validator of `{ type, value }` objects accepts as the value of one case. */
-function caseInput({ objects }: ValidatorInput, tag: string): ValidatorInput {
-  const members = objects.filter((fields) => fields().get("type")?.literals?.includes(tag));
-  return fieldInput(members, "value") ?? opaqueInput;
+function caseInput({ objects }: ValidatorInput, own: Union["of"][number], union: Union): ValidatorInput {
+  const hasTag = (member: ObjectInput, tag: string): boolean => member().get("type")?.literals?.includes(tag) === true;
+  const members = objects.filter((member) => hasTag(member, own.tag));
+  const input = fieldInput(members, "value") ?? opaqueInput;
+  // With several tags in one member, as in `z.enum(["x", "y"])`, the value is a union of the objects of those cases.
+  const cases = union.of.filter(({ tag }) => members.every((member) => hasTag(member, tag)));
+  const isOwn = (object: ObjectInput): boolean => hasFieldsOf(own.of, object);
+  const kept = input.objects.filter((object) => isOwn(object) || !cases.some(({ of }) => hasFieldsOf(of, object)));
+  if (kept.length === input.objects.length || !kept.some(isOwn)) return input;
+  // The validator also accepts another case's object under this tag. With `isOpen`, encoders refuse to drop its keys.
+  return { ...input, objects: kept, isOpen: true };
+}
+
+/** Whether `type` is a struct with every field that `object` declares. */
+function hasFieldsOf(type: Schema, object: ObjectInput): boolean {
+  if (typeof type === "string" || type.type !== "struct") return false;
+  return [...object()].every(([name, { isEmpty }]) => isEmpty === true || type.fields.some((one) => one.name === name));
 }

@@ -1,5 +1,5 @@
 import type { FieldSchema, Schema, StandardSchemaV1 } from "@pipit/codec";
-import { isNullAbsent, pairValidator, typeGraphOf, type ValidatorInput } from "@pipit/codec/internal";
+import { Fault, isNullAbsent, pairValidator, typeGraphOf, type ValidatorInput } from "@pipit/codec/internal";
 import type { MemberBase } from "../binary/members.ts";
 import { describeSchema, type Mismatches } from "./mismatches.ts";
 import { ambiguous, type AnyEnum, findByName, findValues, type Named } from "./names.ts";
@@ -197,7 +197,14 @@ export abstract class TypeMatcher<Type, Plan> {
   protected checkAbsence(given: FieldSchema, path: string, decoded: () => unknown, remedy: string): void {
     const input = this.#use === "server request" ? this.#inputs?.get(given) : undefined;
     if (input?.presence !== "optional") return;
-    const value = decoded();
+    let value: unknown;
+    try {
+      value = decoded();
+    } catch (error) {
+      // The file's default is outside the type. A call that needs it fails, so no handler gets another value.
+      if (error instanceof Fault) return;
+      throw error;
+    }
     if (defaultsTo(input, value)) return;
     const text = `the field is optional, but arrives as ${describeAbsent(value)} if a caller omits it`;
     this.mismatches.add(path, `${text}. Make that its default in the schema, before any transform, or ${remedy}`, path);

@@ -6,13 +6,20 @@ import type { MemberPlan, StructPlan, ValuePlan } from "./plan.ts";
 /**
  * Returns a factory that creates the field's default anew, in the contract's type. Undefined if it has none. The factory
  * throws if the default is outside that type, as decoding does if a peer sends the same value.
+ *
+ * @param isInferred whether the type is inferred from the file. A struct then lacks the fields that the default does not
+ *   set, and a validator decides whether it needs them
  */
-export function defaultMaker(field: Pick<ThriftField, "default" | "type">, plan: ValuePlan): MemberPlan["makeDefault"] {
+export function defaultMaker(
+  field: Pick<ThriftField, "default" | "type">,
+  plan: ValuePlan,
+  isInferred: boolean,
+): MemberPlan["makeDefault"] {
   const { default: value, type } = field;
-  return value === undefined ? undefined : chargedDefault(() => convert(value, type, plan));
+  return value === undefined ? undefined : chargedDefault(() => convert(value, type, plan, isInferred));
 }
 
-function convert(value: ThriftValue, type: ThriftType, plan: ValuePlan): unknown {
+function convert(value: ThriftValue, type: ThriftType, plan: ValuePlan, isInferred: boolean): unknown {
   switch (plan.kind) {
     case "scalar":
       if (plan.type === "bytes" && typeof value === "string") return new TextEncoder().encode(value);
@@ -21,7 +28,9 @@ function convert(value: ThriftValue, type: ThriftType, plan: ValuePlan): unknown
     case "enum":
       return choiceOf(value, plan);
     case "list": {
-      const items = (value as readonly ThriftValue[]).map((item) => convert(item, (type as ThriftList).of, plan.item));
+      const items = (value as readonly ThriftValue[]).map((item) =>
+        convert(item, (type as ThriftList).of, plan.item, isInferred),
+      );
       if (plan.container === "array") return items;
       if (plan.container === "set") return new Set(items);
       const Container = globalThis[plan.container] as unknown as new (items: readonly unknown[]) => unknown;
@@ -30,12 +39,12 @@ function convert(value: ThriftValue, type: ThriftType, plan: ValuePlan): unknown
     case "map": {
       const map = type as ThriftMap;
       const entries = Array.from(value as ReadonlyMap<ThriftValue, ThriftValue>, ([key, item]) => {
-        return [convert(key, map.key, plan.key), convert(item, map.of, plan.value)] as const;
+        return [convert(key, map.key, plan.key, isInferred), convert(item, map.of, plan.value, isInferred)] as const;
       });
       return plan.container === "map" ? new Map(entries) : Object.fromEntries(entries);
     }
     case "struct":
-      return convertStruct(value as ReadonlyMap<ThriftValue, ThriftValue>, type as ThriftStruct, plan);
+      return convertStruct(value as ReadonlyMap<ThriftValue, ThriftValue>, type as ThriftStruct, plan, isInferred);
   }
 }
 
@@ -45,11 +54,17 @@ function convertDate(ms: number): Date {
     : fail("range", "is missing, and the file's default is no valid date");
 }
 
-function convertStruct(value: ReadonlyMap<ThriftValue, ThriftValue>, type: ThriftStruct, plan: StructPlan): unknown {
+function convertStruct(
+  value: ReadonlyMap<ThriftValue, ThriftValue>,
+  type: ThriftStruct,
+  plan: StructPlan,
+  isInferred: boolean,
+): unknown {
   const valueOf = (member: MemberPlan): unknown => {
     const field = type.fields.find(({ id }) => id === member.id);
     const given = field && value.get(field.name);
-    return given === undefined || field === undefined ? absentValue(member) : convert(given, field.type, member.value);
+    if (given !== undefined && field !== undefined) return convert(given, field.type, member.value, isInferred);
+    return isInferred ? member.makeDefault?.() : absentValue(member);
   };
   const members = plan.members.map((member) => [member.name, valueOf(member)] as const);
   switch (plan.form) {

@@ -101,7 +101,7 @@ export class ThriftMatcher extends TypeMatcher<ThriftStruct, ValuePlan> {
     const { absent } = base;
     const value = this.value(of, field.type, path);
     const usesFileDefault = base.makeDefault === undefined && absent === "refused";
-    const makeDefault = usesFileDefault ? defaultMaker(field, value) : base.makeDefault;
+    const makeDefault = usesFileDefault ? defaultMaker(field, value, this.isInferred) : base.makeDefault;
     if (makeDefault !== undefined) this.checkAbsence(given, path, makeDefault, "remove the default from the .thrift");
     const isRequired = field.requiredness === "required";
     return this.withNullRule(given, { ...base, id: field.id, value, isRequired, makeDefault });
