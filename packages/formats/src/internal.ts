@@ -48,7 +48,8 @@ export { bytesOfEscaped, hasEscapes, readEscaped, readReplaced } from "./binary/
 export { MessageInput } from "./binary/input.ts";
 export { absentValue, caseOf, isAbsent, mayBeLeftOut, type MemberBase, MemberLayout } from "./binary/members.ts";
 export { MessageOutput } from "./binary/output.ts";
-export { asciiWriter, lengthPrefixedWriters, varintReader } from "./binary/text-and-varints.ts";
+export { writeTextBytes } from "./binary/text.ts";
+export { lengthPrefixedWriters, varintReader } from "./binary/text-and-varints.ts";
 export {
   highHalf,
   lowHalf,

@@ -30,7 +30,7 @@ export class Reader {
   }
 
   /**
-   * Points the reader at other bytes. Reuses the `DataView` if the memory is the same, as for messages in one chunk.
+   * Points the reader at other bytes. Reuses the `DataView` if the array is the same, as for messages in one chunk.
    *
    * @throws RangeError when `start` or `end` is outside `bytes`
    */
@@ -38,10 +38,8 @@ export class Reader {
     if (!(start >= 0 && start <= end && end <= bytes.length)) {
       throw new RangeError(`Reader window ${start}..${end} is outside ${bytes.length} bytes`);
     }
-    const view = this.view as DataView | undefined;
-    if (view?.buffer !== bytes.buffer || view.byteOffset !== bytes.byteOffset || view.byteLength !== bytes.byteLength) {
-      this.view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-    }
+    // The length differs if the buffer was resized.
+    if (this.bytes !== bytes || this.view.byteLength !== bytes.length) this.view = viewOf(bytes);
     this.bytes = bytes;
     this.pos = start;
     this.end = end;

@@ -38,7 +38,6 @@ const maxCompared = 8;
  * | `v`, `p`, `d` | the value, the byte position, and the nesting depth (1 for the outermost message) |
  * | `w`; `B`, `V`, `L` | the `Writer`; its bytes, their `DataView` and their length |
  * | `busy` | set while encoding, so that a nested `encode` (from a getter) bails out |
- * | `C` | `String.prototype.charCodeAt`, for `asciiWriter` |
  * | `G(p,n)` | reserves `n` bytes at `p`, and reloads `B`, `V` and `L` |
  * | `Z(p,s,r)`, `Y(p,b,r)` | format helpers: write a length-prefixed string or bytes, and reserve `r` more bytes |
  *
@@ -145,7 +144,6 @@ export class EncoderSource extends MessageSource {
     return runProgram(
       this,
       `var w,B,V,L,busy=0;
-const C="".charCodeAt;
 function G(p,n){w.pos=p;w.reserve(n);B=w.bytes;V=w.view;L=B.length;}
 ${helpers}
 ${this.functions.join("\n")}

@@ -41,32 +41,11 @@ return String.prototype.substring.call(s,p-sa,z-sa);
 }
 
 /**
- * Generated-code fragment that copies the `n` characters of the string `s` to the output position `q`, one byte each.
- * It ORs them into `a`, so `a < 128` afterwards means that the string was ASCII.
- * code-units.ts explains why it avoids `s.charCodeAt`.
- */
-export const asciiWriter: string = `const v=V,m=n&~3;let i=0;
-while(i<m){
-const c=C.call(s,i++),d=C.call(s,i++),e=C.call(s,i++),f=C.call(s,i++);
-v.setInt32(q,c|d<<8|e<<16|f<<24,true);q+=4;a|=c|d|e|f;
-}
-if(n&2){const c=C.call(s,i++),d=C.call(s,i++);v.setInt16(q,c|d<<8,true);q+=2;a|=c|d;}
-if(n&1){const c=C.call(s,i);B[q++]=c;a|=c;}`;
-
-/**
  * The source of `U(p,n)`, which writes a varint, and of `Z(p,s,r)` and `Y(p,b,r)`, which write a string and a byte
  * string with a varint length, and reserve `r` more bytes.
  */
 export function lengthPrefixedWriters(source: Source): string {
   return `function U(p,n){while(n>127){B[p++]=n&127|128;n>>>=7;}B[p++]=n;return p;}
-function Z(p,s,r){
-const n=s.length;
-if(p+n*3+r>L)G(p,n*3+r);
-if(n<80){
-let q=p+1,a=0;${asciiWriter}
-if(a<128){B[p]=n;return q;}
-}
-return ${source.external(writeTextAt)}(B,p,s);
-}
+function Z(p,s,r){const n=s.length*3+r;if(p+n>L)G(p,n);return ${source.external(writeTextAt)}(B,p,s);}
 function Y(p,b,r){const n=b.length;if(p+n+r>L)G(p,n+r);p=U(p,n);B.set(b,p);return p+n;}`;
 }

@@ -1,5 +1,4 @@
-import { asciiWriter } from "@pipit/formats/internal";
-import { writeUtf8 } from "@pipit/codec/internal";
+import { writeTextBytes } from "@pipit/formats/internal";
 import { WireType } from "../../protocol/wire-type.ts";
 import type { Dialect } from "./dialect.ts";
 
@@ -12,11 +11,7 @@ export const binaryDialect: Dialect = {
   encoderFunctions: (source) => `function Z(p,s,r){
 const n=s.length;
 if(p+n*3+4+r>L)G(p,n*3+4+r);
-if(n<80){
-let q=p+4,a=0;${asciiWriter}
-if(a<128){V.setInt32(p,n);return q;}
-}
-const m=${source.external(writeUtf8)}(B,p+4,s);V.setInt32(p,m);return p+4+m;
+const m=${source.external(writeTextBytes)}(B,p+4,s);V.setInt32(p,m);return p+4+m;
 }
 function Y(p,b,r){const n=b.length;if(p+n+4+r>L)G(p,n+4+r);V.setInt32(p,n);B.set(b,p+4);return p+4+n;}`,
   writeField: (id, type) => `B[p++]=${type};B[p++]=${(id >> 8) & 255};B[p++]=${id & 255};`,
