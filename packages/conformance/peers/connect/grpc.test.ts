@@ -8,10 +8,10 @@ const grpc = {
   transport: new URL("programs/grpc-transport.ts", import.meta.url),
 };
 
-test("a server passes all 566 gRPC cases of Connect's conformance suite", async (t) => {
-  assert.equal(await runSuite(t, "server", grpc), 566);
+test("a server passes all 570 gRPC cases of Connect's conformance suite", async (t) => {
+  assert.equal(await runSuite(t, "server", grpc), 570);
 });
 
-test("a client passes all 634 gRPC cases of Connect's conformance suite", async (t) => {
-  assert.equal(await runSuite(t, "client", grpc), 634);
+test("a client passes all 646 gRPC cases of Connect's conformance suite", async (t) => {
+  assert.equal(await runSuite(t, "client", grpc), 646);
 });

@@ -5,7 +5,7 @@ import { runSuite } from "./runner.ts";
 
 /** `npm run test:extended` runs all combinations of HTTP version, protocol, codec, compression and TLS. */
 const isFull = process.env["CONNECT_MATRIX"] === "full";
-const [features, cases] = isFull ? ["http-server-full.yaml", 2928] : ["http-server.yaml", 789];
+const [features, cases] = isFull ? ["http-server-full.yaml", 2944] : ["http-server.yaml", 797];
 
 test(`a server passes ${cases} Connect and gRPC-Web cases of Connect's conformance suite`, async (t) => {
   const transport = new URL("programs/http-server-transport.ts", import.meta.url);

@@ -17,6 +17,20 @@ export interface Configuration {
   readonly features: URL;
   /** A module that exports `createTransport`, a `TransportFactory`. */
   readonly transport: URL;
+  readonly knownDifference?: KnownDifference;
+}
+
+/** Cases in which Pipit differs from the suite on purpose. Such a case still fails if it differs in any other way. */
+export interface KnownDifference {
+  /** Matches the names of the cases. */
+  readonly cases: RegExp;
+  /** Matches all that the runner reports for one of the cases. */
+  readonly reason: RegExp;
+}
+
+interface Failure {
+  readonly name: string;
+  readonly reason: string;
 }
 
 /** Cases that run at the same time. */
@@ -29,9 +43,9 @@ const parallelCases = 4;
 const reruns = 4;
 
 /**
- * Runs the suite against Pipit's server or client, and returns the number of cases.
+ * Runs the suite against Pipit's server or client, and returns the number of cases that pass.
  *
- * @throws AssertionError if a case fails every time
+ * @throws AssertionError if a case fails every time, unless it is a known difference
  */
 export async function runSuite(t: TestContext, mode: Mode, configuration: Configuration): Promise<number> {
   const folder = mkdtempSync(join(tmpdir(), "pipit-connect-"));
@@ -45,29 +59,35 @@ export async function runSuite(t: TestContext, mode: Mode, configuration: Config
     const env = { PARALLEL_CASES: String(parallel), GOGC: "800" };
     return (await run(process.env["CONNECT_RUNNER"] as string, args, { env })).output;
   };
-  let total: number | undefined;
+  const { knownDifference } = configuration;
+  const isKnown = ({ name, reason }: Failure): boolean =>
+    knownDifference !== undefined && knownDifference.cases.test(name) && knownDifference.reason.test(reason);
+  let passed = 0;
   let failed: readonly string[] = [];
   let output = "";
   for (let i = 0; i <= reruns; i++) {
     // The report names each failed case, and says why it failed. `npm test` would hide a diagnostic.
     if (i > 0) console.log(`RERUN ${i} of "${t.name}", after this report:\n${output.trim()}`);
-    output = await runCases(total === undefined ? parallelCases : 1, failed);
+    output = await runCases(failed.length === 0 ? parallelCases : 1, failed);
     const report = parseReport(output);
     if (report === undefined) continue;
-    if (total !== undefined) assert.equal(report.total, failed.length, output);
-    total ??= report.total;
-    failed = report.failed;
-    if (failed.length === 0) return total;
+    if (failed.length > 0) assert.equal(report.total, failed.length, output);
+    passed += report.total - report.failures.length;
+    failed = report.failures.filter((failure) => !isKnown(failure)).map(({ name }) => name);
+    if (failed.length === 0) return passed;
   }
   return assert.fail(output);
 }
 
 /** Reads the runner's report. Returns undefined if the runner gave up on cases, as after one of its own timeouts. */
-function parseReport(output: string): { readonly total: number; readonly failed: readonly string[] } | undefined {
+function parseReport(output: string): { readonly total: number; readonly failures: readonly Failure[] } | undefined {
   const [, total, passed] = /^Total cases: (\d+)\n(\d+) passed/m.exec(output) ?? [];
-  const failed = Array.from(output.matchAll(/^FAILED: (.+):$/gm), ([, name]) => name as string);
-  const isComplete = Number(passed) + failed.length === Number(total) && !output.includes("could not be run");
-  return isComplete ? { total: Number(total), failed } : undefined;
+  const failures = Array.from(output.matchAll(/^FAILED: (.+):$((?:\n\t.*)*)/gm), ([, name, reason]) => ({
+    name: name as string,
+    reason: (reason as string).trim(),
+  }));
+  const isComplete = Number(passed) + failures.length === Number(total) && !output.includes("could not be run");
+  return isComplete ? { total: Number(total), failures } : undefined;
 }
 
 /** Writes the contracts of the suite's `.proto` files, and a main module that passes them to the program under test. */
