@@ -1,22 +1,36 @@
-/** Which versioned codecs may return other values than they have stored. Tested in test/migrated.test.ts. */
+/** Finds out whether a converted record could pass two validators that transform it. Tested in test/migrated.test.ts. */
 import type { Checks } from "../kinds/checked.ts";
-import { isSelectingZod } from "../zod/zod-is-sync.ts";
+import { lacksTransforms } from "../zod/zod-is-sync.ts";
 
 /** All installed copies of this package share the key. It is no member of `VersionedCodec`, which users implement. */
-const transformsKey: symbol = /* @__PURE__ */ Symbol.for("@pipit/codec.mayTransform");
+const versionsKey: symbol = /* @__PURE__ */ Symbol.for("@pipit/codec.versionCodecs");
 
-/** Whether a codec is `checked` by a validator that is not known to leave its own output unchanged. */
-export function hasTransformingValidator(codec: object): boolean {
-  const checks = (codec as { readonly "~checks"?: Checks })["~checks"];
-  return checks !== undefined && !checks.schemas.every(isSelectingZod);
+interface CheckedCodec {
+  readonly "~checks": Checks;
 }
 
-/** Records on a versioned codec how to find out whether a value passes such a validator in `decode`. */
-export function withTransforms<C extends object>(codec: C, test: () => boolean): C {
-  return Object.defineProperty(codec, transformsKey, { value: test });
+/** Records on a versioned codec the plain codecs of the versions that it reads. The first is the one that it writes. */
+export function withVersions<C extends object>(codec: C, versions: readonly object[]): C {
+  return Object.defineProperty(codec, versionsKey, { value: versions });
 }
 
-/** Whether a value may pass such a validator in the `decode` of a versioned codec. */
-export function mayTransform(codec: object): boolean {
-  return (codec as Record<symbol, (() => boolean) | undefined>)[transformsKey]?.() === true;
+/** Returns what {@link withVersions} recorded. */
+export function versionCodecsOf(codec: object): readonly object[] {
+  return (codec as Record<symbol, readonly object[] | undefined>)[versionsKey] ?? [];
+}
+
+/** Whether a value that `other` has decoded may be transformed, and may be again by the version that `codec` writes. */
+export function mayTransformTwice(codec: object, other: object): boolean {
+  const written = versionCodecsOf(codec).slice(0, 1).filter(isChecked);
+  const earlier = versionCodecsOf(other).filter(isChecked);
+  // Reading `~checks` runs a validator's getters, which may refer to later declarations, so it comes last.
+  return earlier.length > 0 && written.some(mayTransform) && earlier.some(mayTransform);
+}
+
+function isChecked(codec: object): codec is CheckedCodec {
+  return "~checks" in codec;
+}
+
+function mayTransform(codec: CheckedCodec): boolean {
+  return !codec["~checks"].schemas.every(lacksTransforms);
 }
