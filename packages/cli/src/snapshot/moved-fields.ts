@@ -7,11 +7,11 @@ import { possibleMove, without } from "./risks.ts";
 import type { MessageSnapshot } from "./snapshot.ts";
 import { namesOf } from "./validator-cases.ts";
 
-/** The names of the fields at one path, in the client's and the server's version. Undefined if it lacks the path. */
+/** The names of the fields at a path that both have, in the client's and the server's version. */
 interface Fields {
   readonly path: string;
-  readonly old: readonly string[] | undefined;
-  readonly now: readonly string[] | undefined;
+  readonly old: readonly string[];
+  readonly now: readonly string[];
 }
 
 /** Warns of each field that may have moved. No check can tell that from a removal and an unrelated addition. */
@@ -19,21 +19,16 @@ export function movedFields(written: MessageSnapshot, read: MessageSnapshot, roo
   const [old, now] = writer === "client" ? [written, read] : [read, written];
   const objects = fieldsByPath(old, now, root);
   const gainedAt = new Map<string, string>();
-  for (const { path, old: before = [], now: after = [] } of objects.toReversed())
+  for (const { path, old: before, now: after } of objects.toReversed())
     for (const name of without(after, before)) gainedAt.set(name, path);
-  return objects.flatMap(({ path, old: before = [], now: after }) => {
+  return objects.flatMap(({ path, old: before, now: after }) => {
     // If the field's object has also gained one, the check has reported a possible rename, or followed an alias.
-    const owner = after === undefined ? objects.findLast((each) => each.now && isWithin(path, each.path)) : undefined;
-    if (without(owner?.now ?? after ?? [], owner?.old ?? before).length > 0) return [];
-    return without(before, after ?? []).flatMap((name) => {
+    if (without(after, before).length > 0) return [];
+    return without(before, after).flatMap((name) => {
       const target = gainedAt.get(name);
       return target === undefined ? [] : possibleMove(path, name, target.slice(target.indexOf(" ") + 1), writer);
     });
   });
-}
-
-function isWithin(path: string, outer: string): boolean {
-  return path.startsWith(outer) && /^[.[({]/.test(path.slice(outer.length));
 }
 
 function fieldsByPath(old: MessageSnapshot, now: MessageSnapshot, root: string): Fields[] {
@@ -44,9 +39,10 @@ function fieldsByPath(old: MessageSnapshot, now: MessageSnapshot, root: string):
 }
 
 function fieldsOf<Part>(pairs: readonly PairedParts<Part>[], namesIn: (part: Part) => string[]): Fields[] {
-  const names = (parts: readonly Part[]): string[] | undefined =>
-    parts.length === 0 ? undefined : [...new Set(parts.flatMap(namesIn))];
-  return pairs.map(({ path, parts: [old, now] }) => ({ path, old: names(old), now: names(now) }));
+  const names = (parts: readonly Part[]): string[] => [...new Set(parts.flatMap(namesIn))];
+  return pairs.flatMap(({ path, parts: [old, now] }) =>
+    old.length === 0 || now.length === 0 ? [] : { path, old: names(old), now: names(now) },
+  );
 }
 
 function namesInCodec(part: Schema): string[] {

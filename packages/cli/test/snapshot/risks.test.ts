@@ -172,7 +172,6 @@ test("an optional field that moves to another object fails the check", () => {
   const Address = p.struct({ zip: code });
   const moves = [
     [z.object({ zip, a: empty }), field(z.object({ zip }))],
-    [z.object({ a: z.object({ zip }).optional(), b: empty }), z.object({ b: z.object({ zip }) })],
     [z.object({ zip, a: address, b: empty }), z.object({ a: address, b: address })],
     [p.struct({ zip: code, a: p.array(p.struct({})) }), p.struct({ a: p.array(Address) })],
     [p.struct({ zip: code, a: Address, b: p.struct({}) }), p.struct({ a: Address, b: Address })],
@@ -190,12 +189,18 @@ test("a field may be removed beside a namesake that stays, or beside another obj
   const Address = p.struct({ zip: p.optional(p.string) });
   const renamed = p.struct({ b: Address }, { aliases: { b: ["a"] } });
   assert.deepEqual(failureLines(request(p.struct({ a: Address })), request(renamed)), []);
+  const item = z.object({ zip });
+  assert.deepEqual(failureLines(request(field(z.tuple([item, item]))), request(field(z.array(item)))), []);
+  const withCoupon = z.object({ user: z.object({}), coupon: item.optional() });
+  assert.deepEqual(failureLines(request(z.object({ user: item })), request(withCoupon)), []);
 });
 
 test("the harmful edits that are known to pass the check are among its printed limits", () => {
   const address = field(text.refine(Boolean)).meta({ id: "Address" });
+  const zipped = z.object({ zip: text.optional() });
   const union = (a: z.ZodType, b: z.ZodType) => either(tagged("a").extend({ v: a }), tagged("b").extend({ v: b }));
   const edits = [
+    [/out of a removed one/, request, z.object({ a: zipped.optional(), b: z.object({}) }), z.object({ b: zipped })],
     [/numeric enums other than z.enum/, request, field(z.literal([0, 1])), field(z.literal([0, 1, 2]))],
     [/between a union's cases/, request, union(text.trim(), text), union(text, text.trim())],
     [/schema with an id/, request, z.object({ a: address, b: field(text) }), z.object({ a: address, b: address })],
