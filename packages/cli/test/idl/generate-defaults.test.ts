@@ -158,6 +158,9 @@ test("a module is also kept for a deprecated field", async () => {
   const generate = (...flags: string[]) => pipit("generate", input, "--out", join(folder, "deprecated.ts"), ...flags);
   await generate("--no-defaults");
   assert.match((await generate()).errors, /is kept.*\n  Old\.size$/);
+  const formatted = readFileSync(join(folder, "deprecated.ts"), "utf8").replace("}, { idl:", "},\n  { idl:");
+  writeIn(folder, "deprecated.ts", formatted);
+  assert.match((await generate()).errors, /is kept.*\n  Old\.size$/);
 });
 
 test("a field of the same name in another message neither hides a gained default nor counts as one", async () => {

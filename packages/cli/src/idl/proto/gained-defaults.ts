@@ -8,7 +8,7 @@ const absentField =
 const fieldWithDefault = /([\w$]+)"?: optional\([\w$.]+, \{ default: /g;
 
 /** The end of a message's declaration, with its full name. Declarations are never nested. */
-const endOfMessage = /\}, \{ idl: \[idl, "([\w.]+)"\] \}\)/g;
+const endOfMessage = /\bidl:\s*\[\s*idl,\s*["']([\w.]+)["']/g;
 
 /** Names the fields, such as `shop.Order.paid`, that stay absent in the old module, and decode to their `[default = …]` in the new one. */
 export function gainedDefaults(oldModule: string, newModule: string): readonly string[] {
