@@ -20,6 +20,7 @@ export function viewOf(bytes: Uint8Array): DataView {
 
 /** A window on received bytes that holds one message between `pos` and `end`. Decoding advances `pos`. */
 export class Reader {
+  /** Change it only with {@link reset}, which keeps `view` on the same memory. */
   declare bytes: Uint8Array;
   declare view: DataView;
   declare pos: number;
@@ -38,7 +39,7 @@ export class Reader {
     if (!(start >= 0 && start <= end && end <= bytes.length)) {
       throw new RangeError(`Reader window ${start}..${end} is outside ${bytes.length} bytes`);
     }
-    // The length differs if the buffer was resized.
+    // The length differs if the buffer has grown.
     if (this.bytes !== bytes || this.view.byteLength !== bytes.length) this.view = viewOf(bytes);
     this.bytes = bytes;
     this.pos = start;

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { string, struct, timestamp } from "@pipit/codec";
 import { customOptions } from "./custom-options.ts";
 
 const text = `syntax = "proto3";
@@ -23,15 +22,4 @@ test("a method has the options of its rpc, in each spelling that matches the rpc
 test("a method does not get the options of another rpc with a similar name", () => {
   assert.deepEqual(optionsOf("LogIn"), { public: true });
   for (const name of ["login", "Login", "LOGIN", "other"]) assert.deepEqual(optionsOf(name), {});
-});
-
-test("a hand-written contract has unknown options, and a built-in service has none", () => {
-  const method = { service: "S", name: "deletePDF" };
-  const unknown = { name: "TypeError", message: /options of S(?:\/deletePDF)? are unknown.*hand-written/ };
-  assert.throws(() => customOptions(method as never), unknown);
-  assert.throws(() => customOptions({ name: "S", methods: { method } } as never), unknown);
-  assert.throws(() => customOptions(struct({ password: string }), "password"), /password are unknown/);
-  assert.deepEqual(customOptions({ service: "pipit.Health", name: "check" } as never), {});
-  assert.deepEqual(customOptions({ ...method, idl: { format: "thrift", files: {} } } as never), {});
-  assert.deepEqual(customOptions(timestamp), {});
 });

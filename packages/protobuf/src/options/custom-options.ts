@@ -15,7 +15,8 @@ interface GeneratedMethod {
 
 /**
  * Returns the custom options of a generated service or method, in their ProtoJSON form, by the full name of their
- * extension. Pipit's built-in services, and contracts that were generated from Thrift or Java, have none.
+ * extension. A contract without an embedded `.proto` has none, so if you authorize by an option, refuse a method that
+ * lacks it.
  *
  * @remarks
  * The generated module's `idl.options` also has the options of files and enums. A hand-written contract gets a
@@ -23,26 +24,19 @@ interface GeneratedMethod {
  *
  * @example
  * const role = customOptions(request.method)["acme.role"];
- * @throws TypeError if the options are unknown: for a hand-written contract without an `idl`, one of `loadProto`, or one
- * of a module that was generated without options; and for a declaration with an option that was dropped, because it is
- * invalid or its import was missing
+ * @throws TypeError for a contract of `loadProto`, or of a module that was generated without options; and for a
+ * declaration with an option that was dropped, because it is invalid or its import was missing
  */
 export function customOptions(declaration: Contract | ContractMethod): Options;
-/**
- * Returns the custom options of a generated message, or of its `field`. A case of a oneof is named `oneof.case`.
- *
- * @throws TypeError if the options are unknown, as for a `field` of a hand-written message
- */
+/** Returns the custom options of a generated message, or of its `field`. A case of a oneof is named `oneof.case`. */
 export function customOptions<C extends AnyCodec>(
   message: C,
   field?: (keyof Infer<C> & string) | `${keyof Infer<C> & string}.${string}`,
 ): Options;
 export function customOptions(declaration: Contract | ContractMethod | AnyCodec, field?: string): Options {
   if ("~def" in declaration) {
-    const [idl, name = "message"] = declarationOf(declaration) ?? [];
-    // A generated method's message may be a codec of Pipit's, such as `timestamp`.
-    if (idl === undefined && field === undefined) return {};
-    return optionsAt(idl, field === undefined ? name : `${name}/${field}`);
+    const [idl, name] = declarationOf(declaration) ?? [];
+    return optionsAt(idl, field === undefined ? `${name}` : `${name}/${field}`);
   }
   if ("methods" in declaration) {
     return optionsAt((Object.values(declaration.methods)[0] as GeneratedMethod | undefined)?.idl, declaration.name);
@@ -65,16 +59,9 @@ function keyOf({ idl, service = "", name = "" }: GeneratedMethod): string {
   return `${service}/${methodNames(rpcs, readableNames)[rpcs.indexOf(rpc)]}`;
 }
 
-/** The services that a server provides by itself. Its interceptors also see their calls. */
-const builtIn = /^(?:pipit|grpc)\./;
-
 function optionsAt(idl: EmbeddedProto | undefined, key: string): Options {
-  // An empty result would tell an authorization check that the method is unrestricted.
-  if (idl === undefined && !builtIn.test(key)) {
-    const remedy = "Use a contract of `pipit generate`, pass its `idl` to service(), or skip methods without an `idl`";
-    throw new TypeError(`The options of ${key} are unknown, because it is hand-written. ${remedy}`);
-  }
   if (idl?.format !== "protobuf") return {};
+  // An empty result would tell an authorization check that the method is unrestricted.
   if (idl.options === undefined) throw new TypeError(`The options of ${key} are not embedded. Run \`pipit generate\``);
   if (idl.droppedOptions !== undefined && Object.hasOwn(idl.droppedOptions, key)) {
     const text = `Cannot read the options of ${key}: ${idl.droppedOptions[key]?.join(", ")} is invalid or was not imported`;
