@@ -4,7 +4,6 @@ import { createInterface } from "node:readline";
 import { setTimeout } from "node:timers/promises";
 import { Pool, type PoolClient, type PoolConfig } from "pg";
 import {
-  type Client,
   createClient,
   createServer,
   forward,
@@ -82,7 +81,7 @@ const registry = gossipRegistry({
   timing: { probeTimeoutMs: hourMs, frozenTimeoutMs: hourMs },
 });
 
-function clientOf(wanted: Role): Client {
+function clientOf(wanted: Role) {
   return createClient({
     target: { registry, filter: ({ metadata }) => metadata["role"] === wanted },
     balancer: roundRobin,
