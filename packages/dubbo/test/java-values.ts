@@ -166,7 +166,10 @@ read("exception", Thrown, {
 /** What Java sends and takes, with what it is in TypeScript. */
 export const javaValues: readonly JavaValue[] = values;
 
-/** These values by name, in hex, as hessian-lite 4.0.3 writes them: the Hessian2 of Dubbo 3.3. A few that are long are left out. */
+/**
+ * These values by name, in hex, as hessian-lite 4.0.5 writes them on Java 25: the Hessian2 of Dubbo 3.3. A few that are long are left out.
+ * A `BigInteger` includes private fields, whose names depend on the version of Java.
+ */
 export function javaBytes(): ReadonlyMap<string, string> {
   const lines = readFileSync(new URL("java-values.txt", import.meta.url), "utf8")
     .trim()
