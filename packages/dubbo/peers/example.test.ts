@@ -21,6 +21,8 @@ writeFileSync(join(folder, "package.json"), '{ "type": "module" }');
 const [example] = examplesIn(page);
 assert.ok(example !== undefined && example.files.get("client.ts")?.includes(`"${host}:50051"`));
 const files = join(writeExample(folder, example), "..");
+// On a busy machine, Java needs more than Pipit's default timeouts for its first handshake and reply.
+edit("client.ts", "createClient({", "$& connection: { connectTimeoutMs: 60_000 }, defaults: { timeoutMs: 60_000 },");
 const java = [
   "-cp",
   process.env["DUBBO_3_CLASS_PATH"] ?? "",
@@ -31,6 +33,11 @@ const java = [
   "-Ddubbo.consumer.parameters=[{connect.timeout:60000}]",
 ];
 const node = ["--conditions=pipit-source", "--import", "tsx"];
+
+/** Changes a file of the example. */
+function edit(name: string, part: string, replacement: string): void {
+  writeFileSync(join(files, name), replaced(readFileSync(join(files, name), "utf8"), part, replacement));
+}
 
 let server: ChildProcess | undefined;
 after(() => {
@@ -66,10 +73,8 @@ test("the client of the manual calls a provider in Java", { timeout }, async () 
 test("with the manual's settings for TLS, Java and Pipit call each other", { timeout: 2 * timeout }, async () => {
   const certificates = join(root, "packages/transport-tcp/test/certificates");
   const pem = (name: string): string => JSON.stringify(readFileSync(join(certificates, name), "utf8"));
-  const withTls = (name: string, tls: string): void =>
-    writeFileSync(join(files, name), replaced(example.files.get(name) ?? "", "dubbo()", `dubbo({ tls: { ${tls} } })`));
-  withTls("server.ts", `cert: ${pem("server.pem")}, key: ${pem("server.key")}`);
-  withTls("client.ts", `ca: ${pem("authority.pem")}`);
+  edit("server.ts", "dubbo()", `dubbo({ tls: { cert: ${pem("server.pem")}, key: ${pem("server.key")} } })`);
+  edit("client.ts", "dubbo()", `dubbo({ tls: { ca: ${pem("authority.pem")} } })`);
   const [provider = [], consumer = []] = replaced(codeBlock(page, "dubbo.ssl"), "ca.pem", "authority.pem")
     .split("# a consumer")
     .map((settings) => (settings.match(/^dubbo.+/gm) ?? []).map((line) => `-D${line}`));
