@@ -92,18 +92,16 @@ test("a slow stream that is no subscription keeps its late cookie", async (t) =>
   }
 });
 
-/** A gateway, by default with `flushHeaders`, in virtual time, whose backend answers once `answer` is called. */
+/** A gateway with `flushHeaders`, in virtual time, whose backend answers once `answer` is called. */
 async function gateway(
   t: TestContext,
   wrap: (forwarded: Handler<typeof Mail.methods.list>) => typeof forwarded,
   replyMetadata = ["topic"],
-  flushHeaders = true,
 ) {
   const [started, start] = signal();
   const [answered, answer] = signal();
   async function* list(_: string, context: Context): AsyncGenerator<string> {
     start();
-    context.replyMetadata.set("set-cookie", "id=1");
     await answered;
     context.sendMetadata({ topic: "inbox" });
     yield "hello";
@@ -119,7 +117,7 @@ async function gateway(
     await clock.runUntil(server.close({ graceMs: 0 }));
     await Promise.all([backend.close({ graceMs: 0 }), backendServer.close({ graceMs: 0 })]);
   });
-  return { rpc: httpHandler(server, { flushHeaders }), clock, started, answer, errors };
+  return { rpc: httpHandler(server, { flushHeaders: true }), clock, started, answer, errors };
 }
 
 test("a gateway with flushHeaders passes on the headers of its backend, also through a handler of its own", async (t) => {
@@ -168,46 +166,4 @@ test("a gateway with flushHeaders begins its response without a quiet backend, w
   const response = await sent;
   answer();
   assert.match(await response.text(), /"topic":\["inbox"\].*"hello"/s);
-});
-
-/** Subscribes through a gateway that lists `names`, to a backend that is quiet for five seconds. */
-async function quietBackend(t: TestContext, client: Record<string, string>, names: string[], flushHeaders = false) {
-  const { rpc, clock, started, answer } = await gateway(t, (list) => list, names, flushHeaders);
-  const sent = rpc.fetch(requestOf("watch", client));
-  await started;
-  await clock.advance(5000);
-  const hasBegun = await Promise.race([sent.then(() => true), nextTurn(false)]);
-  answer();
-  const response = await sent;
-  return { hasBegun, headers: response.headers, body: await response.text() };
-}
-
-test("a forwarded subscription waits for a listed header that could not follow its own headers", async (t) => {
-  const cases = [
-    [thirdParty, "topic", "inbox"],
-    [thirdParty, "set-cookie", "id=1"],
-    [page, "set-cookie", "id=1"],
-  ] as const;
-  for (const [client, name, value] of cases) {
-    const { hasBegun, headers, body } = await quietBackend(t, client, [name]);
-    assert.deepEqual([hasBegun, headers.get(name)], [false, value]);
-    assert.match(body, /"hello"/);
-  }
-});
-
-test("a forwarded subscription begins without its backend if every listed header can follow", async (t) => {
-  for (const [client, names] of [
-    [page, ["topic"]],
-    [thirdParty, []],
-  ] as const) {
-    const { hasBegun, body } = await quietBackend(t, client, [...names]);
-    assert.equal(hasBegun, true);
-    assert.match(body, /"hello"/);
-  }
-});
-
-test("with flushHeaders, a forwarded subscription always begins, and a late cookie's error names the remedy", async (t) => {
-  const { hasBegun, body } = await quietBackend(t, page, ["set-cookie"], true);
-  assert.equal(hasBegun, true);
-  assert.match(body, /"code":"unavailable".*set-cookie.*too late.*sendMetadata/);
 });

@@ -223,8 +223,6 @@ export interface IncomingCall {
   readonly flushesHeaders?: boolean | undefined;
   /** @internal Reports that this reply stream may stay quiet, and must begin its response within seconds anyway. */
   beginSoon?(): void;
-  /** @internal Reports that a backend may still send these reply headers, which `beginSoon` must not cut off. */
-  awaitHeaders?(names: readonly string[]): void;
   /** Whether flow control allows another reply item. If not, `onWritable` follows. */
   readonly writable: boolean;
   /** Sends a reply item. @throws RpcError `internal` if it cannot be encoded */

@@ -12,11 +12,6 @@ import type { Responder } from "./responders.ts";
  */
 export type LateMetadata = "all" | "all but cookies" | "none";
 
-/** Whether a header can still reach the client after the response headers. */
-export function canFollow(name: string, late: LateMetadata): boolean {
-  return late === "all" || (late === "all but cookies" && name !== "set-cookie");
-}
-
 /** Response headers that a quiet stream sends before its handler has finished its metadata. */
 export class EarlyHeaders {
   readonly #late: LateMetadata;
@@ -37,7 +32,7 @@ export class EarlyHeaders {
     const rest = new Metadata();
     for (const [name, value] of eachValue(metadata)) {
       if (this.#sent.getAll(name).includes(value)) continue;
-      if (!canFollow(name, this.#late)) throw tooLate(name);
+      if (this.#late === "none" || (this.#late === "all but cookies" && name === "set-cookie")) throw tooLate(name);
       rest.append(name, value);
     }
     return rest;
