@@ -61,8 +61,12 @@ test("a large batch counts with all its rows, also if they are nested or link ba
     for (let i = 0; i < 1000; i++) parent.rows.push({ parent });
     return parent;
   };
-  const { bytes, heapBytes } = estimateSize(Array.from({ length: 150 }, group));
-  assert.deepEqual([bytes, heapBytes], [150 * 8000, 48 + 150 * (96 + 56_000)]);
+  assert.equal(estimateSize(Array.from({ length: 150 }, group)).heapBytes, 48 + 150 * (96 + 56_000));
+});
+
+test("the rows of a linked store beyond the first 100,000 do not count as bytes to send", () => {
+  const store = { rows: Array.from({ length: 300_000 }, () => ({ id: 1 })) };
+  assert.ok(estimateSize({ store }).bytes <= 100_000 * 8);
 });
 
 test("a large batch is not measured beyond the heap that its caller cares about", () => {

@@ -83,15 +83,15 @@ export function estimateSize(value: unknown, maxHeapBytes: number = Number.POSIT
   };
   add(walk, value);
   for (let object = pending.pop(); object !== undefined; object = pending.pop()) measure(walk, object);
+  // The deferred objects may be a store that the value links to, so they take heap, but do not count as bytes to send.
   const { bytes, isOpaque } = walk;
   // The loop also reaches the objects that it adds to the set.
   for (const object of walk.deferred ?? []) {
     if (walk.objectCount > maxCount) break;
     measure(walk, object);
   }
-  // So many objects are rather a store that the value links to, whose bytes are not sent.
   if (walk.objectCount > maxCount) return { bytes, heapBytes: Number.POSITIVE_INFINITY, isOpaque };
-  return { bytes: walk.bytes, heapBytes: walk.heapBytes, isOpaque: walk.isOpaque };
+  return { bytes, heapBytes: walk.heapBytes, isOpaque: walk.isOpaque };
 }
 
 function add(walk: Walk, value: unknown): void {
