@@ -20,8 +20,8 @@ export function assertSameMessage(byFields: Encode, byToJson: Encode): void {
   }
   throw new CodecError(
     "type",
-    "the toJSON of an object in the request hides or changes a field. Pass that method's result, or a plain copy to " +
-      "send the real values",
+    "the toJSON of an object in the request hides or changes a field. Pass a plain copy to send the real values, " +
+      "or that method's result if it fits the contract",
   );
 }
 

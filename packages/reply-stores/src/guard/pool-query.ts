@@ -2,6 +2,10 @@
 import type { Pool } from "./connection.ts";
 import { interceptMethod } from "./intercept-method.ts";
 
+interface Queryable {
+  query(...args: unknown[]): unknown;
+}
+
 const begins = /^\s*(?:begin|start\s+transaction)\b/i;
 
 /** Matches anywhere, even in a literal, so that no text that does end its transaction is refused. */
@@ -13,7 +17,10 @@ const mayEnd = /\b(?:commit|end|rollback|abort|prepare)\b/i;
  */
 export function refuseBeginThroughPool(pool: Pool): void {
   if (!("query" in pool)) return;
-  interceptMethod(pool, "query", (args, proceed) => {
+  const inherited = Object.hasOwn(pool, "query") ? undefined : (Object.getPrototypeOf(pool) as Queryable);
+  interceptMethod(pool, "query", (args, original) => {
+    // Instrumentation and spies may replace the class's method later.
+    const proceed = inherited === undefined ? original : () => inherited.query.apply(pool, [...args]);
     const [query] = args;
     const text = typeof query === "string" ? query : (query as { readonly text?: unknown } | undefined)?.text;
     if (typeof text !== "string" || !begins.test(text) || mayEnd.test(text)) return proceed();

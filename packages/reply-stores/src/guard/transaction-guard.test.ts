@@ -475,6 +475,13 @@ test("pool.query runs a whole transaction, and a statement that only contains BE
   assert.equal(own.sent.join("; "), [...texts, "UPDATE"].join("; "));
 });
 
+test("pool.query reaches a method that replaces its class's later", async (t) => {
+  const { pool } = await setUp();
+  const spy = t.mock.method(Object.getPrototypeOf(pool) as typeof pool, "query");
+  await pool.query("INSERT");
+  assert.equal(spy.mock.callCount(), 1);
+});
+
 test("a transaction that returns to the pool ends without a further checkout, with one warning", async (t) => {
   const warn = t.mock.method(process, "emitWarning", () => {});
   const { connect } = await setUp({ max: 3 });

@@ -30,7 +30,12 @@ export function interceptorsOf(call: ServerCall): readonly Interceptor[] {
           hasNextReplied = true;
           return reply;
         };
-        const result = interceptor(request, (passed) => (fromNext = next(passed).then(noteReply)));
+        const result = interceptor(request, (passed) => {
+          fromNext = next(passed).then(noteReply);
+          // The chain awaits a `once` handler itself, and reports its error.
+          if (call.method.idempotency === "once") fromNext.catch(() => undefined);
+          return fromNext;
+        });
         if (fromNext !== undefined && result === fromNext) return fromNext;
         return Promise.resolve(result).then((reply) => withOwnMetadata(call, reply, hasNextReplied));
       },
