@@ -71,15 +71,14 @@ export async function findMistake<Transaction>(
 /**
  * Whether the column `call` is wide enough for schemas. A `VARCHAR(255)` is not.
  *
- * @throws Error if a short row fails too, since the database is then down
+ * @throws Error if the long row fails, which proves nothing, since the database may be busy or down
  */
 export async function canStoreSchemas<Transaction>(options: DatabaseReplyStoreOptions<Transaction>): Promise<boolean> {
-  const test = new SelfTest(options);
-  const keepsLongCall = (): Promise<boolean> => test.keepsCall(minCallLength).catch(() => false);
-  if (await keepsLongCall()) return true;
-  // An outage must not be mistaken for a narrow column, even if it has just ended.
-  await test.keepsCall(32);
-  return keepsLongCall();
+  try {
+    return await new SelfTest(options).keepsCall(minCallLength);
+  } catch (cause) {
+    throw new Error(`${messageOf(cause)}. If the row is too long: ${narrowColumn}`, { cause });
+  }
 }
 
 class SelfTest<Transaction> {

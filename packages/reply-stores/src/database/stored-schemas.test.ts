@@ -337,7 +337,7 @@ for (const behavior of ["rejects", "truncates"]) {
         return database.options.insert(transaction, { ...row, call: row.call.slice(0, width) });
       },
     });
-    await assert.rejects(buy(store, Order, order), { code: "internal" });
+    await assert.rejects(buy(store, Order, order), { code: behavior === "rejects" ? "unavailable" : "internal" });
     assert.equal(database.rows.size, 0);
     assert.deepEqual(await replay(c.any, c.any, order, store), order, "CBOR needs no schema");
     database.rows.clear();
@@ -346,20 +346,19 @@ for (const behavior of ["rejects", "truncates"]) {
   });
 }
 
-test("an outage is not mistaken for a narrow column", async () => {
-  for (const length of [1, 2]) {
-    const database = new ModelDatabase();
-    let failures = 0;
-    const store = databaseReplyStore({
-      ...database.options,
-      insert(transaction, row) {
-        if ((failures > 0 || row.call.length > 1000) && failures++ < length) throw new Error("Connection lost");
-        return database.options.insert(transaction, row);
-      },
-    });
-    if (length === 2) await assert.rejects(buy(store, Order, order), { code: "unavailable" });
-    assert.deepEqual(await replay(Order, Reordered, order, store), order);
-  }
+test("a busy database is not mistaken for a narrow column", async () => {
+  const database = new ModelDatabase();
+  let failures = 2;
+  const store = databaseReplyStore({
+    ...database.options,
+    insert(transaction, row) {
+      if (row.call.length > 1000 && failures-- > 0) throw new Error("The database is locked");
+      return database.options.insert(transaction, row);
+    },
+  });
+  await assert.rejects(buy(store, Order, order), { code: "unavailable" });
+  failures = 0;
+  assert.deepEqual(await replay(Order, Reordered, order, store), order);
 });
 
 test("storing a reply does not parse its schemas", async (t) => {
