@@ -29,7 +29,11 @@ test("certificates of both sides are checked, and secrets stay out of errors", {
   ];
   for (const open of registries) {
     await checkRoundTrip(() => open(clientTls));
-    await assertRefused(open({ ca: clientTls.ca }), /certificate|ECONNRESET|closed the connection/);
+    // Over TLS 1.2, Java answers a missing client certificate with the alert `handshake_failure` (RFC 5246, section 7.4.6).
+    await assertRefused(
+      open({ ca: clientTls.ca }),
+      /certificate|alert handshake failure|ECONNRESET|closed the connection/,
+    );
     await assertRefused(open({ ...clientTls, ca: undefined }), /certificate/);
     await assertRefused(open({ ...clientTls, serverName: "other.example" }), /altnames/);
     assert.throws(() => open({ ca: "authority.pem" }), /Option tls.ca: expected PEM text/);
