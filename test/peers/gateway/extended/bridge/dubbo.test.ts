@@ -22,7 +22,7 @@ const { UserService } = await generateEdited(
 const Undeployed = service("org.acme.Undeployed", { touch: UserService.methods.touch });
 
 /** What the providers say about a call that does not match their interfaces. The text and the code differ between them. */
-const mismatch = /[Nn]ot found|Fail to decode|DecodeException|methodDescriptors|Server error/;
+const mismatch = /[Nn]ot found|unimplemented method:|Fail to decode|DecodeException|methodDescriptors|Server error/;
 
 for (const { version, scheme, protocol } of dubboProviders) {
   test(`a page calls Dubbo ${version} over ${scheme}://`, { timeout: 300_000 }, async (t) => {
