@@ -137,6 +137,8 @@ function refuseNull(name: string): never {
 export class MemberLayout {
   readonly #form: MessageForm;
   readonly #members: readonly Property[];
+  /** The keys that `for … in` may yield without a check, in order. Empty if every object needs the check. */
+  readonly #expectedKeys: readonly string[];
   readonly #createObject: () => object;
   readonly #isChecked: boolean;
   readonly #checkKeys: ((object: object) => void) | undefined;
@@ -146,6 +148,8 @@ export class MemberLayout {
     this.#isChecked = needsRowCheck(members, members.some(mayBeLeftOut));
     this.#checkKeys = keyCheckerOf({ form, members, isStrict, typeName });
     this.#form = form;
+    const isSimple = members.every(({ name, isRequiredIn }) => !isRequiredIn && !(name in Object.prototype));
+    this.#expectedKeys = isSimple ? members.map(({ name }) => name) : [];
     this.#members = members.map((member) => ({
       name: member.name,
       isInherited: member.name in Object.prototype,
@@ -164,19 +168,35 @@ export class MemberLayout {
       return value;
     }
     if (typeof value !== "object" || value === null) expected("object", value);
-    this.#checkKeys?.(value);
-    const object = value as Record<string, unknown>;
-    const parts: unknown[] = [];
+    const parts = this.#read(value as Record<string, unknown>);
     let isEmpty = true;
-    for (let i = 0; i < members.length; i++) {
-      const { name, isInherited, skipsNull, refusesNull } = members[i] as Property;
-      let part = isInherited ? getOwn(object, name) : object[name];
-      if (skipsNull) part ??= undefined;
-      else if (part === null && refusesNull) refuseNull(name);
-      if (part !== undefined) isEmpty = false;
-      parts.push(part);
+    for (let i = 0; i < parts.length; i++) {
+      if (parts[i] === null) {
+        const { name, skipsNull, refusesNull } = members[i] as Property;
+        if (skipsNull) parts[i] = undefined;
+        else if (refusesNull) refuseNull(name);
+      }
+      if (parts[i] !== undefined) isEmpty = false;
     }
     if (isEmpty) assertPlainObject(value);
+    return parts;
+  }
+
+  /** Checks an object's keys, and returns the values of its members. */
+  #read(object: Record<string, unknown>): unknown[] {
+    const expectedKeys = this.#expectedKeys;
+    const parts: unknown[] = [];
+    let needsCheck = expectedKeys.length === 0;
+    // Properties are usually in the order of declaration, and this loop reads them without a lookup.
+    for (const key in object) {
+      if ((needsCheck ||= key !== expectedKeys[parts.length])) break;
+      parts.push(object[key]);
+    }
+    if (needsCheck) this.#checkKeys?.(object);
+    for (let i = parts.length; i < this.#members.length; i++) {
+      const { name, isInherited } = this.#members[i] as Property;
+      parts.push(isInherited ? getOwn(object, name) : object[name]);
+    }
     return parts;
   }
 
