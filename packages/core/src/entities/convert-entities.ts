@@ -12,7 +12,7 @@ import {
 } from "@pipit/codec/internal";
 import { EntityError } from "./entity-error.ts";
 import { type Fields, hasFields, isObject } from "./objects.ts";
-import { compilePlainCheck, mayBeEntity, type PlainCheck } from "./plain-check.ts";
+import { compilePlainCheck, isPlain, mayBeEntity, nestingOf, type PlainCheck } from "./plain-check.ts";
 import { hasToJson, toJsonRemedy } from "./to-json.ts";
 
 /** Converts a message. Copies only the objects that change, and leaves invalid parts for the encoder to report. */
@@ -146,19 +146,23 @@ function ofCodec(type: unknown, conversion: Conversion): Convert {
       : (data, depthLeft) => convertItems(data, convert, depthLeft);
   }
 
-  const convert = graph && ofType(graph.schema);
-  return graph === undefined || convert === undefined ? same : skippingPlain(convert, graph.schema, dropsUnknownFields);
+  if (graph === undefined || !mayBeEntity(graph.schema)) return same;
+  // Most types never have an entity, and so need no converter.
+  let convert: Convert | undefined;
+  const convertRoot: Convert = (value, depthLeft) => (convert ??= ofType(graph.schema) ?? same)(value, depthLeft);
+  return skippingPlain(convertRoot, graph.schema, dropsUnknownFields);
 }
 
-/** Once a type is in frequent use, generated code finds the messages that `convert` would return unchanged. */
+/** Finds the messages that `convert` would return unchanged: once a type is in frequent use, with generated code. */
 function skippingPlain(convert: Convert, schema: Schema, dropsUnknownFields: boolean): Convert {
+  const nesting = nestingOf(schema, dropsUnknownFields);
   const uses = new CompileCounter();
-  let isPlain: PlainCheck | undefined;
+  let compiled: PlainCheck | undefined;
   return (message, depthLeft) => {
-    if (isPlain !== undefined) return isPlain(message, depthLeft) ? message : convert(message, depthLeft);
+    if (compiled !== undefined) return compiled(message, depthLeft) ? message : convert(message, depthLeft);
     uses.add(0);
-    if (uses.isDue() && mayCompile()) isPlain = compilePlainCheck(schema, dropsUnknownFields);
-    return convert(message, depthLeft);
+    if (uses.isDue() && mayCompile()) compiled = compilePlainCheck(nesting);
+    return isPlain(nesting, message, depthLeft) ? message : convert(message, depthLeft);
   };
 }
 

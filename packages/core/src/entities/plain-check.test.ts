@@ -20,7 +20,7 @@ import {
 } from "@pipit/codec";
 import { typeGraphOf } from "@pipit/codec/internal";
 import { entityConverter } from "./convert-entities.ts";
-import { compilePlainCheck } from "./plain-check.ts";
+import { compilePlainCheck, isPlain, nestingOf } from "./plain-check.ts";
 import { dataOf } from "./to-json.ts";
 
 const Card = message({ number: string });
@@ -45,8 +45,13 @@ const places: Record<string, readonly [unknown, (card: object) => unknown]> = {
 };
 
 function checkOf(type: unknown, dropsUnknownFields = true): (value: unknown) => boolean {
-  const check = compilePlainCheck(typeGraphOf(type)!.schema, dropsUnknownFields);
-  return (value) => check(value, 100);
+  const nesting = nestingOf(typeGraphOf(type)!.schema, dropsUnknownFields);
+  const compiled = compilePlainCheck(nesting);
+  return (value) => {
+    const result = isPlain(nesting, value, 100);
+    assert.equal(compiled(value, 100), result, "the generated check agrees");
+    return result;
+  };
 }
 
 for (const [name, [type, place]] of Object.entries(places)) {
