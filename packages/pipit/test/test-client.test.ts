@@ -151,7 +151,7 @@ test("a client that is left open keeps no process alive", async () => {
 test("a test client adds no instance to its server's registry", async (t) => {
   const registry = memoryRegistry();
   const register = t.mock.method(registry, "register");
-  await using server = createServer({ registry }).handle(Shop, { list: (text) => text } as never);
+  await using server = createServer({ registry }).handle(Shop, { list: (text: string) => text } as never);
   await using shop = await testClient(Shop, server);
   assert.equal(await shop.list("tea"), "tea");
   assert.equal(register.mock.callCount(), 0);

@@ -8,7 +8,6 @@ import type { Node } from "../engine/node.ts";
 import { nodesOf, planOf } from "../engine/plan.ts";
 import { typeGraphOf } from "../engine/schema.ts";
 import type { CodecOf, Types } from "../engine/types.ts";
-import type { Checks } from "../kinds/checked.ts";
 import type { StructNode } from "../kinds/struct.ts";
 
 /** Returns an encoder that writes constant defaults in place of absent fields. The zero of `implicit` never changes. */
@@ -32,7 +31,7 @@ export function writingConstantDefaults(codec: CodecOf<Types>): Pick<CodecOf<Typ
   return {
     encode(value, options) {
       // As in the `encode` of a `checked` codec, this getter throws if the codec lacks a field of its validator.
-      void (codec as { readonly "~checks"?: Checks })["~checks"];
+      Reflect.get(codec, "~checks");
       return encoder.encode(value, options);
     },
   };
