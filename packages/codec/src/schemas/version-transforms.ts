@@ -1,4 +1,5 @@
-/** Finds out whether a converted record could pass two validators that transform it. Tested in test/migrated.test.ts. */
+// Tested in packages/codec/test/migrated.test.ts.
+/** Finds out whether a converted record could pass two validators that transform it. */
 import type { Checks } from "../kinds/checked.ts";
 import { lacksTransforms } from "../zod/zod-is-sync.ts";
 

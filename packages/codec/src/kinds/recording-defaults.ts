@@ -6,8 +6,8 @@
 import { getBits } from "../engine/bits.ts";
 import type { Member, OptionalDef } from "../engine/children.ts";
 import { type Field, headBitsOf } from "../engine/members.ts";
-import type { StructDef, StructNode } from "../kinds/struct.ts";
-import { withFilledDefaults } from "./filled-defaults.ts";
+import type { StructDef, StructNode } from "./struct.ts";
+import { withFilledDefaults } from "../defaults/filled-defaults.ts";
 
 /** Records that a decoder has filled in the fields `names` of a new message. */
 export type DefaultRecorder = (message: object, names: readonly string[]) => void;
