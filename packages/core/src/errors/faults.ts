@@ -22,7 +22,8 @@ export const faultCodes: readonly Code[] = [
 const rejectionCodes: readonly Code[] = ["invalid_argument", "resource_exhausted", "failed_precondition"];
 
 /** Whether the backend meant an error for the caller. Any other error is a fault, whose text may be confidential. */
-export function isAnswer({ code, handled, serverMessage, error, details, retryAfterMs, raisedBy }: RpcError): boolean {
+export function isAnswer(failure: RpcError): boolean {
+  const { code, handled, serverMessage, error, details, retryAfterMs, raisedBy } = failure;
   if (raisedBy === "token service") return false;
   if (error !== undefined) return true;
   // Proxies and Java servers put addresses and stack traces into the text of a fault.
