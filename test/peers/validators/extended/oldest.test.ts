@@ -11,6 +11,8 @@ import { oldest, runs } from "./versions.ts";
 
 const zodFolders = JSON.parse(process.env["ZOD"] ?? "{}") as Readonly<Record<string, string>>;
 const program = fileURLToPath(new URL("programs/run-tests.ts", import.meta.url));
+/** The error of a test that calls a function which this release lacks. Pipit itself never imports Zod. */
+const lacksFunction = /^ +error: 'z\.\w+ is not a function'$/mu;
 const textOf = (path: string): string => readFileSync(join(root, path), "utf8");
 const files = testFolders()
   .filter((folder) => folder !== "test/repository")
@@ -20,7 +22,7 @@ const files = testFolders()
 
 describe(`with Valibot ${oldest.valibot}`, { concurrency: true }, () => {
   for (const { zod, only, except, failures } of runs) {
-    test(`with Zod ${zod}, exactly the tests fail that versions.ts lists`, async () => {
+    test(`with Zod ${zod}, only the tests fail that versions.ts lists, or that call a later function`, async () => {
       const validators = {
         zod: zodFolders[zod],
         "zod/mini": zodFolders[zod === oldest.zod3 ? oldest.zod4 : zod],
@@ -34,7 +36,9 @@ describe(`with Valibot ${oldest.valibot}`, { concurrency: true }, () => {
       assert.match(output.slice(-2000), /^# pass \d{2}/mu);
 
       const reports: readonly string[] = output.match(/(?<=^not ok \d+ - ).*(\n .*)*/gmu) ?? [];
-      const unexpected = reports.filter((report) => !failures.some((name) => report.startsWith(name)));
+      const unexpected = reports.filter(
+        (report) => !lacksFunction.test(report) && !failures.some((name) => report.startsWith(name)),
+      );
       const notFailed = failures.filter((name) => !reports.some((report) => report.startsWith(name)));
       assert.ok(unexpected.length === 0, unexpected.join("\n"));
       assert.deepEqual(notFailed, []);
