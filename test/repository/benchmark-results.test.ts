@@ -61,7 +61,7 @@ test("a table shows and marks the worse ratio where the modes differ by more tha
 test("the page names each source and each rival once", () => {
   const sourcesOf = (saved: Results): string | undefined => sectionsOf(saved)["docs/benchmarks.md"]?.["sources"];
   assert.equal(sourcesOf(results), "The figures are those of Pipit at commit abc.\n\nThe rivals are tonic 2.0.0.");
-  const distance = { machine: "Pipit at commit def", versions: "", lines: [] };
+  const distance = { machine: "Pipit at commit def", versions: "", lines: [{ workload: "a call", Pipit: "1" }] };
   assert.match(sourcesOf({ ...results, counts: { distance } }) ?? "", /commit abc; and of Pipit at commit def\./);
 });
 
