@@ -1,6 +1,7 @@
 /** Pairs the parts of two versions of a message by the paths at which they are used, also those of shared types. */
 import type { Schema } from "@pipit/codec";
 import { childrenOf, fieldSegment } from "@pipit/codec/internal";
+import { getOrInsert } from "@pipit/core/internal";
 import { typesById } from "../contracts/schema-refs.ts";
 import type { ValidatorSchema } from "../messages/validator-schema.ts";
 import { subschemasOf, targetOf } from "./validator-cases.ts";
@@ -57,7 +58,7 @@ export function codecSegment(type: string, index: number): string {
 /** Lists each distinct pairing once, with the shortest path at which it occurs. */
 export function pairedParts<Part>(first: PartGraph<Part>, second: PartGraph<Part>, root: string): PairedParts<Part>[] {
   const ids = new Map<Part, number>();
-  const idOf = (part: Part): number => ids.get(part) ?? ids.set(part, ids.size).size - 1;
+  const idOf = (part: Part): number => getOrInsert(ids, part, () => ids.size);
   const pairs = new Map<string, PairedParts<Part>>();
   const add = (path: string, firsts: readonly Part[] = [], seconds: readonly Part[] = []): void => {
     const parts = [withAlternatives(firsts, first), withAlternatives(seconds, second)] as const;
@@ -83,6 +84,6 @@ function withAlternatives<Part>(parts: readonly Part[], graph: PartGraph<Part>):
 function childrenBySegment<Part>(parts: readonly Part[], graph: PartGraph<Part>): Map<string, Part[]> {
   const children = new Map<string, Part[]>();
   for (const [segment, child] of parts.flatMap(graph.childrenOf))
-    if (segment !== "") children.set(segment, [...(children.get(segment) ?? []), child]);
+    if (segment !== "") getOrInsert(children, segment, (): Part[] => []).push(child);
   return children;
 }
