@@ -6,10 +6,18 @@ interface Queryable {
   query(...args: unknown[]): unknown;
 }
 
-const begins = /^\s*(?:begin|start\s+transaction)\b/i;
+/** Stops at a comment that contains another one. */
+const leadingComments = /^(?:\s+|--[^\n\r]*|\/\*(?:(?!\/\*).)*?\*\/)*/s;
+
+const begins = /^(?:begin|start\s+transaction)\b/i;
 
 /** Matches anywhere, even in a literal, so that no text that does end its transaction is refused. */
 const mayEnd = /\b(?:commit|end|rollback|abort|prepare)\b/i;
+
+function leavesTransactionOpen(text: string): boolean {
+  const statements = text.replace(leadingComments, "");
+  return begins.test(statements) && !mayEnd.test(statements);
+}
 
 /**
  * Makes `pool.query` fail, before it sends anything, for a text that begins a transaction and does not end it. The pool
@@ -23,7 +31,7 @@ export function refuseBeginThroughPool(pool: Pool): void {
     const proceed = inherited === undefined ? original : () => inherited.query.apply(pool, [...args]);
     const [query] = args;
     const text = typeof query === "string" ? query : (query as { readonly text?: unknown } | undefined)?.text;
-    if (typeof text !== "string" || !begins.test(text) || mayEnd.test(text)) return proceed();
+    if (typeof text !== "string" || !leavesTransactionOpen(text)) return proceed();
     const error = new TypeError(
       "Cannot begin a transaction through pool.query(), because the following queries would each commit. " +
         "Take a connection with pool.connect(), and send all of them through it",

@@ -462,6 +462,8 @@ test("pool.query refuses to begin a transaction that it does not end", async () 
   const refusal = /through pool\.query/;
   for (const text of ["BEGIN", " begin;", "START TRANSACTION READ ONLY", "BEGIN; INSERT"])
     await assert.rejects(pool.query(text), refusal);
+  for (const comments of ["-- name: open\r\n", "/* end of day */ /* a*b/c */", "/**/ -- one\n-- two\n"])
+    await assert.rejects(pool.query(`${comments}BEGIN`), refusal);
   await assert.rejects(pool.query({ text: "BEGIN" }), refusal);
   assert.match(String(await new Promise((resolve) => pool.query("BEGIN", resolve))), refusal);
   assert.deepEqual(own.sent, []);
@@ -469,7 +471,16 @@ test("pool.query refuses to begin a transaction that it does not end", async () 
 
 test("pool.query runs a whole transaction, and a statement that only contains BEGIN", async () => {
   const { own, pool } = await setUp();
-  const texts = ["BEGIN; INSERT; COMMIT", "BEGIN; SELECT; ROLLBACK", "DO $$ BEGIN END $$", "SELECT 'BEGIN'"];
+  const texts = [
+    "BEGIN; INSERT; COMMIT",
+    "BEGIN; SELECT; ROLLBACK",
+    "DO $$ BEGIN END $$",
+    "SELECT 'BEGIN'",
+    "/* transfer */ BEGIN; INSERT; COMMIT",
+    "-- BEGIN\nSELECT",
+    "/* a */ SELECT /* b */ begin",
+    "/* a /* nested */ BEGIN */ SELECT",
+  ];
   for (const text of texts) await pool.query(text);
   assert.equal(await new Promise((resolve) => pool.query("UPDATE", resolve)), undefined);
   assert.equal(own.sent.join("; "), [...texts, "UPDATE"].join("; "));
