@@ -249,7 +249,7 @@ function metadataServiceRow(scheme: "dubbo" | "tri"): ResetRow {
       const [provider, consumer] = [nacosRegistry(options), dubboNacosRegistry(options)];
       const server = createPipitServer().handle(MetadataService, { getMetadataInfo: () => info });
       try {
-        const transport = dubbo({ protocol: scheme === "tri" ? "triple" : "dubbo" });
+        const transport = dubbo({ protocol: scheme === "tri" ? "triple" : "dubbo", version: "1.0.0", group: "shop" });
         const port = await relay.to((await server.listen({ host: "127.0.0.1", transport })).port);
         const metadata = {
           "dubbo.metadata-service.url-params": JSON.stringify({ protocol: scheme, port }),

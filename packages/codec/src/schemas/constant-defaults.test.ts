@@ -39,7 +39,8 @@ test("a record keeps its constant defaults when a later release changes them, al
   const sources = sourcesOf(() => {
     for (let i = 0; i < 20_000; i++) assert.ok(encode().equals(interpreted));
   });
-  assert.ok(sources.length > 0);
+  // Bun's `new Function` does not use the global that `sourcesOf` replaces.
+  if (!("Bun" in globalThis)) assert.ok(sources.length > 0);
 });
 
 test("only versioned writes a default, and never an implicit zero or a value outside the type", () => {

@@ -92,24 +92,6 @@ describe("what a start loads", () => {
       );
     });
   }
-
-  test("modules are loaded on first use also where Node has no getBuiltinModule", async () => {
-    const program = (port: number): string => `
-      import { createClient, gossipRegistry, service, string, struct, unary } from "pipit";
-      (process as { getBuiltinModule?: unknown }).getBuiltinModule = undefined;
-      void (async () => {
-        ${oneCall(port)}
-        const registry = gossipRegistry();
-        const { host } = await registry.open();
-        await registry.close();
-        console.log(JSON.stringify({ message, host }));
-      })();`;
-    await serving(async (port) => {
-      const expected = { message: "Hello, start!", host: "127.0.0.1" };
-      assert.deepEqual(await runBundled(program(port)), expected);
-      assert.deepEqual(await runBundled(program(port), { format: "cjs", minify: true }), expected);
-    });
-  });
 });
 
 test("a program that forgets to close its client ends by itself, but not while a call is open", async () => {

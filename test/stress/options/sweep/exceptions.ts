@@ -50,7 +50,6 @@ export const exceptions: Readonly<Record<string, Readonly<Record<string, readonl
     "ThriftOptions.idl": ["", ...texts],
   },
   "The first use fails with an error that describes the value, without the option's exact name": {
-    "CallOptions.idempotencyKey": [""],
     "FetchClientOptions.credentials": truthy,
     "GossipTiming.maxRecords": [0, false],
     "ServerListenOptions.path": [null, Number.NaN, "", false],
@@ -62,7 +61,6 @@ export const exceptions: Readonly<Record<string, Readonly<Record<string, readonl
     "MethodOptions.errors": [null, ...texts],
     "ProtoJsonOptions.types": [null],
     "ResilienceOptions.ejection": [null],
-    "ResumeOptions.signal": truthy,
     "ServiceOptions.methods": [null, ...texts],
   },
 };
