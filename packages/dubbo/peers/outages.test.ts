@@ -52,16 +52,18 @@ test("calls leave a provider in Java that is frozen, taken out by an operator, o
 
 test("consumers in Java come back to a Pipit server that was killed, while its old entries are still there", {
   timeout,
-}, async () => {
+}, async (t) => {
   const consumers = [
     new JavaPeer({ version: "2.7" }),
     new JavaPeer({ settings: { "dubbo.application.migration.step": "FORCE_APPLICATION" } }),
   ];
+  for (const consumer of consumers) t.after(() => consumer.stop());
   for (let run = 0; run < 2; run++) {
     const program = fileURLToPath(new URL("provider.ts", import.meta.url));
     const provider = spawn(process.execPath, [...process.execArgv, program, zooKeeper.address, "20883"], {
       stdio: ["ignore", "pipe", "inherit"],
     });
+    t.after(() => provider.kill("SIGKILL"));
     await once(provider.stdout, "data");
     for (const consumer of consumers) {
       assert.deepEqual(await consumer.ask(`find ${zooKeeper.url}`), ["the text found"]);
@@ -69,7 +71,6 @@ test("consumers in Java come back to a Pipit server that was killed, while its o
     provider.kill("SIGKILL");
     await once(provider, "close");
   }
-  for (const consumer of consumers) consumer.stop();
 });
 
 test("no call of a consumer in Java waits in vain while Pipit servers restart one after the other", {

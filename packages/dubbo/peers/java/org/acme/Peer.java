@@ -153,7 +153,8 @@ public class Peer {
         System.out.println(text);
         return;
       } catch (Throwable error) {
-        if (i == 100) throw error;
+        // After a refused connection, the triple client of Dubbo 3.3 waits a minute before it connects again.
+        if (i == 500) throw error;
         Thread.sleep(200);
       }
     }
