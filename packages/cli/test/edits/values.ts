@@ -55,7 +55,7 @@ export interface Transfer {
   readonly got: unknown;
   readonly written: Type;
   readonly read: Type;
-  /** Set for a field that the writer's version lacks. `sent` is then the reader's default. */
+  /** Set for a field that the writer's version lacks. In a request, `sent` is then the reader's default. */
   readonly isUnwritten?: boolean;
   /** The presence of the reader's field. */
   readonly presence?: Field["presence"];
@@ -83,7 +83,7 @@ export function changesIn(transfer: Transfer): Transfer[] {
 function changedField(parent: Transfer, source: Field | undefined, field: Field): Transfer[] {
   const origin = source ?? field;
   const given = source && (parent.sent as Fields)[source.name];
-  return changesIn({
+  const transfer: Transfer = {
     path: `${parent.path}.${origin.name}`,
     isRequest: parent.isRequest,
     sent: given === undefined ? defaultOf(origin) : given,
@@ -92,7 +92,12 @@ function changedField(parent: Transfer, source: Field | undefined, field: Field)
     read: field.of,
     presence: field.presence,
     isUnwritten: source === undefined,
-  });
+  };
+  const changes = changesIn(transfer);
+  if (changes.length > 0 || parent.isRequest || given !== undefined) return changes;
+  if (source !== undefined && (field.presence === "required" || field.presence === "nullable")) return [];
+  // An old client must get no value for a removed field, and the same as before for one that its server could omit.
+  return changesIn({ ...transfer, sent: source && defaultOf(field), written: field.of });
 }
 
 function changedCase(transfer: Transfer, sent: Fields, got: Fields): Transfer[] {
