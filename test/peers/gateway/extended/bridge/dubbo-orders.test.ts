@@ -7,7 +7,6 @@ import { dubbo, type DubboOptions } from "pipit/dubbo";
 import * as z from "zod";
 import { freePort } from "../../../../../tooling/free-port.ts";
 import { replaced } from "../../../../../tooling/manual.ts";
-import { captureWarnings } from "../../../../../tooling/warnings.ts";
 import { JavaPeer } from "../../../../../packages/dubbo/peers/java-peer.ts";
 import type { Untyped } from "../../../../recipes/support.ts";
 import { type Bridge, failureOf, type GatewayOptions, startBridge } from "./bridge.ts";
@@ -90,19 +89,19 @@ for (const { version, scheme, protocol } of dubboProviders) {
       bridge.assertNotSent([/PRIVATE/, /Sold out/]);
     });
 
-    await t.test("listed attachments pass, and one in Chinese does not fail a call that has run", async () => {
-      await using warnings = await captureWarnings();
-      // A warning is emitted once per method, so each provider needs a contract of its own.
-      const { request, response } = Orders.methods.place;
-      const forwarding = { replyMetadata: ["receipt", "shard", "warehouse"] };
-      const { page } = await start(service(name, { place: unary(request, response) }, { idl }), { forwarding });
+    await t.test("listed attachments pass", async () => {
+      const { page } = await start(Orders, { forwarding: { replyMetadata: ["receipt", "shard"] } });
       const received = await place(page);
       assert.deepEqual([received("receipt"), received("shard")], ["r-1", "PRIVATE-3"]);
       assert.deepEqual(await orders.takeCalls(), ["place(12.30) as ann"]);
+    });
+
+    await t.test("a listed attachment in Chinese is not dropped silently", async () => {
+      const { page } = await start(Orders, { forwarding: { replyMetadata: ["warehouse"] } });
       // Over Triple, Java itself replaces the characters that a header cannot hold.
-      assert.equal(received("warehouse"), protocol === "triple" ? "??" : undefined);
-      const dropped = (await warnings.messages()).filter((message) => message.includes('"warehouse"'));
-      assert.equal(dropped.length, protocol === "triple" ? 0 : 1);
+      if (protocol === "triple") assert.equal((await place(page))("warehouse"), "??");
+      else await assert.rejects(place(page), { code: "internal", message: /"warehouse" cannot be sent over HTTP/ });
+      assert.deepEqual(await orders.takeCalls(), ["place(12.30) as ann"]);
     });
 
     await t.test("only the attachments in replyMetadata pass", async () => {
