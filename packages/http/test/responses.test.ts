@@ -135,9 +135,10 @@ for (const [kind, cases] of Object.entries({ "unary call": unaryCases, stream: s
 }
 
 test("with both clients, resumeStream outlasts a proxy's outage, but no error that would only repeat", async (t) => {
-  const outages = [page(500), page(521), page(524), json(500, { message: "Internal server error" })];
+  const outages = [page(408), page(500), page(521), page(524), json(500, { message: "Internal server error" })];
   const lasting = [
     page(200),
+    page(404),
     page(413),
     page(501),
     json(500, { code: "unknown" }),
@@ -149,6 +150,18 @@ test("with both clients, resumeStream outlasts a proxy's outage, but no error th
       pending.push(script);
       const { items } = await outcomeOf(resumeStream(watch, () => "", { backoff: { baseMs: 1 } }));
       assert.deepEqual(items, outages.includes(script) ? ["a"] : [], `${script.status} ${String(script.body)}`);
+    }
+  }
+});
+
+test("with both clients, resumeStream outlasts a proxy's 404 page in a restart, but not a removed method", async (t) => {
+  const removed = json(404, { code: "unimplemented" });
+  for (const script of [page(404), json(404, { message: "no Route matched" }), removed]) {
+    const pending: Script[] = [];
+    for (const { watch } of await clientsOf(t, () => pending.shift() ?? stream(item, end))) {
+      pending.splice(0, Infinity, stream(item), script, script);
+      const { items } = await outcomeOf(resumeStream(watch, () => "", { backoff: { baseMs: 1 } }));
+      assert.deepEqual(items, script === removed ? ["a"] : ["a", "a"], String(script.body));
     }
   }
 });
