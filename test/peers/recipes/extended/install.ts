@@ -1,7 +1,6 @@
 import { installLibraries } from "../../../../tooling/libraries.ts";
-import { installPostgres } from "../../../../tooling/postgres.ts";
 
 /** `RECIPES` is a folder whose `node_modules` has the libraries of the recipes for JWTs and request ids. */
 export async function install(): Promise<Readonly<Record<string, string>>> {
-  return { ...(await installPostgres()), RECIPES: await installLibraries("recipes", ["jose@6.3.3", "pino@10.4.0"]) };
+  return { RECIPES: await installLibraries("recipes", ["jose@6.3.3", "pino@10.4.0"]) };
 }

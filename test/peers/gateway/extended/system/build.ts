@@ -10,6 +10,7 @@ const programs = join(import.meta.dirname, "programs");
 export async function buildPrograms(folder: string): Promise<Record<"backend" | "gateway" | "vite", string>> {
   symlinkSync(join(process.env["LIBRARIES"] as string, "node_modules"), join(folder, "node_modules"));
   writeFileSync(join(folder, "store.ts"), codeBlock("docs/reply-stores.md", "// drizzle-store.ts"));
+  writeFileSync(join(folder, "feed.ts"), feedSource());
   writeFileSync(join(folder, "backend.ts"), backendSource());
   await build({
     entryPoints: {
@@ -32,29 +33,19 @@ export async function buildPrograms(folder: string): Promise<Record<"backend" | 
   return { backend: file("backend"), gateway: file("gateway"), vite: file("vite") };
 }
 
-/** The manual's subscription, whose user here comes from the gateway, and the manual's lock. */
+/** A backend with the manual's store and subscription. */
 function backendSource(): string {
-  const watch = replaced(
-    codeBlock("docs/subscriptions.md", "ordersAfter("),
-    "ordersAfter(after, user)",
-    'ordersAfter(after, context.metadata.text("x-user"))',
-  );
-  const lock = /^SELECT pg_advisory.*/m.exec(codeBlock("docs/subscriptions.md", "pg_advisory_xact_lock"))?.[0];
   return `
-    import { setTimeout } from "node:timers/promises";
     import { sql } from "drizzle-orm";
-    import { RpcError } from "pipit";
     import { runBackend } from ${JSON.stringify(join(programs, "backend.ts"))};
-    import { db, store } from "./store.ts";
+    import * as feed from "./feed.ts";
+    import { store } from "./store.ts";
 
-    // The subscription logs the database's crash.
-    const console = { error() {} };
+    await runBackend({ store, feed, sql });`;
+}
 
-    async function ordersAfter(after, user) {
-      const page = sql\`SELECT * FROM orders WHERE id > \${after} AND "user" = \${user} ORDER BY id LIMIT 100\`;
-      return (await db.execute(page)).rows;
-    }
-
-    ${watch}
-    await runBackend({ store, watch, lock: ${JSON.stringify(lock)}, sql });`;
+/** The manual's subscription. It does not log, since the test crashes the database on purpose. */
+function feedSource(): string {
+  const printed = codeBlock("docs/subscriptions.md", "// feed.ts");
+  return `const console = { error() {} };\n${replaced(printed, "SELECT *", 'SELECT id, user_id AS \\"user\\", item')}`;
 }

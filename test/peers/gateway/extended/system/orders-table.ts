@@ -8,7 +8,7 @@ const commitLock = 2;
 
 /** No constraint rejects a second order of a cart. The trigger lets the test hold a transaction within its COMMIT. */
 const schema = `
-  CREATE TABLE orders (id serial PRIMARY KEY, "user" text NOT NULL, item text NOT NULL);
+  ${codeBlock("docs/subscriptions.md", "CREATE TRIGGER")}
   CREATE FUNCTION wait_for_test() RETURNS trigger LANGUAGE plpgsql AS $$
     BEGIN PERFORM pg_advisory_xact_lock(${commitLock}); RETURN NULL; END $$;
   CREATE CONSTRAINT TRIGGER wait_for_test AFTER INSERT ON orders
@@ -34,7 +34,7 @@ export class OrdersTable {
   }
 
   rowsOf(user: string): Promise<Order[]> {
-    return this.#query('SELECT * FROM orders WHERE "user" = $1 ORDER BY id', [user]);
+    return this.#query('SELECT id, user_id AS "user", item FROM orders WHERE user_id = $1 ORDER BY id', [user]);
   }
 
   async holdCommits(): Promise<CommitHold> {

@@ -43,10 +43,10 @@ test("orders are stored once, and feeds have no gap, whichever process is killed
     await assertProgress(table);
   });
 
-  await step(t, "PostgreSQL crashes", async () => {
+  // A waiting feed makes no query, so the crash need not break it.
+  await t.test("PostgreSQL crashes", async () => {
     const hold = await holdOrders(table);
-    const before = await feedRestarts();
-    await database.restart(() => untilFeedsRestart(before));
+    await database.restart();
     await hold.release();
     await assertProgress(table);
   });

@@ -1,4 +1,4 @@
-// A backend with the manual's store for Drizzle, its subscription to a table, and its lock.
+// A backend with the manual's store for Drizzle, and its subscription to a table.
 import { followParent, notifyParent, stopWhenAsked } from "nodes/parent";
 import { createServer } from "pipit";
 import type { Untyped } from "../../../../../recipes/support.ts";
@@ -10,9 +10,9 @@ export interface BackendSettings {
 }
 
 /** The manual's code, and Drizzle's `sql`. */
-type Recipes = Readonly<Record<"store" | "watch" | "lock" | "sql", Untyped>>;
+type Recipes = Readonly<Record<"store" | "feed" | "sql", Untyped>>;
 
-export async function runBackend({ store, watch, lock, sql }: Recipes): Promise<void> {
+export async function runBackend({ store, feed, sql }: Recipes): Promise<void> {
   followParent();
   const { name, port } = JSON.parse(process.argv[2] as string) as BackendSettings;
   const server = createServer({
@@ -26,14 +26,15 @@ export async function runBackend({ store, watch, lock, sql }: Recipes): Promise<
       // The test reads in pg_stat_activity which processes a transaction has come through.
       const route = `${context.metadata.text("x-gateway")} ${name}`;
       await tx.execute(sql`SELECT set_config('application_name', ${route}, true)`);
-      await tx.execute(lock);
       const user = context.metadata.text("x-user");
-      const { rows } = await tx.execute(sql`INSERT INTO orders ("user", item) VALUES (${user}, ${item}) RETURNING *`);
-      return rows[0];
+      const { rows } = await tx.execute(sql`INSERT INTO orders (user_id, item) VALUES (${user}, ${item}) RETURNING id`);
+      return { id: rows[0].id, user, item };
     },
-    watch,
+    watch: (request, { metadata, signal }) => feed.watch(request, { user: { id: metadata.text("x-user") }, signal }),
   });
   await server.listen({ host: "127.0.0.1", port });
-  stopWhenAsked(name, () => server.close());
+  const closed = new AbortController();
+  void feed.listenForOrders(closed.signal);
+  stopWhenAsked(name, () => server.close().then(() => closed.abort()));
   notifyParent({ type: "ready" });
 }
