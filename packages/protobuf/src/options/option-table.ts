@@ -5,6 +5,7 @@ import { Output } from "../codec/wire/output.ts";
 import { type JsonMessage, JsonTypes } from "../json/json-types.ts";
 import { WireToJson } from "../json/wire-to-json.ts";
 import { inferredMembers } from "../match/inferred-schema.ts";
+import { isEnumJsonOption } from "../proto/model/options.ts";
 import type { Proto, ProtoFile, ProtoMessage, ProtoOption } from "../proto/model/proto.ts";
 import { writeOption } from "./text-format.ts";
 
@@ -27,7 +28,7 @@ export function optionReader(proto: Proto): (file: ProtoFile, fileName: string) 
   const types = new JsonTypes([proto], undefined);
   return (file, fileName) => {
     const read = ([kind, key, { options }]: Declared, unreadable: Set<string>): OptionTable["entries"] => {
-      const custom = options.filter(({ name }) => name.startsWith("("));
+      const custom = options.filter((option) => option.name.startsWith("(") && !isEnumJsonOption(option));
       if (custom.length === 0) return [];
       const type = proto.types.get(`google.protobuf.${kind}Options`) as ProtoMessage | undefined;
       const message = type && types.of(type);

@@ -1,11 +1,11 @@
 /** Reads file descriptors, from a descriptor set or from gRPC reflection. */
-import { parseProto, type Proto, type ProtoMessage, protobuf } from "@pipit/protobuf";
-import { losslessCodecs, parseAll } from "@pipit/protobuf/internal";
+import { type Proto, type ProtoMessage, protobuf } from "@pipit/protobuf";
+import { losslessCodecs, parseAll, parseDescriptorProto } from "@pipit/protobuf/internal";
 import { type FileDescriptor, textOfDescriptor } from "./descriptor-text.ts";
 
 /** Returns a function that decodes a message of `descriptor.proto`, such as `FileDescriptorSet`. */
 export function descriptorDecoder<T>(name: string): (bytes: Uint8Array) => T {
-  const proto = parseProto('syntax = "proto3"; import "google/protobuf/descriptor.proto";');
+  const proto = parseDescriptorProto();
   const fullName = `google.protobuf.${name}`;
   // A lossless codec keeps custom options, in `$unknown`.
   const codec = protobuf(losslessCodecs()(proto.types.get(fullName) as ProtoMessage), proto, fullName);

@@ -27,8 +27,8 @@ const Response = struct({
   file: array(struct({ name: string, content: string })),
 });
 
-/** `FEATURE_PROTO3_OPTIONAL` and `FEATURE_SUPPORTS_EDITIONS`, from `EDITION_PROTO2` to `EDITION_2024`. */
-const support = { supportedFeatures: 1 | 2, minimumEdition: 998, maximumEdition: 1001 };
+/** `FEATURE_PROTO3_OPTIONAL` and `FEATURE_SUPPORTS_EDITIONS`, from `EDITION_PROTO2` to `EDITION_2026`. */
+const support = { supportedFeatures: 1 | 2, minimumEdition: 998, maximumEdition: 1002 };
 
 /** The plugin's options, and their values. */
 const choices = {

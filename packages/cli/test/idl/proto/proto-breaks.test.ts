@@ -102,3 +102,15 @@ test("a field cannot change its message encoding", () => {
   assert.deepEqual(protoBreaks(prefixed, file("[features.message_encoding = LENGTH_PREFIXED]")), []);
   assert.deepEqual(protoBreaks(delimited, delimited), []);
 });
+
+test("a changed JSON string of an enum value breaks JSON clients", () => {
+  const [plain, custom] = ["", '[(pb.enumvalue.json).string = "settled"]'].map((option) =>
+    parseProto(`edition = "2026"; enum E { E_NEW = 0; E_PAID = 1 ${option}; }
+      message M { E e = 1; } service S { rpc A(M) returns (M); }`),
+  );
+  assert.ok(plain && custom);
+  assert.deepEqual(protoBreaks(custom, custom), []);
+  assert.deepEqual(protoBreaks(plain, custom), [
+    'E.E_PAID = 1: its JSON string was "E_PAID", now "settled", which breaks JSON clients',
+  ]);
+});

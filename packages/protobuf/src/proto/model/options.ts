@@ -13,3 +13,8 @@ export function identifierOf(options: readonly ProtoOption[], name: string): str
 export function asIdentifier(value: ProtoOption["value"] | undefined): string | undefined {
   return typeof value === "object" && "identifier" in value ? value.identifier : undefined;
 }
+
+/** Whether an option is edition 2026's `(pb.enumvalue.json)`. Pipit knows it without the file that defines it. */
+export function isEnumJsonOption({ name }: ProtoOption): boolean {
+  return /^\((?:\.?pb\.)?enumvalue\.json\)/.test(name);
+}

@@ -1,7 +1,8 @@
 import { type Draft, failAt } from "@pipit/formats/internal";
 import { parseFieldOptions, parseOptionStatement, parseReserved, type ReservedDraft } from "./parse-options.ts";
+import { isEnumJsonOption } from "../model/options.ts";
 import type { ProtoEnum, ProtoEnumValue, ProtoFile, ProtoOption, ProtoRange } from "../model/proto.ts";
-import type { ProtoReader } from "./proto-reader.ts";
+import { ProtoReader } from "./proto-reader.ts";
 import { joinNames, type Scope, type Unlinked } from "../model/unlinked.ts";
 
 /** The valid numbers of enum values. */
@@ -50,5 +51,14 @@ function parseValue(reader: ProtoReader): ProtoEnumValue {
   }
   const options = parseFieldOptions(reader);
   reader.endStatement();
-  return { name, number, ...reader.declaration(first, reader.end, options) };
+  return { name, jsonName: jsonStringOf(options) ?? name, number, ...reader.declaration(first, reader.end, options) };
+}
+
+/** Reads either form of the option: `(pb.enumvalue.json).string = "paid"` or `(pb.enumvalue.json) = { string: "paid" }`. */
+function jsonStringOf(options: readonly ProtoOption[]): string | undefined {
+  const value = options.findLast(isEnumJsonOption)?.value;
+  if (typeof value === "string") return value;
+  if (typeof value !== "object" || !("aggregate" in value)) return undefined;
+  const reader = new ProtoReader({ path: "", text: value.aggregate });
+  return reader.take("{") && reader.take("string") && reader.take(":") ? reader.text() : undefined;
 }
