@@ -1,6 +1,7 @@
 // Tested in test/integration/browser/upgrade.test.ts.
 import { Metadata, RpcError } from "@pipit/core";
 import { eachValue } from "@pipit/core/internal";
+import { userHeader } from "../call/user-header.ts";
 
 /**
  * The metadata that `identify` gets for a call on a WebSocket. It lacks the names that only the call has set, because a
@@ -15,6 +16,7 @@ export class TrustedMetadata extends Metadata {
     super();
     this.#all = all;
     for (const [name, value] of eachValue(trusted)) super.append(name, value);
+    super.delete(userHeader);
   }
 
   override get(name: string): string | Uint8Array | undefined {
