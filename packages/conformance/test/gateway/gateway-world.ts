@@ -85,10 +85,10 @@ export function gatewayWorld(route: GatewayRoute): World {
     const server: Server = {
       id: gateway.id,
       handle(contract, implementation, handleOptions) {
-        backend.handle(contract, implementation, handleOptions);
+        backend.handle<typeof contract, unknown>(contract, implementation, handleOptions);
         contracts.push(implementedPart(contract, implementation));
         forwardNewContracts();
-        return this;
+        return server;
       },
       use(interceptor) {
         backend.use(interceptor);

@@ -3,8 +3,8 @@ import { isPlainObject } from "../entities/objects.ts";
 import { type Access, checkedAccess, type Role } from "./access.ts";
 import { assertContract, type Method, type MethodDef, type Methods, type Service, service } from "./contract.ts";
 
-/** One access for all of the methods `M`, or one for each. */
-type AccessTable<M> = Access<Role> | { readonly [N in keyof M]: Access<Role> };
+/** One access for all of the named methods, or one for each. */
+type AccessTable<Name extends PropertyKey> = Access<Role> | { readonly [N in Name]: Access<Role> };
 
 type MethodWith<M, A> =
   M extends MethodDef<infer K, infer Q, infer S, infer E> ? MethodDef<K, Q, S, E, Extract<A, Access>> : never;
@@ -23,7 +23,7 @@ type MethodsWith<M, T> = { readonly [N in keyof M]: MethodWith<M[N], T extends A
  * @param access one value for all methods, or an object with a value for each, in which a new method cannot be missed
  * @throws TypeError if the object lacks a method or has an unknown one, or if a method has an `access` already
  */
-export function withAccess<M extends Methods, T extends AccessTable<M>>(
+export function withAccess<M extends Methods, T extends AccessTable<keyof M>>(
   contract: Service<M>,
   access: T,
 ): Service<MethodsWith<M, T>>;
