@@ -1,13 +1,17 @@
 import { createServer } from "pipit";
 import { httpHandler } from "pipit/http";
-import { identify } from "./access.ts";
 import { Posts } from "./contract.ts";
+import { db, userOf } from "./db.ts";
 import { fromTrpcErrors } from "./errors.ts";
 import { handlers } from "./handlers.ts";
 
 export const server = createServer({
-  identify,
-  publicMethods: [[Posts, "get"]],
+  identify({ metadata }) {
+    const user = userOf(metadata.text("authorization"));
+    return user && { ...user, roles: user.isAdmin ? ["admin"] : [] };
+  },
+  publicMethods: ["declared"],
+  context: () => ({ db }),
 })
   .use(fromTrpcErrors)
   .handle(Posts, handlers);
