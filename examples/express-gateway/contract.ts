@@ -7,9 +7,9 @@ const errors = { unknownProduct: Sku };
 
 /** All methods of the inventory service. */
 export const Shop = service("shop.Shop", {
-  getProduct: unary(Sku, Product, { idempotency: "safe", errors }),
-  addToWishlist: unary(Sku, Wishlist, { idempotency: "idempotent", errors }),
-  setStock: unary(Product, Product, { idempotency: "idempotent" }),
+  getProduct: unary(Sku, Product, { access: "public", idempotency: "safe", errors }),
+  addToWishlist: unary(Sku, Wishlist, { access: "user", idempotency: "idempotent", errors }),
+  setStock: unary(Product, Product, { access: ["staff"], idempotency: "idempotent" }),
 });
 
 /** The methods that the gateway exposes. Only internal services can call the others. */

@@ -1,18 +1,19 @@
 import type { AddressInfo } from "node:net";
 import { fileURLToPath } from "node:url";
 import express from "express";
-import { createClient, createServer, forward } from "pipit";
+import { createClient, createServer, forward, userMetadata } from "pipit";
 import { httpHandler, toOpenApi } from "pipit/http";
 import { PublicShop } from "./contract.ts";
 
 interface User {
   readonly id: string;
+  readonly roles: string[];
 }
 
 // Replace this table with your own sessions or JWTs.
 const sessions = new Map<string | undefined, User>([
-  ["Bearer ada-token", { id: "ada" }],
-  ["Bearer bob-token", { id: "bob" }],
+  ["Bearer ada-token", { id: "ada", roles: [] }],
+  ["Bearer bob-token", { id: "bob", roles: [] }],
 ]);
 
 const inventory = createClient({
@@ -23,14 +24,10 @@ const inventory = createClient({
 
 const server = createServer({
   identify: ({ metadata }) => sessions.get(metadata.text("authorization")),
-  publicMethods: [[PublicShop, "getProduct"]],
-}).handle(
-  PublicShop,
-  forward(inventory, PublicShop, {
-    // The inventory service gets only this metadata, and none of the caller's headers.
-    metadata: ({ user }: { user: User | undefined }) => ({ "x-user": user?.id }),
-  }),
-);
+  publicMethods: ["declared"],
+});
+// The inventory service gets only the user, and none of the caller's headers.
+server.handle(PublicShop, forward(inventory, PublicShop, { metadata: userMetadata }));
 
 const document = toOpenApi([PublicShop], { title: "Shop", servers: ["/rpc"] });
 document.components["securitySchemes"] = { token: { type: "http", scheme: "bearer" } };

@@ -1,13 +1,16 @@
-import { createServer, shutdownOnSignals } from "pipit";
+import { array, createServer, forwardedUser, shutdownOnSignals, string, struct } from "pipit";
 import { Shop } from "./contract.ts";
+
+const User = struct({ id: string, roles: array(string) });
 
 const stock = new Map([["tea", 3]]);
 const wishlists = new Map<string, Set<string>>();
 
 const server = createServer({
-  // This service trusts `x-user`, so only the gateway and other internal services may reach its port.
-  identify: ({ metadata }) => metadata.text("x-user"),
-  publicMethods: [[Shop, "getProduct"]],
+  // Every program on this machine passes for the gateway. Between machines, check the client's certificate here.
+  authenticate: ({ address }) => address.startsWith("127.0.0.1:") && "gateway",
+  identify: forwardedUser(User, { from: ["gateway"] }),
+  publicMethods: ["declared"],
 }).handle(Shop, {
   getProduct({ sku }, context) {
     const available = stock.get(sku);
@@ -16,7 +19,7 @@ const server = createServer({
   },
   addToWishlist({ sku }, context) {
     if (!stock.has(sku)) throw context.error("unknownProduct", { sku });
-    const { user } = context;
+    const user = context.user.id;
     const skus = wishlists.get(user) ?? new Set();
     wishlists.set(user, skus.add(sku));
     return { user, skus: [...skus] };

@@ -4,12 +4,13 @@ import * as z from "zod";
 
 const Sku = z.object({ sku: z.string().max(20) });
 export const Shop = service("example.Shop", {
-  price: unary(Sku, z.number(), { doc: "Returns a price in cents." }),
+  price: unary(Sku, z.number(), { access: "public", doc: "Returns a price in cents." }),
   order: unary(Sku.extend({ at: z.date() }), z.string(), {
+    access: "user",
     doc: "Orders a product for a delivery time.",
     idempotency: "once",
   }),
-  remove: unary(Sku, z.boolean()),
+  remove: unary(Sku, z.boolean(), { access: "user" }),
 });
 
 const users = new Map([["Bearer s3cret", "ada"]]);
@@ -18,7 +19,7 @@ export const server = createServer({
   // This shop keeps its data in memory. With a database, use `databaseReplyStore`.
   replyStore: memoryReplyStore(),
   identify: ({ metadata }) => users.get(metadata.text("authorization") ?? ""),
-  publicMethods: [[Shop, "price"]],
+  publicMethods: ["declared"],
 }).handle(Shop, {
   price({ sku }) {
     const cents = prices.get(sku);

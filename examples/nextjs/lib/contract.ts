@@ -23,12 +23,12 @@ const NewSighting = z.object({
 });
 
 export const Board = service("birds.Board", {
-  logIn: unary(Credentials, Empty, { errors: { wrongPassword: Empty } }),
-  logOut: unary(Empty, Empty),
-  getUser: unary(Empty, nullable(string)),
-  list: unary(z.object({ before: Id.optional() }), Page),
-  watch: serverStream(z.object({ after: Id }), Sighting, { subscription: true }),
-  add: unary(NewSighting, Sighting),
-  getStars: unary(Empty, array(u32)),
-  setStar: unary(z.object({ id: Id, isStarred: z.boolean() }), Empty),
+  logIn: unary(Credentials, Empty, { access: "public", errors: { wrongPassword: Empty } }),
+  logOut: unary(Empty, Empty, { access: "public" }),
+  getUser: unary(Empty, nullable(string), { access: "public" }),
+  list: unary(z.object({ before: Id.optional() }), Page, { access: "public" }),
+  watch: serverStream(z.object({ after: Id }), Sighting, { access: "public", subscription: true }),
+  add: unary(NewSighting, Sighting, { access: "user" }),
+  getStars: unary(Empty, array(u32), { access: "user" }),
+  setStar: unary(z.object({ id: Id, isStarred: z.boolean() }), Empty, { access: "user" }),
 });

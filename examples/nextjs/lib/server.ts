@@ -25,8 +25,8 @@ const server = createServer({
     const token = await sessionToken();
     return token && sessions.getUser(token);
   },
-  // The other methods need a user, and fail with `unauthenticated` without one.
-  publicMethods: [[Board, "logIn", "logOut", "getUser", "list", "watch"]],
+  // Methods whose `access` is not "public" fail with `unauthenticated` without a user.
+  publicMethods: ["declared"],
 }).handle(Board, {
   async logIn(credentials, { error }) {
     const token = await sessions.create(credentials);

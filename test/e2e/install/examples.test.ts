@@ -84,7 +84,7 @@ const checks: Readonly<Record<string, (shell: Shell, project: string, t: TestCon
     }
     const call = (method: string, args = ""): Promise<string> =>
       shell.run(`curl -si --json '{"sku":"tea"}' ${url}/rpc/shop.Shop/${method} ${args}`, project);
-    assert.match(await call("addToWishlist", "-H 'x-user: bob'"), /"unauthenticated"/);
+    assert.match(await call("addToWishlist"), /"unauthenticated"/);
     assert.match(await call("setStock", "-H 'authorization: Bearer ada-token'"), /^HTTP\/1.1 404/);
     await inBrowser(t, url, async (page) => {
       await page.getByRole("button", { name: "Authorize", exact: true }).click();
