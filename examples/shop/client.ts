@@ -8,8 +8,10 @@ const shop = createFetchClient(Shop, {
 });
 
 const idempotencyKey = process.argv[2];
-const { id } = await shop.buy({ item: "tea" }, { idempotencyKey });
-console.log(`order ${id}, of ${(await shop.orders({})).length} in all`);
+const delivery = Temporal.PlainDate.from("2030-05-17");
+const order = await shop.buy({ item: "tea", delivery }, { idempotencyKey });
+console.log(`order ${order.id}, of ${(await shop.orders({})).length} in all`);
+console.log(`arrives in week ${order.delivery?.weekOfYear}`);
 
 for await (const left of shop.stock({ item: "tea" })) {
   console.log(`${left} left`);

@@ -7,7 +7,7 @@ await db.query(`
   );
   CREATE TABLE orders (
     id serial PRIMARY KEY, owner text NOT NULL,
-    item text NOT NULL, cents integer NOT NULL
+    item text NOT NULL, cents integer NOT NULL, delivery date
   );
   INSERT INTO products VALUES ('tea', 450, 100);
 `);

@@ -13,9 +13,11 @@ export const Shop = service("example.Shop", { product: unary(string, string) });
 /** These replace the shop's database and users. Each reply names the process that sent it. */
 const standIns: Readonly<Record<string, string>> = {
   "contract.ts": `import { service, string, unary } from "pipit";
-    export const Shop = service("example.Shop", { product: unary(string, string) });`,
+    const closed = unary(string, string, { access: "user" });
+    const others = { setPrice: closed, buy: closed, orders: closed, stock: closed };
+    export const Shop = service("example.Shop", { product: unary(string, string, { access: "public" }), ...others });`,
   "handlers.ts": `export const handlers = { product: (name) => name + " " + process.env.HOSTNAME };`,
-  "database.ts": "export const store = undefined, db = { end() {} };",
+  "database.ts": "export const store = undefined, context = undefined, db = { end() {} };",
   "identify.ts": "export const identify = () => undefined;",
   "package.json": '{ "type": "module" }',
 };
