@@ -15,6 +15,7 @@ import { silentConnections } from "./silent-connections.ts";
 import { strictGuarantee } from "./strict.ts";
 import { subscriptionGuarantee } from "./subscriptions.ts";
 import { tagGuarantee } from "./tags.ts";
+import { temporalValues } from "./temporal-values.ts";
 import { settlementGuarantee } from "./1-settlement.ts";
 import { deadlineGuarantee } from "./2-deadlines.ts";
 import { cancellationGuarantee } from "./3-cancellation.ts";
@@ -64,4 +65,5 @@ export const guarantees: readonly Guarantee[] = [
   strictGuarantee,
   subscriptionGuarantee,
   tagGuarantee,
+  temporalValues,
 ];
