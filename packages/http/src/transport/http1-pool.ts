@@ -155,7 +155,8 @@ export class Http1Pool implements HttpClientConnection, ExchangeOwner {
         onRoom: () => this.#home.runInAsyncScope(() => this.#onIdle(socket)),
         onClosed: (error) => this.#home.runInAsyncScope(() => this.#onClosed(socket, error)),
         onLoad() {},
-        onDraining() {},
+        // The server closes its idle connections soon, and a request that crosses such a close may be lost.
+        onDraining: () => this.closeIdleSockets(),
       },
     });
     this.#connecting.add(socket);

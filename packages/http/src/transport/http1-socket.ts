@@ -5,6 +5,7 @@ import { BaseClientConnection } from "@pipit/connection/unstable";
 import { type AsyncScope, maxMetadataBytes, RpcError } from "@pipit/core";
 import { keepScope, loadBuiltin, startPeerTimeout } from "@pipit/core/internal";
 import { fieldOf, type RequestTarget } from "@pipit/grpc/internal";
+import { ConnectHeader } from "../rules/headers.ts";
 import { type ClientExchange, type ClientExchangeHandler, onewayGraceMs } from "./exchange.ts";
 import { SocketAgent } from "./socket-agent.ts";
 
@@ -247,6 +248,9 @@ export class Http1Socket extends BaseClientConnection {
     response.on("error", (error) => this.#onError(error));
     // Some servers announce their idle timeout with a 408, which crossed the request (RFC 9110, section 15.5.9).
     if (response.statusCode === 408 && !sending.shouldKeepAlive) return this.abort(this.#closedError());
+    // `connection` is removed by proxies, so this response comes from the server that the other sockets lead to.
+    if (!sending.shouldKeepAlive && fieldOf(fields, ConnectHeader.draining) !== undefined)
+      this.options.handler.onDraining();
     exchange.response = response;
     response.on("data", (chunk: Uint8Array) => exchange.handler?.onData(chunk, 0, chunk.length));
     response.on("end", () => {

@@ -144,6 +144,7 @@ class FetchExchange extends Exchange implements OwnedExchange {
 
   protected send(status: number, fields: string[], body: Chunk | undefined): void {
     this.#stopHeadersTimer?.();
+    if (this.#owner.closesConnection(this.fields)) fields.push("connection", "close");
     const headers = toHeadersInit(fields);
     if (body !== undefined) this.#close();
     const content = body === undefined ? this.#createStream() : body.length === 0 ? null : body;

@@ -6,7 +6,7 @@ import { afterReads, loadBuiltin, startPeerTimeout } from "@pipit/core/internal"
 import { errorToJson } from "../../rules/errors.ts";
 import { toSocket } from "../../support/to-socket.ts";
 import { rejectUpgrade } from "../../websocket/upgrade.ts";
-import { isDirect, retriesRefusal, shutdownRefusal } from "../calls/shutdown.ts";
+import { closingResponse, isDirect, quietMs, retriesRefusal, shutdownRefusal } from "../calls/shutdown.ts";
 import { headersTooLarge } from "../calls/responders.ts";
 import type { Router } from "../router.ts";
 import { type ConnectionOwner, NodeConnection, type OwnedExchange } from "./node-connection.ts";
@@ -14,12 +14,6 @@ import { acceptUpgrade, checkUpgrade, type UpgradeEvent } from "./upgrade.ts";
 
 /** How long an idle connection stays open, in ms: longer than load balancers keep theirs, so that they close first. */
 const idleMs = 620_000;
-
-/**
- * How long a client must be silent, in ms, before a draining connection closes. A request that races the close is lost,
- * and the client cannot know that it did not run.
- */
-const quietMs = 500;
 
 const connections = new WeakMap<object, Http1Connection>();
 
@@ -74,6 +68,8 @@ export class Http1Connection implements WireConnection, ConnectionOwner {
   /** Whether the last response was a stream of replies, whose reader may pause before its tail for {@link idleMs}. */
   #isPausable = false;
   #sentBytes: number | undefined = undefined;
+  /** The `rawHeaders` of the last request. */
+  #lastHeaders: readonly string[] = [];
 
   constructor(stream: ByteStream, options: ServeOptions, router: Router, parser: Http.Server) {
     this.#router = router;
@@ -92,12 +88,9 @@ export class Http1Connection implements WireConnection, ConnectionOwner {
     this.#checkLater();
   }
 
-  get isDraining(): boolean {
-    return this.#drainError !== undefined;
-  }
-
-  isListening(): boolean {
-    return this.#isShuttingDown && this.#options.isListening?.() === true;
+  /** While the port listens, the client would connect again at once, and could lose its request in the listen backlog. */
+  closesConnection(): boolean {
+    return this.#isDraining && !(this.#isShuttingDown && this.#options.isListening?.() === true);
   }
 
   /** At shutdown, the connection's last request still runs, unless its client can take it to another server. */
@@ -108,7 +101,7 @@ export class Http1Connection implements WireConnection, ConnectionOwner {
 
   drain(why?: RpcError): void {
     if (this.#upgraded !== undefined) return this.#upgraded.drain(why);
-    if (this.isDraining) return;
+    if (this.#isDraining) return;
     this.#drainError = why ?? new RpcError("unavailable", "The server is shutting down");
     this.#isShuttingDown = why === undefined;
     this.#closeWhenQuiet();
@@ -122,6 +115,7 @@ export class Http1Connection implements WireConnection, ConnectionOwner {
   }
 
   onRequest(request: Http.IncomingMessage, response: Http.ServerResponse): void {
+    this.#lastHeaders = request.rawHeaders;
     if (!this.#socket.writableEnded) this.#requests.serve(request, response);
   }
 
@@ -130,7 +124,7 @@ export class Http1Connection implements WireConnection, ConnectionOwner {
   onExchangeEnd({ isPausable }: OwnedExchange): void {
     this.#isPausable = isPausable;
     this.#markServed();
-    if (this.isDraining) this.#closeWhenQuiet();
+    if (this.#isDraining) this.#closeWhenQuiet();
   }
 
   onLateRequestEnd(): void {
@@ -161,6 +155,10 @@ export class Http1Connection implements WireConnection, ConnectionOwner {
       socket,
       code === "HPE_HEADER_OVERFLOW" ? tooLarge : { status: 400, message: `Malformed HTTP: ${code}` },
     );
+  }
+
+  get #isDraining(): boolean {
+    return this.#drainError !== undefined;
   }
 
   #markServed(): void {
@@ -199,7 +197,9 @@ export class Http1Connection implements WireConnection, ConnectionOwner {
     this.#after(quietMs, () => {
       if (this.#requests.current !== undefined) return;
       const hasUnsent = this.#socket.writableLength > 0 || this.#requests.pipelined > 0;
-      if (this.#requests.pipelined === 0) this.#socket.end();
+      if (this.#requests.pipelined === 0 && !this.#socket.writableEnded) {
+        this.#socket.end(this.#isShuttingDown ? closingResponse(this.#lastHeaders) : undefined);
+      }
       if (hasUnsent) this.#checkLater();
       else this.#after(lingerMs, () => this.destroy());
     });
