@@ -39,7 +39,7 @@ const cookieRoutes = {
 /** Adds the routes of {@link checkCookieRoutes} to a copy of the example. */
 export function addCookieRoutes(project: string): void {
   for (const [name, handler] of Object.entries(cookieRoutes)) {
-    const route = join(project, "app", name, "[...path]");
+    const route = join(project, "app", name, "rpc", "[...path]");
     mkdirSync(route, { recursive: true });
     writeFileSync(join(route, "route.ts"), `${routeWithCookies}\nexport const POST = ${handler};\n`);
   }
@@ -51,7 +51,7 @@ export async function checkCookieRoutes(origin: string): Promise<void> {
     const callAs = async (user: string): Promise<void> => {
       const headers = { "content-type": "application/connect+json", cookie: `user=${user}` };
       const init = { method: "POST", headers, body: "\0\0\0\0\x02{}" };
-      const body = await (await fetch(`${origin}/${name}/app.Account/names`, init)).text();
+      const body = await (await fetch(`${origin}/${name}/rpc/app.Account/names`, init)).text();
       const seen = body.match(/ada|bob|unauthenticated/g);
       assert.deepEqual(seen, user === "" ? ["unauthenticated"] : [user, user, user], `${name}: ${body}`);
     };

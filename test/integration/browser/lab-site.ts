@@ -5,7 +5,7 @@ import type { Duplex } from "node:stream";
 import { after } from "node:test";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
-import { httpHandler } from "pipit/http";
+import { createLocals, httpHandler } from "pipit/http";
 import { labServer } from "./lab-server.ts";
 
 /** Bundles the script of a page from sources. */
@@ -26,7 +26,7 @@ export async function startSite(
   script: string,
 ): Promise<{ origin: string; counters: Map<string, number>; webSockets: Duplex[] }> {
   const { server, counters } = labServer();
-  const rpc = httpHandler(server);
+  const rpc = httpHandler(server, { locals: createLocals(() => true) });
   const webSockets: Duplex[] = [];
   const site = createHttpServer((request, response) => {
     if (request.url?.startsWith("/rpc/")) return rpc.node(request, response);

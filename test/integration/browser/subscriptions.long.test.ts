@@ -9,7 +9,7 @@ import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 import { noBrowser } from "nodes/browser";
 import { createServer, serverStream, service, struct, u32 } from "pipit";
-import { httpHandler } from "pipit/http";
+import { createLocals, httpHandler } from "pipit/http";
 import { codeBlock } from "../../../tooling/manual.ts";
 import { eventually } from "../../../tooling/until.ts";
 import { openTab, type Tab } from "./tab.ts";
@@ -81,7 +81,7 @@ async function startSite(t: TestContext, script: string, orders: Orders, port = 
       }
     },
   });
-  const rpc = httpHandler(server, { flushHeaders: true });
+  const rpc = httpHandler(server, { flushHeaders: true, locals: createLocals(() => true) });
   const site = createHttpServer((request, response) => {
     const { url = "" } = request;
     if (url.startsWith("/rpc/")) return rpc.node(request, response);

@@ -35,7 +35,8 @@ for (const place of ["shared port", "mounted"]) {
     t.after(() => server.close({ graceMs: 0 }));
     let port: number;
     if (place === "mounted") {
-      const site = createHttpServer().on("upgrade", httpHandler(server, httpOptions).upgrade);
+      const anyone = serverOptions.identify === undefined ? { locals: createLocals(() => true) } : {};
+      const site = createHttpServer().on("upgrade", httpHandler(server, { ...anyone, ...httpOptions }).upgrade);
       await once(site.listen(0, "127.0.0.1"), "listening");
       t.after(() => site.close());
       ({ port } = site.address() as AddressInfo);
@@ -52,6 +53,20 @@ for (const place of ["shared port", "mounted"]) {
   }
 
   if (place === "mounted") {
+    test("without identify or locals, nothing checks a handshake, so it is refused", async (t) => {
+      const { lab } = (await start(t, { locals: undefined })).connect();
+      const warnings = await warningsOf(async () => {
+        assert.match((await failure(lab.echo({ text: "a" }))).message, /HTTP\/1.1 403 /);
+      });
+      assert.equal(warnings.length, 1);
+      assert.match(warnings.join(), /option identify, or httpHandler the option locals/);
+    });
+
+    test("identify alone admits a handshake", async (t) => {
+      const { admin } = (await start(t, {}, { identify: () => "ada" })).connect();
+      assert.equal(await admin.tag(undefined), "none");
+    });
+
     test("the text of a fault that the locals have wrapped is only logged", async (t) => {
       const locals = createLocals(() => Promise.reject(RpcError.from(new Error("db.internal is down"))));
       const { lab } = (await start(t, { locals })).connect();
@@ -190,6 +205,12 @@ for (const place of ["shared port", "mounted"]) {
       warnings.map((text) => /^The set-cookie of (\S+) was not sent/.exec(text)?.[1]),
       ["browser.Login/unary", "browser.Login/stream"],
     );
+  });
+
+  test(`a * in basePath matches one segment of a handshake's path [${place}]`, async (t) => {
+    const { connect } = await start(t, { basePath: "/rooms/*" });
+    assert.equal(await connect({}, "/rooms/7").admin.tag(undefined), "none");
+    assert.match((await failure(connect({}, "/rooms/7/x").admin.tag(undefined))).message, /HTTP\/1.1 404 /);
   });
 
   test(`a target reaches basePath with and without a trailing slash [${place}]`, async (t) => {

@@ -14,7 +14,7 @@ import { tcpStreams } from "@pipit/transport-tcp";
 import { createClient, createServer, type Server, service, string, struct, tcp, type Transport, unary } from "pipit";
 import { dubbo } from "pipit/dubbo";
 import { grpc } from "pipit/grpc";
-import { http, httpHandler } from "pipit/http";
+import { createLocals, http, httpHandler } from "pipit/http";
 import { webSocketOver } from "../../../packages/conformance/test/support/web-socket-client.ts";
 
 const isFull = process.env["KEEPALIVE"] === "full";
@@ -54,7 +54,10 @@ function on(transport?: Transport | Transport[]): Setup["listen"] {
 async function mounted(server: Server, t: TestContext): Promise<number> {
   const application = createHttpServer();
   t.after(() => application.close());
-  await once(application.on("upgrade", httpHandler(server).upgrade).listen(0, host), "listening");
+  await once(
+    application.on("upgrade", httpHandler(server, { locals: createLocals(() => true) }).upgrade).listen(0, host),
+    "listening",
+  );
   return (application.address() as net.AddressInfo).port;
 }
 

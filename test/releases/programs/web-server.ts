@@ -16,7 +16,7 @@ const noted = notes[Symbol.asyncIterator]();
 let runs = 0;
 // A mounted server is exposed. Releases before 1.10 have no option `strict`.
 const waivers: ServerOptions =
-  process.argv[2] === "no waivers" ? {} : { strict: { except: ["authentication", "schemas"] } };
+  process.argv[2] === "no waivers" ? {} : { identify: () => "ada", strict: { except: ["schemas"] } };
 const server = createServer({ replyStore: memoryReplyStore(), ...waivers })
   .handle(Web, {
     echo: (order) => order,

@@ -54,7 +54,9 @@ export const uploadedItems = 3;
 
 /** A server that checks at its end that no call is left over. */
 export class NotesServer implements AsyncDisposable {
-  readonly server: Server = createServer(mountable({ overloadProtection: false, limits: { maxMessageBytes } }));
+  readonly server: Server = createServer(
+    mountable({ identify: () => "ada", overloadProtection: false, limits: { maxMessageBytes } }),
+  );
   readonly options: HttpHandlerOptions = { basePath, origins: [listedOrigin], thrift: thriftHttp({ idl: echoIdl }) };
   /** The signals of the calls that end only by a cancellation. */
   readonly #endless: AbortSignal[] = [];

@@ -6,6 +6,7 @@ import { type AsyncScope, maxMetadataBytes, RpcError } from "@pipit/core";
 import { keepScope, loadBuiltin, startPeerTimeout } from "@pipit/core/internal";
 import { fieldOf, type RequestTarget } from "@pipit/grpc/internal";
 import { ConnectHeader } from "../rules/headers.ts";
+import { requestTimeoutHint } from "../rules/responses.ts";
 import { type ClientExchange, type ClientExchangeHandler, onewayGraceMs } from "./exchange.ts";
 import { SocketAgent } from "./socket-agent.ts";
 
@@ -247,7 +248,8 @@ export class Http1Socket extends BaseClientConnection {
     const fields = response.rawHeaders.map((text, i) => (i % 2 === 0 ? text.toLowerCase() : text));
     response.on("error", (error) => this.#onError(error));
     // Some servers announce their idle timeout with a 408, which crossed the request (RFC 9110, section 15.5.9).
-    if (response.statusCode === 408 && !sending.shouldKeepAlive) return this.abort(this.#closedError());
+    if (response.statusCode === 408 && !sending.shouldKeepAlive)
+      return this.abort(this.#closedError(` with HTTP status 408${requestTimeoutHint}`));
     // `connection` is removed by proxies, so this response comes from the server that the other sockets lead to.
     if (!sending.shouldKeepAlive && fieldOf(fields, ConnectHeader.draining) !== undefined)
       this.options.handler.onDraining();
@@ -285,8 +287,8 @@ export class Http1Socket extends BaseClientConnection {
     else this.abort(new RpcError("unavailable", `The request to ${this.address} failed: ${cause.message}`, { cause }));
   }
 
-  #closedError(): RpcError {
-    return new RpcError("unavailable", `${this.address} closed the connection`);
+  #closedError(detail = ""): RpcError {
+    return new RpcError("unavailable", `${this.address} closed the connection${detail}`);
   }
 }
 

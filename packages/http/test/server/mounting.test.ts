@@ -276,7 +276,7 @@ test("an upgrade that no handler claims can be reset", async (t) => {
 });
 
 test("a WebSocket whose client left while the application checked it is not counted", async (t) => {
-  const server = createShop(t);
+  const server = createShop(t, { server: { identify: () => "ada" } });
   const rpc = httpHandler(server);
   const app = createServer().listen(0, "127.0.0.1");
   t.after(() => app.close());
