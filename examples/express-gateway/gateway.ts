@@ -1,8 +1,8 @@
 import type { AddressInfo } from "node:net";
 import { fileURLToPath } from "node:url";
 import express from "express";
-import { createClient, createServer, forward, userMetadata } from "pipit";
-import { httpHandler, toOpenApi } from "pipit/http";
+import { createClient, createServer, forward, userMetadata, shutdownOnSignals } from "pipit";
+import { httpHandler, manageShutdown, toOpenApi } from "pipit/http";
 import { PublicShop } from "./contract.ts";
 
 interface User {
@@ -35,9 +35,10 @@ document["security"] = [{ token: [] }];
 
 const pathOf = (module: string) => fileURLToPath(new URL(".", import.meta.resolve(module)));
 
+const rpc = httpHandler(server);
 const app = express();
 // Mount Pipit before any body parser, which would consume the request.
-app.use("/rpc", httpHandler(server).node);
+app.use("/rpc", rpc.node);
 app.get("/openapi.json", (_request, response) => response.json(document));
 app.use("/swagger-ui", express.static(pathOf("swagger-ui-dist")));
 app.get("/", (_request, response) => response.sendFile("index.html", { root: import.meta.dirname }));
@@ -47,7 +48,5 @@ const listener = app.listen(Number(process.env.PORT ?? 3000), "127.0.0.1", (erro
   console.log(`Listening on port ${(listener.address() as AddressInfo).port}`);
 });
 
-process.once("SIGTERM", () => {
-  listener.close();
-  void server.close().finally(() => inventory.close());
-});
+manageShutdown(rpc, listener);
+shutdownOnSignals(server, { onClosed: () => inventory.close() });

@@ -58,8 +58,8 @@ const startWorker = `
 /** The hosts, by the name that selects them on the command line. */
 export const hosts: Readonly<Record<string, Host>> = {
   express: { heading: "Express", packages: ["express@5.3.0"], start: "node main.ts" },
-  fastify: { heading: "Fastify", packages: ["fastify@5.12.10"], start: "node main.ts" },
-  hono: { heading: "Hono", packages: ["hono@5.0.9", "@hono/node-server@2.2.0"], start: "node main.ts" },
+  fastify: { heading: "Fastify", packages: ["fastify@5.12.13"], start: "node main.ts" },
+  hono: { heading: "Hono", packages: ["hono@5.0.10", "@hono/node-server@2.2.0"], start: "node main.ts" },
   nextjs: {
     heading: "Next.js",
     packages: [

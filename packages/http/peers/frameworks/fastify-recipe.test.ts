@@ -31,7 +31,9 @@ async function addPlugins(app: Untyped): Promise<void> {
 async function start(t: TestContext, setup: Setup = {}, port = 0) {
   const server = createShop(t, setup);
   const rpc = httpHandler(server, { flushHeaders: true, origins: [origin], ...setup.http });
-  const printed = replaced(codeBlock("docs/frameworks.md", "import Fastify"), 'import { rpc } from "./rpc.ts";', "");
+  // shutdown.test.ts sends the signals.
+  const recipe = replaced(codeBlock("docs/frameworks.md", "import Fastify"), /^shutdownOnSignals.*/m, "");
+  const printed = replaced(recipe, 'import { rpc, server } from "./rpc.ts";', "");
   const { app } = await importCode<Untyped>(replaced(printed, "Fastify();", "Fastify(); await addPlugins(app);"), {
     libraries: process.env["FRAMEWORKS"],
     given: { rpc, addPlugins, process: { env: { PORT: port } } },
