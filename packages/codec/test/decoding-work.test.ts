@@ -48,7 +48,7 @@ test("the items of an invalid array are not hashed, since their hashes may colli
   add.mock.restore();
   assert.deepEqual(
     validate.mock.calls.map((call) => (call.arguments[0] as unknown[]).at(-1)),
-    [1, 1n],
+    [1n, 1],
   );
   assert.equal(add.mock.calls.filter((call) => typeof call.arguments[0] === "bigint").length, 0);
 });

@@ -56,6 +56,24 @@ test("checked() names the fields of an ArkType schema that the codec lacks", () 
   assert.throws(() => Stored.encode({ at: new Date(0), lines: [] }), /lacks \$\.isPublic, \$\.lines\[\]\.note,/);
 });
 
+test("ArkType gets a small bigint as the type that it names, and no Map for an all-optional object", async () => {
+  const Query = type({ "limit?": "number", "id?": "bigint", "at?": "Date", "where?": { "name?": "string" } });
+  const Users = service("t.Users", { find: unary(Query, Query), count: unary(effects["Effect 4"]?.[0], Query) });
+  const byName = new Map([["name", "Ada"]]);
+  const handlers = {
+    find: (query: unknown) => query,
+    count: (limit: number) => (limit ? { limit } : { where: byName }),
+  };
+  await using server = createServer({ onError() {} }).handle(Users, handlers as Untyped);
+  await using client = createClient({ target: `127.0.0.1:${(await server.listen({ host: "127.0.0.1" })).port}` });
+  const users: Untyped = client.service(Users);
+  const at = new Date(0);
+  assert.deepEqual(await users.find({ limit: 5n, id: 7n, at }), { limit: 5, id: 7n, at });
+  assert.deepEqual(await users.count(5n), { limit: 5 });
+  assert.match((await failure(users.find({ where: byName }))).message, /\$\.where: expected an object, got Map/);
+  assert.equal((await failure(users.count(0))).code, "internal");
+});
+
 test("an ArkType schema is matched with a .proto by its JSON Schema", async () => {
   const proto = parseProto(`syntax = "proto3"; package t; service Users { rpc Update(Patch) returns (Patch); }
     message Patch { int32 age = 1; optional string email = 2; repeated Patch others = 3; }`);
