@@ -64,7 +64,7 @@ test("ArkType gets a small bigint as the type that it names, and no Map for an a
     find: (query: unknown) => query,
     count: (limit: number) => (limit ? { limit } : { where: byName }),
   };
-  await using server = createServer({ onError() {} }).handle(Users, handlers as Untyped);
+  await using server = createServer({ onError() {} }).handle(Users, handlers);
   await using client = createClient({ target: `127.0.0.1:${(await server.listen({ host: "127.0.0.1" })).port}` });
   const users: Untyped = client.service(Users);
   const at = new Date(0);
