@@ -4,7 +4,7 @@
  */
 import { Reader } from "@pipit/codec";
 import { decodedBytesSoFar } from "../contract/decoded-size.ts";
-import { heapStatistics } from "../system/system-runtime.ts";
+import { heapStatistics } from "#heap";
 
 /** Received stream items stay encoded until read while more than this fraction of the heap limit is in use. */
 const maxHeapShare = 1 / 4;

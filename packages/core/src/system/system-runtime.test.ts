@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { totalmem } from "node:os";
 import { test } from "node:test";
 import v8 from "node:v8";
+import type * as Heap from "./system-heap.ts";
 import type * as Runtime from "./system-runtime.ts";
 
 const isBun = "Bun" in globalThis;
@@ -21,7 +22,7 @@ test("the event loop is real although Jest's fake timers were enabled first", { 
 });
 
 test("on Bun, only the first heap sample visits every object", async () => {
-  const { heapStatistics } = await import("./system-runtime.ts");
+  const { heapStatistics } = await import("./system-heap.ts");
   const { limitBytes } = heapStatistics();
   const { getHeapStatistics } = v8;
   let visits = 0;
@@ -45,8 +46,8 @@ test("a small heap limit counts without V8's young generation, unless the machin
   ] as const) {
     t.mock.method(v8, "getHeapStatistics", () => ({ used_heap_size: 1, heap_size_limit: heapMib * mib }));
     t.mock.method(process, "constrainedMemory", () => containerMib * mib);
-    const url = new URL(`system-runtime.ts?${heapMib}-${containerMib}`, import.meta.url);
-    const { heapStatistics } = (await import(url.href)) as typeof Runtime;
+    const url = new URL(`system-heap.ts?${heapMib}-${containerMib}`, import.meta.url);
+    const { heapStatistics } = (await import(url.href)) as typeof Heap;
     assert.equal(heapStatistics().limitBytes, expectedMib * mib);
     t.mock.restoreAll();
   }
