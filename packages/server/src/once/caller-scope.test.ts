@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { service, unary } from "@pipit/core";
 import type { ServerCall } from "../call/server-call.ts";
 import { callerScope, hostOf } from "./caller-scope.ts";
 
@@ -40,14 +39,13 @@ for (const [address, host] of cases) {
   test(`${address} calls from ${host}`, () => assert.equal(hostOf(address), host));
 }
 
-const Orders = service("scope.Orders", { place: unary<string, string>({ idempotency: "once" }) });
 const certificate = { fingerprint256: "AB:CD" };
 
 /** A call with only the members that name its caller. */
 function callWith(members: Readonly<Record<string, unknown>>): ServerCall {
   const { identity, certificate: own, idempotencyKey, ...rest } = members;
-  const incoming = { peer: { certificate: own }, idempotencyKey, metadata: members["metadata"] };
-  return { method: Orders.methods.place, peer: { identity }, incoming, ...rest } as unknown as ServerCall;
+  const incoming = { peer: { certificate: own }, idempotencyKey };
+  return { core: { interceptors: [] }, entry: {}, peer: { identity }, incoming, ...rest } as unknown as ServerCall;
 }
 
 // Reply stores persist these names.
@@ -80,12 +78,19 @@ test("an anonymous caller's key, if it sends one, needs 20 characters", () => {
   assert.throws(() => scope(callWith({ idempotencyKey: "k".repeat(19) })), refusal);
 });
 
-test("a server without identify warns if a once call has locals, which may hold its user", (t) => {
-  const warn = t.mock.method(process, "emitWarning", () => {});
-  callerScope(undefined, false)(callWith({ environment: { getLocals: () => "ada" } }));
-  const [text, type] = warn.mock.calls[0]?.arguments ?? [];
-  assert.match(String(text), /scope\.Orders\/place has locals, .* Set the identify option/);
-  assert.equal(type, "PipitWarning");
+test("a short key is refused if an interceptor or a middleware may check users whom the server cannot name", () => {
+  const [plain, waived] = [callerScope(undefined, false), callerScope(() => "", false)];
+  const idempotencyKey = "k".repeat(19);
+  assert.equal(plain(callWith({ idempotencyKey })), "");
+  for (const checked of [{ core: { interceptors: [() => {}] } }, { environment: {} }]) {
+    const refusal = { code: "invalid_argument", handled: "no", message: /20 characters.*identify.*callerKey/ };
+    assert.throws(() => plain(callWith({ ...checked, idempotencyKey })), refusal);
+    // The name is that of a server without either, so replies that were stored before still match.
+    assert.equal(plain(callWith({ ...checked, idempotencyKey: "k".repeat(20) })), "");
+    assert.equal(plain(callWith(checked)), "");
+    assert.equal(waived(callWith({ ...checked, idempotencyKey })), "");
+    assert.equal(plain(callWith({ ...checked, idempotencyKey, identity: "billing" })), "billing");
+  }
 });
 
 test("a callerKey that rejects or returns an empty list names no caller", async () => {
@@ -93,15 +98,4 @@ test("a callerKey that rejects or returns an empty list names no caller", async 
     assert.throws(() => callerScope(callerKey as never, false)(callWith({})), /^TypeError: Option callerKey/);
   // The test runner fails a test during which a rejection is unhandled.
   await new Promise(setImmediate);
-});
-
-test("a server without identify warns of the usual names of credentials", (t) => {
-  const warn = t.mock.method(process, "emitWarning", () => {});
-  const credentials = "auth x-key proxy-authorization cookie x-session-id jwt access_token".split(" ");
-  for (const name of [...credentials, "author", "sort-key"])
-    callerScope(undefined, false)(callWith({ metadata: [[name, ""]] }));
-  assert.deepEqual(
-    warn.mock.calls.map(({ arguments: [text] }) => /has (\S+) metadata/.exec(String(text))?.[1]),
-    credentials,
-  );
 });
