@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createClient, createServer, forward, memoryReplyStore, service, string, u32, unary } from "pipit";
+import { systemClock } from "@pipit/core";
 import { memory } from "pipit/testing";
 
 const Shop = service("t.Shop", { buy: unary(string, u32, { idempotency: "once" }), price: unary(string, u32) });
@@ -44,4 +45,18 @@ test("a gateway needs a replyStore if it declares once for a backend whose contr
   await using client = createClient({ target: `memory:${(await gateway.listen({ transport })).port}`, transport });
   const buy = () => client.service(Shop).buy("tea", { idempotencyKey: "a" });
   assert.deepEqual([await buy(), await buy()], [1, 1]);
+});
+
+test("a memory store expires its replies by its server's clock", async () => {
+  let nowMs = 0;
+  const clock = { ...systemClock, now: () => nowMs };
+  let orders = 0;
+  const transport = memory();
+  await using server = createServer({ clock, replyStore: memoryReplyStore() });
+  const { port } = await server.handle(Shop, { buy: () => ++orders, price: () => 2 }).listen({ transport });
+  await using client = createClient({ target: `memory:${port}`, transport, clock });
+  const buy = () => client.service(Shop).buy("tea", { idempotencyKey: "cart-1" });
+  assert.deepEqual([await buy(), await buy()], [1, 1]);
+  nowMs += 600_001;
+  assert.equal(await buy(), 2);
 });

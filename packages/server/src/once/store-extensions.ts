@@ -1,4 +1,4 @@
-import type { Method } from "@pipit/core";
+import type { Clock, Method } from "@pipit/core";
 import type { ReplyClaimRequest, StoredReply } from "./reply-store.ts";
 
 /*
@@ -12,6 +12,9 @@ export const calledMethod: unique symbol = /* @__PURE__ */ Symbol.for("pipit.cal
 /** The key of the flag, in a claim request, that another process may have run the call. */
 export const mayHaveRunElsewhere: unique symbol = /* @__PURE__ */ Symbol.for("pipit.mayHaveRunElsewhere.1");
 
+/** The key of the server's clock in a claim request. */
+export const serverClock: unique symbol = /* @__PURE__ */ Symbol.for("pipit.serverClock.1");
+
 /** The key of the function that converts a stored result. */
 export const convertBytes: unique symbol = /* @__PURE__ */ Symbol.for("pipit.convertBytes.1");
 
@@ -21,6 +24,8 @@ export interface MethodClaimRequest extends ReplyClaimRequest {
   readonly [calledMethod]?: () => Method;
   /** If true, a store that only this process uses cannot take a key that it lacks for a new call. */
   readonly [mayHaveRunElsewhere]?: boolean;
+  /** Returns the server's clock. A function, so that logging a request does not print a virtual clock's timers. */
+  readonly [serverClock]?: () => Clock;
 }
 
 /** A stored result that another version of the contract may have written. */
