@@ -87,7 +87,9 @@ test("metadata survive, text without spaces around it and bytes as base64", () =
     ],
   );
   assert.equal(fieldsToMetadata(["content-type", "application/grpc"]), undefined);
-  assert.equal(fieldsToMetadata(["name", "Jos\xc3\xa9"]), undefined, "what could not be passed on");
+  assert.equal(fieldsToMetadata(["name", "Jos\xc3\xa9"])?.get("name"), "Jos%C3%A9");
+  assert.equal(fieldsToMetadata(["name", "Łódź"])?.get("name"), "%C5%81%C3%B3d%C5%BA");
+  assert.equal(fieldsToMetadata(["name-bin", "Jos\xc3\xa9"]), undefined);
   assert.deepEqual(fieldsToMetadata(["trace-bin", "/wA="])?.get("trace-bin"), Uint8Array.of(255, 0));
 });
 
