@@ -62,15 +62,19 @@ for (const [name, text, isHidden] of [
   });
 }
 
-test("a JDK exception's text reaches the caller in its data if the contract declares detailMessage", async (t) => {
+test("a JDK exception's text reaches the caller if the contract declares detailMessage", async (t) => {
   const failed = struct({ detailMessage: string }, { name: "java.lang.IllegalStateException" });
   const Java = service("test.Java", { run: unary(string, string, { errors: { failed } }) });
   const provider = createServer().handle(Java, {
     run: (message, { error }) => Promise.reject(error("failed", { detailMessage: message }, { message })),
   });
   const gateway = createServer({ onError() {} }).handle(Java, forward(await connect(t, provider, dubbo()), Java));
-  const { data } = await failure((await connect(t, gateway, tcp())).service(Java).run("Already paid"));
-  assert.deepEqual(data, { detailMessage: "Already paid" });
+  const { data, serverMessage } = await failure((await connect(t, gateway, tcp())).service(Java).run("Already paid"));
+  assert.deepEqual([data, serverMessage], [{ detailMessage: "Already paid" }, "Already paid"]);
+  const Public = service(Java.name, { run: unary(string, string) });
+  const front = createServer({ onError() {} }).handle(Public, forward(await connect(t, provider, dubbo()), Java));
+  const { message } = await failure((await connect(t, front, tcp())).service(Public).run("Already paid"));
+  assert.doesNotMatch(message, /paid/, "the caller's contract does not declare the field");
 });
 
 test("Triple's mark of an exception is no metadata of the backend", async (t) => {

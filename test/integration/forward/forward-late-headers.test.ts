@@ -1,4 +1,4 @@
-// A backend's listed header reaches the caller, or the call fails.
+// A backend's listed header reaches the caller, or `onError` gets its name.
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import {
@@ -15,7 +15,7 @@ import {
   unary,
 } from "pipit";
 import { http } from "pipit/http";
-import { collect, failure } from "../../../packages/conformance/test/support/outcome.ts";
+import { collect } from "../../../packages/conformance/test/support/outcome.ts";
 
 const Mail = service("test.Mail", { read: unary(string, string), list: serverStream(string, string) });
 
@@ -67,10 +67,10 @@ const twice = ({ list }: Forwarders) => ({
 });
 
 for (const [name, transport] of Object.entries({ tcp, http })) {
-  test(`a listed header after the gateway's own item fails the call [${name}]`, async (t) => {
+  test(`a listed header after the gateway's own item is reported once [${name}]`, async (t) => {
     const { mail, errors } = await start(t, "topic", cachedFirst, transport);
     const { items, error } = await collect(mail.list("inbox"));
-    assert.deepEqual([items, error?.code, errors.length], [["cached"], "internal", 1]);
+    assert.deepEqual([items, error?.code, errors.length], [["cached", "inbox"], undefined, 1]);
     assert.match(String(errors[0]), /"topic".*replyMetadata/);
   });
 
@@ -91,19 +91,21 @@ test("a gateway may yield first if the backend sends no listed header", async (t
   assert.deepEqual(await collect(mail.list("inbox")), { items: ["cached", "inbox"], error: undefined });
 });
 
-test("a second forwarded stream may repeat a header's name, but not bring a new cookie", async (t) => {
+test("a second forwarded stream may repeat a header's name, but a new cookie is reported", async (t) => {
   const [topics, cookies] = [await start(t, "topic", twice), await start(t, "set-cookie", twice)];
   assert.deepEqual(await collect(topics.mail.list("b=2")), { items: ["a=1", "b=2"], error: undefined });
   assert.deepEqual(await collect(cookies.mail.list("a=1")), { items: ["a=1", "a=1"], error: undefined });
-  assert.equal((await collect(cookies.mail.list("b=2"))).error?.code, "internal");
+  assert.deepEqual([topics.errors, cookies.errors], [[], []]);
+  assert.deepEqual(await collect(cookies.mail.list("b=2")), { items: ["a=1", "b=2"], error: undefined });
+  assert.match(String(cookies.errors), /"set-cookie"/);
 });
 
-test("a listed header after the gateway's sendMetadata fails a unary call, which counts as handled", async (t) => {
-  const { mail } = await start(t, "set-cookie", (forwarders) => ({
+test("a listed header after the gateway's sendMetadata does not fail a unary call", async (t) => {
+  const { mail, errors } = await start(t, "set-cookie", (forwarders) => ({
     read: (value, context) => (context.sendMetadata(), forwarders.read(value, context)),
   }));
-  const { code, handled } = await failure(mail.read("a=1"));
-  assert.deepEqual([code, handled], ["internal", "yes"]);
+  assert.equal(await mail.read("a=1"), "a=1");
+  assert.match(String(errors), /"set-cookie".*already sent/);
 });
 
 test("a stream that is forwarded after the call has ended reports no late header", async (t) => {

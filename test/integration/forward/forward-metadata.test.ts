@@ -1,4 +1,4 @@
-// Which of a backend's reply metadata passes `forward`, and that no listed value is lost in a call that succeeds.
+// Which of a backend's reply metadata passes `forward`, and that none fails a call or is lost without a report.
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import {
@@ -89,15 +89,24 @@ for (const [name, transport] of Object.entries({
     assert.ok(names.has("etag") && names.has("cost"));
   });
 
-  test(`listed metadata that cannot be sent fails a reply, but does not replace an error [${name}]`, async (t) => {
+  test(`listed metadata that cannot be sent is reported, and replaces no reply or error [${name}]`, async (t) => {
     const { buy, logged } = await buyThrough(t, allNames);
-    const { code, handled } = await failure(buy({ text: "tea" }));
-    assert.deepEqual([code, handled, logged.length], ["internal", "yes", 1]);
-    assert.equal((await failure(buy({ text: "" }))).serverMessage, "Nothing");
+    let end: Partial<CallEnd> = {};
+    const onEnd = (given: CallEnd) => (end = given);
+    const city = () => [end.metadata, end.trailers, end.error?.metadata].map((each) => each?.text("city")).join();
+    const expected = name === "native" || name === "Dubbo" ? /Tromsø/ : /Troms%C3%B8/;
+    assert.deepEqual(await buy({ text: "tea" }, { onEnd }), { text: "tea" });
+    assert.match(city(), expected);
+    assert.ok(namesOf(end).has("etag") && namesOf(end).has("cost") && !namesOf(end).has("large"));
+    assert.equal(logged.length, 2);
+    assert.match(String(logged[0]), /header .*"large"/);
+    assert.match(String(logged[1]), /trailer .*"large"/);
+    assert.equal((await failure(buy({ text: "" }, { onEnd }))).serverMessage, "Nothing");
+    assert.match(city(), expected);
   });
 }
 
-test("a listed header that the caller's protocol cannot carry fails a call and a stream, and is named", async (t) => {
+test("non-ASCII text is percent-encoded in the headers and trailers of a reply, an error and a stream", async (t) => {
   const Feed = service("test.Feed", { watch: serverStream(Text, Text) });
   const feed = createServer(roomy).handle(Feed, { watch: (request, context) => (setMetadata(context), [request]) });
   const logged: unknown[] = [];
@@ -106,12 +115,24 @@ test("a listed header that the caller's protocol cannot carry fails a call and a
     .handle(Shop, forward(await shop(t), Shop, options))
     .handle(Feed, forward(await connect(t, feed, tcp(), roomy), Feed, options));
   const client = await connect(t, gateway, http());
+  const seen: unknown[] = [];
+  const onEnd = ({ metadata, trailers, error }: CallEnd) =>
+    seen.push(metadata?.text("city"), (error?.metadata ?? trailers)?.text("city"));
+  await client.service(Shop).buy({ text: "tea" }, { onEnd });
+  await failure(client.service(Shop).buy({ text: "" }, { onEnd }));
+  await collect(client.service(Feed).watch({ text: "tea" }, { onEnd }));
+  assert.deepEqual([seen, logged], [Array.from({ length: 6 }, () => "Troms%C3%B8"), []]);
+});
+
+test("the date that a gRPC backend or its proxy adds causes no warning", async (t) => {
+  const Own = service(Shop.name, { buy: unary(Text, Text) });
+  const backend = createServer().handle(Own, {
+    buy: (request, { replyMetadata }) => (replyMetadata.set("date", "Thu, 01 Jan 1970 00:00:00 GMT"), request),
+  });
+  const gateway = createServer().handle(Own, forward(await connect(t, backend, grpc({ proto })), Own));
+  const { buy } = (await connect(t, gateway, tcp())).service(Own);
   await using warnings = await captureWarnings();
-  const expected = { code: "internal", handled: "yes" };
-  await assert.rejects(client.service(Shop).buy({ text: "tea" }), expected);
-  await assert.rejects(client.service(Feed).watch({ text: "tea" }).next(), expected);
-  assert.equal(logged.length, 2);
-  for (const error of logged) assert.match(String(error), /"city"/);
+  await buy({ text: "tea" });
   assert.deepEqual(await warnings.messages(), []);
 });
 
@@ -178,7 +199,7 @@ test("the gateway's own code can convert reply metadata that the caller's protoc
   const gateway = createServer().handle(Shop, {
     async buy(request, context) {
       const reply = await forwarded.buy(request, context);
-      context.replyMetadata.set("city", encodeURIComponent(context.replyMetadata.text("city") ?? ""));
+      context.replyMetadata.set("city", context.replyMetadata.text("city")?.replace("ø", "oe") ?? "");
       context.trailers.delete("city");
       return reply;
     },
@@ -186,7 +207,7 @@ test("the gateway's own code can convert reply metadata that the caller's protoc
   const { buy } = (await connect(t, gateway, http())).service(Shop);
   let city: string | undefined;
   await buy({ text: "tea" }, { onEnd: ({ metadata }) => (city = metadata?.text("city")) });
-  assert.equal(city, "Troms%C3%B8");
+  assert.equal(city, "Tromsoe");
 });
 
 test("the gateway's own unsendable header still fails the call", async (t) => {
@@ -200,7 +221,7 @@ test("the gateway's own unsendable header still fails the call", async (t) => {
   await assert.rejects((await connect(t, gateway, http())).service(Shop).buy({ text: "tea" }), { code: "internal" });
 });
 
-test("a backend's large cookie fails the call, and does not displace the gateway's own", async (t) => {
+test("a backend's large cookie is dropped, and does not displace the gateway's own", async (t) => {
   const backend = createServer().handle(Shop, {
     buy: (request, { replyMetadata }) => (replyMetadata.set("set-cookie", "cart=".padEnd(5000, "x")), request),
   });
@@ -213,7 +234,7 @@ test("a backend's large cookie fails the call, and does not displace the gateway
   const { buy } = (await connect(t, gateway, http())).service(Shop);
   let cookies: unknown;
   const onEnd = ({ metadata }: CallEnd) => (cookies = metadata?.getAll("set-cookie"));
-  await assert.rejects(buy({ text: "tea" }, { onEnd }), { code: "internal" });
+  await buy({ text: "tea" }, { onEnd });
   assert.deepEqual(cookies, [session]);
 });
 

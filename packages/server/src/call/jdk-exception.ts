@@ -12,3 +12,13 @@ export function isJdkException({ errors }: Method, { error, raisedBy }: RpcError
   const schema = typeGraphOf((errors as Readonly<Record<string, unknown>>)[error])?.schema;
   return typeof schema === "object" && schema.type === "struct" && /^javax?\./.test(schema.name ?? "");
 }
+
+/** Returns the text of a Java exception if `method` declares its field `detailMessage`, which the caller reads anyway. */
+export function declaredJavaMessage({ errors }: Method, { error, data }: RpcError): string | undefined {
+  if (error === undefined) return undefined;
+  const schema = typeGraphOf((errors as Readonly<Record<string, unknown>>)[error])?.schema;
+  if (typeof schema !== "object" || schema.type !== "struct") return undefined;
+  const { detailMessage } = Object(data) as { readonly detailMessage?: unknown };
+  const isDeclared = schema.fields.some(({ name }) => name === "detailMessage");
+  return isDeclared && typeof detailMessage === "string" ? detailMessage : undefined;
+}

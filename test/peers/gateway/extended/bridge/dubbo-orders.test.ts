@@ -99,8 +99,8 @@ for (const { version, scheme, protocol } of dubboProviders) {
     await t.test("a listed attachment in Chinese is not dropped silently", async () => {
       const { page } = await start(Orders, { forwarding: { replyMetadata: ["warehouse"] } });
       // Over Triple, Java itself replaces the characters that a header cannot hold.
-      if (protocol === "triple") assert.equal((await place(page))("warehouse"), "??");
-      else await assert.rejects(place(page), { code: "internal", message: /"warehouse" cannot be sent over HTTP/ });
+      const warehouse = decodeURIComponent((await place(page))("warehouse") ?? "");
+      assert.equal(warehouse, protocol === "triple" ? "??" : "北京");
       assert.deepEqual(await orders.takeCalls(), ["place(12.30) as ann"]);
     });
 
