@@ -62,7 +62,7 @@ for (const way of ["port", "fetch handler"]) {
     );
 
     await assert.rejects(shop.fail(7n), { error: "sold out", data: { id: 7n }, handled: "yes" });
-    const key = { idempotencyKey: "order-1" };
+    const key = { idempotencyKey: crypto.randomUUID() };
     assert.deepEqual([await shop.pay({}, key), await shop.pay({}, key), await shop.pay()], [1, 1, 2]);
     assert.equal(await shop.zod({ name: "a" }), undefined);
     await assert.rejects(shop.zod({ name: "" }), { code: "invalid_argument", message: /\$\.name/, handled: "no" });

@@ -169,7 +169,7 @@ it("a function that is given after the end runs too, but not synchronously", asy
 it("an interceptor's function runs for each duplicate of a once call, and the handler's only once", async (world) => {
   const ran: string[] = [];
   const server = world
-    .server()
+    .server({ callerKey: () => "" })
     .use((request, next) => next({ ...request }))
     .use((request, next) => {
       afterCall(request, () => ran.push(request.replay === true ? "duplicate" : "first"));

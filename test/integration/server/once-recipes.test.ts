@@ -174,7 +174,7 @@ test("an order has one audit record after a lost commit, a retry and a duplicate
   const database = new Database();
   const logged: string[] = [];
   const store = database.newStore();
-  const server = createServer({ replyStore: store, onError() {} }).handle(Shop, {
+  const server = createServer({ replyStore: store, callerKey: () => "", onError() {} }).handle(Shop, {
     async buy(item, context) {
       const tx = store.transactionOf(context) as unknown as Record<"order" | "audit", Table>;
       const order = await tx.order.create({ data: { item } });

@@ -31,7 +31,7 @@ function openShop(id: string, options: PoolConfig = {}): Server {
   const pool = new Pool({ ...database.connection, user: "seller", ...options });
   pools.push(pool);
   const onError = (error: unknown) => void logged.push(String(error));
-  return createServer({ id, replyStore: postgresReplyStore(pool), onError }).handle(Shop, {
+  return createServer({ id, replyStore: postgresReplyStore(pool), callerKey: () => "", onError }).handle(Shop, {
     async buy(item, context) {
       runs++;
       const inCall = context.transaction as PoolClient;

@@ -70,6 +70,8 @@ export async function runProcess(
       registry,
       tag: settings.tag,
       replyStore: definition.replyStore,
+      // The plant has no users, so all callers share keys such as "ticket for 17".
+      callerKey: () => "",
     });
     serveAdmin(server, { token: readAdminToken(settings.adminTokenPath) });
     // #endregion

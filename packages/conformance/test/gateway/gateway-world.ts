@@ -177,7 +177,8 @@ function backendOptions(options: ServerOptions, identify: ServerOptions["identif
     registry: undefined,
     maxConnections: undefined,
     authenticate: undefined,
-    callerKey: undefined,
+    // The gateway has scoped the keys by that name.
+    callerKey: options.callerKey && (() => ""),
     identify,
     publicMethods: identify && options.publicMethods,
     limits,

@@ -7,8 +7,11 @@ import { deferred, failure, outcome } from "../support/outcome.ts";
 import type { Guarantee } from "../support/suite.ts";
 import type { World } from "../support/world.ts";
 
-/** What the interceptors check. A name like a credential's would make the server warn that it has no `identify`. */
+/** What the interceptors check. */
 const guardHeader = "x-stamp";
+
+/** Lets a server with interceptors accept short keys. */
+const withoutUsers = { callerKey: () => "" };
 
 const needs = { needs: ["once"] } as const;
 
@@ -65,7 +68,7 @@ export const onceReplayGuarantee: Guarantee = (it) => {
     it(`after ${failsWith}, only the stored error is marked`, { needs: ["keys", "metadata"] }, async (world) => {
       const Text = struct({ text: string });
       const Shop = service(Probe.name, { once: unary(Text, Text, { idempotency: "once", errors: { text: Text } }) });
-      const server = world.server({ onError() {} }).handle(Shop, {
+      const server = world.server({ ...withoutUsers, onError() {} }).handle(Shop, {
         once(data, context) {
           if (failsWith === "a declared error") throw context.error("text", data);
           throw failsWith === "not_found" ? new RpcError("not_found", "No such item") : new Error("A bug");
@@ -115,7 +118,7 @@ export const onceReplayGuarantee: Guarantee = (it) => {
         once: unary(Text, Result, { idempotency: "once", errors: { text: Result } }),
       });
       const reported: unknown[] = [];
-      const server = world.server({ onError: (error) => void reported.push(error) }).handle(Shop, {
+      const server = world.server({ ...withoutUsers, onError: (error) => void reported.push(error) }).handle(Shop, {
         once(data) {
           runs++;
           if (result === "reply") return data;
@@ -148,7 +151,7 @@ export const onceReplayGuarantee: Guarantee = (it) => {
   });
 
   it("a rejected replay never says that the call was not handled", needs, async (world) => {
-    const server = world.server().handle(Probe, { once: () => ({ text: "" }) } as never);
+    const server = world.server(withoutUsers).handle(Probe, { once: () => ({ text: "" }) } as never);
     server.use((request, next) => {
       if (request.replay === true) throw new RpcError("permission_denied", "Revoked", { handled: "no" });
       return next(request);
@@ -166,7 +169,7 @@ export const onceReplayGuarantee: Guarantee = (it) => {
     const Text = struct({ text: string });
     const Free = z.object({ text: z.string().refine((name) => !taken.has(name)) });
     const Names = service(Probe.name, { once: unary(checked(Text, Free), Text, { idempotency: "once" }) });
-    const server = world.server().handle(Names, { once: ({ text }) => (taken.add(text), { text }) });
+    const server = world.server(withoutUsers).handle(Names, { once: ({ text }) => (taken.add(text), { text }) });
     server.use((request, next) => (seen.push(!request.streaming && request.message), next(request)));
     const client = world.client(await world.listen(server));
     const take = (text: string): Promise<unknown> =>
@@ -230,7 +233,7 @@ export const onceReplayGuarantee: Guarantee = (it) => {
   });
 
   it("a replay carries the trailers that an interceptor sets", { needs: ["once", "metadata"] }, async (world) => {
-    const server = world.server().handle(Probe, { once: () => ({ text: "" }) } as never);
+    const server = world.server(withoutUsers).handle(Probe, { once: () => ({ text: "" }) } as never);
     server.use(async (request, next) => {
       const reply = await next(request);
       reply.trailers.set("x-replay", String(request.replay === true));
@@ -277,7 +280,7 @@ async function serveChecked(
   const seen: unknown[] = [];
   const Text = struct({ text: string });
   const Echo = service(Probe.name, { once: unary(checked(Text, schema), Text, { idempotency: "once" }) });
-  const server = world.server().handle(Echo, { once: (request) => request as { text: string } });
+  const server = world.server(withoutUsers).handle(Echo, { once: (request) => request as { text: string } });
   server.use((request, next) => next(request));
   server.use((request, next) => (seen.push(!request.streaming && request.message), next({ ...request })));
   const client = world.client(await world.listen(server), { retries: false });
@@ -299,7 +302,7 @@ async function serve(world: World, interceptor: Interceptor, handler?: () => Pro
   let runs = 0;
   const once = async (): Promise<unknown> => ({ text: (runs++, (await handler?.()) ?? `receipt ${runs}`) });
   const server = world
-    .server()
+    .server(withoutUsers)
     .use(interceptor)
     .handle(Probe, { once } as never);
   const client = world.client(await world.listen(server));

@@ -7,5 +7,5 @@ type ServerOptions = NonNullable<Parameters<typeof createServer>[0]>;
 export function mountable(options: ServerOptions = {}): ServerOptions {
   const waived = typeof options.strict === "object" ? (options.strict.except ?? []) : [];
   const replyStore = options.replyStore ?? memoryReplyStore({ clock: options.clock });
-  return { ...options, replyStore, strict: { except: ["authentication", "schemas", ...waived] } };
+  return { callerKey: () => "", ...options, replyStore, strict: { except: ["authentication", "schemas", ...waived] } };
 }

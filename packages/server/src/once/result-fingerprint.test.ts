@@ -36,7 +36,10 @@ async function buy(replyStore: ReplyStore, codec: unknown, result?: unknown, int
   if (interceptor !== undefined) server.use(interceptor);
   const transport = new ListeningTransport();
   await server.listen({ transport });
-  const call = transport.call(Shop.methods.buy, "tea", { idempotencyKey: "k", requestBytes: string.encode("tea") });
+  const call = transport.call(Shop.methods.buy, "tea", {
+    idempotencyKey: "k".repeat(20),
+    requestBytes: string.encode("tea"),
+  });
   await turn();
   return call.error === undefined ? call.replied : (call.error.data ?? call.error.code);
 }

@@ -33,6 +33,7 @@ export async function scriptedServer(t: TestContext, options: ServerOptions = {}
   const handlers = { unary: run, other: run, once: run, oneway: run, stream: run, subscription: run };
   const server = createServer({
     replyStore: memoryReplyStore({ clock }),
+    callerKey: () => "",
     clock,
     onError: (error) => void reported.push(error),
     ...options,
