@@ -94,7 +94,7 @@ for (const [name, start] of Object.entries<(t: TestContext) => Promise<Served>>(
   });
 }
 
-const tenantOfCall = (): string => currentContext()?.metadata.text("x-tenant") ?? assert.fail();
+const tenantOfCall = (): string => (currentContext() as Context).metadata.text("x-tenant") ?? assert.fail();
 const setTenant = (order: Order): Order => ((order.account.tenant = tenantOfCall()), order);
 const changeInPlace: Interceptor = (request, next) => {
   if (!request.streaming) setTenant(request.message as Order);
