@@ -62,10 +62,8 @@ export function closingResponse(rawHeaders: readonly string[]): string | undefin
   if (request.some((name, i) => i % 2 === 0 && ofBrowserOrProxy.test(name))) return undefined;
   const error = shutdownRefusal(request);
   const body = JSON.stringify(errorToJson({ code: error.code, message: error.message, details: [] }));
-  const fields = [
-    ...["connection", "close", "content-type", "application/json", "content-length", String(body.length)],
-    ...[ConnectHeader.draining, "1", ...failureReport(request, error, true)],
-  ];
+  const fields = ["connection", "close", "content-type", "application/json", "content-length", String(body.length)];
+  fields.push(ConnectHeader.draining, "1", ...failureReport(request, error, true));
   const lines = fields.map((text, i) => (i % 2 === 0 ? `${text}: ` : `${text}\r\n`));
   return `HTTP/1.1 503 Service Unavailable\r\n${lines.join("")}\r\n${body}`;
 }
