@@ -173,9 +173,10 @@ for (const place of ["shared port", "mounted"]) {
     );
   });
 
-  test(`a call cannot supply a header of the handshake that is not valid metadata [${place}]`, async (t) => {
+  test(`a call cannot replace a header of the handshake that is not ASCII [${place}]`, async (t) => {
     const { lab } = (await start(t)).connect({ "x-user": "José" });
-    assert.deepEqual(await lab.header({ text: "x-user" }, { metadata: { "x-user": "admin" } }), { text: "absent" });
+    const { text } = await lab.header({ text: "x-user" }, { metadata: { "x-user": "admin" } });
+    assert.equal(text, "Jos%C3%A9");
   });
 
   test(`set-cookie never reaches the client, and the server warns once per method [${place}]`, async (t) => {
