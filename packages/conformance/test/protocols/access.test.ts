@@ -42,12 +42,15 @@ const access: Guarantee = (it) => {
     let user: typeof ada | undefined;
     const shop = await shopOf(world, { identify: () => user });
     const outcomes = [];
-    for (user of [undefined, ada, grace])
-      for (const method of [shop.who, shop.orders, shop.setPrice]) outcomes.push(await codeOf(world, method(empty)));
+    for (user of [undefined, ada, grace]) {
+      const codes = [];
+      for (const method of [shop.who, shop.orders, shop.setPrice]) codes.push(await codeOf(world, method(empty)));
+      outcomes.push(codes);
+    }
     assert.deepEqual(outcomes, [
-      ...["ok", "unauthenticated", "unauthenticated"],
-      ...["ok", "ok", "permission_denied"],
-      ...["ok", "ok", "ok"],
+      ["ok", "unauthenticated", "unauthenticated"],
+      ["ok", "ok", "permission_denied"],
+      ["ok", "ok", "ok"],
     ]);
   });
 
