@@ -272,19 +272,42 @@ it("a call that waits for its tag ends at its deadline, or when the client close
   assert.equal((await waiting).code, "cancelled");
 });
 
-it("broadcast and forking use one group", async (fleet, world) => {
+it("with a tag, broadcast and forking use one group", async (fleet, world) => {
   await fleet.startAll("stable1", "stable2", "canary1", "canary2");
   const { client } = fleet.connect();
   const all = async (options?: CallOptions) =>
     (await world.run(broadcast(client, Probe.methods.safe, request, options))).values.map(({ text }) => text).sort();
   assert.deepEqual(await all(canary), ["canary1", "canary2"]);
-  assert.deepEqual(await all(), ["stable1", "stable2"]);
+  assert.deepEqual(await all({ tag: "" }), ["stable1", "stable2"]);
   assert.deepEqual(await all({ tag: "blue" }), ["stable1", "stable2"]);
   await assert.rejects(all({ tag: "blue", tagFallback: false }), /with tag "blue"/);
   fleet.ran.length = 0;
   fleet.before = () => fleet.sleep(50);
   await world.run(forking(client, Probe.methods.safe, request, { forks: 4, ...canary }));
   assert.deepEqual(fleet.ran.toSorted(), ["canary1", "canary2"]);
+});
+
+it("without a tag, a broadcast calls each server of each group once, also within a tagged call", async (fleet, world) => {
+  await fleet.startAll("stable1", "stable2", "canary1", "blue1");
+  const { client, reached } = fleet.connect();
+  async function plain() {
+    const { values } = await broadcast(client, Probe.methods.safe, request);
+    return { text: String(values.map(({ text }) => text).sort()) };
+  }
+  const front = world.client(await world.listen(world.server().handle(Probe, { plain } as never))).service(Probe);
+  for (const options of [{}, canary])
+    assert.equal((await world.run(front.plain(request, options))).text, "blue1,canary1,stable1,stable2");
+  assert.deepEqual(await reached(), ["stable1", "stable2"]);
+  fleet.kill("canary1");
+  await assert.rejects(world.run(plain()), /3 of 4 endpoints/);
+});
+
+it("a broadcast needs no untagged server, also without tagFallback", async (fleet, world) => {
+  await fleet.startAll("blue1", "green1");
+  for (const tagFallback of [true, false]) {
+    const { values } = await world.run(broadcast(fleet.connect().client, Probe.methods.safe, request, { tagFallback }));
+    assert.deepEqual(values.map(({ text }) => text).sort(), ["blue1", "green1"]);
+  }
 });
 
 it("failback keeps an inherited tag after the parent call has ended", async (fleet, world) => {
