@@ -6,6 +6,7 @@ import {
   createClient,
   createServer,
   forward,
+  Metadata,
   RpcError,
   type Server,
   serverStream,
@@ -66,9 +67,22 @@ for (const [code, declared] of [["unauthenticated"], ["not_found"], ["failed_pre
       assert.equal((await collect(shop.watch(""))).error?.code, "unavailable");
     }
     const direct = await failure(backend.service(Shop).price("tea"));
-    assert.deepEqual([direct.code, direct.serverMessage], [code, "gw-7"]);
+    assert.deepEqual([direct.code, direct.error, direct.data], ["unauthenticated", undefined, undefined]);
+    assert.deepEqual([(direct.cause as RpcError).code, (direct.cause as RpcError).error], [code, declared]);
   });
 }
+
+test("a token service's outage keeps its code and its delay, but not its declared error or trailers", async (t) => {
+  const options = { error: "refused", data: "gw-7", retryAfterMs: 1, metadata: new Metadata({ "x-realm": "tokens" }) };
+  for (const code of ["unavailable", "resource_exhausted", "internal"] as const) {
+    const backend = await backendBehind(t, new RpcError(code, "gw-7", options));
+    const error = await failure(backend.service(Shop).price("tea"));
+    assert.deepEqual(
+      [error.code, error.retryAfterMs, error.handled, error.error, error.metadata],
+      [code, 1, "no", undefined, undefined],
+    );
+  }
+});
 
 test("the error of a token service that a client interceptor has called is a fault too", async (t) => {
   const issue = (name: string) => Promise.reject(new RpcError(name as Code, "gw-7"));
