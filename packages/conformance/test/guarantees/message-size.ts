@@ -55,6 +55,25 @@ export const messageSize: Guarantee = (it) => {
     for (const { get } of [atServer, atClient]) assert.equal((await world.run(get(500, 500))).text.length, 500);
   });
 
+  for (const option of ["maxMessageBytes", "maxReceiveMessageBytes"]) {
+    it(`a request above ${option} goes to no second server, and ejects none`, {
+      needs: ["size limits"],
+    }, async (world) => {
+      const addresses: string[] = [];
+      while (addresses.length < 3) {
+        const server = world.server({ limits: { [option]: 1000 } });
+        addresses.push(await world.listen(server.handle(Imports, { load: (request) => request })));
+      }
+      const client = world.client(addresses);
+      const { load } = client.service(Imports, { breaker: { failures: 1 } });
+      const { code, attempt = 0 } = await world.run(failure(load({ text: "q".repeat(2000) })));
+      assert.equal(code, "resource_exhausted");
+      assert.ok(attempt <= 1, `${attempt} attempts`);
+      const endpoints = client.stats().services?.flatMap((each) => each.endpoints) ?? [];
+      assert.ok(endpoints.length >= 3 && endpoints.every(({ isEjected }) => !isEjected));
+    });
+  }
+
   it("the limits of one direction may be higher than maxMessageBytes", {
     needs: ["large messages", "size limits"],
   }, async (world) => {
