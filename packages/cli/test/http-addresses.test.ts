@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer as createHttpServer, type RequestListener } from "node:http";
+import { createServer as createHttpsServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { type TestContext, test } from "node:test";
 import { fileURLToPath } from "node:url";
@@ -9,6 +10,7 @@ import { createServer, Health, Reflection } from "pipit";
 import { http, httpHandler } from "pipit/http";
 import { Admin, serveAdmin } from "pipit/server/admin";
 import { certificateFile } from "../../registry-drivers/peers/servers/certificates.ts";
+import { identity } from "../../transport-tcp/test/fixtures.ts";
 import { Calendar } from "./calendar.ts";
 import { pipit } from "./pipit.ts";
 
@@ -111,4 +113,15 @@ test("health reports a probe without an answer as unavailable, which --watch out
   const stop = () => Promise.reject(new Error("Stopped"));
   const { out } = await pipit(["health", url, "--watch", "--timeout-ms", "60000"], "", {}, stop);
   assert.equal(out, '{"status":"unavailable"}');
+});
+
+test("health verifies a --server-name that is an IP address, also for the readiness probe", async (t) => {
+  // The certificate names 10.0.0.7, and not the loopback address.
+  const host = createHttpsServer(identity("client"), httpHandler(calendarServer(t)).node).listen(0, "127.0.0.1");
+  await once(host, "listening");
+  t.after(() => host.close().closeAllConnections());
+  const url = `https://127.0.0.1:${(host.address() as AddressInfo).port}`;
+  const ca = fileURLToPath(new URL("../../transport-tcp/test/certificates/authority.pem", import.meta.url));
+  const { code, out, errors } = await run("health", url, "--ca", ca, "--server-name", "10.0.0.7");
+  assert.deepEqual([code, out], [0, '{"status":"serving"}'], errors);
 });

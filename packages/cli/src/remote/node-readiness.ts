@@ -1,4 +1,6 @@
 import type { IncomingMessage } from "node:http";
+import { isIP } from "node:net";
+import { checkServerIdentity, type ConnectionOptions } from "node:tls";
 import { RpcError } from "@pipit/core";
 import { messageOf } from "@pipit/core/internal";
 import type { HealthReply } from "@pipit/server";
@@ -28,7 +30,7 @@ export async function probeReadiness(url: string, options: CommandOptions): Prom
   const { get } = probe.protocol === "https:" ? await import("node:https") : await import("node:http");
   const { serverName, ...tls } = (options.tls && (await readTls(options.tls))) ?? {};
   const signal = AbortSignal.timeout(Math.min(Math.ceil(options.timeoutMs ?? defaultTimeoutMs), maxTimeoutMs));
-  const settings = { ...tls, servername: serverName, headers: options.metadata, agent: false, signal };
+  const settings = { ...tls, ...identitySettings(serverName), headers: options.metadata, agent: false, signal };
   try {
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       get(probe, settings, resolve).on("error", reject);
@@ -47,4 +49,10 @@ async function startOfBody(response: IncomingMessage): Promise<string> {
     if (body.length > maxBodyChars) break;
   }
   return body;
+}
+
+/** RFC 6066, section 3, allows no IP address in SNI. As in the transports, an address is verified, but not sent. */
+function identitySettings(name: string | undefined): Pick<ConnectionOptions, "servername" | "checkServerIdentity"> {
+  if (name === undefined || isIP(name) === 0) return { servername: name };
+  return { servername: "", checkServerIdentity: (_, certificate) => checkServerIdentity(name, certificate) };
 }
