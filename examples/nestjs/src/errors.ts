@@ -19,8 +19,7 @@ export const sendHttpExceptions: Interceptor = async (request, next) => {
 export function rethrowAsHttpException(error: unknown): never {
   if (!isRpcError(error)) throw error;
   const { code, message } = error;
-  // The data is missing if the body was too large to send.
-  if (isRpcError(error, { errors }) && error.data !== undefined) {
+  if (isRpcError(error, { errors })) {
     throw new HttpException(JSON.parse(error.data.body) as string | object, error.data.status, { cause: error });
   }
   // NestJS logs any other error, and answers 500.

@@ -96,7 +96,8 @@ test("a declared error from a second file keeps large data, or else its name and
     ["type.googleapis.com/google.rpc.ErrorInfo"],
   );
   const huge = await errorOf(shop.ask({ text: "200000" }));
-  assert.deepEqual([huge.code, huge.error, huge.data], ["failed_precondition", "errorInfo", undefined]);
+  assert.deepEqual([huge.code, huge.error], ["failed_precondition", "errorInfo"]);
+  assert.throws(() => huge.data, /exceeds the client's metadata limit/);
   const note = /^No \(error details of \d+ bytes exceed the client's metadata limit\)$/;
   assert.match(huge.serverMessage ?? "", note);
   assert.ok(String((await rawCall(port, {}))["grpc-status-details-bin"]).length > 13_000);

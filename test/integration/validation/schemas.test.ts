@@ -66,7 +66,7 @@ holdsEverywhere((it) => {
     assert.equal((await world.run(failure(sum([{ text: "a" }, { text: "" }])))).code, "invalid_argument");
   });
 
-  it("a declared error whose data are too long arrives with its name, and without them", async (world) => {
+  it("a declared error whose data are too long arrives with its name, and reading them throws", async (world) => {
     const Stock = service("schemas.Stock", {
       order: unary(struct({}), struct({}), { errors: { missing: struct({ ids: array(string) }) } }),
     });
@@ -80,7 +80,9 @@ holdsEverywhere((it) => {
     for (count of [60, 70]) {
       const error = await world.run(failure(client.call(Stock.methods.order, {})));
       assert.ok(isRpcError(error, Stock.methods.order));
-      assert.deepEqual([error.error, error.data?.ids.length], ["missing", count === 60 ? 60 : undefined]);
+      assert.equal(error.error, "missing");
+      if (count === 60) assert.equal(error.data.ids.length, 60);
+      else assert.throws(() => error.data, /The data of the error "missing" was not sent: it exceeds 65536 bytes/);
     }
   });
 

@@ -55,7 +55,7 @@ export async function makeCall(
     }
   } catch (error) {
     // The data of a declared error is printed like a response.
-    if (isRpcError(error) && error.data !== undefined)
+    if (isRpcError(error) && error.dataLoss === undefined && error.data !== undefined)
       Object.assign(error, { data: JSON.parse(toJson(error.data, api.isInferred)) as unknown });
     throw error;
   }

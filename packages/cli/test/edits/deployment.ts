@@ -54,7 +54,7 @@ export class Deployment implements AsyncDisposable {
       else got = await reply;
       return { got: part === "request" ? this.#requests.get(trial) : got };
     } catch (error) {
-      const isDeclared = isRpcError(error) && error.code === "not_found" && error.data !== undefined;
+      const isDeclared = isRpcError(error) && error.code === "not_found" && !error.dataLoss && error.data !== undefined;
       if (isDeclared) return { got: error.data };
       const [, id = ""] = /error id (\w+)/.exec(String(error)) ?? [];
       return { failure: String(this.#causes.get(id) ?? error) };

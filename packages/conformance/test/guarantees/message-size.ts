@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { type ServerOptions, serverStream, service, string, struct, u32, unary } from "pipit";
+import { inspect } from "node:util";
+import { RpcError, type ServerOptions, serverStream, service, string, struct, u32, unary } from "pipit";
 import { collect, failure } from "../support/outcome.ts";
 import type { Guarantee } from "../support/suite.ts";
 import type { World } from "../support/world.ts";
@@ -55,9 +56,13 @@ export const messageSize: Guarantee = (it) => {
     for (const { get } of [atServer, atClient]) assert.equal((await world.run(get(500, 500))).text.length, 500);
   });
 
-  for (const option of ["maxMessageBytes", "maxReceiveMessageBytes"]) {
+  // The native protocol holds the longer request back until it has learned the server's limit.
+  for (const [option, length] of [
+    ["maxReceiveMessageBytes", 2000],
+    ["maxMessageBytes", 2_000_000],
+  ] as const) {
     it(`a request above ${option} goes to no second server, and ejects none`, {
-      needs: ["size limits"],
+      needs: length > 2000 ? ["size limits", "large messages"] : ["size limits"],
     }, async (world) => {
       const addresses: string[] = [];
       while (addresses.length < 3) {
@@ -66,7 +71,7 @@ export const messageSize: Guarantee = (it) => {
       }
       const client = world.client(addresses);
       const { load } = client.service(Imports, { breaker: { failures: 1 } });
-      const { code, attempt = 0 } = await world.run(failure(load({ text: "q".repeat(2000) })));
+      const { code, attempt = 0 } = await world.run(failure(load({ text: "q".repeat(length) })));
       assert.equal(code, "resource_exhausted");
       assert.ok(attempt <= 1, `${attempt} attempts`);
       const endpoints = client.stats().services?.flatMap((each) => each.endpoints) ?? [];
@@ -89,8 +94,13 @@ export const messageSize: Guarantee = (it) => {
       load: (_, { error }) => Promise.reject(error("rejected", { text: "x".repeat(1e6) }, { code: "not_found" })),
     });
     const imports = world.client(await world.listen(server)).service(Imports);
-    const { code, error, handled } = await world.run(failure(imports.load({ text: "" })));
-    assert.deepEqual([code, error, handled], ["not_found", "rejected", "yes"]);
+    const error = await world.run(failure(imports.load({ text: "" })));
+    assert.deepEqual([error.code, error.error, error.handled], ["not_found", "rejected", "yes"]);
+    if (Object.keys(error).includes("data")) return assert.deepEqual(error.data, { text: "x".repeat(1e6) });
+    assert.throws(() => error.data, /The data of the error "rejected" was not sent: it exceeds/);
+    // Code that only copies or logs the error does not read its data.
+    for (const copy of [error, RpcError.with(error, "Copy", {}), RpcError.forward(error)])
+      assert.match(inspect(copy) + JSON.stringify(copy), /rejected/);
   });
 
   it("the limits apply to each message of a stream", { needs: ["streams", "size limits"] }, async (world) => {

@@ -84,8 +84,9 @@ async function resultOf(call: Promise<unknown>, hasData = true): Promise<Result>
   try {
     return { arrived: true, value: await call };
   } catch (thrown) {
-    const { code, handled, error, data } = thrown as Untyped;
+    const { code, handled, error, dataLoss } = thrown as Untyped;
     if (typeof code !== "string") throw thrown;
+    const data = dataLoss === undefined ? (thrown as Untyped).data : undefined;
     return { arrived: error !== undefined && (data !== undefined || !hasData), value: data, code, handled };
   }
 }

@@ -148,7 +148,7 @@ async function send(deployment: Deployment, place: SecretPlace, type: string, me
       else if (place === "replyItem") for await (const item of api[name](blank)) received.push(item);
       else received.push(await api[name](blank, options));
     } catch (error) {
-      received.push((error as Untyped).data ?? String(error));
+      received.push(((error as Untyped).dataLoss ? undefined : (error as Untyped).data) ?? String(error));
     }
   }
   return received.length === 0 ? ["nothing"] : received;

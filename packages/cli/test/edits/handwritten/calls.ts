@@ -55,6 +55,6 @@ function ordersOf({ fields, values }: Version, reader: Version): Order[] {
 }
 
 function dataOf(error: unknown): unknown {
-  if (isRpcError(error) && error.data !== undefined) return error.data;
+  if (isRpcError(error) && !error.dataLoss && error.data !== undefined) return error.data;
   throw error;
 }

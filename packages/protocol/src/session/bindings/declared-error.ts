@@ -1,12 +1,12 @@
 import { CodecError, Reader, Writer } from "@pipit/codec";
 import { RpcError } from "@pipit/core";
-import { decodeMessage, type MethodTypes, untraced } from "@pipit/core/internal";
+import { decodeMessage, messageOf, type MethodTypes, untraced } from "@pipit/core/internal";
 import type { ClientBinding } from "./client-bindings.ts";
 import { maxErrorDataBytes, type ReadFailure } from "../frames/failure-frame.ts";
 
 /*
  * A method's declared errors carry typed data. If the data are too long or cannot be decoded, the error arrives with
- * its name but without data.
+ * its name, and reading its `data` throws.
  */
 
 /**
@@ -39,11 +39,14 @@ export function errorOf(
   const type = errorName === undefined ? undefined : binding.types.errors.get(errorName);
   if (decoder === undefined || type === undefined) return untraced(() => new RpcError(code, message, options));
   const named = { ...options, error: errorName };
-  if (errorData === undefined) return new RpcError(code, message, named);
+  if (errorData === undefined) {
+    const dataLoss = `was not sent: it exceeds ${maxErrorDataBytes} bytes, or the server's contract lacks this error`;
+    return new RpcError(code, message, { ...named, dataLoss });
+  }
   try {
     const data = decodeMessage(decoder, type, new Reader(errorData), "internal", `Error "${errorName}"`);
     return new RpcError(code, message, { ...named, data });
   } catch (error) {
-    return new RpcError(code, message, { ...named, cause: error });
+    return new RpcError(code, message, { ...named, cause: error, dataLoss: `is invalid: ${messageOf(error)}` });
   }
 }
