@@ -99,8 +99,11 @@ function subscribe(t: TestContext, target: string, user: string) {
     onRestart: (error) => void feed.restarts.push(error),
   });
   t.after(feed.cancel);
+  async function read(): Promise<void> {
+    for await (const { id } of orders) feed.ids.push(id);
+  }
   // The loop throws when the test ends. An earlier error shows as missing rows.
-  Array.fromAsync(orders, ({ id }) => feed.ids.push(id)).catch(() => {});
+  read().catch(() => {});
   return feed;
 }
 

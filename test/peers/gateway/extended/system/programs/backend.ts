@@ -26,7 +26,7 @@ export async function runBackend({ store, feed, sql }: Recipes): Promise<void> {
       // The test reads in pg_stat_activity which processes a transaction has come through.
       const route = `${context.metadata.text("x-gateway")} ${name}`;
       await tx.execute(sql`SELECT set_config('application_name', ${route}, true)`);
-      const user = context.metadata.text("x-user");
+      const user = context.metadata.text("x-user") ?? "";
       const { rows } = await tx.execute(sql`INSERT INTO orders (user_id, item) VALUES (${user}, ${item}) RETURNING id`);
       return { id: rows[0].id, user, item };
     },
