@@ -1,5 +1,5 @@
-import type { CallOptions } from "./call-options.ts";
-import type { Method } from "./contract.ts";
+import type { CallOptions } from "../contract/call-options.ts";
+import type { Method } from "../contract/contract.ts";
 import type { Interceptor } from "../interceptors/interceptor.ts";
 
 /** What the server's `forward` needs of a client. It is declared here, because neither package imports the other. */
