@@ -49,7 +49,7 @@ for (const [name, host] of Object.entries(hosts)) {
 function writeProject(project: string, host: Host): void {
   const service = filesIn("The service");
   // That service is public too, and has only types.
-  const withProbe = replaced(service["rpc.ts"] ?? "", "[Greeter]", "[Greeter, Probe]");
+  const withProbe = replaced(service["rpc.ts"] ?? "", "publicMethods: [", "$&Probe, ");
   const rpc = replaced(withProbe, "createServer({", '$& strict: { except: ["schemas"] },') + probeHandlers(host);
   writeFiles(join(project, host.folder ?? ""), { ...service, "rpc.ts": rpc, "probe.ts": probeContract });
   writeFiles(project, { "package.json": { type: "module" }, ...host.scaffold, ...filesIn(host.heading) });

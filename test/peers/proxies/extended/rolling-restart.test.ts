@@ -8,7 +8,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { createClient } from "@pipit/client";
 import { struct, u32 } from "@pipit/codec";
 import { channel, serverStream, service, unary } from "@pipit/core";
-import { http, httpHandler } from "@pipit/http";
+import { http, httpHandler, manageShutdown } from "@pipit/http";
 import { createFetchClient } from "@pipit/http/client";
 import { createServer, type Server } from "@pipit/server";
 import { until } from "../../../../tooling/until.ts";
@@ -62,6 +62,14 @@ async function startApp(port: number, listener: RequestListener): Promise<Backen
 
 const onPort: Start = async (server, port) => {
   return { port: (await server.listen({ port, transport: http() })).port, stop: () => server.close() };
+};
+
+const managed: Start = async (server, port) => {
+  const rpc = httpHandler(server);
+  const app = createHttpServer(rpc.node).listen(port, "127.0.0.1");
+  manageShutdown(rpc, app);
+  await once(app, "listening");
+  return { port: (app.address() as AddressInfo).port, stop: () => server.close() };
 };
 
 /** @param hasStream whether an endless stream makes the server take its whole grace period */
@@ -149,6 +157,7 @@ const isLostInTransit = ({ message, wasAccepted }: Failure): boolean =>
 
 const deployments = [
   { how: "on a port", start: onPort },
+  { how: "mounted, with manageShutdown", start: managed },
   { how: "mounted, with a stream", start: mounted("application", true) },
   { how: "mounted", start: mounted("application", false) },
   // Other clients do not retry the calls that arrive while the last accepted ones end.
