@@ -11,7 +11,6 @@ import {
   fail,
   fieldSegment,
   getOwn,
-  isInstance,
   isNullAbsent,
   isSmallIndex,
   maxDepth,
@@ -23,7 +22,6 @@ import {
   setOwn,
   type StructDef,
   toBase64,
-  toTimestamp,
   type TypeGraph,
   type UnionDef,
   withSegment,
@@ -84,10 +82,11 @@ export function jsonConverter(
       depth + 1 < maxDepth ? convert(value, depth + 1) : fail("depth", `nested deeper than ${maxDepth}`),
     );
     const convertData = composite(schema as Exclude<typeof schema, SchemaOf<"ref">>);
+    const toFields = (graph.declarations.get(schema) as StructDef | undefined)?.toFields;
     const convert: Convert =
       dataOf === undefined || schema.type === "nullable" || schema.type === "enumeration"
         ? convertData
-        : (value, depth) => convertData(dataOf(value), depth);
+        : (value, depth) => convertData(dataOf(toFields?.(value) ?? value), depth);
     known.set(schema, convert);
     return convert;
   }
@@ -175,9 +174,7 @@ export function jsonConverter(
     const def = graph.declarations.get(schema) as StructDef | undefined;
     const checkKeys = isRead ? typed?.checkKeys : def?.checkKeys;
     const recordDefaults = def?.createDefaultRecorder?.();
-    const acceptsDate = !isRead && schema.strict && schema.name === "Timestamp";
-    // A user's own message may also be called Timestamp, and declare its seconds as a string.
-    const parsesSeconds = schema.fields.some(({ name, of }) => name === "seconds" && of === "i64");
+    const toFields = isRead ? undefined : def?.toFields;
     const isSimple = fields.every(({ isSpecial, oneof }) => !isSpecial && oneof === undefined);
     /** Converts an object that has exactly the fields. `for…in` reads them several times faster than a name does. */
     const convertExact = (value: Members, depth: number): Members => {
@@ -195,7 +192,7 @@ export function jsonConverter(
       return result;
     };
     return (given, depth) => {
-      const value = (acceptsDate && (parsesSeconds || isInstance(given, Date)) ? toTimestamp(given) : given) as Members;
+      const value = (toFields === undefined ? given : toFields(given)) as Members;
       if (typeof value !== "object" || value === null || Array.isArray(value)) expected("object", value);
       checkKeys?.(value, names);
       if (isRead) chargeMemory(words);
