@@ -1,5 +1,5 @@
 import type { FieldSchema, Schema } from "@pipit/codec";
-import { unknownKey } from "@pipit/codec/internal";
+import { temporalTypes, unknownKey } from "@pipit/codec/internal";
 import {
   type ContractType,
   fieldsOf,
@@ -53,7 +53,7 @@ const compatibleTypes: Readonly<Record<ThriftScalar, readonly ScalarType[]>> = {
   i32: integerTypes,
   i64: [...integerTypes, "date"],
   double: ["f64", "f32"],
-  string: ["string", "uuid", "bytes"],
+  string: ["string", "uuid", "bytes", ...temporalTypes],
   binary: ["bytes", "string"],
   uuid: ["uuid"],
 };

@@ -1,6 +1,6 @@
 /** Generates the JavaScript source of a Thrift decoder. Its variables are listed at `DecoderSource` and `Dialect`. */
 import { DecoderSource, isOutside, mayBeLeftOut, withUnzigzag } from "@pipit/formats/internal";
-import { heavyWords, maxDepth, objectWords, readUuid } from "@pipit/codec/internal";
+import { heavyWords, isTemporalType, maxDepth, objectWords, readTemporal, readUuid } from "@pipit/codec/internal";
 import type { EnumPlan, ListPlan, MapPlan, ScalarPlan, StructPlan, ValuePlan } from "../../match/plan.ts";
 import { minBytes, WireType, wireTypeOf } from "../../protocol/wire-type.ts";
 import { fromHalves, isPlain } from "../values/integers.ts";
@@ -135,7 +135,7 @@ export class DecoderGenerator {
         source.line(`${dialect.readLength(n)}if(!(${n}>=0&&${n}<=E-p))bad();`);
         const content = source.contentOf(wire === "binary" ? "bytes" : type === "uuid" ? type : wire, n);
         source.line(`const ${x}=${content};p+=${n};`);
-        return x;
+        return isTemporalType(type) ? source.bind(`${source.external(readTemporal)}("${type}",${x})`) : x;
       }
       default:
         return this.#integer(plan, x);

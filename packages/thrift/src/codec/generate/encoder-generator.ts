@@ -1,6 +1,6 @@
 /** Generates the JavaScript source of a Thrift encoder. Its variables are listed at `EncoderSource` and `Dialect`. */
 import { EncoderSource, highHalf, isAbsent, isOutside, lowHalf } from "@pipit/formats/internal";
-import { writeUuid } from "@pipit/codec/internal";
+import { isTemporalType, temporalText, writeUuid } from "@pipit/codec/internal";
 import type { ListPlan, MapPlan, MemberPlan, ScalarPlan, StructPlan, ValuePlan } from "../../match/plan.ts";
 import { WireType, wireTypeOf } from "../../protocol/wire-type.ts";
 import { isPlain, toWireInteger } from "../values/integers.ts";
@@ -100,6 +100,8 @@ export class EncoderGenerator {
         source.line(`if(typeof ${v}!=="number")bad();`);
         return source.line(this.#dialect.writeDouble(type === "f32" ? `Math.fround(${v})` : v));
       case "string":
+        if (isTemporalType(type))
+          return source.writeString(source.bind(`${source.external(temporalText)}("${type}",${v})`), false);
         if (plan.keepsBytes) return source.writeUnescaped(v);
         return source.writeString(v, type === "uuid");
       case "binary":
