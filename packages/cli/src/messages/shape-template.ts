@@ -1,3 +1,4 @@
+import { isTemporalType, leafJsonSchemas, type TemporalType } from "@pipit/codec/internal";
 import type { Shape } from "@pipit/core/internal";
 import { asShape, definitionOf, intersectedOf, isJsonObject, itemOf, memberOf, optionsOf, valuesOf } from "./shapes.ts";
 
@@ -28,6 +29,11 @@ const formatSamples: ReadonlyMap<unknown, string> = new Map([
  */
 export function templateOfShape(shape: Shape): unknown {
   return new Template(shape).value(shape);
+}
+
+/** A valid text of a Temporal class. */
+export function sampleOfTemporal(type: TemporalType): unknown {
+  return (leafJsonSchemas[type]["examples"] as readonly string[])[0];
 }
 
 class Template {
@@ -63,6 +69,7 @@ class Template {
     if (intersected !== undefined) return intersected.map((part) => this.value(part)).reduce(merge, {});
     const mark = shape["x-type"];
     if (mark === "file") return undefined;
+    if (isTemporalType(mark)) return sampleOfTemporal(mark);
     if (mark === "bigint") return "0";
     if (mark === "set" || mark === "map") return [];
     switch (shape.type) {

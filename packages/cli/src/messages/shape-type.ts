@@ -1,3 +1,4 @@
+import { temporalTypes } from "@pipit/codec/internal";
 import type { Shape } from "@pipit/core/internal";
 import { format, type SourceText, surround } from "../text/source-text.ts";
 import { asShape, definitionOf, intersectedOf, optionsOf, valuesOf } from "./shapes.ts";
@@ -21,6 +22,7 @@ const typeNames: ReadonlyMap<unknown, string> = new Map([
   ["uint8array", "Uint8Array"],
   ["set", "Set<unknown>"],
   ["map", "Map<unknown, unknown>"],
+  ...temporalTypes.map((type) => [type, type] as const),
 ]);
 
 /** The TypeScript type of a shape. A recursive part is `unknown`. A server's text appears only as identifiers or JSON. */

@@ -15,7 +15,10 @@ export const innerRules: readonly string[] = [
 ];
 
 /** Describes the inner schemas of one part. Includes those of what it wraps, which has no JSON Schema of its own. */
-export function innerSchemasOf(part: object, describe: (schema: object) => MessageSnapshot): InnerSchema[] {
+export function innerSchemasOf(
+  part: object,
+  describe: (schema: object, isConverted?: boolean) => MessageSnapshot,
+): InnerSchema[] {
   const { def, innerType } = (part as ZodSchema)._zod;
   const child = (key: string): ZodSchema => def[key] as ZodSchema;
   switch (def.type) {
@@ -28,7 +31,7 @@ export function innerSchemasOf(part: object, describe: (schema: object) => Messa
       const [first, second] = [child("in"), child("out")].filter(({ _zod }) => _zod.def.type !== "transform");
       const earlier = first === undefined ? [] : innerSchemasOf(first, describe);
       const stage = 1 + earlier.filter(([segment]) => segment.startsWith("(pipe")).length;
-      return second === undefined ? earlier : [...earlier, [`(pipe ${stage})`, describe(second)]];
+      return second === undefined ? earlier : [...earlier, [`(pipe ${stage})`, describe(second, true)]];
     }
     default: {
       // The content of a nullable is a member of `anyOf`, and so a part of its own.
