@@ -15,7 +15,6 @@ export function toJavaText(value: TemporalValue): string {
 
 /** Returns Temporal's text for that of `java.time`. Leaves Temporal's own text unchanged. */
 export function fromJavaText(type: TemporalType, text: string): string {
-  if (type === "Temporal.PlainMonthDay") return text.replace(/^--/, "");
   // Temporal has no duration whose parts differ in sign, so such a text stays invalid.
   if (type === "Temporal.Duration") return /^P(?:T?-[\d.]+[A-Z])+$/.test(text) ? `-${text.replaceAll("-", "")}` : text;
   if (type !== "Temporal.ZonedDateTime") return text;
