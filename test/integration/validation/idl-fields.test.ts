@@ -100,21 +100,43 @@ function missingPaths(request: Untyped): string[] {
 
 for (const [name, transport] of Object.entries(transports)) {
   test(`${name}: a server does not start if the file lacks a validator's field, or spells it otherwise`, async () => {
-    const request = z.object({ lines: z.array(z.object({ gift_note: text })) });
+    const request = z.object({ lines: z.array(z.object({ giftnote: text })) });
     const reply = v.object({ nickname: v.optional(v.string()) });
-    const errors = { locked: z3.object({ locked_by: z3.string().optional() }) };
+    const errors = { locked: z3.object({ lockedby: z3.string().optional() }) };
     await assert.rejects(
       listen(transport, service("t.Users", { update: unary(request, reply, { errors }) })),
       (error) => {
         assert.match(
           String(error),
-          /request\.lines\[\]\.gift_note: the schema must spell this field of Line "giftNote"/,
+          /request\.lines\[\]\.giftnote: the schema must spell this field of Line "giftNote"/,
         );
         assert.match(String(error), /reply\.nickname: Patch has no field of this name/);
-        assert.match(String(error), /error locked\.locked_by: .*"lockedBy"/);
+        assert.match(String(error), /error locked\.lockedby: .*"lockedBy"/);
         return true;
       },
     );
+  });
+
+  test(`${name}: a field may be spelled as in the file, at any depth, whatever the other end's spelling`, async () => {
+    const asInFile = z.object({
+      display_name: text,
+      lines: z.array(z.object({ sku: z.string(), gift_note: text })),
+      get next() {
+        return asInFile.optional();
+      },
+    });
+    const leaf = { display_name: "Ann", lines: [{ sku: "a", gift_note: "Hi" }] };
+    const deep = Array.from({ length: 40 }).reduce<object>((next) => ({ ...leaf, next }), leaf);
+    assert.deepEqual(await call(transport, { served: usersOf(asInFile, asInFile) }, deep, (patch) => patch), deep);
+    const inCamelCase = z.object({ displayName: text, lines: z.array(Line) });
+    const expected = { displayName: "Ann", lines: [{ sku: "a", giftNote: "Hi" }] };
+    assert.deepEqual(await received(transport, inCamelCase, leaf, asInFile), expected);
+  });
+
+  test(`${name}: the file's spelling is refused beside camelCase, and in a validator that has no end`, async () => {
+    const endless = (): Untyped => z.object({ display_name: text, next: z.lazy(() => endless()).optional() });
+    for (const request of [z.object({ displayName: text, display_name: text }), endless()])
+      await assert.rejects(listen(transport, usersOf(request)), /request\.display_name: .* must spell .*"displayName"/);
   });
 
   test(`${name}: a client sends nothing if the file lacks a validator's field`, async () => {

@@ -109,7 +109,7 @@ test("a field keeps its marks and its wrapper", () => {
     [list.default([]), list.catch([]).optional(), /lacks the wrapper/],
     [text, text.or(z.int()), /needs a google.protobuf.Value/],
     [z.object({ a: text }).catch({ a: "" }), z.object({ a: text.nullable() }).catch({ a: "" }), /null would not/],
-    [z.object({ userId: text }), z.object({ user_id: text }), /arrives as userId/],
+    [z.object({ userId: text }), z.object({ user_id: text }), /was exported as userId/],
   ];
   for (const [old, now, expected] of cases) {
     const { problems } = edited(old, now);
