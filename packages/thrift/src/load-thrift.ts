@@ -26,9 +26,11 @@ import { checkOptions, describeValue } from "@pipit/core/internal";
 import { methodNames, readableChoices, readableName, readableNames } from "@pipit/formats/internal";
 import { memoize } from "./codec/values/memoize.ts";
 import { contractName } from "./idl/contract-name.ts";
+import { qualifiedName } from "./idl/describe-type.ts";
 import { functionsOf } from "./idl/functions-of.ts";
 import type { ThriftEnum, ThriftField, ThriftFile, ThriftFunction, ThriftStruct, ThriftType } from "./idl/model.ts";
 import { parsedIdls } from "./idl/parse-thrift.ts";
+import { type Int64Form, loadedDefault } from "./loaded-default.ts";
 import { inferredErrors, requestOf } from "./match/inferred-schema.ts";
 import { load, type ThriftSource } from "./transport/thrift.ts";
 
@@ -38,6 +40,8 @@ export interface LoadThriftOptions {
   readonly includePaths?: readonly string[] | undefined;
   /** The type of decoded `i64` values. With `number`, a value above 2^53 is an error. Default `bigint`. */
   readonly int64?: "bigint" | "number" | "string" | undefined;
+  /** Whether an absent field decodes to the default that the file declares. Otherwise it stays absent. Default `true`. */
+  readonly defaults?: boolean | undefined;
 }
 
 /**
@@ -49,13 +53,9 @@ export interface LoadThriftOptions {
  * @throws Error if a file does not exist; SyntaxError with line and column if a file cannot be parsed
  */
 export function loadThrift(source: ThriftSource, options: LoadThriftOptions = {}): Record<string, UntypedService> {
-  checkOptions("loadThrift", options, { includePaths: "object", int64: 1 });
-  const i64 = new Map<unknown, AnyCodec>([
-    ["bigint", int64],
-    ["number", int],
-    ["string", int64String],
-  ]).get(options.int64 ?? "bigint");
-  if (i64 === undefined) {
+  checkOptions("loadThrift", options, { includePaths: "object", int64: 1, defaults: "boolean" });
+  const form = options.int64 ?? "bigint";
+  if (!["bigint", "number", "string"].includes(form)) {
     throw new TypeError(
       `loadThrift({ int64 }): expected bigint, number or string, got ${describeValue(options.int64)}`,
     );
@@ -64,7 +64,7 @@ export function loadThrift(source: ThriftSource, options: LoadThriftOptions = {}
   const idl = { format: "thrift", files: {} };
   parsedIdls.set(idl, thrift);
   const main = thrift.files[0] as ThriftFile;
-  const methodOf = methodMaker(i64);
+  const methodOf = methodMaker(idl, form, options.defaults ?? true);
   const contracts = main.services.map((declared) => {
     const functions = functionsOf(declared);
     const methods = zip(methodNames(functions, readableNames), functions.map(methodOf));
@@ -74,7 +74,8 @@ export function loadThrift(source: ThriftSource, options: LoadThriftOptions = {}
 }
 
 /** Returns the function that makes the method for a Thrift function. Its methods share the codecs of declared types. */
-function methodMaker(i64: AnyCodec): (declared: ThriftFunction) => Method {
+function methodMaker(idl: object, form: Int64Form, appliesDefaults: boolean): (declared: ThriftFunction) => Method {
+  const i64 = { bigint: int64, number: int, string: int64String }[form];
   const leaves = { bool, i8, i16, i32, i64, double: f64, string, binary: bytes, uuid };
   const codecOf = (type: ThriftType): AnyCodec => {
     if (typeof type === "string") return leaves[type];
@@ -90,7 +91,7 @@ function methodMaker(i64: AnyCodec): (declared: ThriftFunction) => Method {
           type.values.map(({ number }) => number),
         ),
       );
-    if (type.kind !== "union") return messageOf(type.fields);
+    if (type.kind !== "union") return message(lazyMembers(type.fields, fieldOf), { idl: [idl, qualifiedName(type)] });
     return union(
       Object.assign(
         lazyMembers(type.fields, (field) => codecOf(field.type)),
@@ -98,15 +99,14 @@ function methodMaker(i64: AnyCodec): (declared: ThriftFunction) => Method {
       ),
     );
   });
-  const messageOf = (fields: readonly ThriftField[]): AnyCodec =>
-    message(
-      lazyMembers(fields, ({ type, requiredness }) =>
-        requiredness === "required" ? codecOf(type) : optional(codecOf(type)),
-      ),
-    );
+  const fieldOf = ({ type, requiredness, default: declared }: ThriftField): unknown => {
+    if (requiredness === "required") return codecOf(type);
+    const absent = appliesDefaults && declared !== undefined ? loadedDefault(declared, type, form) : undefined;
+    return absent === undefined ? optional(codecOf(type)) : optional(codecOf(type), { default: absent });
+  };
   return ({ arguments: fields, returns, throws, oneway: isOneway }) => {
     const whole = requestOf(fields);
-    const request = (whole === undefined ? messageOf(fields) : codecOf(whole)) as MessageSource;
+    const request = (whole === undefined ? message(lazyMembers(fields, fieldOf)) : codecOf(whole)) as MessageSource;
     if (isOneway) return oneway(request);
     const errors: Errors = zip(
       inferredErrors(throws, readableName),

@@ -8,7 +8,7 @@ import { wildcard } from "../idl/java/class-path.ts";
 import { generateJava } from "../idl/java/generate-java.ts";
 import { isClassPath } from "../idl/java/java-services.ts";
 import { movedNames } from "../idl/java/moved-names.ts";
-import { gainedDefaults } from "../idl/proto/gained-defaults.ts";
+import { gainedDefaults } from "../idl/gained-defaults.ts";
 import { generateProto } from "../idl/proto/generate-proto.ts";
 import { generateThrift } from "../idl/thrift/generate-thrift.ts";
 import { readIfThere } from "../shell/node-files.ts";
@@ -81,7 +81,7 @@ function assertReplaceable(out: string, oldText: string, text: string): void {
   const fields = gainedDefaults(oldText, text);
   if (fields.length > 0) {
     throw new Error(
-      `${out} is kept, because absent fields would decode to their [default = …]. If your code tests them for ` +
+      `${out} is kept, because absent fields would decode to their declared defaults. If your code tests them for ` +
         "undefined, as a partial update does, add --no-defaults. Otherwise delete the module, and generate it again:\n" +
         `  ${fields.join(", ")}`,
     );

@@ -72,7 +72,7 @@ Options; a command refuses those of other commands
   --check               for generate: write nothing, and fail if the --out file is out of date
   -I, --include DIR     folder in which to search for imported IDL files; may be repeated
   --int64 TYPE          for generate and import: bigint, number or string (default for generate: bigint)
-  --no-defaults         for generate: an absent Protobuf field stays absent, although it declares [default = …]
+  --no-defaults         for generate: an absent field stays absent, although the file declares a default
   --optional            for import: let senders omit fields, as in Protobuf
   --temporal            for import: a Timestamp is a Temporal.Instant, and a Duration is a Temporal.Duration
   --against REF         for check: also fail on changes since the git revision REF that break calls or may lose a value

@@ -1,5 +1,5 @@
 /**
- * Records which fields of a decoded message were absent, and got their default. The Protobuf encoders omit them again.
+ * Records which fields of a decoded message were absent, and got their default. The encoders of IDLs omit them again.
  * Tested in packages/cli/test/idl/generate-defaults.test.ts.
  */
 import { chargeMemory, objectWords } from "../bytes/decoded-size.ts";

@@ -1,5 +1,5 @@
 /**
- * Makes the decoders of a Protobuf `message` record the `[default = …]` values that they fill in, as Protobuf's do.
+ * Makes the decoders of a generated `message` record the defaults that they fill in, as those of Protobuf and Thrift do.
  * A gateway would otherwise pass an absent field on as set.
  * Tested in test/integration/forward/declared-defaults.test.ts.
  */

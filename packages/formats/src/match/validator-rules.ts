@@ -1,6 +1,6 @@
 /** The rules for a validator, whose messages are encoded with a schema that is inferred from the IDL file. */
 // Tested in test/integration/validation/idl-fields.test.ts.
-import type { MissingField, ValidatorInput } from "@pipit/codec/internal";
+import { isTemporal, type MissingField, type ValidatorInput } from "@pipit/codec/internal";
 import { findByName } from "./names.ts";
 import { isKind } from "./schemas.ts";
 
@@ -49,7 +49,8 @@ export function fallsBackTo(input: ValidatorInput | undefined, value: () => unkn
   }
 }
 
-function isSameValue(a: unknown, b: unknown): boolean {
+/** Whether two values of one field's type are equal at every level. */
+export function isSameValue(a: unknown, b: unknown): boolean {
   if (isNumeric(a) && isNumeric(b)) return String(a) === String(b);
   if (typeof a !== "object" || typeof b !== "object" || a === null || b === null) return a === b;
   const [left, right] = [partsOf(a), partsOf(b)];
@@ -60,9 +61,10 @@ function isNumeric(value: unknown): value is number | bigint {
   return typeof value === "number" || typeof value === "bigint";
 }
 
-/** The items of a collection, or the entries of an object in the order of their keys. */
+/** The items of a collection, the text of a date or time, or the entries of an object in the order of their keys. */
 function partsOf(value: object): readonly unknown[] {
   if (Symbol.iterator in value) return [...(value as Iterable<unknown>)];
+  if (value instanceof Date || isTemporal(value)) return [value.toJSON()];
   return Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1));
 }
 

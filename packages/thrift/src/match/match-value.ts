@@ -17,6 +17,7 @@ import type { ThriftField, ThriftMap, ThriftScalar, ThriftStruct, ThriftType } f
 import { defaultMaker } from "./default-maker.ts";
 import { inferredSchema } from "./inferred-schema.ts";
 import type { MemberPlan, ScalarType, StructPlan, ValuePlan } from "./plan.ts";
+import { unsetTester } from "./unset-field.ts";
 
 /** The result of {@link matchType}: the mapping of a contract type to a Thrift type, and any mismatches. */
 export type Match = MatchResult<ValuePlan>;
@@ -91,20 +92,30 @@ export class ThriftMatcher extends TypeMatcher<ThriftStruct, ValuePlan> {
   }
 
   /** Matches the fields of a contract's struct against the fields of a struct, or the arguments of a function. */
-  members(given: readonly FieldSchema[], name: string, fields: readonly ThriftField[], path: string): MemberPlan[] {
+  members(shape: Shape, name: string, fields: readonly ThriftField[], path: string): MemberPlan[] {
     const required = fields.filter(({ requiredness }) => requiredness === "required");
-    return this.pairFields(given, { name, fields, required }, path, (...pair) => this.field(...pair));
+    // A `message` and an inferred struct mirror the file. Other types say for themselves what an absent field means.
+    const mirrorsFile = shape.form === "object" && (shape.isStrict === true || this.isInferred);
+    return this.pairFields(shape.fields, { name, fields, required }, path, (...pair) =>
+      this.field(...pair, mirrorsFile),
+    );
   }
 
-  field(given: FieldSchema, field: Field, path: string): MemberPlan {
+  /** Matches one field. With `mirrorsFile`, an optional field that has decoded to its default is encoded as absent. */
+  field(given: FieldSchema, field: Field, path: string, mirrorsFile = false): MemberPlan {
     const { base, of } = this.unwrapField(given, path);
     const { absent } = base;
     const value = this.value(of, field.type, path);
-    const usesFileDefault = base.makeDefault === undefined && absent === "refused";
-    const makeDefault = usesFileDefault ? defaultMaker(field, value, this.isInferred) : base.makeDefault;
+    const makeFileDefault = defaultMaker(field, value, this.isInferred);
+    // Go omits an optional field that equals its default, so an inferred field is never absent if it has one.
+    const usesFileDefault = absent === "refused" || (mirrorsFile && this.isInferred);
+    const makeDefault = base.makeDefault ?? (usesFileDefault ? makeFileDefault : undefined);
     if (makeDefault !== undefined) this.checkAbsence(given, path, makeDefault, "remove the default from the .thrift");
     const isRequired = field.requiredness === "required";
-    return this.withNullRule(given, { ...base, id: field.id, value, isRequired, makeDefault });
+    const staysAbsent = mirrorsFile && absent === "undefined" && !isRequired;
+    const isUnset =
+      staysAbsent && makeDefault && makeFileDefault ? unsetTester(base.name, makeDefault, makeFileDefault) : undefined;
+    return this.withNullRule(given, { ...base, id: field.id, value, isRequired, makeDefault, isUnset });
   }
 
   #map(schema: Schema, type: ThriftMap, path: string): ValuePlan {
@@ -125,7 +136,7 @@ export class ThriftMatcher extends TypeMatcher<ThriftStruct, ValuePlan> {
     const strict = { ...unknownFieldsOf(shape), ...(typeName && { typeName }) };
     const plan: StructPlan = { kind: "struct", name: type.name, form: shape.form, members, ...strict };
     this.plansOf(schema).set(type, plan);
-    members.push(...this.members(shape.fields, type.name, type.fields, path));
+    members.push(...this.members(shape, type.name, type.fields, path));
     return plan;
   }
 }

@@ -2,7 +2,7 @@
  * A plan describes how the values of a contract map to Thrift structs. The matcher builds it, and the encoders and
  * decoders follow it without knowing schemas or `.thrift` files.
  *
- * Plans are plain data, except for the factories of default values. Recursive types form cycles.
+ * Plans are plain data, except for the functions that handle default values. Recursive types form cycles.
  */
 import type {
   EnumPlan,
@@ -80,4 +80,9 @@ export interface MemberPlan {
   readonly isRequired: boolean;
   /** Creates the default for an absent value, in both directions: the contract's, or else the `.thrift` file's. */
   readonly makeDefault?: (() => unknown) | undefined;
+  /**
+   * Whether `value`, this field of `struct`, stands for an absent field, and so is not encoded. If a member has this
+   * function, decoders record that they have filled in its default.
+   */
+  readonly isUnset?: ((struct: object, value: unknown) => boolean) | undefined;
 }

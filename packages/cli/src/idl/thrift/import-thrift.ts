@@ -135,10 +135,12 @@ function structOf(writer: Writer, fields: readonly ThriftField[], idlName?: stri
   const { options } = writer;
   const names = namerOf(options)(fields);
   const members = fields.map((field, i) => {
-    // Peers may omit any field that is not required. It then stays absent, and its default is only documented.
+    // Peers may omit any field that is not required. With `--no-defaults`, its default is only documented.
     const mayBeAbsent = options.lossless === true && field.requiredness !== "required";
-    const absent = mayBeAbsent ? undefined : (defaultOf(field, options) ?? zeroValueOf(field, options));
-    return writer.member(names[i] as string, commentOf(field, mayBeAbsent ? describeDefault(field, options) : ""), () =>
+    const staysAbsent = mayBeAbsent && options.defaults === false;
+    const declared = staysAbsent ? undefined : defaultOf(field, options);
+    const absent = declared ?? (mayBeAbsent ? undefined : zeroValueOf(field, options));
+    return writer.member(names[i] as string, commentOf(field, staysAbsent ? describeDefault(field, options) : ""), () =>
       writer.optional(codecOf(writer, field.type), mayBeAbsent || field.requiredness === "optional", absent),
     );
   });

@@ -1,6 +1,14 @@
 /** Generates the JavaScript source of a Thrift decoder. Its variables are listed at `DecoderSource` and `Dialect`. */
 import { DecoderSource, isOutside, mayBeLeftOut, withUnzigzag } from "@pipit/formats/internal";
-import { heavyWords, isTemporalType, maxDepth, objectWords, readTemporal, readUuid } from "@pipit/codec/internal";
+import {
+  heavyWords,
+  isTemporalType,
+  maxDepth,
+  objectWords,
+  readTemporal,
+  readUuid,
+  withFilledDefaults,
+} from "@pipit/codec/internal";
 import type { EnumPlan, ListPlan, MapPlan, ScalarPlan, StructPlan, ValuePlan } from "../../match/plan.ts";
 import { minBytes, WireType, wireTypeOf } from "../../protocol/wire-type.ts";
 import { fromHalves, isPlain } from "../values/integers.ts";
@@ -202,10 +210,17 @@ export class DecoderGenerator {
       source.line(source.chargeMemory(objectWords));
       return `u===undefined?${keepsUnknown ? `${source.external(unknownCase)}(x)` : "bad()"}:{type:u,value:f0}`;
     }
+    const filled = members.some(({ isUnset }) => isUnset) ? source.newName() : undefined;
+    if (filled !== undefined) source.line(`let ${filled};`);
     members.forEach((member, i) => {
+      if (member.isUnset) source.line(`if(f${i}===undefined)(${filled}??=[]).push(${source.external(member.name)});`);
       if (!mayBeLeftOut(member)) source.line(`if(f${i}===undefined)${source.setAbsent(member, `f${i}`)}`);
     });
-    const value = source.assemble(form, members);
+    let value = source.assemble(form, members);
+    if (filled !== undefined) {
+      value = source.bind(value);
+      source.line(`if(${filled})${source.external(withFilledDefaults)}(${value},${filled});`);
+    }
     return keepsUnknown ? `x===undefined?${value}:x.addTo(${value})` : value;
   }
 }

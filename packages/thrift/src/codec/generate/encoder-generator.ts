@@ -51,10 +51,11 @@ export class EncoderGenerator {
     const isAlwaysPresent = plan.members.every((member) => !isAbsent(member, undefined) && !isAbsent(member, null));
     if (!isAlwaysPresent) source.line("let l=0;");
     for (const { member, index } of inOrder(plan)) {
-      const { id, absent, makeDefault, isRequired } = member;
+      const { id, absent, makeDefault, isRequired, isUnset } = member;
       let v = values[index] as string;
-      const conditions: string[] = [];
-      if (makeDefault !== undefined) v = source.bind(`${v}===undefined?${source.external(makeDefault)}():${v}`);
+      const conditions = isUnset === undefined ? [] : [source.bind(`!${source.external(isUnset)}(v,${v})`)];
+      if (makeDefault !== undefined)
+        v = source.bind(`${[`${v}===undefined`, ...conditions].join("&&")}?${source.external(makeDefault)}():${v}`);
       else if (absent === "undefined") conditions.push(`${v}!==undefined`);
       if (absent === "null") conditions.push(`${v}!==null`);
       source.line(conditions.length > 0 ? `if(${conditions.join("&&")}){` : "{");
