@@ -74,7 +74,7 @@ for (const [name, clientOf] of Object.entries(clients)) {
     await assert.rejects(clientOf(t, await responding(t, 200, "json; charset=GBK", inGbk)).add(user), error);
     const stream = Buffer.concat([enveloped(0, inGbk), enveloped(2, Buffer.from("{}"))]);
     const { list } = clientOf(t, await responding(t, 200, "connect+json; charset=GBK", stream));
-    await assert.rejects(Array.fromAsync(list(user)), error);
+    await assert.rejects(list(user)[Symbol.asyncIterator]().next(), error);
     assert.deepEqual(await clientOf(t, await responding(t, 200, "json;charset=UTF-8", inUtf8)).add(user), user);
   });
 

@@ -60,10 +60,10 @@ const load = async (name: string) => (await importModule(at(name))) as { Order: 
 
 async function assertLikePython(name: string): Promise<void> {
   const { Order } = await load(name);
-  const order = protobuf(Order).decode(Uint8Array.fromHex(hex));
+  const order = protobuf(Order).decode(Buffer.from(hex, "hex"));
   assert.match(json, /"status": "settled"/);
   assert.deepEqual(JSON.parse(protoJson(Order).encode(order)), JSON.parse(json));
-  assert.equal(protobuf(Order).encode(protoJson(Order).decode(json)).toHex(), hex);
+  assert.equal(Buffer.from(protobuf(Order).encode(protoJson(Order).decode(json))).toString("hex"), hex);
 }
 
 async function assertGeneratesLikePython(input: string, out: string): Promise<void> {

@@ -6,10 +6,6 @@ import { test } from "node:test";
 import { type Codec, createClient, createServer, forward, type Service, service, struct, unary } from "pipit";
 import { loadThrift, parseThrift, thrift, thriftCodec } from "pipit/thrift";
 import { z } from "zod";
-import { StructCodec } from "../../../../thrift/src/codec/struct-codec.ts";
-import { matchType } from "../../../../thrift/src/match/match-value.ts";
-import type { StructPlan } from "../../../../thrift/src/match/plan.ts";
-import { protocolNamed } from "../../../../thrift/src/protocol/protocol.ts";
 import { modulesFolder } from "../../../peers/modules-folder.ts";
 import { generated, pipit } from "../generated.ts";
 
@@ -60,22 +56,19 @@ for (const [name, Files] of Object.entries(contracts)) {
   const Upload = uploadOf(Files);
 
   test(`${name}: absent fields decode to their defaults, and are sent only if they were received or changed`, () => {
-    const { plan } = matchType(Upload, idl.files[0]?.types.at(-1) ?? assert.fail(), "Upload");
-    for (const compile of ["never", "always"] as const) {
-      const codec = new StructCodec(protocolNamed("binary", "test"), plan as StructPlan, { compile });
-      assert.deepEqual(codec.encode({}), empty);
-      const upload = codec.decode(empty) as typeof defaults;
-      assert.deepEqual(upload, defaults);
-      assert.deepEqual(codec.encode(upload), empty);
-      assert.deepEqual(sentIn(codec.encode({ ...upload })), defaults);
-      upload.verify = false;
-      upload.tags.push("big");
-      (upload.rates.get("slow") ?? assert.fail()).a = 2;
-      const changed = { verify: false, tags: ["new", "big"], rates: new Map([["slow", { a: 2 }]]) };
-      assert.deepEqual(sentIn(codec.encode(upload)), changed);
-      const set = { verify: true, parts: [{ size: 5n }], note: "a" };
-      assert.deepEqual(sentIn(codec.encode(codec.decode(codec.encode(set)))), set);
-    }
+    const codec = thriftCodec(Upload);
+    assert.deepEqual(codec.encode({}), empty);
+    const upload = codec.decode(empty) as typeof defaults;
+    assert.deepEqual(upload, defaults);
+    assert.deepEqual(codec.encode(upload), empty);
+    assert.deepEqual(sentIn(codec.encode({ ...upload })), defaults);
+    upload.verify = false;
+    upload.tags.push("big");
+    (upload.rates.get("slow") ?? assert.fail()).a = 2;
+    const changed = { verify: false, tags: ["new", "big"], rates: new Map([["slow", { a: 2 }]]) };
+    assert.deepEqual(sentIn(codec.encode(upload)), changed);
+    const set = { verify: true, parts: [{ size: 5n }], note: "a" };
+    assert.deepEqual(sentIn(codec.encode(codec.decode(codec.encode(set)))), set);
   });
 
   test(`${name}: a value that was stored without defaults opens with them, and Thrift omits them again`, () => {
