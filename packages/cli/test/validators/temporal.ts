@@ -14,7 +14,7 @@ import { git, writeIn } from "../project.ts";
 import { outputOf, requestSchemaIn, serveEcho } from "./echo.ts";
 
 /** A text of each class, by its name. */
-export const texts = {
+const texts = {
   Instant: "1969-12-31T23:59:58.123456789Z",
   ZonedDateTime: "2030-01-31T12:00:00+01:00[Europe/Berlin]",
   PlainDateTime: "2030-01-31T12:00:00",

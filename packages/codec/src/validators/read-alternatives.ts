@@ -92,7 +92,10 @@ function survey(validator: StandardSchemaV1): Survey {
   try {
     const { vendor, jsonSchema } = validator["~standard"] as { vendor: string; jsonSchema?: { input: Convert } };
     if (vendor !== "zod" && !("~run" in validator))
-      rootSchema = jsonSchema?.input({ target: "draft-2020-12", libraryOptions: { fallback, errorMode: "ignore" } });
+      rootSchema = jsonSchema?.input({
+        target: "draft-2020-12",
+        libraryOptions: { fallback, overrideSchema, errorMode: "ignore" },
+      });
     const root = read(rootSchema ?? {});
     const all = new Set(root);
     for (const { temporal, fields = {}, rest } of all) {
@@ -110,6 +113,11 @@ type Convert = (options: object) => unknown;
 /** Describes a type that JSON lacks, for which ArkType would otherwise throw. */
 function fallback({ code, base, proto }: Members): Members {
   return { type: code, class: proto, ...(base as Members) };
+}
+
+/** Keeps the class of an `instance` in a Valibot schema that `toStandardJsonSchema` has wrapped. */
+function overrideSchema({ valibotSchema }: { readonly valibotSchema: Members }): unknown {
+  return valibotSchema["class"] && { class: valibotSchema["class"] };
 }
 
 /** The class of a schema from `z.instanceof`. A copy of that schema, as `refine` makes, only refers to its original. */
