@@ -38,7 +38,7 @@ export const fields = [entry.implicit(s), entry.optional(s)] as const;
 export const contract = entry.service("Users", { add: entry.unary(validated[0], s) });
 export const untyped = entry.withAccess(entry.service("Notes", { read: entry.unary<string, string>() }), ["admin"]);
 export const method = entry.unary<string, string>();
-export const handlers = { add: (user, { tag }) => tag ?? user.s } satisfies entry.Implementation<typeof contract>;
+export const handlers = { add: (_, { tag }) => tag ?? "" } satisfies entry.Implementation<typeof contract>;
 export const stored = entry.versioned(entry.struct({ s, list: entry.array(entry.struct({ s: entry.optional(s) })) }));
 `,
   "pipit/client/query": `
