@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { createHash, randomUUID } from "node:crypto";
 import { type TestContext, test } from "node:test";
+import { setImmediate } from "node:timers/promises";
 import {
   type Context,
   createClient,
@@ -70,7 +71,8 @@ function buy(client: Client, order: z.input<typeof Order>, metadata: Record<stri
     .catch(({ code }: RpcError) => code);
 }
 
-const pass: Interceptor = (request, next) => next({ ...request });
+/** Reads the current call, as a logger does. */
+const pass: Interceptor = (request, next) => (assert.ok(currentContext()), next({ ...request }));
 
 for (const [name, start] of Object.entries<(t: TestContext) => Promise<Served>>({
   "a gateway": async (t) => gateway(await connect(t, backend())),
@@ -119,6 +121,23 @@ for (const [name, start] of Object.entries<(toBackend: Client, t: TestContext) =
 })) {
   test(`a second tenant does not get the first one's reply, if the tenant is set by ${name}`, async (t) => {
     const client = await connect(t, await start(await connect(t, backend()), t));
+    const order = { id: randomUUID(), item: "tea" };
+    assert.equal(await buy(client, order, { "x-tenant": "acme" }), `acme ${order.id}`);
+    assert.equal(await buy(client, order, { "x-tenant": "globex" }), "invalid_argument");
+    assert.equal(await buy(client, order, { "x-tenant": "acme" }), `acme ${order.id}`);
+  });
+}
+
+const Account = z.object({ tenant: z.string().default("none") }).prefault({});
+for (const [name, account] of Object.entries({
+  "a default": z.object({ tenant: z.string().default(tenantOfCall) }).prefault({}),
+  "a transform": Account.transform(() => ({ tenant: tenantOfCall() })),
+  "an async transform": Account.transform(async () => (await setImmediate(), { tenant: tenantOfCall() })),
+})) {
+  test(`a second tenant does not get the first one's reply, if the tenant is set by ${name} of the schema`, async (t) => {
+    const Exposed = service(Shop.name, { buy: unary(Order.extend({ account }), z.string(), { idempotency: "once" }) });
+    const forwarders = forward(await connect(t, backend()), Exposed);
+    const client = await connect(t, createServer({ identify: () => "ada" }).handle(Exposed, forwarders));
     const order = { id: randomUUID(), item: "tea" };
     assert.equal(await buy(client, order, { "x-tenant": "acme" }), `acme ${order.id}`);
     assert.equal(await buy(client, order, { "x-tenant": "globex" }), "invalid_argument");
