@@ -9,6 +9,7 @@ import { run } from "../../tooling/run.ts";
 import { shopExample } from "../../tooling/shop-pages.ts";
 
 const start = `import { createServer, type Implementation, service, unary, withAccess } from "pipit";
+  import { testClient } from "pipit/testing";
   import * as z from "zod";
   import { Shop } from "./contract.ts";
   type Needs = { user: { id: string; tenant: string }; db: Map<string, string> };
@@ -22,7 +23,12 @@ const start = `import { createServer, type Implementation, service, unary, withA
 const noDb = /Property 'db' is missing/;
 const misspelled = /'"amdin"' is not assignable/;
 const correct = `createServer({ identify, context, reflectionAccess: ["admin"] }).handle(Shop, handlers);
-  withAccess(Lots, { get: ["admin", "customer"] });`;
+  withAccess(Lots, { get: ["admin", "customer"] });
+  testClient(Shop, handlers, { identify, context });
+  testClient(Shop, handlers, {
+    identify: ({ metadata }) => ({ id: metadata.text("id") ?? "", tenant: "acme" }),
+    context: ({ method }) => ({ db: new Map([["method", method.name]]) }),
+  });`;
 const mistakes: Record<string, readonly [code: string, cause: RegExp]> = {
   "no-db": ["createServer({ identify }).handle(Shop, handlers);", noDb],
   "no-db-aliased": ["createServer({ identify }).handle(Shop, aliased);", noDb],
@@ -32,6 +38,9 @@ const mistakes: Record<string, readonly [code: string, cause: RegExp]> = {
     'createServer({ identify: () => ({ id: "" }), context }).handle(Shop, handlers);',
     /'tenant' is missing/,
   ],
+  "test-no-db": ["testClient(Shop, handlers, { identify });", /'context' is missing/],
+  "test-no-options": ["testClient(Shop, handlers);", /readonly identify/],
+  "test-no-tenant": ['testClient(Shop, handlers, { identify: () => ({ id: "" }), context });', /'tenant' is missing/],
   role: ['unary(z.string(), z.string(), { access: ["amdin"] });', misspelled],
   "role-of-generated": ['withAccess(Lots, { get: ["amdin"] });', misspelled],
   "role-of-reflection": ['createServer({ identify, reflectionAccess: ["amdin"] });', misspelled],

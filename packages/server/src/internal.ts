@@ -7,3 +7,4 @@ export { isSameRequest, unavailable } from "./once/reply-store.ts";
 export { calledMethod, type ConvertibleReply, type MethodClaimRequest } from "./once/store-extensions.ts";
 export { attempt } from "./validation/members.ts";
 export { unregistered } from "./registration.ts";
+export type { InferNeeds } from "./create-server.ts";
