@@ -5,7 +5,7 @@ const packagesFolder = new URL("../../../", import.meta.url);
 const packages = readdirSync(packagesFolder).filter((name) => !["conformance", "simulation"].includes(name));
 
 /** TypeScript's own words and types of data. */
-const language = `string number bigint boolean undefined null unknown object true false readonly in extends typeof as const
+const language = `string number bigint boolean undefined null never unknown object true false readonly in extends typeof as const
   Readonly Record Partial Pick Omit ReadonlyMap ReadonlySet Uint8Array Date RegExp URL`;
 /** Their functions have nothing to do with who runs them. */
 const tools = "AbortSignal AnyCodec BalancerRandom CallContext Clock Compression GossipRandom HasDef Pool Random";
