@@ -59,7 +59,7 @@ for (const place of ["shared port", "mounted"]) {
         assert.match((await failure(lab.echo({ text: "a" }))).message, /HTTP\/1.1 403 /);
       });
       assert.equal(warnings.length, 1);
-      assert.match(warnings.join(), /option identify, or httpHandler the option locals/);
+      assert.match(warnings.join(), /option identify, or httpHandler the option locals.*createLocals\(\(\) => true\)/);
     });
 
     test("identify alone admits a handshake", async (t) => {
