@@ -1,5 +1,7 @@
 // What must hold in Nuxt, beyond the suite of every host.
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { type IncomingMessage, request } from "node:http";
 import type { TestContext } from "node:test";
 
 /** The files that {@link checkNuxt} needs in the project, by path. */
@@ -32,6 +34,16 @@ export async function checkNuxt(t: TestContext, origin: string): Promise<void> {
 
   await t.test("the route answers the server's own $fetch, which has no socket", async () => {
     assert.equal(await (await fetch(`${origin}/internal`)).text(), "Hello, Eve!");
+  });
+
+  await t.test("a path that middleware would not recognize reaches no method", async () => {
+    for (const prefix of ["/rpc/x/..", "/rpc/..", "/rpc/%2e"]) {
+      // fetch would resolve these paths before it sends them.
+      const [path, headers] = [`${prefix}/example.Greeter/greet`, { "content-type": "application/json" }];
+      const sent = request(origin, { method: "POST", path, headers, agent: false }).end('{"name":"Eve"}');
+      const [response] = (await once(sent, "response")) as [IncomingMessage];
+      assert.equal(response.resume().statusCode, 404, prefix);
+    }
   });
 
   await t.test("concurrent pages are rendered by the route's server, each with its user's cookie", async () => {

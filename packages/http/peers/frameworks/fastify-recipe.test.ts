@@ -1,6 +1,7 @@
 // The Fastify recipe of docs/frameworks.md, as printed, in an application with the compression, CORS and cookie plugins.
 import assert from "node:assert/strict";
 import { once } from "node:events";
+import { type IncomingMessage, request as httpRequest } from "node:http";
 import { test, type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { gzipSync } from "node:zlib";
@@ -25,6 +26,10 @@ async function addPlugins(app: Untyped): Promise<void> {
   });
   // As a session lookup would, this gives a plugin time to read the body first.
   app.addHook("preHandler", () => sleep(10));
+  app.addHook("onRequest", async (request: Untyped, reply: Untyped) => {
+    if (request.headers.cookie === "user=guest" && request.url.startsWith("/rpc/shop.Shop/"))
+      await reply.code(403).send();
+  });
   app.get("/own", () => long);
 }
 
@@ -106,6 +111,21 @@ test("a reply has the cookies of the plugin and of the handler, and one allowed 
 test("an origin that only the CORS plugin allows is refused", async (t) => {
   const { post } = await start(t, { http: { origins: [] } });
   assert.equal((await post("echo", json("a"), { origin })).status, 403);
+});
+
+test("no other spelling of a path passes a hook that guards a service", async (t) => {
+  const { url } = await start(t);
+  // fetch would resolve these paths before it sends them.
+  async function statusOf(path: string, cookie: string): Promise<number | undefined> {
+    const headers = { "content-type": "application/json", cookie };
+    const sent = httpRequest(url, { method: "POST", path, headers, agent: false }).end(json("a"));
+    const [response] = (await once(sent, "response")) as [IncomingMessage];
+    return response.resume().statusCode;
+  }
+  assert.equal(await statusOf("/rpc/shop.Shop/echo?a=/../b", "user=ada"), 200);
+  assert.equal(await statusOf("/rpc/shop.Shop/echo", "user=guest"), 403);
+  for (const service of ["x/../shop.Shop/", "../shop.Shop/", "%2e/shop.Shop/", "shop.Shop\\", "x/shop.Shop/"])
+    assert.equal(await statusOf(`/rpc/${service}echo`, "user=guest"), 404, service);
 });
 
 test("a client gets replies and declared errors again after a restart", async (t) => {
