@@ -79,6 +79,18 @@ export const messageSize: Guarantee = (it) => {
     });
   }
 
+  it("a busy server's refusal goes to the next server, whatever its message says", {}, async (world) => {
+    const addresses: string[] = [];
+    const busy = new RpcError("resource_exhausted", "No buffer of maxMessageBytes is free", { handled: "no" });
+    while (addresses.length < 2) {
+      const server = world.server().use(() => Promise.reject(busy));
+      addresses.push(await world.listen(server.handle(Imports, { load: (request) => request })));
+    }
+    const { load } = world.client(addresses).service(Imports);
+    const { code, attempt } = await world.run(failure(load({ text: "" })));
+    assert.deepEqual([code, attempt], ["resource_exhausted", 2]);
+  });
+
   it("the limits of one direction may be higher than maxMessageBytes", {
     needs: ["large messages", "size limits"],
   }, async (world) => {

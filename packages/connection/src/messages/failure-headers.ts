@@ -13,7 +13,7 @@ export interface FailureHeaders {
   readonly isRefused: boolean;
   readonly isProxyRetry?: boolean | undefined;
   readonly retryAfterMs: number | undefined;
-  readonly raisedBy?: "nested call" | undefined;
+  readonly raisedBy?: "nested call" | "size limit" | undefined;
 }
 
 /** The first value of the field `name` among alternating names and values; undefined if there is none. */
@@ -30,10 +30,15 @@ export function parseFailureHeaders(fields: readonly string[]): FailureHeaders {
     handled: parseHandled(handled),
     isRefused: handled === "refused",
     isProxyRetry: fieldOf(fields, PipitHeader.proxyRetried) !== undefined,
-    raisedBy: fieldOf(fields, PipitHeader.nestedFailure) === "1" ? "nested call" : undefined,
+    raisedBy: parseRaisedBy(fields),
     // A negative or malformed pushback forbids retries (gRFC A6), so it becomes longer than any call.
     retryAfterMs: pushback === undefined ? undefined : parseCount(pushback, neverRetryMs),
   };
+}
+
+function parseRaisedBy(fields: readonly string[]): FailureHeaders["raisedBy"] {
+  if (fieldOf(fields, PipitHeader.sizeLimit) === "1") return "size limit";
+  return fieldOf(fields, PipitHeader.nestedFailure) === "1" ? "nested call" : undefined;
 }
 
 /**

@@ -6,7 +6,7 @@ import { toRpcError } from "../calls/exceptions.ts";
 import type { MethodTypes } from "../calls/method-types.ts";
 import { HessianReader } from "../hessian/hessian-reader.ts";
 import { type Frame, Status } from "./frames.ts";
-import { readText, unsupportedSerialization } from "./read-text.ts";
+import { hasSizeLimitMark, readText, unsupportedSerialization } from "./read-text.ts";
 
 /** The first value of a Dubbo response body, which says what kind of result follows. Add 3 if it has attachments. */
 export const Result = { exception: 0, value: 1, null: 2 } as const;
@@ -26,6 +26,7 @@ export function readReply(frame: Frame, types: MethodTypes, maxMetadataBytes?: n
     return failure(
       status,
       readText(frame) || `Dubbo status ${status}. ${unsupported ?? "The provider sent no message"}`,
+      status === Status.poolExhausted && hasSizeLimitMark(frame) ? "size limit" : undefined,
     );
   }
   if (unsupported !== undefined)
@@ -84,7 +85,7 @@ const codes: Readonly<Record<number, readonly [code: Code, handled: Handled]>> =
  */
 const noService = /^(?:org\.apache|com\.alibaba)\.dubbo\.remoting\.RemotingException: Not found exported service: /;
 
-function failure(status: number, text: string): ReadReply {
+function failure(status: number, text: string, raisedBy: "size limit" | undefined): ReadReply {
   const isMissing = status === Status.serviceError && noService.test(text);
   const [code, handled] = codes[isMissing ? Status.serviceNotFound : status] ?? ["unknown", "maybe"];
   // Java sends the whole stack trace.
@@ -92,6 +93,6 @@ function failure(status: number, text: string): ReadReply {
   // For each of these causes, Java reports only that it cannot decode the request.
   const advice = "; check that the provider has this interface and version, and a method with these parameters";
   const message = status === Status.badRequest ? first + advice : first;
-  const error = new RpcError(code, message, { handled, serverMessage: text });
+  const error = new RpcError(code, message, { handled, serverMessage: text, raisedBy });
   return { ...noFacts, error, isRefused: handled === "no" };
 }

@@ -24,6 +24,18 @@ export function readText({ flags, bytes, start, end }: Frame): string | undefine
   }
 }
 
+/** Whether the text of an error response is followed by `true`, with which Pipit marks a request that is too large. */
+export function hasSizeLimitMark({ flags, bytes, start, end }: Frame): boolean {
+  if ((flags & serializationMask) !== hessian2) return false;
+  const body = new HessianReader(bytes, start, end);
+  try {
+    body.readText();
+    return !body.isAtEnd && body.read() === true;
+  } catch {
+    return false;
+  }
+}
+
 /** Explains that a frame is not in Hessian2. Undefined if it is. */
 export function unsupportedSerialization({ flags }: Frame): string | undefined {
   const id = flags & serializationMask;

@@ -120,8 +120,13 @@ export class ClassicServerConnection
   }
 
   /** Responds with an error status instead of a result. */
-  refuse(id: bigint, { code, message }: RpcError): void {
-    this.respond(id, statuses[code] ?? Status.serviceError, true, (out) => new HessianWriter(out).text(message));
+  refuse(id: bigint, { code, message, raisedBy }: RpcError): void {
+    this.respond(id, statuses[code] ?? Status.serviceError, true, (out) => {
+      const body = new HessianWriter(out);
+      body.text(message);
+      // An error status has no attachments. Third-party clients read only the text.
+      if (raisedBy === "size limit") body.bool(true);
+    });
   }
 
   override onCallEnd(call: ClassicServerCall): void {

@@ -29,6 +29,8 @@ interface ApplicationError {
   readonly details?: Uint8Array | undefined;
   /** 1 if the handler failed because one of its nested calls did. */
   readonly nestedFailure?: number | undefined;
+  /** 1 if a message exceeded a size limit. */
+  readonly sizeLimit?: number | undefined;
 }
 
 const field = (id: number, name: keyof ApplicationError, value: ScalarPlan): MemberPlan => {
@@ -50,6 +52,7 @@ const plan: StructPlan = {
     field(1004, "draining", number),
     field(1005, "details", { kind: "scalar", wire: "binary", type: "bytes" }),
     field(1006, "nestedFailure", number),
+    field(1007, "sizeLimit", number),
   ],
 };
 
@@ -106,6 +109,7 @@ export function toApplicationError(error: RpcError, isRefused: boolean): object 
     code,
     handled,
     nestedFailure,
+    sizeLimit: error.raisedBy === "size limit" ? 1 : undefined,
     details: encodeDetails(detailsOf(error)),
   };
   return retryAfterMs === undefined
@@ -164,11 +168,12 @@ function toFailure(fields: ApplicationError): ServerFailure {
   const code = isCode(fields.code) ? fields.code : (codes[type] ?? "unknown");
   // Other servers omit the message for an unknown method, or for an exception without text.
   const message = fields.message || `The server threw a TApplicationException of type ${type}`;
+  const nested = fields.nestedFailure === 1 ? "nested call" : undefined;
   const error = new RpcError(code, message, {
     details: decodeDetails(fields.details),
     serverMessage: fields.message ?? "",
     retryAfterMs,
-    raisedBy: fields.nestedFailure === 1 ? "nested call" : undefined,
+    raisedBy: fields.sizeLimit === 1 ? "size limit" : nested,
   });
   const { handled } = fields;
   if (handled === "refused") return { error, handled: "no", isRefused: true, isDraining: fields.draining === 1 };

@@ -153,7 +153,10 @@ export function idOf(bytes: Uint8Array): bigint {
 export function assertFits(what: string, size: number, maxBytes: number): void {
   if (size <= maxBytes) return;
   const text = `${what} needs a datagram of ${size} bytes, and the limit is ${maxBytes} (maxDatagramBytes)`;
-  throw new RpcError("resource_exhausted", `${text}; use TCP for larger messages`, { handled: "no" });
+  throw new RpcError("resource_exhausted", `${text}; use TCP for larger messages`, {
+    handled: "no",
+    raisedBy: "size limit",
+  });
 }
 
 /** @throws RpcError `resource_exhausted` if a received request or reply exceeds the limit */
@@ -161,5 +164,5 @@ export function assertReceivable(what: string, size: number, limits: SessionLimi
   const maxBytes = receiveLimitOf(limits);
   if (size <= maxBytes) return;
   const text = `${what} of ${size} bytes exceeds the limit of ${maxBytes} (${receiveLimitName})`;
-  throw new RpcError("resource_exhausted", text);
+  throw new RpcError("resource_exhausted", text, { raisedBy: "size limit" });
 }

@@ -12,7 +12,8 @@ export function errorOfFailedBody(cause: unknown): RpcError | undefined {
   const { code, name, status, statusCode } = Object(cause) as Record<string, unknown>;
   if (disconnects.has(code) || disconnects.has(name)) return undefined;
   if (status === 413 || statusCode === 413) {
-    return new RpcError("resource_exhausted", `The request exceeds the host's body size limit: ${messageOf(cause)}`);
+    const text = `The request exceeds the host's body size limit: ${messageOf(cause)}`;
+    return new RpcError("resource_exhausted", text, { raisedBy: "size limit" });
   }
   // Unlike the message of a 413, this one was not written for clients.
   warn(new Error(`The host failed to deliver a request body: ${messageOf(cause)}`, { cause }));

@@ -81,5 +81,5 @@ export class WholeBody {
 /** The error for a request body above the receive limit. */
 export function tooLong(size: number | string, maxBytes: number, limitName: string): RpcError {
   const text = `Request of ${size} bytes: at most ${maxBytes} are accepted (${limitName})`;
-  return new RpcError("resource_exhausted", text);
+  return new RpcError("resource_exhausted", text, { raisedBy: "size limit" });
 }
