@@ -112,7 +112,7 @@ export const messageSize: Guarantee = (it) => {
     assert.throws(() => error.data, /The data of the error "rejected" was not sent: it exceeds/);
     // Code that only copies or logs the error does not read its data.
     for (const copy of [error, RpcError.with(error, "Copy", {}), RpcError.forward(error)])
-      assert.match(inspect(copy) + JSON.stringify(copy), /rejected/);
+      assert.match(inspect(copy) + JSON.stringify(copy, Object.getOwnPropertyNames(copy)), /rejected/);
   });
 
   it("the limits apply to each message of a stream", { needs: ["streams", "size limits"] }, async (world) => {

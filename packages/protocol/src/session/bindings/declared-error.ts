@@ -10,13 +10,14 @@ import { maxErrorDataBytes, type ReadFailure } from "../frames/failure-frame.ts"
  */
 
 /**
- * The encoded data of a declared error; undefined if the method does not declare it, or if they are too long.
+ * The encoded data of a declared error; undefined if the method does not declare it, if they are too long, or if they
+ * were lost on their way to this gateway.
  *
  * @throws RpcError `internal` if the data cannot be encoded
  */
 export function encodeErrorData(error: RpcError, types: MethodTypes): Uint8Array | undefined {
   const type = error.error === undefined ? undefined : types.errors.get(error.error);
-  if (type === undefined) return undefined;
+  if (type === undefined || error.dataLoss !== undefined) return undefined;
   const writer = new Writer(256);
   try {
     type.codec.encodeTo(writer, error.data);
@@ -40,7 +41,7 @@ export function errorOf(
   if (decoder === undefined || type === undefined) return untraced(() => new RpcError(code, message, options));
   const named = { ...options, error: errorName };
   if (errorData === undefined) {
-    const dataLoss = `was not sent: it exceeds ${maxErrorDataBytes} bytes, or the server's contract lacks this error`;
+    const dataLoss = `was not sent: it exceeds ${maxErrorDataBytes} bytes, or a server's contract differs`;
     return new RpcError(code, message, { ...named, dataLoss });
   }
   try {
