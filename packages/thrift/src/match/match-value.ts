@@ -107,8 +107,9 @@ export class ThriftMatcher extends TypeMatcher<ThriftStruct, ValuePlan> {
     const { absent } = base;
     const value = this.value(of, field.type, path);
     const makeFileDefault = defaultMaker(field, value, this.isInferred);
-    // Go omits an optional field that equals its default, so an inferred field is never absent if it has one.
-    const usesFileDefault = absent === "refused" || (mirrorsFile && this.isInferred);
+    // Go omits an optional field that equals its default, so an inferred field gets that default, unless its validator
+    // declares it optional.
+    const usesFileDefault = absent === "refused" || (mirrorsFile && this.isInferred && !this.keepsAbsent(given));
     const makeDefault = base.makeDefault ?? (usesFileDefault ? makeFileDefault : undefined);
     if (makeDefault !== undefined) this.checkAbsence(given, path, makeDefault, "remove the default from the .thrift");
     const isRequired = field.requiredness === "required";

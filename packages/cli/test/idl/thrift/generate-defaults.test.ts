@@ -129,13 +129,31 @@ test("a validator gets the default, and an omitted field is still sent as absent
   assert.deepEqual(sentIn(thriftCodec(Upload.partial(), idl, "Upload").encode({})), { mode: "fast" });
 });
 
-test("a server does not start if its validator gives an absent field another meaning than the file", async () => {
+test("a validator's optional field stays absent, as in proto2, so a partial update sees what was sent", async () => {
+  for (const [verify, expected] of [
+    [z.boolean().optional(), {}],
+    [z.boolean().nullish(), {}],
+    [z.boolean().nullable().default(null), { verify: null }],
+    [z.boolean().optional().transform(String), { verify: "undefined" }],
+  ] as const) {
+    const Patch = z.object({ verify });
+    assert.deepEqual(thriftCodec(Patch, idl, "Upload").decode(empty), expected);
+    const seen: unknown[] = [];
+    const Files = service("Files", { put: unary(Patch, struct({})) });
+    await using server = createServer().handle(Files, { put: (patch) => (seen.push(patch), {}) });
+    const { port } = await server.listen({ host: "127.0.0.1", transport: thrift({ idl }) });
+    await using client = createClient({ target: `127.0.0.1:${port}`, transport: thrift() });
+    await client.service(Absent)["put"]?.({});
+    assert.deepEqual(seen, [expected]);
+  }
+});
+
+test("a server does not start if its validator has another default than the file", async () => {
   const listen = async (verify: z.ZodType): Promise<void> => {
     const Files = service("Files", { put: unary(z.object({ verify }), struct({})) });
     await using server = createServer().handle(Files, { put: () => ({}) });
     await server.listen({ host: "127.0.0.1", transport: thrift({ idl }) });
   };
-  for (const verify of [z.boolean().optional(), z.boolean().default(false)])
-    await assert.rejects(listen(verify), /verify: the field is optional, but arrives as true if a caller omits it/);
+  await assert.rejects(listen(z.boolean().default(false)), /verify: .* arrives as true if a caller omits it/);
   for (const verify of [z.boolean(), z.boolean().default(true)]) await listen(verify);
 });
