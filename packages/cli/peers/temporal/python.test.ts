@@ -45,10 +45,10 @@ const Lease = struct({ at: temporal(Temporal.Instant), ttl: temporal(Temporal.Du
 const contractOf = (type: typeof Lease) => service("Leases", { count: unary(type, Nanos), create: unary(Nanos, type) });
 type Leases = ReturnType<typeof contractOf>;
 
-/** Writes the module that a command prints, and returns its contract. */
-async function written(name: string, command: string, ...options: readonly string[]): Promise<Leases> {
+/** Writes the module that `pipit generate` prints, and returns its contract. */
+async function written(name: string, ...options: readonly string[]): Promise<Leases> {
   const path = join(folder, `${name}.ts`);
-  writeFileSync(path, (await pipit([command, proto, ...options])).out);
+  writeFileSync(path, (await pipit(["generate", proto, ...options])).out);
   return ((await importModule(path)) as { Leases: Leases }).Leases;
 }
 
@@ -56,8 +56,7 @@ const ZodLease = z.object({ at: z.instanceof(Temporal.Instant), ttl: z.instanceo
 const contracts = {
   "temporal()": contractOf(Lease),
   Zod: contractOf(ZodLease as never),
-  "pipit generate": await written("generated", "generate"),
-  "pipit import": await written("imported", "import", "--temporal"),
+  "pipit generate": await written("generated"),
 };
 
 for (const [name, contract] of Object.entries(contracts)) {
@@ -84,8 +83,8 @@ for (const [name, contract] of Object.entries(contracts)) {
 }
 
 test("callers and handlers pass Temporal values to the written modules without a cast", async () => {
-  await written("strings", "generate", "--int64=string");
-  for (const name of ["generated", "strings", "imported"]) {
+  await written("strings", "--int64=string");
+  for (const name of ["generated", "strings"]) {
     const source = `/// <reference lib="esnext.temporal" />
       import { createClient, createServer } from "pipit";
       import { Leases } from "./${name}.ts";

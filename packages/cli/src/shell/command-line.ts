@@ -74,7 +74,6 @@ Options; a command refuses those of other commands
   --int64 TYPE          for generate and import: bigint, number or string (default for generate: bigint)
   --no-defaults         for generate: an absent field stays absent, although the file declares a default
   --optional            for import: let senders omit fields, as in Protobuf
-  --temporal            for import: a Timestamp is a Temporal.Instant, and a Duration is a Temporal.Duration
   --against REF         for check: also fail on changes since the git revision REF that break calls or may lose a value
   --accept NAME         for export: accept a change that fails the check; may be repeated. NAME is a method
                         (SERVICE/NAME) of a snapshot, or a name that the failed check prints
@@ -125,7 +124,6 @@ const optionTypes = {
   "api-server": text,
   "service-label": text,
   optional: flag,
-  temporal: flag,
   against: text,
   strict: flag,
   accept: { ...text, multiple: true },
@@ -159,7 +157,7 @@ const optionsOfCommands: Readonly<Record<Exclude<Command["type"], "help" | "vers
   members: connectionOptions,
   instances: connectionOptions,
   generate: [...connectionOptions, "out", "check", "int64", "no-defaults"],
-  import: [...connectionOptions, "int64", "optional", "temporal"],
+  import: [...connectionOptions, "int64", "optional"],
   export: ["include", "accept", "service-prefix"],
   check: ["include", "against", "strict"],
 };
@@ -187,8 +185,6 @@ export interface CommandOptions extends RegistryOptions {
   readonly tls: TlsFiles | undefined;
   /** The `--optional` flag: `pipit import` generates contracts in which senders may omit zero-valued fields. */
   readonly optional: boolean;
-  /** The `--temporal` flag: `pipit import` writes Temporal classes for a `Timestamp` and a `Duration`. */
-  readonly temporal: boolean;
   /** The git revision against which `check` looks for breaking changes. */
   readonly against: string | undefined;
   /** The methods, or the declarations of an IDL file, whose breaking changes `export` records as deliberate. */
@@ -262,7 +258,6 @@ export function readCommandLine(args: readonly string[]): { command: Command; op
     apiServer: values["api-server"],
     serviceLabel: values["service-label"],
     optional: values.optional === true,
-    temporal: values.temporal === true,
     against: values.against,
     accept: values.accept ?? [],
     servicePrefix: values["service-prefix"] === true,

@@ -37,27 +37,22 @@ test("an exported .thrift has a string for each Temporal class", async (t) => {
   assert.equal((await pipit(["check", contract, idl])).code, 0);
 });
 
-for (const [command, option, ttl] of [
-  ["import", "--temporal", "PT1H30M"],
-  ["generate", "--int64=number", { seconds: 5400, nanos: 0 }],
-] as const) {
-  test(`the module of "${command} ${option}" takes an Instant and a Duration`, async (t) => {
-    const folder = projectFolder(t);
-    const text = `syntax = "proto3";
+test("a generated module takes an Instant and a Duration", async (t) => {
+  const folder = projectFolder(t);
+  const text = `syntax = "proto3";
       import "google/protobuf/duration.proto";
       import "google/protobuf/timestamp.proto";
       message Lease { google.protobuf.Timestamp at = 1; google.protobuf.Duration ttl = 2; }`;
-    const proto = writeIn(folder, "lease.proto", text);
-    const { out } = await pipit([command, proto, option]);
-    const { Lease } = (await importModule(writeIn(folder, "lease.ts", out))) as { Lease: Codec<{ ttl: unknown }> };
-    const lease = { at: new Temporal.Instant(-1n), ttl: Temporal.Duration.from("PT90M") };
-    const format = protobuf(Lease, parseProto(text), "Lease");
-    const bytes = format.encode(Lease.decode(Lease.encode(lease)));
-    // The bytes of `at { seconds: -1 nanos: 999999999 } ttl { seconds: 5400 }`.
-    assert.equal(Buffer.from(bytes).toString("hex"), "0a1108ffffffffffffffffff0110ff93ebdc03120308982a");
-    assert.equal(JSON.stringify(format.decode(bytes).ttl), JSON.stringify(ttl));
-  });
-}
+  const proto = writeIn(folder, "lease.proto", text);
+  const { out } = await pipit(["generate", proto, "--int64=number"]);
+  const { Lease } = (await importModule(writeIn(folder, "lease.ts", out))) as { Lease: Codec<{ ttl: unknown }> };
+  const lease = { at: new Temporal.Instant(-1n), ttl: Temporal.Duration.from("PT90M") };
+  const format = protobuf(Lease, parseProto(text), "Lease");
+  const bytes = format.encode(Lease.decode(Lease.encode(lease)));
+  // The bytes of `at { seconds: -1 nanos: 999999999 } ttl { seconds: 5400 }`.
+  assert.equal(Buffer.from(bytes).toString("hex"), "0a1108ffffffffffffffffff0110ff93ebdc03120308982a");
+  assert.deepEqual(format.decode(bytes).ttl, { seconds: 5400, nanos: 0 });
+});
 
 test("a snapshot that 2.0 wrote of a schema that converts text to a Temporal class is not stale", async (t) => {
   const folder = projectFolder(t);

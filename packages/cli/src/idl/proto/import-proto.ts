@@ -158,19 +158,11 @@ function methodOf(writer: Writer, method: ProtoMethod, name: string): SourceText
   return writer.member(name, commentOf(method), () => call);
 }
 
-/** The class that `--temporal` selects for each well-known type. */
-const temporalClasses: ReadonlyMap<string, string> = new Map([
-  ["google.protobuf.Timestamp", "Temporal.Instant"],
-  ["google.protobuf.Duration", "Temporal.Duration"],
-]);
-
 /** Returns the TypeScript source that refers to a Protobuf type's codec. Declares the codec on first use. */
 function codecOf(writer: Writer, type: ProtoType, field?: ProtoField): string {
   if (typeof type === "string") return writer.import(leafOf(writer.options, type, field));
   const { lossless } = writer.options;
   if (lossless && type.name === "google.protobuf.Timestamp") return writer.import("timestamp");
-  const temporalClass = writer.options.temporal ? temporalClasses.get(type.name) : undefined;
-  if (temporalClass !== undefined) return writer.call("temporal", temporalClass);
   const [, wrapped] = /^google\.protobuf\.(U?Int64)Value$/.exec(type.name) ?? [];
   if (wrapped !== undefined) return codecOf(writer, wrapped.toLowerCase() as ProtoScalar);
   if (hasBuiltInCodec(type, writer.options)) return wellKnownCodec(writer, inferredTypes.get(type.name) as Schema);
@@ -202,7 +194,7 @@ function inferredMember(writer: Writer, message: ProtoMessage, member: InferredM
   const { options } = writer;
   const isZero = options.optional && !isOptional && field.presence === "implicit";
   const absent = isZero ? zeroValueOf(field, options) : isOptional && !cases ? defaultOf(field, options) : undefined;
-  const unit = isDuration(field.type) && cases === undefined && !options.temporal ? "In milliseconds." : "";
+  const unit = isDuration(field.type) && cases === undefined ? "In milliseconds." : "";
   return writer.member(name, commentOf(declarationOf(message, member), unit), () =>
     writer.optional(memberCodec(writer, member), isOptional, absent),
   );
