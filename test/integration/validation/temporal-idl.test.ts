@@ -266,7 +266,9 @@ test("a Temporal value is read from and written as the java.time class of the sa
     ["YearMonth", times.month, "2030-01"],
     ["MonthDay", times.birthday, "--01-31"],
     ["Duration", Temporal.Duration.from("-PT1H30M0.25S"), "PT-1H-30M-0.25S"],
+    ["Duration", new Temporal.Duration(), "PT0S"],
     ["Period", Temporal.Duration.from("-P1Y2D"), "P-1Y-2D"],
+    ["Period", new Temporal.Duration(), "P0D"],
   ] as const) {
     const type = temporal(value.constructor as typeof Temporal.Instant);
     const Java = hessian(struct({ value: type }, { name: `java.time.${name}` }));
@@ -274,6 +276,8 @@ test("a Temporal value is read from and written as the java.time class of the sa
     assert.equal(hessian(string).decode(bytes), javaText);
     assert.deepEqual(show([Java.decode(bytes).value, hessian(type).decode(bytes)]), show([value, value]));
   }
+  const prefixed = hessian(string).encode("2030-01-31T06:00+08:00[GMT+08:00]");
+  assert.equal(hessian(temporal(Temporal.ZonedDateTime)).decode(prefixed).timeZoneId, "+08:00");
   const instants = hessian(array(temporal(Temporal.Instant))).decode(hessian(array(date)).encode([new Date(-1)]));
   assert.deepEqual(show(instants), ["Instant 1969-12-31T23:59:59.999Z"]);
 });

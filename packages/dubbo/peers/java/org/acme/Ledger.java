@@ -2,7 +2,7 @@ package org.acme;
 
 import java.io.Serializable;
 import java.math.BigDecimal;
-import java.time.Instant;
+import java.time.*;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -55,6 +55,19 @@ public interface Ledger {
     public BigDecimal tax = BigDecimal.ZERO;
   }
 
+  /** One value of each `java.time` class that Temporal has too. */
+  class Times implements Serializable {
+    public Instant instant;
+    public ZonedDateTime zoned;
+    public LocalDateTime local;
+    public LocalDate day;
+    public LocalTime time;
+    public YearMonth month;
+    public MonthDay birthday;
+    public Duration duration;
+    public Period period;
+  }
+
   String query(Query query);
 
   String scores(Scores scores);
@@ -75,6 +88,12 @@ public interface Ledger {
   boolean isDecimal(String text);
 
   String instant(Instant value);
+
+  /** The text of each field. */
+  List<String> printTimes(Times times);
+
+  /** Reverses `printTimes`. */
+  Times parseTimes(List<String> texts);
 
   List<Car> cars();
 

@@ -3,7 +3,7 @@ package org.acme;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.math.BigDecimal;
-import java.time.Instant;
+import java.time.*;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
@@ -142,6 +142,29 @@ public class LedgerPeer implements Ledger {
 
   public String instant(Instant value) {
     return String.valueOf(value);
+  }
+
+  @Override
+  public List<String> printTimes(Times it) {
+    Object[] values = {it.instant, it.zoned, it.local, it.day, it.time, it.month, it.birthday, it.duration, it.period};
+    List<String> texts = new ArrayList<>();
+    for (Object value : values) texts.add(String.valueOf(value));
+    return texts;
+  }
+
+  @Override
+  public Times parseTimes(List<String> texts) {
+    Times it = new Times();
+    it.instant = Instant.parse(texts.get(0));
+    it.zoned = ZonedDateTime.parse(texts.get(1));
+    it.local = LocalDateTime.parse(texts.get(2));
+    it.day = LocalDate.parse(texts.get(3));
+    it.time = LocalTime.parse(texts.get(4));
+    it.month = YearMonth.parse(texts.get(5));
+    it.birthday = MonthDay.parse(texts.get(6));
+    it.duration = Duration.parse(texts.get(7));
+    it.period = Period.parse(texts.get(8));
+    return it;
   }
 
   public List<Car> cars() {
