@@ -15,9 +15,9 @@ export interface Visitor {
  * Returns the value that replaces a visited one.
  *
  * @param parts the parts of the validator that may get the value: several in a union
- * @param path the keys that lead to the value. The array changes after the call
+ * @param keys its first `depth` items lead to the value. The array changes after the call
  */
-export type Visit = (value: unknown, parts: readonly Part[], path: readonly unknown[]) => unknown;
+export type Visit = (value: unknown, parts: readonly Part[], keys: readonly unknown[], depth: number) => unknown;
 
 /** Visits the values of a message, and replaces them in place. Returns the message, or its replacement. */
 export type Walk = (message: unknown, visit: Visit) => unknown;
@@ -39,7 +39,19 @@ interface ObjectPart {
   /** Each field's part, in a list of its own, so that a walk outside of unions allocates none. */
   readonly fields: ReadonlyMap<string, readonly [Part]>;
   /** The fields that have a target. */
-  readonly visited: string[];
+  readonly visited: Member[];
+}
+
+/** A field's name, and the parts that may get its value. */
+interface Member {
+  readonly name: string;
+  readonly parts: readonly Part[];
+}
+
+/** The state of one walk. Its keys are overwritten, since `push` and `pop` would take a third of the time. */
+interface Walker {
+  readonly visit: Visit;
+  readonly keys: unknown[];
 }
 
 /** Ends the search in a validator whose getters create new schemas endlessly. Values in later parts are not visited. */
@@ -56,9 +68,9 @@ export function planWalk(schema: StandardSchemaV1, visitor: Visitor): Walk | und
     for (const parent of part.parents) withTarget.add(parent);
   }
   for (const { fields, visited } of parts.flatMap(({ objects }) => objects))
-    for (const [name, [field]] of fields) if (field.hasTarget) visited.push(name);
+    for (const [name, field] of fields) if (field[0].hasTarget) visited.push({ name, parts: field });
   const root = parts.slice(0, 1);
-  return withTarget.size === 0 ? undefined : (message, visit) => walk(message, root, visit, []);
+  return withTarget.size === 0 ? undefined : (message, visit) => walk(message, root, { visit, keys: [] }, 0);
 }
 
 /** All parts of a validator, beginning with the outermost. */
@@ -89,63 +101,71 @@ function partsOf(schema: StandardSchemaV1, visitor: Visitor): Part[] {
   return [...parts.values()];
 }
 
-function walk(given: unknown, parts: readonly Part[], visit: Visit, path: unknown[]): unknown {
-  let isTarget = false;
-  let hasTarget = false;
-  for (const part of parts) {
-    if (part.isSkipped) return given;
-    isTarget ||= part.isTarget;
-    hasTarget ||= part.hasTarget;
-  }
-  const value = isTarget ? visit(given, parts, path) : given;
-  if (!hasTarget || !isObject(value) || path.length > maxDepth) return value;
-  const only = parts.length === 1 ? parts[0] : undefined;
-  const items = only?.items ?? parts.flatMap((part) => part.items);
-  if (items.length > 0 && !hasFields(value)) walkItems(value, items, only !== undefined && isTuple(only), visit, path);
-  else walkFields(value as Fields, only?.objects ?? parts.flatMap((part) => part.objects), items, visit, path);
+function walk(given: unknown, parts: readonly Part[], walker: Walker, depth: number): unknown {
+  const part = parts.length === 1 ? (parts[0] as Part) : unionOf(parts);
+  if (part.isSkipped || !part.hasTarget) return given;
+  const value = part.isTarget ? walker.visit(given, parts, walker.keys, depth) : given;
+  if (!isObject(value) || depth > maxDepth) return value;
+  const { objects, items } = part;
+  if (items.length > 0 && (Array.isArray(value) || !hasFields(value)))
+    walkItems(value, items, parts.length === 1 && isTuple(parts[0] as Part), walker, depth);
+  else if (objects.length === 1 && items.length === 0)
+    walkFields(value as Fields, (objects[0] as ObjectPart).visited, walker, depth);
+  else walkFields(value as Fields, membersOf(value as Fields, objects, items), walker, depth);
   return value;
 }
 
-function walkMember(member: unknown, key: unknown, parts: readonly Part[], visit: Visit, path: unknown[]): unknown {
-  path.push(key);
-  const result = walk(member, parts, visit, path);
-  path.pop();
-  return result;
+function unionOf(parts: readonly Part[]): Omit<Part, "input" | "parents"> {
+  return {
+    isSkipped: parts.some(({ isSkipped }) => isSkipped),
+    isTarget: parts.some(({ isTarget }) => isTarget),
+    hasTarget: parts.some(({ hasTarget }) => hasTarget),
+    objects: parts.flatMap(({ objects }) => objects),
+    items: parts.flatMap(({ items }) => items),
+  };
 }
 
-/** @param items the parts for the values of a record */
-function walkFields(
-  object: Fields,
-  members: readonly ObjectPart[],
-  items: readonly Part[],
-  visit: Visit,
-  path: unknown[],
-): void {
-  const matching = members.length < 2 ? members : members.filter((member) => hasTagsOf(member, object));
-  const only = matching.length === 1 && items.length === 0 ? matching[0] : undefined;
-  const names =
-    only?.visited ??
-    new Set([...matching.flatMap(({ visited }) => visited), ...(items.length === 0 ? [] : Object.keys(object))]);
-  for (const name of names) {
+function walkMember(member: unknown, key: unknown, parts: readonly Part[], walker: Walker, depth: number): unknown {
+  walker.keys[depth] = key;
+  return walk(member, parts, walker, depth + 1);
+}
+
+/**
+ * Returns the fields that may have a target, of a record or an object in a union.
+ *
+ * @param items the parts for the values of a record
+ */
+function membersOf(object: Fields, objects: readonly ObjectPart[], items: readonly Part[]): readonly Member[] {
+  const matching = objects.length < 2 ? objects : objects.filter((member) => hasTagsOf(member, object));
+  if (matching.length === 1 && items.length === 0) return (matching[0] as ObjectPart).visited;
+  const declared = matching.flatMap(({ visited }) => visited.map(({ name }) => name));
+  const names = new Set([...declared, ...(items.length === 0 ? [] : Object.keys(object))]);
+  return Array.from(names, (name) => ({
+    name,
+    parts: [...matching.flatMap(({ fields }) => fields.get(name) ?? []), ...items],
+  }));
+}
+
+function walkFields(object: Fields, members: readonly Member[], walker: Walker, depth: number): void {
+  for (const { name, parts } of members) {
     const field = readField(object, name);
     if (field === undefined) continue;
-    const parts = only?.fields.get(name) ?? [...matching.flatMap(({ fields }) => fields.get(name) ?? []), ...items];
-    const result = walkMember(field, name, parts, visit, path);
+    const result = walkMember(field, name, parts, walker, depth);
     if (!Object.is(result, field)) setOwn(object, name, result);
   }
 }
 
-function walkItems(list: object, items: readonly Part[], byPosition: boolean, visit: Visit, path: unknown[]): void {
+function walkItems(list: object, items: readonly Part[], byPosition: boolean, walker: Walker, depth: number): void {
   if (Array.isArray(list)) {
     for (let i = 0; i < list.length; i++) {
       const parts = byPosition ? [items[Math.min(i, items.length - 1)] as Part] : items;
-      const result = walkMember(list[i], i, parts, visit, path);
+      const result = walkMember(list[i], i, parts, walker, depth);
       if (!Object.is(result, list[i])) list[i] = result;
     }
   } else if (isInstance(list, Map)) {
-    for (const [key, item] of list) list.set(key, walkMember(item, key, items, visit, path));
+    for (const [key, item] of list) list.set(key, walkMember(item, key, items, walker, depth));
   } else if (isInstance(list, Set)) {
-    const results = Array.from(list, (item, i) => walkMember(item, i, items, visit, path));
+    const results = Array.from(list, (item, i) => walkMember(item, i, items, walker, depth));
     if (results.every((result) => list.has(result))) return;
     list.clear();
     for (const result of results) list.add(result);
