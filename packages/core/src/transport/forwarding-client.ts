@@ -20,8 +20,8 @@ export interface ForwardingCaller {
   readonly resend: ForwardingCaller["send"];
   /** The client's option `retry.sharedReplyStore`. */
   readonly sharesReplyStore: boolean;
-  /** Returns a caller that runs `last` after the client's interceptors, if it has any. A fetch client lacks this. */
-  withLastInterceptor?(last: Interceptor): ForwardingCaller;
+  /** Returns a caller that runs `create()` after the client's interceptors, if it has any. A fetch client lacks this. */
+  withLastInterceptor?(create: () => Interceptor): ForwardingCaller;
 }
 
 /** Key of a fetch client's {@link FetchBackend}. Registered, so that another copy of Pipit finds it too. */
