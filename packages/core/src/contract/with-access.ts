@@ -1,4 +1,5 @@
 // Tested in test/integration/server/declared-access.test.ts.
+import { isPlainObject } from "../support/objects.ts";
 import { type Access, checkedAccess, type Role } from "./access.ts";
 import { assertContract, type Method, type MethodDef, type Methods, type Service, service } from "./contract.ts";
 
@@ -29,8 +30,7 @@ export function withAccess<M extends Methods, T extends AccessTable<keyof M>>(
 export function withAccess(contract: Service, access: unknown): Service {
   assertContract(contract);
   const names = Object.keys(contract.methods);
-  const isTable = typeof access === "object" && access !== null && !Array.isArray(access);
-  const table = new Map(isTable ? Object.entries(access) : names.map((name) => [name, access]));
+  const table = new Map(isPlainObject(access) ? Object.entries(access) : names.map((name) => [name, access]));
   for (const name of table.keys()) {
     if (!names.includes(name)) throw new TypeError(`withAccess: ${contract.name} has no method "${name}"`);
   }

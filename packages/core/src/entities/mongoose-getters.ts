@@ -3,7 +3,7 @@
  * neither value is safe to send unless the schema chooses one. Tested in test/peers/extended/mongoose.test.ts.
  */
 import { EntityError } from "./entity-error.ts";
-import { type Fields, isObject, isPlainObject } from "./objects.ts";
+import { type Fields, isObject, isPlainObject } from "../support/objects.ts";
 
 /** The members of Mongoose's classes that are read here. */
 export interface Document {

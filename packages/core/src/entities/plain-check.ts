@@ -4,7 +4,7 @@
  */
 import type { Schema } from "@pipit/codec";
 import { childrenOf, runProgram, Source, unknownKey } from "@pipit/codec/internal";
-import { type Fields, isObject } from "./objects.ts";
+import { type Fields, isObject } from "../support/objects.ts";
 import { hasToJson } from "./to-json.ts";
 
 /** Whether a value is known to need no conversion. False is always safe. */

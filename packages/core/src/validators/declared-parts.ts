@@ -1,7 +1,7 @@
 // Tested in test/integration/validation/declared-types.test.ts.
 import type { StandardSchemaV1 } from "@pipit/codec";
 import { isInstance, readInput, setOwn, type ValidatorInput } from "@pipit/codec/internal";
-import { type Fields, hasFields, isObject } from "../entities/objects.ts";
+import { type Fields, hasFields, isObject } from "../support/objects.ts";
 
 /** Which values of a message a {@link Walk} visits, by what their validator declares. */
 export interface Visitor {
