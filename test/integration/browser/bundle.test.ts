@@ -43,3 +43,20 @@ test("a server can be created in a sandbox that reports Node 24, but has none of
   runInNewContext(outputFiles[0]?.text ?? "", sandbox);
   assert.equal(sandbox.result, "function");
 });
+
+// Jest resolves ES modules with the `browser` condition if its environment is jsdom.
+test("a browser bundle that runs in Node makes calls while the global timers are fake", async () => {
+  const contents = `
+    import { service, string, unary } from "pipit";
+    import { testClient } from "pipit/testing";
+    const Echo = service("Echo", { echo: unary(string, string) });
+    result = testClient(Echo, { echo: (text) => text }).then((client) => client.echo("tea"));`;
+  const stdin = { contents, resolveDir: fileURLToPath(new URL(".", import.meta.url)) };
+  const { outputFiles } = await build({ stdin, conditions: ["pipit-source"], bundle: true, write: false });
+  const refuse = (): never => assert.fail("Pipit has used a fake timer");
+  const fakes = { setTimeout: refuse, clearTimeout: refuse, queueMicrotask: refuse };
+  const globals = { TextEncoder, TextDecoder, AbortController, AbortSignal, performance, crypto, process };
+  const sandbox = { ...globals, ...fakes, result: undefined as unknown };
+  runInNewContext(outputFiles[0]?.text ?? "", sandbox);
+  assert.equal(await sandbox.result, "tea");
+});
