@@ -21,13 +21,15 @@ const codecs: Library = {
 };
 
 testTemporalCommands(codecs);
-testTemporalCommands({
+const zod: Library = {
   name: "Zod",
   imports: `import * as z from "${import.meta.resolve("zod")}";`,
   object: (fields) => `z.object(${fields})`,
   instance: (className) => `z.instanceof(${className})`,
   text: "z.string()",
-});
+};
+testTemporalCommands(zod);
+testTemporalCommands({ ...zod, name: "Zod, described", instance: (name) => `z.instanceof(${name}).describe("When")` });
 
 test("an exported .thrift has a string for each Temporal class", async (t) => {
   const folder = projectFolder(t);
