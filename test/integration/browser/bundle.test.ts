@@ -60,3 +60,22 @@ test("a browser bundle that runs in Node makes calls while the global timers are
   runInNewContext(outputFiles[0]?.text ?? "", sandbox);
   assert.equal(await sandbox.result, "tea");
 });
+
+/** Runs a program as a page does, without Node's globals, and returns the JSON of its `result`. */
+async function resultInPage(contents: string): Promise<unknown> {
+  const stdin = { contents, resolveDir: fileURLToPath(new URL(".", import.meta.url)) };
+  const { outputFiles } = await build({ stdin, conditions: ["pipit-source"], bundle: true, write: false });
+  const page = { TextEncoder, TextDecoder, result: undefined };
+  runInNewContext(outputFiles[0]?.text ?? "", page);
+  return JSON.parse(JSON.stringify(page.result));
+}
+
+test("a browser bundle keeps a byte order mark, and refuses invalid UTF-8", async () => {
+  const result = await resultInPage(`
+    import { any } from "pipit";
+    const read = (...bytes) => {
+      try { return any.decode(Uint8Array.of(0x60 + bytes.length, ...bytes)); } catch (error) { return error.code; }
+    };
+    result = [read(0xef, 0xbb, 0xbf, 0x61), read(0xed, 0xa0, 0x80), read(0xe2, 0x82), read(0xef, 0xbf, 0xbd)];`);
+  assert.deepEqual(result, ["\ufeffa", "text", "text", "\ufffd"]);
+});

@@ -1,4 +1,4 @@
-import { makeUntransferable } from "./untransferable.ts";
+import { makeUntransferable } from "#untransferable";
 import { startNewBuffer, Writer } from "./writer.ts";
 
 /**
