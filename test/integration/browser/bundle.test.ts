@@ -79,3 +79,11 @@ test("a browser bundle keeps a byte order mark, and refuses invalid UTF-8", asyn
     result = [read(0xef, 0xbb, 0xbf, 0x61), read(0xed, 0xa0, 0x80), read(0xe2, 0x82), read(0xef, 0xbf, 0xbd)];`);
   assert.deepEqual(result, ["\ufeffa", "text", "text", "\ufffd"]);
 });
+
+test("a browser bundle reads a Mongoose map by its get method, since its toJSON skips masks", async () => {
+  const result = await resultInPage(`
+    import { dataOf } from "@pipit/core/internal";
+    const masks = { $isMongooseMap: true, get: () => "****", toJSON: () => ({ card: "4242" }) };
+    result = dataOf(Object.assign(new Map([["card", "4242"]]), masks));`);
+  assert.deepEqual(result, { card: "****" });
+});

@@ -63,13 +63,16 @@ interface Getter {
  * @throws EntityError if the result may hold a stored value in place of the result of a `get` function
  */
 export function withGettersApplied(entity: object, json: unknown): unknown {
-  // A map's `toJSON` converts its subdocuments with `toObject`, which skips all of their masks.
-  if (entity instanceof Map && "$isMongooseMap" in entity)
-    return Object.fromEntries(Array.from(entity.keys(), (key) => [key, entity.get(key)]));
-  if (!isDocument(entity)) return json;
+  if (!isDocument(entity)) return mapData(entity) ?? json;
   if (entity.$__isNested === true) return nestedData(entity, json);
   checkDocumentsIn(entity, json, {}, new Set());
   return json;
+}
+
+/** The data of a Mongoose map, whose `toJSON` converts its subdocuments with `toObject`, which skips all of their masks. */
+export function mapData(entity: object): object | undefined {
+  if (!(entity instanceof Map && "$isMongooseMap" in entity)) return undefined;
+  return Object.fromEntries(Array.from(entity.keys(), (key) => [key, entity.get(key)]));
 }
 
 /** The `toJSON` of a nested path ignores the option `getters`, so its fields are read as properties. */
