@@ -6,15 +6,20 @@ import type { ClientCallWatch, ObservedCall, Observer, ServerCallWatch } from ".
 import type { Context } from "../contract/context.ts";
 import { processWide } from "./process-wide.ts";
 
+/** Combines several observers into one, with the hooks of either a client or a server. */
+type Combine = (observers: readonly Observer[]) => Observer;
+
 /** The observers of one client or server: its own, and those of the process. */
 export class Observers {
+  readonly #combine: Combine;
   readonly #own: readonly Observer[];
   readonly #shared = processWide();
   /** The list of process-wide observers that the combined observer was built from, to detect when it changes. */
   #seen: readonly Observer[] | undefined = undefined;
   #all: Observer | undefined = undefined;
 
-  constructor(...own: readonly (Observer | undefined)[]) {
+  constructor(combine: Combine, ...own: readonly (Observer | undefined)[]) {
+    this.#combine = combine;
     this.#own = own.filter((observer) => observer !== undefined);
   }
 
@@ -23,7 +28,8 @@ export class Observers {
     const { observers } = this.#shared;
     if (observers !== this.#seen) {
       this.#seen = observers;
-      this.#all = together([...this.#own, ...observers]);
+      const all = [...this.#own, ...observers];
+      this.#all = all.length < 2 ? all[0] : this.#combine(all);
     }
     return this.#all;
   }
@@ -116,8 +122,8 @@ export function warn(error: unknown): undefined {
   emitWarning(error);
 }
 
-function together(observers: readonly Observer[]): Observer | undefined {
-  if (observers.length < 2) return observers[0];
+/** Combines the client hooks of several observers. */
+export function combineForClient(observers: readonly Observer[]): Observer {
   return {
     clientCall(call) {
       const watches = observers.flatMap((observer) => watchClientCall(observer, call) ?? []);
@@ -128,6 +134,12 @@ function together(observers: readonly Observer[]): Observer | undefined {
         onEnd: (ended, error) => notifyAll(watches, (watch) => watch.onEnd?.(ended, error)),
       };
     },
+  };
+}
+
+/** Combines the server hooks of several observers. */
+export function combineForServer(observers: readonly Observer[]): Observer {
+  return {
     unknownMethod: (call) => notifyAll(observers, (observer) => observer.unknownMethod?.(call)),
     serverCall(call) {
       const watches = observers.flatMap((observer) => watchServerCall(observer, call) ?? []);

@@ -1,8 +1,6 @@
-import { asyncHooks, type AsyncScope, type AsyncStorage, isNode } from "./system-runtime.ts";
+import { AsyncResource, type AsyncScope, type AsyncStorage, createAsyncStorage, isNode } from "./system-runtime.ts";
 
 export type { AsyncScope };
-
-const { AsyncResource } = asyncHooks;
 
 /** Jest's `--detectOpenHandles` lists every live async resource, unless its `hasRef` returns false. */
 class KeptScope extends AsyncResource {
@@ -47,7 +45,7 @@ let hasContextFrames: boolean | undefined;
 
 function probeContextFrames(): boolean {
   if (!isNode) return false;
-  const probe = new asyncHooks.AsyncLocalStorage() as NodeStorage;
+  const probe = createAsyncStorage() as NodeStorage;
   // A sandbox may report a version of Node without offering its modules.
   if (typeof probe.enterWith !== "function") return false;
   const scope = keepScope();

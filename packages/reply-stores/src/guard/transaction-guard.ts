@@ -1,5 +1,5 @@
 import { currentContext } from "@pipit/core";
-import { asyncHooks, assertType } from "@pipit/core/internal";
+import { assertType, createAsyncStorage } from "@pipit/core/internal";
 import type { Claim } from "@pipit/server/internal";
 import { FailedQuery, Misuse } from "../database/outcome.ts";
 import type { PostgresPool } from "./postgres-pool.ts";
@@ -68,7 +68,7 @@ interface Scope {
 type ConnectCallback = (error: unknown, connection: Connection | undefined, release: Connection["release"]) => void;
 
 /** The innermost scope of each pool. One storage serves all pools. */
-const scopes = /* @__PURE__ */ new asyncHooks.AsyncLocalStorage<ReadonlyMap<Pool | PostgresPool, Scope>>();
+const scopes = /* @__PURE__ */ createAsyncStorage<ReadonlyMap<Pool | PostgresPool, Scope>>();
 const guardedPools = /* @__PURE__ */ new WeakSet<PostgresPool>();
 
 /**
