@@ -8,6 +8,11 @@ const poolWords = 256;
 /** The system's cryptographic randomness, from the global `crypto`, since `node:crypto` takes longer to load. */
 export const systemRandom: Random = /* @__PURE__ */ createSystemRandom();
 
+/** Draws bytes straight from the system. A page uses this, since its few draws do not need the pool. */
+export function randomBytes(count: number): Uint8Array {
+  return crypto.getRandomValues(new Uint8Array(count));
+}
+
 function createSystemRandom(): Random {
   const pool = new Uint32Array(poolWords);
   const poolBytes = new Uint8Array(pool.buffer);
@@ -24,8 +29,8 @@ function createSystemRandom(): Random {
   return {
     u32: () => pool[take(1)] as number,
     bytes(count) {
+      if (count > poolWords) return randomBytes(count);
       const bytes = new Uint8Array(count);
-      if (count > poolWords) return crypto.getRandomValues(bytes);
       const start = take(Math.ceil(bytes.length / 4)) * 4;
       for (let i = 0; i < bytes.length; i++) bytes[i] = poolBytes[start + i] as number;
       return bytes;
