@@ -8,7 +8,7 @@ export async function install(): Promise<Readonly<Record<string, string>>> {
     REDIS_SERVER: "redis-server",
     IOREDIS: await installedTool("ioredis", "6.2.0"),
     // The test is about these earlier major versions, which the README names.
-    NODE_REDIS: await installedTool("redis", "4.7.0"),
-    EXPRESS: await installedTool("express", "4.21.2"),
+    NODE_REDIS: await installedTool("redis", "4.7.1"),
+    EXPRESS: await installedTool("express", "4.22.3"),
   };
 }

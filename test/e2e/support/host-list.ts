@@ -109,7 +109,7 @@ export const hosts: Readonly<Record<string, Host>> = {
   },
   workers: {
     heading: "Cloudflare Workers",
-    packages: ["miniflare@5.20261225.1"],
+    packages: ["miniflare@5.20261225.2"],
     scaffold: { "start.js": startWorker },
     build:
       "esbuild worker.ts --bundle --format=esm --conditions=workerd,worker,browser '--external:node:*' --outfile=worker.js",

@@ -7,7 +7,7 @@ const packages = [
   `drizzle-1@npm:drizzle-orm@${drizzleCandidate}`,
   "kysely@0.29.10",
   "knex@3.3.0",
-  "mongoose@9.15.1",
+  "mongoose@9.15.2",
   // Pipit reads the internals of both major versions, which skip different `get` functions.
   "mongoose-8@npm:mongoose@8.24.15",
   "pg@8.23.1",

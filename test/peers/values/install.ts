@@ -1,7 +1,8 @@
 import { run } from "../../../tooling/run.ts";
 import { installOnce } from "../../../tooling/tools.ts";
 
-const packages = ["arktype@3.0.11", "effect@4.2.3", "effect3@npm:effect@3.19.0", "typeorm@1.1.4", "sql.js@1.17.0"];
+/** Effect 3 has another API for schemas, so the tests run with both major versions. */
+const packages = ["arktype@3.0.11", "effect@4.2.3", "effect3@npm:effect@3.22.6", "typeorm@1.1.4", "sql.js@1.17.0"];
 
 /** `VALUE_LIBRARIES` is a folder whose `node_modules` has further validators, and an ORM with an in-process database. */
 export async function install(): Promise<Readonly<Record<string, string>>> {

@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { run } from "../../../../tooling/run.ts";
 import { installedPython, installOnce } from "../../../../tooling/tools.ts";
 
-/** Edition 2026 needs protoc 36, which Maven Central has before PyPI and conda-forge. */
-const version = "4.36.2";
+/** The protoc of Maven Central, which has each new edition before PyPI and conda-forge. */
+const version = "4.37.1";
 const platform = `${process.platform === "darwin" ? "osx" : "linux"}-${process.arch === "arm64" ? "aarch_64" : "x86_64"}`;
 
 /** `PROTOC` is the compiler, and `PYTHON` has the Protobuf library. */

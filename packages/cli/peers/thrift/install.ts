@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { installedFromConda } from "../../../../tooling/tools.ts";
 
+/** The newest compiler that conda-forge has. */
 const version = "0.22.0";
 
 /** `THRIFT` is Thrift's compiler. */

@@ -3,6 +3,7 @@ import { run } from "../../../../tooling/run.ts";
 import { installOnce } from "../../../../tooling/tools.ts";
 
 const packages = [
+  // Neither of these releases of Zod implements Standard JSON Schema, which came with 4.2.
   "zod3@npm:zod@3.25.76",
   "zod41@npm:zod@4.1.12",
   "valibot@1.6.0",

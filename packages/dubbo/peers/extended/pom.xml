@@ -7,7 +7,7 @@
     <dependency>
       <groupId>com.alibaba.nacos</groupId>
       <artifactId>nacos-client</artifactId>
-      <version>3.3.1</version>
+      <version>3.3.2</version>
       <exclusions>
         <!-- An optional adapter for Logback 1.2, which the peer does not use. -->
         <exclusion>

@@ -10,7 +10,7 @@ const others = ["drizzle-orm@0.45.4", "typeorm@1.1.4", "kysely@0.29.10", "mysql2
 export async function install(): Promise<Readonly<Record<string, string>>> {
   const [ORMS, PRISMA_8, DRIZZLE_1, PG_CURSOR] = await Promise.all([
     installPrisma7("reply-store-orms", ["@prisma/adapter-pg", "@prisma/adapter-libsql"], others),
-    installLibraries("prisma-8", ["@prisma/orm-postgres@8.0.1", ...pg]),
+    installLibraries("prisma-8", ["@prisma/orm-postgres@8.1.0", ...pg]),
     installLibraries("drizzle-1", [`drizzle-orm@${drizzleCandidate}`, ...pg], {
       latest: { "drizzle-orm": drizzleCandidate },
     }),

@@ -8,6 +8,6 @@ export async function install(): Promise<Record<string, string>> {
   return {
     ZOD: JSON.stringify(folders),
     VALIBOT: await installedTool("valibot", oldest.valibot),
-    ARKTYPE: await installedTool("arktype", "3.0.7"),
+    ARKTYPE: await installedTool("arktype", "3.0.11"),
   };
 }
