@@ -172,7 +172,7 @@ test("the limit on the decoded size applies before JSON.parse allocates, and to 
   assert.equal(limited(c.string, JSON.stringify('"[{:,'.repeat(10_000))), '"[{:,'.repeat(10_000));
 });
 
-test("base64 is the same without Buffer", (t) => {
+test("base64 is the same without the base64 methods of Uint8Array, as in React Native", (t) => {
   const samples = [0, 1, 2, 3, 20_000].map((size) => seededRandom(size).bytes(size));
   const texts = samples.map((bytes) => [
     Buffer.from(bytes).toString("base64"),
@@ -184,7 +184,7 @@ test("base64 is the same without Buffer", (t) => {
       for (const text of texts[i] ?? []) assert.deepEqual(fromBase64(text), new Uint8Array(bytes));
     });
     for (const text of ["A", "AA=", "A===", "=", "AA==AA", "é"]) assert.equal(fromBase64(text), undefined);
-    // Decoders skip some of these characters, and `Buffer` takes "Ł" for "A".
+    // Decoders skip some of these characters, or take "Ł" for "A".
     for (const stray of [" ", "\n", "\0", "!", "é", "Ł", "=A", "    "])
       for (const valid of ["", "QQ", "QUI", "QUJD", "QQ==", "QUI=", "QUJD".repeat(40)])
         for (let at = 0; at <= valid.length; at++)
@@ -194,9 +194,8 @@ test("base64 is the same without Buffer", (t) => {
           }
   };
   check();
-  const original = Object.getOwnPropertyDescriptor(globalThis, "Buffer") as PropertyDescriptor;
-  t.after(() => Object.defineProperty(globalThis, "Buffer", original));
-  Object.defineProperty(globalThis, "Buffer", { value: undefined, configurable: true });
+  t.mock.property(Uint8Array.prototype, "toBase64", undefined as never);
+  t.mock.property(Uint8Array.prototype, "setFromBase64", undefined as never);
   check();
 });
 
