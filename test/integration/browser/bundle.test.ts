@@ -33,13 +33,13 @@ for (const [name, setup, isCompiled] of [
   });
 }
 
-test("a server can be created in a sandbox that reports Node 24, but has none of its modules", async () => {
+test("a server can be created in a sandbox that reports a version of Node, but has none of its modules", async () => {
   const contents = `import { createServer } from "pipit"; result = typeof createServer().handle;`;
   const stdin = { contents, resolveDir: fileURLToPath(new URL(".", import.meta.url)) };
   const conditions = ["pipit-source"];
   const { outputFiles } = await build({ stdin, conditions, bundle: true, write: false });
   const globals = { TextEncoder, TextDecoder, AbortController, performance, crypto };
-  const sandbox = { ...globals, process: { versions: { node: "24.11.0" }, env: {} }, result: "" };
+  const sandbox = { ...globals, process: { versions: { node: "26.0.0" }, env: {} }, result: "" };
   runInNewContext(outputFiles[0]?.text ?? "", sandbox);
   assert.equal(sandbox.result, "function");
 });

@@ -216,7 +216,7 @@ test("an entry counts with its key and its reply or error, until it is released 
   captureWarnings(t);
   const failure = { type: "error", code: "aborted", message: "m".repeat(100) } as const;
   /** The size of an entry of `request` without a reply, and of an empty reply. */
-  const [entryBytes, replyBytes] = [592 + 2 * '["alice","a/b","k"]'.length, 280];
+  const [entryBytes, replyBytes] = [528 + 2 * '["alice","a/b","k"]'.length, 280];
   for (const [stored, contentBytes] of [
     [reply, 10],
     [failure, 200],
@@ -348,10 +348,10 @@ test("running calls count towards the warning", async (t) => {
 
 test("a store warns once when it reaches 90 % of a limit, and names that limit", async (t) => {
   const warn = captureWarnings(t);
-  // With its reply, each entry takes 920 bytes.
+  // With its reply, each entry takes 856 bytes.
   for (const [name, limit] of [
     ["maxEntries", 10],
-    ["maxBytes", 9200],
+    ["maxBytes", 8560],
   ] as const) {
     warn.mock.resetCalls();
     const store = memoryReplyStore({ clock: virtualClock(), [name]: limit });
