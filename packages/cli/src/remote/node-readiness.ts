@@ -1,8 +1,8 @@
-import type { IncomingMessage } from "node:http";
-import { isIP } from "node:net";
+import type { IncomingMessage, RequestOptions } from "node:http";
+import { isIP, type Socket } from "node:net";
 import { checkServerIdentity, type ConnectionOptions } from "node:tls";
 import { RpcError } from "@pipit/core";
-import { messageOf } from "@pipit/core/internal";
+import { connectThrough, messageOf, nodeProxyForUrl, serverOf } from "@pipit/core/internal";
 import type { HealthReply } from "@pipit/server";
 import type { CommandOptions } from "../shell/command-line.ts";
 import { readTls } from "./remote.ts";
@@ -30,16 +30,26 @@ export async function probeReadiness(url: string, options: CommandOptions): Prom
   const { get } = probe.protocol === "https:" ? await import("node:https") : await import("node:http");
   const { serverName, ...tls } = (options.tls && (await readTls(options.tls))) ?? {};
   const signal = AbortSignal.timeout(Math.min(Math.ceil(options.timeoutMs ?? defaultTimeoutMs), maxTimeoutMs));
-  const settings = { ...tls, ...identitySettings(serverName), headers: options.metadata, agent: false, signal };
+  const settings = { ...tls, ...identitySettings(serverName), headers: options.metadata, signal };
   try {
+    const connection = await connectionSettings(probe, signal);
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      get(probe, settings, resolve).on("error", reject);
+      get(probe, { ...settings, ...connection }, resolve).on("error", reject);
     });
     return statuses.get(`${response.statusCode} ${await startOfBody(response)}`);
   } catch (cause) {
     const code = signal.aborted ? "deadline_exceeded" : "unavailable";
     throw new RpcError(code, `No answer to GET ${probe.pathname}: ${messageOf(cause)}`, { cause });
   }
+}
+
+/** The options that give a request a connection of its own, through Node's proxy if there is one. */
+async function connectionSettings(url: URL, signal: AbortSignal): Promise<RequestOptions & { socket?: Socket }> {
+  const proxy = nodeProxyForUrl(url);
+  if (proxy === undefined) return { agent: false };
+  const socket = (await connectThrough(proxy, serverOf(url), signal)) as Socket;
+  if (url.protocol === "https:") return { agent: false, socket };
+  return { defaultPort: 80, createConnection: () => socket.resume() };
 }
 
 async function startOfBody(response: IncomingMessage): Promise<string> {

@@ -1,20 +1,18 @@
 import assert from "node:assert/strict";
-import { once } from "node:events";
-import type { Socket } from "node:net";
-import { Duplex } from "node:stream";
 import { test } from "node:test";
 import { inspect } from "node:util";
-import { openTunnel, proxyFor } from "./proxy.ts";
+import { proxyFor } from "./choose-proxy.ts";
 
 test("a proxy is opt-in, and grpc_proxy comes before https_proxy and http_proxy", () => {
   const hostOf = (option: Parameters<typeof proxyFor>[0]): string | undefined => proxyFor(option, "shop", 1)?.host;
   for (const option of [undefined, false, "", {}, { HTTP_PROXY: "a" }]) assert.equal(hostOf(option), undefined);
   assert.equal(hostOf({ grpc_proxy: "a", https_proxy: "b", http_proxy: "c" }), "a");
   assert.equal(hostOf({ grpc_proxy: "", HTTPS_PROXY: "b", http_proxy: "c" }), "b");
-  assert.deepEqual(proxyFor("http://[::1]", "shop", 1), { host: "::1", port: 80, authorization: "" });
+  assert.deepEqual(proxyFor("http://[::1]", "shop", 1), { host: "::1", port: 80, isSecure: false, authorization: "" });
+  assert.deepEqual(proxyFor("https://a", "shop", 1), { host: "a", port: 443, isSecure: true, authorization: "" });
 });
 
-test("no_proxy matches domains, ports, addresses and CIDR ranges", () => {
+test("no_proxy matches domains, ports, addresses and their ranges", () => {
   const isDirect = (host: string, list: string): boolean =>
     proxyFor({ https_proxy: "proxy:3128", no_proxy: list }, host, 443) === undefined;
   for (const [host, matching, others] of [
@@ -27,8 +25,19 @@ test("no_proxy matches domains, ports, addresses and CIDR ranges", () => {
     ["bücher.example", ["xn--bcher-kva.example", "bücher.example"], ["bucher.example"]],
     [
       "10.1.2.3",
-      ["*", "10.1.2.3", "10.1.2.3:443", "10.0.0.0/8", "10.1.2.3/32"],
-      ["2.3", "10.1.2.2", "10.1.2.30", "10.0.0.0/16", "10.0.0.0/33", "10.0.0.0/x", "::/0"],
+      ["*", "10.1.2.3", "10.1.2.3:443", "10.0.0.0/8", "10.1.2.3/32", "10.1.2.0-10.1.2.3"],
+      [
+        "2.3",
+        "10.1.2.2",
+        "10.1.2.30",
+        "10.0.0.0/16",
+        "10.0.0.0/33",
+        "10.0.0.0/x",
+        "::/0",
+        "10.1.2.4-10.1.2.9",
+        "10.1.2.9-10.1.2.0",
+        "10.1.2.3-x",
+      ],
     ],
     ["fd00::443", ["fd00::443", "[fd00:0::443]:443", "fd00::/8"], ["fd00::", "fd00::442", "fd00::/129", "0.0.0.0/0"]],
   ] as const) {
@@ -61,53 +70,19 @@ test("no_grpc_proxy comes before no_proxy and NO_PROXY", () => {
 
 test("the credentials of a proxy URL are unescaped, and sent as basic authentication", () => {
   const authorization = `Proxy-Authorization: Basic ${btoa("ann:p@ss")}\r\n`;
-  assert.deepEqual(proxyFor("ann:p%40ss@proxy:3128", "shop", 1), { host: "proxy", port: 3128, authorization });
+  assert.deepEqual(proxyFor("ann:p%40ss@proxy:3128", "shop", 1), {
+    host: "proxy",
+    port: 3128,
+    isSecure: false,
+    authorization,
+  });
 });
 
 test("a malformed proxy URL is an error that does not show it", () => {
-  for (const url of ["socks5://ann:secret@a", "https://ann:secret@a", "http://ann:secret@", "http://secret:1/2@a"]) {
+  for (const url of ["socks5://ann:secret@a", "http://ann:secret@", "http://secret:1/2@a"]) {
     assert.throws(
       () => proxyFor({ https_proxy: url }, "shop", 1),
       (error: Error) => error.message.startsWith("https_proxy must be a URL") && !inspect(error).includes("secret"),
     );
-  }
-});
-
-test("an international name is sent to the proxy as Punycode, and an absolute name stays absolute", () => {
-  for (const [host, sent] of [
-    ["bücher.example", "xn--bcher-kva.example"],
-    ["shop.example.", "shop.example."],
-  ] as const) {
-    let request = "";
-    const socket = new Duplex({ read() {}, write: (chunk) => void (request += String(chunk)) });
-    void openTunnel(socket as Socket, { host: "proxy", port: 1, authorization: "" }, host, 1);
-    assert.equal(request, `CONNECT ${sent}:1 HTTP/1.1\r\nHost: ${sent}:1\r\n\r\n`);
-  }
-});
-
-test("a proxy's response may follow 1xx responses and arrive in parts; the server's bytes after it are kept", async () => {
-  const socket = new Duplex({ read() {}, write: (_chunk, _encoding, done) => done() });
-  const tunnel = openTunnel(socket as Socket, { host: "proxy", port: 1, authorization: "" }, "shop", 1);
-  const parts = ["HTTP/1.1 100 Continue\r\n", "\r\nHTTP/1.1 103\nA: b\n\nHTTP/1.0 200 OK\r", "\n\r", "\n\xff\x00"];
-  for (const part of parts) socket.push(Buffer.from(part, "latin1"));
-  await tunnel;
-  const listeners = ["data", "end", "error"].map((event) => socket.listenerCount(event));
-  assert.deepEqual([socket.isPaused(), listeners], [true, [0, 0, 0]]);
-  assert.deepEqual(await once(socket.resume(), "data"), [Buffer.of(255, 0)]);
-});
-
-test("a tunnel fails unless the proxy answers 2xx, with headers that end within 16 KiB", async () => {
-  const unfinished = (bytes: number): string => "HTTP/1.1 200 OK\r\nA: ".padEnd(bytes, "a");
-  for (const [response, message] of [
-    ["HTTP/1.1 407 Who?\r\n\r\n", /HTTP status 407$/u],
-    ["SSH-2.0\r\n\r\n", /malformed/u],
-    [unfinished(16_385), /malformed/u],
-    [unfinished(16_384), /closed the connection/u],
-  ] as const) {
-    const socket = new Duplex({ read() {}, write: (_chunk, _encoding, done) => done() });
-    const tunnel = openTunnel(socket as Socket, { host: "proxy", port: 1, authorization: "" }, "shop", 1);
-    socket.push(response);
-    socket.push(null);
-    await assert.rejects(tunnel, message);
   }
 });

@@ -15,6 +15,8 @@ export interface ConnectOptions extends EndOptions {
   readonly serverNameOption?: string | undefined;
   /** The client's option `proxy`. Pass it on to {@link ByteTransport.connect}. */
   readonly proxy?: ByteConnectOptions["proxy"];
+  /** @internal See {@link ByteConnectOptions.isHttp}. */
+  readonly isHttp?: boolean | undefined;
   /** @internal The client's option `authority`. */
   readonly authority?: string | undefined;
   /** @internal The target's URL, or `//name:port` if DNS resolved it. Has no trailing slash if the protocol is HTTP. */

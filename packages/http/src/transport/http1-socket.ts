@@ -2,7 +2,7 @@ import type * as Http from "node:http";
 import type * as Stream from "node:stream";
 import type { StallTarget } from "@pipit/connection/internal";
 import { BaseClientConnection } from "@pipit/connection/unstable";
-import { type AsyncScope, maxMetadataBytes, RpcError } from "@pipit/core";
+import { type AsyncScope, type ByteTransport, type ConnectOptions, maxMetadataBytes, RpcError } from "@pipit/core";
 import { keepScope, loadBuiltin, startPeerTimeout } from "@pipit/core/internal";
 import { fieldOf, type RequestTarget } from "@pipit/grpc/internal";
 import { ConnectHeader } from "../rules/headers.ts";
@@ -118,6 +118,10 @@ export class Http1Socket extends BaseClientConnection {
       this.options.clock.soon(() => this.#onDestroyed());
     },
   });
+
+  constructor(streams: ByteTransport, address: string, options: ConnectOptions) {
+    super(streams, address, { ...options, isHttp: true });
+  }
 
   get openCalls(): number {
     return this.#exchange === undefined ? 0 : 1;

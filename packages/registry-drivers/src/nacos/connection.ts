@@ -1,4 +1,5 @@
 import type { ClientHttp2Session, ClientHttp2Stream } from "node:http2";
+import type { Socket } from "node:net";
 import { formatAddress, isError, startPeerTimeout } from "@pipit/core/internal";
 import { socketLookup } from "../remote/look-up.ts";
 import type { TlsSettings } from "../remote/tls.ts";
@@ -8,7 +9,8 @@ import { decodePayload, encodePayload, type Payload, prefixBytes } from "./paylo
 
 /** Interval of health checks, in milliseconds. Nacos closes a connection that is silent for 20 s. */
 export const heartbeatMs = 5_000;
-const timeoutMs = 5_000;
+/** Timeout of a request, in milliseconds. */
+export const timeoutMs = 5_000;
 const maxMessageBytes = 64 * 1024 * 1024;
 /** Nacos does not acknowledge the set-up, so it is polled at this interval, in milliseconds, and this often. */
 const setUpPoll = { intervalMs: 50, maxTries: 40 };
@@ -39,6 +41,8 @@ export interface NacosConnectionOptions {
   readonly port: number;
   /** Selects among the addresses of `host`. See {@link socketLookup}. */
   readonly turn?: number;
+  /** A paused tunnel to the server through a proxy. Default: a direct connection. */
+  readonly tunnel?: Socket | undefined;
   readonly tls: TlsSettings | undefined;
   readonly clock: Clock;
   /** Receives the server's requests, which are already acknowledged. */
@@ -61,12 +65,14 @@ export class NacosConnection {
   #requests = 0;
 
   constructor(options: NacosConnectionOptions) {
-    const { host, port, tls } = options;
+    const { host, port, tunnel, tls } = options;
     this.#options = options;
     this.#address = formatAddress(host, port);
     this.ended = new Promise((resolve) => (this.#end = resolve));
     const url = `${tls === undefined ? "http" : "https"}://${this.#address}`;
-    this.#session = builtin("node:http2").connect(url, { lookup: socketLookup(options.turn), ...tls });
+    // With TLS, Node starts the handshake on `socket`. Without, it takes a socket only from `createConnection`.
+    const through = tunnel && (tls === undefined ? { createConnection: () => tunnel } : { socket: tunnel });
+    this.#session = builtin("node:http2").connect(url, { lookup: socketLookup(options.turn), ...tls, ...through });
     this.#session.on("connect", (_, socket) => (this.#clientIp = socket.localAddress ?? ""));
     this.#session.on("error", (error: Error) => this.close(error));
     this.#session.on("close", () => this.close());

@@ -1,7 +1,8 @@
 import { builtin, rejectNacos } from "@pipit/registry/internal";
-import { startPeerTimeout } from "@pipit/core/internal";
+import { getOrInsert, startPeerTimeout } from "@pipit/core/internal";
 import type { Agent, IncomingHttpHeaders, IncomingMessage } from "node:http";
 import type { Clock } from "@pipit/registry";
+import { agentFor } from "./agent.ts";
 import { RetryAfterError } from "./backoff.ts";
 import { socketLookup } from "./look-up.ts";
 import { type RegistryTlsOptions, type TlsSettings, tlsSettings } from "./tls.ts";
@@ -59,12 +60,12 @@ interface Answer {
 export class HttpClient {
   readonly #options: HttpClientOptions;
   readonly #tls: () => Promise<TlsSettings>;
-  /** Keep-alive agents by URL scheme. */
+  /** Keep-alive agents by origin. */
   readonly #agents = new Map<string, Agent>();
   /** The open streaming HTTP responses (watches), each with the URL of its server. */
   readonly #streams = new Map<IncomingMessage, URL>();
+  readonly #closing = new AbortController();
   #at = 0;
-  #isClosed = false;
   #cancelCheck: (() => void) | undefined;
 
   constructor(options: HttpClientOptions) {
@@ -144,7 +145,7 @@ export class HttpClient {
 
   /** Closes all connections. Open and later requests fail. */
   close(): void {
-    this.#isClosed = true;
+    this.#closing.abort(new Error("The registry was closed"));
     this.#cancelCheck?.();
     for (const stream of this.#streams.keys()) stream.destroy();
     for (const agent of this.#agents.values()) agent.destroy();
@@ -179,15 +180,19 @@ export class HttpClient {
     const timeoutMs = this.#timeoutMsOf(message);
     const isSecure = endpoint.protocol === "https:";
     const tls = isSecure ? await this.#tls() : undefined;
-    if (this.#isClosed) throw new Error("The registry was closed");
+    this.#closing.signal.throwIfAborted();
     const module = builtin(isSecure ? "node:https" : "node:http");
-    const agent = this.#agents.get(endpoint.protocol) ?? new module.Agent({ keepAlive: true });
-    this.#agents.set(endpoint.protocol, agent);
-    const options = { method, headers, lookup: socketLookup(), agent, signal, ...tls };
+    const agent = getOrInsert(this.#agents, endpoint.origin, () => agentFor(endpoint));
+    const timedOut = new AbortController();
+    const tunnelSignal = (): AbortSignal =>
+      AbortSignal.any([timedOut.signal, this.#closing.signal, ...(signal ? [signal] : [])]);
+    const options = { method, headers, lookup: socketLookup(), agent, signal, tunnelSignal, ...tls };
     const request = module.request(new URL(endpoint.pathname.replace(/\/$/, "") + path, endpoint), options);
-    const done = startPeerTimeout(clock, timeoutMs, () =>
-      request.destroy(new Error(`No answer from ${endpoint.host} within ${timeoutMs / 1000} s`)),
-    );
+    const done = startPeerTimeout(clock, timeoutMs, () => {
+      const error = new Error(`No answer from ${endpoint.host} within ${timeoutMs / 1000} s`);
+      timedOut.abort(error);
+      request.destroy(error);
+    });
     request.on("socket", (socket) => {
       socket.setKeepAlive(true, checkPeriodMs);
       if (isBackground === true) socket.unref();

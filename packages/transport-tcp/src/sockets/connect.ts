@@ -4,15 +4,22 @@
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import type { ByteConnectOptions, ByteStream, PeerCertificate } from "@pipit/core";
-import { formatAddress, isLoopback, messageOf } from "@pipit/core/internal";
+import {
+  certificateHost,
+  formatAddress,
+  type HttpProxy,
+  isLoopback,
+  messageOf,
+  nodeProxyFor,
+  openTunnel,
+  proxyFor,
+} from "@pipit/core/internal";
 import { parseAddress, type TcpAddress } from "../support/address.ts";
 import { builtin } from "../support/builtin.ts";
 import { type Attempt, happyEyeballs } from "./happy-eyeballs.ts";
-import { certificateHost } from "../support/host-name.ts";
 import { lookUp } from "./look-up.ts";
 import { connectError } from "../support/node-error.ts";
 import { peerCertificate } from "../tls/peer-certificate.ts";
-import { type HttpProxy, openTunnel, proxyFor } from "./proxy.ts";
 import { canShareReads, SharedReads } from "./shared-reads.ts";
 import type { SocketOptions } from "./socket-options.ts";
 import { TcpStream } from "./tcp-stream.ts";
@@ -21,17 +28,18 @@ import type { ClientTls } from "../tls/tls-setup.ts";
 /** Connects to an address, with TLS if `tls` is given. @throws RpcError, or the signal's reason */
 export async function connect(
   address: string,
-  { signal, clock, serverName, serverNameOption, proxy: proxyOption, onLookup }: ByteConnectOptions,
+  attempt: ByteConnectOptions,
   options: SocketOptions,
   tls: ClientTls | undefined,
 ): Promise<ByteStream> {
+  const { signal, clock, serverName, serverNameOption, onLookup } = attempt;
   signal.throwIfAborted();
   const parsed = parseAddress(address);
   let socket: Socket | undefined;
   let proxy: HttpProxy | undefined;
   try {
     const isUnix = parsed.type === "unix";
-    if (!isUnix) proxy = proxyFor(proxyOption, parsed.host, parsed.port);
+    if (!isUnix) proxy = proxyOf(parsed.host, parsed.port, attempt, tls !== undefined);
     const first: TcpAddress = proxy === undefined ? parsed : { type: "tcp", host: proxy.host, port: proxy.port };
     // A TLS socket cannot read into shared memory, and a proxy's response is read through `data` events.
     const sharesReads = tls === undefined && proxy === undefined && canShareReads();
@@ -45,7 +53,9 @@ export async function connect(
       openSocket(first.type === "unix" ? { path: to } : { host: to, port: first.port }, options, sharesReads);
     const opened = await happyEyeballs(targets, open, { signal, clock });
     socket = opened.socket;
-    if (proxy !== undefined && !isUnix) await abortable(openTunnel(socket, proxy, parsed.host, parsed.port), signal);
+    if (proxy !== undefined && !isUnix) {
+      socket = (await abortable(openTunnel(socket, proxy, parsed.host, parsed.port), signal)) as Socket;
+    }
     // A proxy on this machine may forward to any other.
     const ip = proxy === undefined ? socket.remoteAddress : undefined;
     const local = isUnix || (ip !== undefined && isLoopback(ip));
@@ -58,6 +68,17 @@ export async function connect(
     const via = proxy === undefined ? "" : ` through the proxy ${formatAddress(proxy.host, proxy.port)}`;
     throw connectError(address + via, error, serverNameOption);
   }
+}
+
+/** The proxy that the client's option selects or, without the option, the one that Node uses for HTTP. */
+function proxyOf(
+  host: string,
+  port: number,
+  { proxy, isHttp, url }: ByteConnectOptions,
+  hasTls: boolean,
+): HttpProxy | undefined {
+  if (proxy !== undefined || !isHttp) return proxyFor(proxy, host, port);
+  return nodeProxyFor(host, port, hasTls, /^\/\/(.+):\d+$/u.exec(url ?? "")?.[1]);
 }
 
 interface OpenSocket {

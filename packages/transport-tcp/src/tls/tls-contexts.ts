@@ -1,8 +1,7 @@
 import type { SecureContext, SecureContextOptions } from "node:tls";
 import type { AsyncScope, Clock } from "@pipit/core";
-import { isPrintableError, keepScope, messageOf } from "@pipit/core/internal";
+import { certificateHost, isPrintableError, keepScope, messageOf } from "@pipit/core/internal";
 import { builtin } from "../support/builtin.ts";
-import { certificateHost } from "../support/host-name.ts";
 import type { Pem, PemSource, TlsOptions } from "./tls-options.ts";
 
 /** Minimum interval between certificate reloads, so that a burst of connections does not reread the files. */

@@ -1,0 +1,81 @@
+// Runs in its own process: it sets Node's global proxy.
+import assert from "node:assert/strict";
+import { setGlobalProxyFromEnv } from "node:http";
+import { test } from "node:test";
+import { inspect } from "node:util";
+import { createClient, createServer, service, string, unary } from "pipit";
+import { http } from "pipit/http";
+import { dnsRegistry } from "pipit/registry";
+import { consulRegistry } from "pipit/registry/consul";
+import { nacosRegistry } from "pipit/registry/nacos";
+import { fakeClock } from "../../../packages/registry/test/fake-clock.ts";
+import { startFakeConsul } from "../../../packages/registry-drivers/test/remote/fake-consul.ts";
+import { until } from "../../../tooling/until.ts";
+import { startProxy } from "./proxy.ts";
+
+const onEvent = (): void => undefined;
+const registries = {
+  Consul: (options: object) => consulRegistry({ agent: "http://registry.test:8500", onEvent, ...options }),
+  Nacos: (options: object) => nacosRegistry({ servers: ["registry.test:8848"], onEvent, ...options }),
+};
+
+for (const [name, open] of Object.entries(registries)) {
+  test(`${name}: the error for a refused tunnel names the proxy, and not its password`, async (t) => {
+    using proxy = await startProxy("refusing");
+    t.after(setGlobalProxyFromEnv({ HTTP_PROXY: proxy.url }));
+    await using registry = open({});
+    await assert.rejects(registry.list("quotes"), (error: Error) => {
+      assert.match(error.message, /registry\.test:\d+ through the proxy 127\.0\.0\.1:\d+: .* HTTP status 403/);
+      assert.doesNotMatch(inspect(error, { depth: 10 }), /secret/);
+      return true;
+    });
+  });
+
+  test(`${name}: a timeout, or closing the registry, ends the wait for a silent proxy`, async (t) => {
+    using proxy = await startProxy("silent");
+    t.after(setGlobalProxyFromEnv({ HTTP_PROXY: proxy.url }));
+    for (const end of ["timeout", "close"]) {
+      const clock = fakeClock();
+      const tunnels = proxy.ports.length;
+      await using registry = open({ clock });
+      const failed = assert.rejects(registry.list("quotes"), end === "timeout" ? /No answer from registry/ : /closed/);
+      await until(() => proxy.ports.length > tunnels);
+      const sockets = [...proxy.sockets];
+      if (end === "close") await registry.close();
+      await until(
+        async () => (await clock.advance(end === "timeout" ? 1000 : 0), sockets.every(({ closed }) => closed)),
+      );
+      await failed;
+    }
+  });
+}
+
+test("a registry obeys a CIDR range in NO_PROXY", async (t) => {
+  using proxy = await startProxy("refusing");
+  using consul = await startFakeConsul(false);
+  t.after(setGlobalProxyFromEnv({ HTTP_PROXY: proxy.url, NO_PROXY: "127.0.0.0/8" }));
+  await using registry = consulRegistry({ agent: `http://127.0.0.1:${consul.port}` });
+  assert.deepEqual([(await registry.list("quotes")).instances, proxy.ports], [[], []]);
+});
+
+test("a name in NO_PROXY exempts the addresses to which a DNS registry resolves it", async () => {
+  const Echo = service("Echo", { say: unary(string, string) });
+  using proxy = await startProxy();
+  await using server = createServer().handle(Echo, { say: (text) => text });
+  const { port } = await server.listen({ transport: http() });
+  const resolver = {
+    resolve4: async () => [{ address: "127.0.0.1", ttl: 60 }],
+    resolve6: async () => [],
+    resolveSrv: async () => [],
+  };
+  await using registry = dnsRegistry({ names: { Echo: `echo.shop.test:${port}` }, resolver });
+  for (const [exempt, ports] of [
+    [".shop.test", []],
+    [".other.test", [port]],
+  ] as const) {
+    using _restore = { [Symbol.dispose]: setGlobalProxyFromEnv({ HTTP_PROXY: proxy.url, NO_PROXY: exempt }) };
+    await using client = createClient({ target: { registry }, transport: http() });
+    assert.equal(await client.service(Echo).say("hi"), "hi");
+    assert.deepEqual(proxy.ports, ports);
+  }
+});
