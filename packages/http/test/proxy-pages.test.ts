@@ -84,6 +84,7 @@ test("an error quotes no long text, control characters, or text with another sta
     [503, "secret".repeat(50)],
     [503, "secret\nline"],
     [503, "\x1b[2Jsecret"],
+    [400, "secret"],
     [401, "secret"],
     [500, "secret"],
   ] as const;
@@ -104,4 +105,12 @@ test("the fetch client reports the status, and closes the response, if the expla
     assert.equal((await byFetch()).message, "pages.Stock/find: HTTP status 503");
     await closed;
   }
+});
+
+test("both clients quote the answer of a port that does not speak HTTP", async () => {
+  await using server = createServer().handle(Stock, { find: () => "" });
+  const url = `http://127.0.0.1:${(await server.listen()).port}`;
+  await using client = createClient({ target: url, transport: http(), retries: false });
+  for (const { find } of [createFetchClient(Stock, { url }), client.service(Stock)])
+    await assert.rejects(find(""), { message: /HTTP status 400.*: This port speaks Pipit RPC, not HTTP\/1/ });
 });

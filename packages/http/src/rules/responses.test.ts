@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { explanationOf, mayExplainOutage } from "./responses.ts";
+import { explanationOf, mayQuoteBody } from "./responses.ts";
 
-const explain = (body: string): string => explanationOf(new TextEncoder().encode(body));
+const explain = (body: string): string => explanationOf(503, new TextEncoder().encode(body));
 
 test("only a text/plain body may explain an outage", () => {
-  const mayExplain = (...fields: string[]): boolean => mayExplainOutage({ status: 503, fields });
+  const mayExplain = (...fields: string[]): boolean => mayQuoteBody({ status: 503, fields });
   assert.equal(mayExplain("content-type", "text/plain; charset=utf-8"), true);
   for (const type of ["text/html", "text/html; charset=utf-8", "application/xml"]) {
     assert.equal(mayExplain("content-type", type), false, type);

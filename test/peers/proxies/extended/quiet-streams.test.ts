@@ -22,8 +22,9 @@ async function collect(items: AsyncIterable<string>): Promise<string[]> {
 async function assertSurvives(url: string, quietMs: number): Promise<void> {
   await using client = createClient({ target: url, transport: http() });
   const withoutAsking = (to: string, init: RequestInit): Promise<Response> => {
-    (init.headers as Headers).delete("pipit-heartbeat");
-    return fetch(to, init);
+    const headers = new Headers(init.headers);
+    headers.delete("pipit-heartbeat");
+    return fetch(to, { ...init, headers });
   };
   const cut = collect(createFetchClient(Quiet, { url, fetch: withoutAsking }).watch(quietMs));
   const [overFetch, overHttp] = await Promise.all([
