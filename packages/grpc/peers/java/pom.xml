@@ -5,7 +5,8 @@
   <artifactId>peer</artifactId>
   <version>1</version>
   <properties>
-    <grpc.version>1.87.0</grpc.version>
+    <!-- The latest release that has all three artifacts. -->
+    <grpc.version>1.86.0</grpc.version>
     <protobuf.version>4.37.1</protobuf.version>
     <platform>linux-x86_64</platform>
   </properties>
