@@ -33,6 +33,8 @@ export interface Tab {
   evaluate(expression: string): Promise<unknown>;
   /** Fails or allows new requests, and fires `offline` or `online`. Responses that have begun are not affected. */
   setOffline(offline: boolean): Promise<void>;
+  /** Freezes the page, as a browser does with a background tab, or wakes it. */
+  setFrozen(frozen: boolean): Promise<void>;
 }
 
 /** Starts a browser, which ends with the test, and opens the URL. */
@@ -82,6 +84,7 @@ export async function openTab(t: TestContext, url: string): Promise<Tab> {
   await send("Page.navigate", { url }, sessionId);
   return {
     setOffline,
+    setFrozen: (frozen) => send("Page.setWebLifecycleState", { state: frozen ? "frozen" : "active" }, sessionId),
     async evaluate(expression) {
       const params = { expression, returnByValue: true, userGesture: true };
       const { result } = await send<{ result: { value?: unknown } }>("Runtime.evaluate", params, sessionId);

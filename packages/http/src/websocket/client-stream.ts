@@ -1,5 +1,6 @@
 import { type ByteStream, type ByteStreamHandler, type Clock, RpcError, type StreamPeer } from "@pipit/core";
 import { warn } from "@pipit/core/internal";
+import { observePageReturn } from "./page-return.ts";
 
 /** The members of the standard `WebSocket` that Pipit uses. The `ws` package has them too. */
 export interface WebSocketLike {
@@ -28,6 +29,7 @@ export class WebSocketClientStream implements ByteStream {
   readonly #socket: WebSocketLike;
   readonly #clock: Clock;
   readonly #hasOpenedBefore: boolean;
+  readonly #stopObservingPage = observePageReturn(() => this.#onPageReturn());
   #handler: ByteStreamHandler | undefined;
   /** Events that wait until the stream has been started. Undefined after that. */
   #early: (() => void)[] | undefined = [];
@@ -118,6 +120,19 @@ export class WebSocketClientStream implements ByteStream {
     if (this.#stopPoll === undefined) this.#handler?.onDrain();
   }
 
+  /**
+   * A browser closes the WebSockets of a page that it suspends, but reports that only after the page has run again.
+   * A call in between would get no reply. Closing as the page is left instead would lose the page's last calls.
+   */
+  #onPageReturn(): void {
+    const error = this.#error("the browser suspended the page");
+    const handler = this.#handler;
+    // `destroy` would notify the handler later, after the page's listeners have made their calls.
+    this.#handler = undefined;
+    this.destroy(error);
+    handler?.onClose(error);
+  }
+
   /** Closes after a failure. Browsers hide its cause from scripts, so the error names the likely causes. */
   #onFailure(cause: string | undefined): void {
     this.#close(this.#error(cause || this.#likelyCause()));
@@ -137,6 +152,7 @@ export class WebSocketClientStream implements ByteStream {
   #close(error: Error | undefined): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
+    this.#stopObservingPage?.();
     this.#isWritable = false;
     this.#stopPoll?.();
     this.#stopPoll = undefined;
