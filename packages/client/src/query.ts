@@ -6,3 +6,4 @@ export type {
   QueryKey,
   QueryOptions,
 } from "./query/method-queries.ts";
+export type { Collecting, Resuming, StreamContext, StreamQueries, StreamQueryOptions } from "./query/stream-queries.ts";

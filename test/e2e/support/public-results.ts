@@ -42,15 +42,19 @@ export const handlers = { add: (_, { tag }) => tag ?? "" } satisfies entry.Imple
 export const stored = entry.versioned(entry.struct({ s, list: entry.array(entry.struct({ s: entry.optional(s) })) }));
 `,
   "pipit/client/query": `
-import { service, string, struct, unary } from "pipit";
+import { serverStream, service, string, struct, unary } from "pipit";
 import { createFetchClient } from "pipit/http/client";
-const Posts = service("Posts", { list: unary(struct({ page: string }), string, { errors: { gone: string } }) });
+const Posts = service("Posts", {
+  list: unary(struct({ page: string }), string, { errors: { gone: string } }),
+  watch: serverStream(string, string),
+});
 export const client = createFetchClient(Posts, { url: "/rpc" });
 export const queries = entry.createQueries(Posts, client);
-export const { list } = queries;
+export const { list, watch } = queries;
 export const options = [
   list.queryKey(), list.queryOptions({ page: "" }), list.mutationOptions(),
   list.infiniteQueryOptions({ page: "" }, { cursor: "page", getNextPageParam: (last) => last }),
+  watch.liveOptions(""), watch.streamedOptions("", { streamedQuery: () => () => [] }),
 ] as const;
 `,
 };

@@ -9,5 +9,5 @@ export const Shop = service("test.Shop", {
   count: unary(struct({}), u32),
   add: unary(struct({ sku: string }), u32, { errors: { soldOut: struct({ left: u32 }) } }),
   note: oneway(string),
-  watch: serverStream(u32, Order),
+  watch: serverStream(u32, Order, { errors: { closed: struct({ reason: string }) } }),
 });
