@@ -7,7 +7,8 @@
     <dependency>
       <groupId>com.alibaba.nacos</groupId>
       <artifactId>nacos-client</artifactId>
-      <version>3.3.2</version>
+      <!-- The latest release whose own dependencies are all available. -->
+      <version>3.3.1</version>
       <exclusions>
         <!-- An optional adapter for Logback 1.2, which the peer does not use. -->
         <exclusion>
