@@ -13,7 +13,7 @@ import {
   views,
 } from "./cbor-input.ts";
 import { countHeavyValue } from "../bytes/heavy-values.ts";
-import { readLatin1, readUtf8 } from "../bytes/text-encodings.ts";
+import { readAsciiParts, readLatin1, readUtf8 } from "../bytes/text-encodings.ts";
 
 /** How many bytes the CBOR decoder converts to text in one native call. ASCII strings are sliced from the result. */
 const pageBytes = 4096;
@@ -57,7 +57,7 @@ export function readText(length: number): string {
     }
     pageStart = start;
     pageEnd = Math.min(start + pageBytes, end);
-    page = readLatin1(bytes, start, pageEnd);
+    page = readAsciiParts(bytes, start, pageEnd);
   }
   // `page.substring` is slower once any class extends `String`.
   return String.prototype.substring.call(page, start - pageStart, stop - pageStart);

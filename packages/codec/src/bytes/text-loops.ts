@@ -1,8 +1,9 @@
-// `#utf8-decoder` outside of web pages. For short strings, this loop is faster than a native call.
+// `#text-decoders` outside of web pages. For short strings, the loop for UTF-8 is faster than a native call. The other
+// loops serve runtimes without `Buffer` whose `TextDecoder` may know only UTF-8, such as React Native.
 
 type ReadUtf16 = (bytes: Uint8Array, view: DataView, start: number, end: number) => string;
 
-/** The bytes of UTF-16 that are converted to a string per step. */
+/** The bytes that are converted to a string per step. */
 const pieceBytes = 8192;
 
 /** Scratch memory for one chunk of UTF-16 code units, allocated on first use. */
@@ -51,4 +52,25 @@ export function decodeUtf8(bytes: Uint8Array, start: number, end: number, readUt
     text += readUtf16(unitBytes, view, 0, size);
   }
   return pos === end ? text : undefined;
+}
+
+/** Reads UTF-16, little-endian. Keeps lone surrogates. */
+export function decodeUtf16(_bytes: Uint8Array, view: DataView, start: number, end: number): string {
+  let text = "";
+  for (let i = start; i < end; i += 2) text += String.fromCharCode(view.getUint16(i, true));
+  return text;
+}
+
+/** Reads Latin-1. */
+export function decodeLatin1(bytes: Uint8Array, start: number, end: number): string {
+  let text = "";
+  for (let at = start; at < end; at += pieceBytes) {
+    text += String.fromCharCode.apply(null, bytes.subarray(at, Math.min(at + pieceBytes, end)) as unknown as number[]);
+  }
+  return text;
+}
+
+/** Reads one character per byte. Callers may rely only on the ASCII characters. */
+export function decodeAscii(bytes: Uint8Array, start: number, end: number): string {
+  return decodeLatin1(bytes, start, end);
 }
