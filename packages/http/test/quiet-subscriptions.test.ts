@@ -142,10 +142,10 @@ function waitingFirst(before?: (context: Context) => void): Parameters<typeof ga
     };
 }
 
-test("with flushHeaders, a gateway's handler that waits before it forwards fails rather than drop a header", async (t) => {
+test("with flushHeaders, a gateway's handler that waits before it forwards replies, and reports the late header", async (t) => {
   const { rpc, answer, errors } = await gateway(t, waitingFirst());
   answer();
-  await assert.rejects(createLocalClient(Mail, rpc).list("").next(), { code: "internal" });
+  assert.deepEqual(await collect(createLocalClient(Mail, rpc).list("")), ["hello"]);
   assert.equal(errors.length, 1);
   assert.match(String(errors[0]), /"topic".*flushHeaders.*interceptor/);
 });
