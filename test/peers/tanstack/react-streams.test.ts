@@ -33,7 +33,7 @@ const clients = {
 /** The page's function `show` renders the components with the given names, each in a section. */
 async function pageScript(client: string): Promise<string> {
   const contents = `
-    import { QueryClient, QueryClientProvider, useQuery } from "@tanstack/react-query";
+    import { QueryClient, QueryClientProvider } from "@tanstack/react-query";
     import { StrictMode } from "react";
     import { createRoot } from "react-dom/client";
     ${[client, ...["function Price(", "function Answer(", "function Orders(", "const newestOrders"].map(printed)].join("\n")}

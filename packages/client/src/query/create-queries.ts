@@ -26,13 +26,21 @@ type UnaryClient<S extends Service> = {
 
 type QueriesOf<Call, Errors> = Call extends (request: infer Req, options?: infer Options) => Promise<infer Res>
   ? MethodQueries<Req, Res, DeclaredError<Errors> | RpcError<undefined>, Omit<NonNullable<Options>, "signal">>
-  : Call extends (request: infer Req, options?: infer Options) => AsyncIterable<infer Item>
-    ? StreamQueries<Req, Item, DeclaredError<Errors> | RpcError<undefined>, Omit<NonNullable<Options>, "signal">>
-    : never;
+  : never;
+
+type StreamQueriesOf<Call, Errors> = Call extends (
+  request: infer Req,
+  options?: infer Options,
+) => AsyncIterable<infer Item>
+  ? StreamQueries<Req, Item, DeclaredError<Errors> | RpcError<undefined>, Omit<NonNullable<Options>, "signal">>
+  : never;
 
 /** The result of {@link createQueries} for the service `S` and its client `C`. */
 export type Queries<S extends Service, C = Client<S>> = {
-  readonly [N in NameOf<S, "unary" | "oneway" | "server_stream"> & keyof C]: QueriesOf<C[N], S["methods"][N]["errors"]>;
+  readonly [N in NameOf<S, "unary" | "oneway" | "server_stream"> &
+    keyof C]: S["methods"][N]["kind"] extends "server_stream"
+    ? StreamQueriesOf<C[N], S["methods"][N]["errors"]>
+    : QueriesOf<C[N], S["methods"][N]["errors"]>;
 } & {
   /** A filter that matches all queries and mutations of the service. */
   queryKey(): QueryKey;

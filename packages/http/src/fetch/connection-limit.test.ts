@@ -20,10 +20,14 @@ function starvedClient(url = "/rpc"): FetchClient<typeof News> {
   return createFetchClient(News, { url, fetch: () => new Promise(() => undefined) });
 }
 
+function firstItem(items: AsyncIterable<string>): Promise<unknown> {
+  return items[Symbol.asyncIterator]().next();
+}
+
 function openStreams(news: FetchClient<typeof News>, count: number): AsyncDisposable {
   const controller = new AbortController();
   const { signal } = controller;
-  const ends = Array.from({ length: count }, () => Array.fromAsync(news.watch(undefined, { signal })));
+  const ends = Array.from({ length: count }, () => firstItem(news.watch(undefined, { signal })));
   return {
     async [Symbol.asyncDispose]() {
       controller.abort();
@@ -35,11 +39,11 @@ function openStreams(news: FetchClient<typeof News>, count: number): AsyncDispos
 test("an unanswered call names the browser's limit only while its page has another stream to that server", async (t) => {
   enterPage(t, "https:");
   const news = starvedClient();
-  await assert.rejects(Array.fromAsync(news.watch(undefined, briefly)), noHint);
+  await assert.rejects(firstItem(news.watch(undefined, briefly)), noHint);
   {
     await using _ = openStreams(news, 1);
     await assert.rejects(news.like(undefined, briefly), hint);
-    await assert.rejects(Array.fromAsync(news.watch(undefined, briefly)), hint);
+    await assert.rejects(firstItem(news.watch(undefined, briefly)), hint);
     await assert.rejects(starvedClient("https://other.test").like(undefined, briefly), noHint);
     const headers = { "content-type": "application/json" };
     const slow = createFetchClient(News, {
