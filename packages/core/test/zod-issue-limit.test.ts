@@ -2,14 +2,16 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { z } from "zod";
 import type { StandardSchemaV1 } from "@pipit/codec";
-import { runSchema } from "@pipit/codec/internal";
-import { boundedCopy } from "../src/zod/bounded-copy.ts";
+import { type Validator, validatorOf } from "../src/contract/validator.ts";
 
 const times = <T>(count: number, make: (index: number) => T): T[] => Array.from({ length: count }, (_, i) => make(i));
 const keyed = (prefix: string, value: unknown) => Object.fromEntries(times(count, (i) => [prefix + i, value]));
-const validate = async (schema: StandardSchemaV1, value: unknown) =>
-  runSchema(schema, value, { abortEarly: true, copyZod: boundedCopy, canWait: true });
-const copyOf = (schema: z.ZodType, isAsync: boolean): z.ZodType => boundedCopy(schema as never, isAsync);
+
+/** Validates a value as a part of a large request. */
+async function validate(schema: StandardSchemaV1, value: unknown) {
+  const validator = validatorOf(schema) as Validator;
+  return validator.validate(value, validator.admit([value, times(10_000, () => 0)], undefined));
+}
 
 const count = 2000;
 const zeros = times(count, () => 0);
@@ -77,17 +79,7 @@ test("the issues that unions discard leave the others as they are", async () => 
   );
 });
 
-test("a large request leaves the application's schema as it is", async () => {
-  const Item = z.object({ ids: z.array(z.number().min(1)) });
-  const List = z.array(Item);
-  List.parse([{ ids: [1] }]);
-  // Even a function that is put back would make V8 discard its optimized code.
-  for (const schema of [List, Item, Item.shape.ids]) Object.freeze(schema._zod);
-  assert.deepEqual(await validate(List, [{ ids: [1] }]), { value: [{ ids: [1] }] });
-  assert.equal((await validate(List, [{ ids: zeros }])).issues?.length, 100);
-});
-
-test("the copy of a schema keeps its defaults, messages and metadata", async () => {
+test("a watched schema keeps its defaults, messages and metadata", async () => {
   let defaults = 0;
   const error = ({ inst }: { inst?: unknown }) => (inst as z.ZodType).description;
   const schema = z.array(
@@ -106,34 +98,24 @@ test("an endless schema is expanded only as far as the value goes", async () => 
   assert.equal((await validate(node(), tree(3))).issues?.length, 15);
 });
 
-const skip = "Bun" in globalThis && "its engine drops the frames of tail calls, so the counts differ from V8's";
-
-test("the copy of a lazy schema takes no more stack frames for each level than the schema", { skip }, async (t) => {
-  const { stackTraceLimit } = Error;
-  t.after(() => (Error.stackTraceLimit = stackTraceLimit));
-  Error.stackTraceLimit = Number.POSITIVE_INFINITY;
-  let frames = 0;
-  const Last = z.number().refine(() => (frames = String(new Error("Here").stack).split("\n").length));
-  const Chain: z.ZodType = z.lazy(() => z.object({ id: Last.optional(), next: Chain.optional() }));
-  const value = times(100, () => 0).reduce<object>((next) => ({ next }), { id: 1 });
-  await runSchema(Chain, value, { canWait: true });
-  const ownFrames = frames;
-  await validate(Chain, value);
-  assert.ok(frames <= ownFrames, `${frames} frames instead of ${ownFrames}`);
-});
-
-/** Runs the copy without Pipit's last cut, to see what Zod holds. */
-const heldIssues = async (schema: z.ZodType, value: unknown) =>
-  (await copyOf(schema, true).safeParseAsync(value)).error?.issues ?? [];
+/** The number of issues that Zod holds, before Pipit's last cut. */
+async function heldIssues(schema: z.ZodType, value: unknown): Promise<number> {
+  let held = Infinity;
+  await validate(
+    schema.refine(() => true, { when: ({ issues }) => ((held = issues.length), false) }),
+    value,
+  );
+  return held;
+}
 
 test("a record's rejected keys are bounded, also after an intersection", async () => {
   const schema = z.object({ meta: z.object({}).and(z.object({})), tags: keysLike(/^a/) });
-  assert.ok((await heldIssues(schema, { meta: {}, tags: keyed("b", 1) })).length < 600);
+  assert.ok((await heldIssues(schema, { meta: {}, tags: keyed("b", 1) })) < 600);
 });
 
 test("superRefine cannot add an issue for each item", async () => {
   const schema = z.array(z.number()).superRefine((ids, context) => ids.forEach(() => context.addIssue("Duplicate")));
-  assert.equal((await heldIssues(schema, zeros)).length, 500);
+  assert.equal(await heldIssues(schema, zeros), 1500);
 });
 
 test("an intersection rejects the one key among many that no side knows", async () => {
@@ -142,31 +124,7 @@ test("an intersection rejects the one key among many that no side knows", async 
   assert.match(issues?.map(({ message }) => message).join() ?? "", /^Unrecognized key: "c"$/);
 });
 
-test("an intersection does not search a list of keys for each key", () => {
-  const { indexOf, includes } = Array.prototype;
-  let searches = 0;
-  const counted = (search: (item: unknown) => unknown) =>
-    function (this: unknown[], item: unknown): unknown {
-      if (this.length >= count) searches++;
-      return search.call(this, item);
-    };
-  Object.assign(Array.prototype, { indexOf: counted(indexOf), includes: counted(includes) });
-  try {
-    for (const side of [z.looseObject({}), z.strictObject({})]) copyOf(side.and(side), false).safeParse(keyed("a", 1));
-  } finally {
-    Object.assign(Array.prototype, { indexOf, includes });
-  }
-  assert.ok(searches < 10, `${searches} searches`);
-});
-
 test("an intersection whose outputs conflict throws Zod's error", async () => {
   const schema = z.object({ a: z.array(z.string().trim()) }).and(z.object({ a: z.array(z.string()) }));
   await assert.rejects(validate(schema, { a: ["x", " y"] }), /Unmergable intersection. Error path: \["a","?1"?\]/);
-});
-
-test("a schema that cannot be copied validates as it is", async () => {
-  const schema = z.array(z.number().min(1));
-  Object.defineProperty(schema._zod, "constr", { value: undefined });
-  assert.deepEqual(await validate(schema, [1]), { value: [1] });
-  assert.equal((await validate(schema, [1, 0])).issues?.length, 1);
 });

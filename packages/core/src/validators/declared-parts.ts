@@ -1,6 +1,7 @@
 // Tested in test/integration/validation/declared-types.test.ts.
 import type { StandardSchemaV1 } from "@pipit/codec";
 import { isInstance, readInput, setOwn, type ValidatorInput } from "@pipit/codec/internal";
+import { generationOf, type Lineage, weightOfCopy } from "../request-size/endless-schema.ts";
 import { type Fields, hasFields, isObject } from "../support/objects.ts";
 
 /** Which values of a message a {@link Walk} visits, by what their validator declares. */
@@ -54,8 +55,13 @@ interface Walker {
   readonly keys: unknown[];
 }
 
-/** Ends the search in a validator whose getters create new schemas endlessly. Values in later parts are not visited. */
-const maxParts = 2000;
+/**
+ * Ends the search in a validator whose getters create new schemas endlessly. Only the parts of copies count
+ * (endless-schema.ts), so a large validator is searched whole.
+ */
+const maxCopyWeight = 20_000;
+/** Lists that are nested deeper, without an object between them, count as copies. */
+const maxNestedLists = 4;
 /** Ends the walk through a reply that contains itself. */
 const maxDepth = 512;
 
@@ -76,7 +82,8 @@ export function planWalk(schema: StandardSchemaV1, visitor: Visitor): Walk | und
 /** All parts of a validator, beginning with the outermost. */
 function partsOf(schema: StandardSchemaV1, visitor: Visitor): Part[] {
   const parts = new Map<ValidatorInput, Part>();
-  function partOf(given: ValidatorInput, parent?: Part): Part {
+  const ways = new Map<Part, Omit<Lineage, "signature">>();
+  function partOf(given: ValidatorInput, field: string, outer?: Lineage, parent?: Part): Part {
     const input = visitor.ignoresPreprocess ? (given.preprocessed ?? given) : given;
     let part = parts.get(input);
     if (part === undefined) {
@@ -84,18 +91,29 @@ function partsOf(schema: StandardSchemaV1, visitor: Visitor): Part[] {
       const isTarget = !isSkipped && visitor.isTarget(input);
       part = { input, isTarget, isSkipped, hasTarget: false, parents: [], objects: [], items: [] };
       parts.set(input, part);
+      ways.set(part, { field, outer });
     }
     if (parent !== undefined) part.parents.push(parent);
     return part;
   }
-  partOf(readInput(schema));
-  for (const [{ objects, items }, part] of parts) {
-    if (parts.size > maxParts) break;
-    if (part.isSkipped) continue;
-    for (const item of items) part.items.push(partOf(item(), part));
-    for (const read of objects) {
-      const fields = new Map(Array.from(read(), ([name, field]) => [name, [partOf(field, part)] as const]));
-      part.objects.push({ fields, visited: [] });
+  partOf(readInput(schema), "");
+  let weight = 0;
+  for (const [part, { field, outer }] of ways) {
+    if (weight > maxCopyWeight) break;
+    const { objects, items } = part.input;
+    if (part.isSkipped || objects.length + items.length === 0) continue;
+    const shapes = objects.map((read) => read());
+    const names = shapes.flatMap((shape) => [...shape.keys()]);
+    const isDeep = field.endsWith("[]".repeat(maxNestedLists));
+    const lineage = { field, signature: names.length > 0 || isDeep ? names.join() : undefined, outer };
+    weight += weightOfCopy(generationOf(lineage)) * (names.length + items.length);
+    for (const item of items) part.items.push(partOf(item(), isDeep ? field : `${field}[]`, lineage, part));
+    for (const shape of shapes) {
+      const fields = Array.from(
+        shape,
+        ([name, input]) => [name, [partOf(input, name, lineage, part)] as const] as const,
+      );
+      part.objects.push({ fields: new Map(fields), visited: [] });
     }
   }
   return [...parts.values()];

@@ -1,12 +1,12 @@
 import { createRequire } from "node:module";
 import { join } from "node:path";
-import { arkTypeRows, valibotRows, zod3Rows } from "./library-rows.ts";
+import { arkTypeRows, effectRows, valibotRows, zod3Rows } from "./library-rows.ts";
 import type { Row } from "./rows.ts";
 import { arkTypeKit, sharedRows, valibotKit, zodKit } from "./shared-rows.ts";
 import { zodRows } from "./zod-rows.ts";
 
 /** The libraries whose rows are known. */
-export type Library = "Zod 4" | "Zod 3" | "Valibot" | "ArkType";
+export type Library = "Zod 4" | "Zod 3" | "Valibot" | "ArkType" | "Effect Schema";
 
 /** Loads a library as the package in `folder` would, and returns its rows. */
 export function rowsOf(library: Library, folder: string): Record<string, Row> {
@@ -20,5 +20,7 @@ export function rowsOf(library: Library, folder: string): Record<string, Row> {
       return { ...sharedRows(valibotKit(require("valibot"))), ...valibotRows(require("valibot")) };
     case "ArkType":
       return { ...sharedRows(arkTypeKit(require("arktype"))), ...arkTypeRows(require("arktype")) };
+    case "Effect Schema":
+      return effectRows(require("effect/Schema"));
   }
 }

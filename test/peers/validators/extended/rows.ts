@@ -24,3 +24,16 @@ export const tree = (count: number): object => ({
   ...(count > 1 && { l: tree(count >> 1) }),
   ...(count > 2 && { r: tree((count - 1) >> 1) }),
 });
+
+export const zones = times(400, (i) => `Continent/City_${i}`);
+
+/** A check that takes memory after its promise has been counted. */
+export async function later(): Promise<boolean> {
+  await Promise.resolve();
+  const held = zeros(250);
+  await new Promise(setImmediate);
+  return held.length > 0;
+}
+
+/** A check whose database is down. */
+export const down = (): Promise<boolean> => new Promise((_, reject) => setTimeout(reject, 20, new Error("down")));

@@ -9,7 +9,7 @@ const times = <T>(length: number, make: (i: number) => T): T[] => Array.from({ l
 const columnsOf = <T>(text: T, number: T): Record<string, T> =>
   Object.fromEntries(times(10, (i) => [`column${i}`, i % 2 === 0 ? text : number]));
 
-/** What docs/limits.md promises for a heap of 512 MB. */
+/** What every library admits with a heap of 512 MB, also with asynchronous checks. */
 export const workloads = {
   insert: () => ({ items: times(6500, (i) => columnsOf<unknown>(`text ${i}`, i)) }),
   embeddings: () => ({ items: times(100, (i) => ({ id: `${i}`, vector: times(1536, (j) => Math.sin(i + j)) })) }),

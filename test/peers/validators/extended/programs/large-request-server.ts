@@ -1,5 +1,5 @@
 // Serves each row of a library as a service. Its arguments are those of `rowsOf`.
-import { clientStream, createServer, i32, service, unary } from "pipit";
+import { createServer, i32, service, unary } from "pipit";
 import { reportToParent } from "../../../../stress/memory/report-to-parent.ts";
 import { type Library, rowsOf } from "../libraries.ts";
 
@@ -9,13 +9,6 @@ for (const [index, [createSchema]] of Object.values(
   rowsOf(process.argv[2] as Library, process.argv[3] as string),
 ).entries()) {
   const schema = createSchema() as typeof i32;
-  server.handle(service(`test.Row${index}`, { send: unary(schema, i32), upload: clientStream(schema, i32) }), {
-    send: () => 1,
-    async upload(items) {
-      let count = 0;
-      for await (const _ of items) count++;
-      return count;
-    },
-  });
+  server.handle(service(`test.Row${index}`, { send: unary(schema, i32) }), { send: () => 1 });
 }
 reportToParent((await server.listen({ host: "127.0.0.1" })).port);

@@ -1,11 +1,30 @@
 /*
  * Counts and cuts the issues of one Zod container. No verdict changes, because a container with an issue is invalid
- * anyway. Nothing is thrown to stop Zod, which would then keep the unfinished objects of a recursive schema for good.
+ * anyway. Zod's `abortEarly` is not enough: it does not stop in a record, or at a failed check such as `.min(1)`.
  */
+// Tested in packages/core/test/zod-issue-limit.test.ts.
 import type { ZodIssue } from "@pipit/codec/internal";
+import type { RequestSize } from "./measure-request.ts";
+
+const maxIssuesIfLarge = 500;
+const maxIssuesIfSmall = 20_000;
 
 /** The issues after which a container stops. Those that a union or a fallback has discarded do not count. */
-export const maxIssues = 500;
+export function maxIssuesOf({ isLarge }: RequestSize): number {
+  return isLarge ? maxIssuesIfLarge : maxIssuesIfSmall;
+}
+
+/**
+ * Drops the later issues of a function, such as that of `superRefine`, that adds one for each item of a large value. The
+ * container's own issues are in the same list, and never reach this length before it stops.
+ */
+export function limitAddedIssues(issues: unknown[]): void {
+  Object.defineProperty(issues, "push", { value: pushUnlessFull, configurable: true });
+}
+
+function pushUnlessFull(this: unknown[], ...added: unknown[]): number {
+  return this.length < 3 * maxIssuesIfLarge ? Array.prototype.push.apply(this, added) : this.length;
+}
 
 /** This many keys of a path count as another issue. In a recursive schema, Zod 4.6 copies every path at every level. */
 const keysPerIssue = 8;
@@ -14,18 +33,24 @@ const keysPerIssue = 8;
 export class IssueLimit {
   readonly issues: ZodIssue[];
   readonly #isSet: boolean;
+  readonly #maxIssues: number;
   #counted = 0;
-  #left = maxIssues;
+  #left: number;
   #rejectedKeys: string[] | undefined;
 
   /**
    * @param issues the list to which Zod adds the container's issues
    * @param type the kind of the container
    */
-  constructor(issues: ZodIssue[], type: string) {
+  constructor(issues: ZodIssue[], type: string, maxIssues: number) {
     this.issues = issues;
+    this.#maxIssues = this.#left = maxIssues;
     // Only a set adds no key to the paths of its members' issues.
     this.#isSet = type === "set";
+  }
+
+  get isReached(): boolean {
+    return this.#left <= 0;
   }
 
   /** Counts the new issues, and drops those beyond the limit. Returns whether the container must stop. */
@@ -43,12 +68,12 @@ export class IssueLimit {
   }
 
   /**
-   * Call this before each key of a record. Rejected keys cannot stop a record, because an intersection accepts those that
+   * Call this before each key and value of a record. Rejected keys cannot stop a record, because an intersection accepts those that
    * its other side knows. Beyond the limit they share one issue, which an intersection treats alike.
    */
   foldRejectedKey(): void {
     const { issues } = this;
-    if (issues.length <= maxIssues || !isRejectedKey(issues.at(-1) as ZodIssue)) return;
+    if (issues.length <= this.#maxIssues || !isRejectedKey(issues.at(-1) as ZodIssue)) return;
     const key = String(issues.pop()?.path?.[0]);
     if (this.#rejectedKeys === undefined) issues.push({ code: "unrecognized_keys", keys: (this.#rejectedKeys = []) });
     this.#rejectedKeys.push(key);
@@ -56,12 +81,12 @@ export class IssueLimit {
 }
 
 /** Whether an issue says that a record's key schema has rejected one of the record's own keys. */
-export function isRejectedKey({ code, origin, path }: ZodIssue): boolean {
+function isRejectedKey({ code, origin, path }: ZodIssue): boolean {
   return code === "invalid_key" && origin === "record" && path?.length === 1;
 }
 
 /** The last issue of a container that has stopped. It keeps refinements and transforms from getting unvalidated members. */
-function stopIssue(): ZodIssue {
+export function stopIssue(): ZodIssue {
   return { code: "custom", message: "Validation stopped after too many issues", path: [], continue: false };
 }
 
