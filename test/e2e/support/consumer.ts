@@ -12,7 +12,7 @@ import type { RunResult } from "../../../tooling/run.ts";
 export const strictOptions: object = {
   target: "es2022",
   lib: ["es2022", "esnext.disposable"],
-  module: "node16",
+  module: "nodenext",
   strict: true,
   skipLibCheck: false,
   noEmit: true,
