@@ -22,8 +22,7 @@ test("generated code passes all required and recommended cases, except those in 
   await generate("conformance", "conformance");
   for (const name of Object.values(modules)) await generate("google/protobuf", name);
   const options = ["--enforce_recommended", "--maximum_edition", "2023", "--output_dir", folder];
-  const loader = "typescript" in process.features && process.features.typescript ? [] : ["--import", "tsx"];
-  const testee = [process.execPath, "--conditions=pipit-source", ...loader, beside("testee.ts"), folder];
+  const testee = [process.execPath, "--conditions=pipit-source", beside("testee.ts"), folder];
   const { status, stderr } = spawnSync(
     runner,
     [...runnerArgs, ...options, "--failure_list", beside("expected-failures.txt"), ...testee],

@@ -3,7 +3,7 @@ import { childDef } from "../engine/children.ts";
 import { makeCodec } from "../engine/codec.ts";
 import { checkAbsent, fail } from "../bytes/fault.ts";
 import type { Def, Node } from "../engine/node.ts";
-import type { ChildCodec, CodecOf, Infer, InferInput } from "../engine/types.ts";
+import type { AnyCodec, CodecOf, Infer, InferInput } from "../engine/types.ts";
 
 /** The decoded (`output`) and encodable (`input`) types of the codec `C`, each with `null` added. */
 export interface NullableTypes<C> {
@@ -15,7 +15,7 @@ export interface NullableTypes<C> {
 export interface NullableCodec<C> extends CodecOf<NullableTypes<C>> {}
 
 /** A value that may be `null`. Takes one extra bit. */
-export function nullable<C extends ChildCodec>(codec: C): NullableCodec<C> {
+export function nullable<C extends AnyCodec>(codec: C): NullableCodec<C> {
   const child = childDef(codec, "nullable");
   if (child.kind === "nullable") throw new TypeError("nullable takes a codec, got a nullable: null would be ambiguous");
   const def: Def = {

@@ -17,8 +17,7 @@ export async function openStream(
   connecting: AbortController,
 ): Promise<ByteStream> {
   let stopGrace: (() => void) | undefined;
-  let abandon: (error: RpcError) => void;
-  const abandoned = new Promise<never>((_, reject) => (abandon = reject));
+  const { promise: abandoned, reject: abandon } = Promise.withResolvers<never>();
   const timeout = new ConnectTimeout(options, (afterMs, reason) => {
     const text = `No connection to ${address} within ${afterMs} ms${reason}`;
     const error = new RpcError("unavailable", text, { handled: "no" });

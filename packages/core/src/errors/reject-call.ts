@@ -14,7 +14,7 @@ export function rejectCall(failure: unknown): Promise<never> {
 async function rejectTraced(failure: Error): Promise<never> {
   await Promise.resolve();
   await Promise.resolve();
-  // Older browsers lack this V8 extension.
+  // This V8 extension is no standard, so a runtime may lack it.
   (Error as { captureStackTrace?(error: Error, above: unknown): void }).captureStackTrace?.(failure, rejectTraced);
   throw failure;
 }

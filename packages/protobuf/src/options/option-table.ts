@@ -70,7 +70,7 @@ export function optionReader(proto: Proto): (file: ProtoFile, fileName: string) 
 
 /** Returns the bytes of a descriptor's options, and adds the numbers of unknown extensions to `unreadable`. */
 function checkedBytes({ value }: ProtoOption, message: JsonMessage | undefined, unreadable: Set<string>): Uint8Array {
-  const bytes = Uint8Array.from((value as string).match(/../g) ?? [], (pair) => Number.parseInt(pair, 16));
+  const bytes = Uint8Array.fromHex(value as string);
   for (const from = new Input(bytes, 0, bytes.length, true); from.pos < from.end;) {
     const tag = from.tag();
     if (!message?.lookup.has(tag >>> 3)) unreadable.add(`extension ${tag >>> 3}`);

@@ -251,8 +251,8 @@ function retryAfterMs({ headers: { "retry-after": value = "", date = "" } }: Inc
 /** Parses a server's HTTP(S) URL. @throws TypeError if invalid, without quoting it, since it may contain a password */
 export function parseEndpoint(option: string, text: string): URL {
   rejectNacos(text);
-  const url = URL.canParse(text) ? new URL(text) : undefined;
-  if (url === undefined || !/^https?:$/.test(url.protocol) || url.hostname === "") {
+  const url = URL.parse(text);
+  if (url === null || !/^https?:$/.test(url.protocol) || url.hostname === "") {
     throw new TypeError(`Option ${option}: expected a URL such as "https://10.0.0.1:2379"`);
   }
   if (url.username !== "" || url.password !== "") {
