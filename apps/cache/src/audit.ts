@@ -1,4 +1,4 @@
-import type { RunningNode } from "nodes";
+import type { RunningNode } from "@pipit/nodes";
 import { isRpcError } from "pipit";
 import { Cache, type Change, type Entry } from "./contracts.ts";
 

@@ -1,5 +1,5 @@
-import { sleep } from "nodes/input-barrier";
-import { checkText } from "nodes/sqlite";
+import { sleep } from "@pipit/nodes/input-barrier";
+import { checkText } from "@pipit/nodes/sqlite";
 import { type Clock, detached, isRpcError, RpcError } from "pipit";
 import type { Change, Counts, Entry } from "./contracts.ts";
 import type { Commit, Database } from "./database.ts";

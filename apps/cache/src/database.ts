@@ -1,4 +1,4 @@
-import { type Database as Sqlite, openDatabase, transaction } from "nodes/sqlite";
+import { type Database as Sqlite, openDatabase, transaction } from "@pipit/nodes/sqlite";
 import { RpcError } from "pipit";
 import type { Entry } from "./contracts.ts";
 

@@ -1,4 +1,4 @@
-import { runApp } from "nodes";
+import { runApp } from "@pipit/nodes";
 import { serveCachePage } from "./serve-page.ts";
 import { startCache } from "./start-cache.ts";
 import { readAfterWrites, readCold } from "./trial.ts";

@@ -1,4 +1,4 @@
-import { actionOptions, Done, JournalLine, nodeFields, nodeMethods } from "nodes/contract";
+import { actionOptions, Done, JournalLine, nodeFields, nodeMethods } from "@pipit/nodes/contract";
 import { array, f64, type Infer, nullable, optional, serverStream, service, string, struct, uint, unary } from "pipit";
 import { Counts } from "./contracts.ts";
 

@@ -1,4 +1,4 @@
-import { testSimulatedFreezes } from "nodes/freeze-tests";
+import { testSimulatedFreezes } from "@pipit/nodes/freeze-tests";
 import { api } from "../test/api.ts";
 import { cluster } from "../test/cluster.ts";
 import { serveCache } from "./serve-cache.ts";

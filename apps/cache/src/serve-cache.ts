@@ -1,4 +1,4 @@
-import { InputBarrier } from "nodes/input-barrier";
+import { InputBarrier } from "@pipit/nodes/input-barrier";
 import type { Clock, Server } from "pipit";
 import type { CacheNode } from "./cache-node.ts";
 import { Cache } from "./contracts.ts";

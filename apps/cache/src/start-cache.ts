@@ -1,5 +1,5 @@
 import { fileURLToPath } from "node:url";
-import { type RunningNodes, startNodes } from "nodes";
+import { type RunningNodes, startNodes } from "@pipit/nodes";
 
 /** Starts three nodes. @param postgres address of a database; without it they share an SQLite file */
 export async function startCache(postgres?: string): Promise<RunningNodes> {

@@ -1,4 +1,4 @@
-import type { KeyValueApi } from "nodes/freeze-tests";
+import type { KeyValueApi } from "@pipit/nodes/freeze-tests";
 import { service, string, struct, unary } from "pipit";
 import { Cache, Change } from "../src/contracts.ts";
 

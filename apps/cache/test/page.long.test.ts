@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
-import { assertRealCode, noBrowser, openPage } from "nodes/browser";
+import { assertRealCode, noBrowser, openPage } from "@pipit/nodes/browser";
 import { serveCachePage } from "../src/serve-page.ts";
 import { startCache } from "../src/start-cache.ts";
 

@@ -4,7 +4,7 @@ import { fileURLToPath } from "node:url";
 import { Sensors } from "../src/contracts/index.ts";
 import { startGateway } from "../src/supervisor/gateway-process.ts";
 import { startSystem } from "../src/supervisor/start-system.ts";
-import { assertRealCode, noBrowser, openPage, type Page } from "nodes/browser";
+import { assertRealCode, noBrowser, openPage, type Page } from "@pipit/nodes/browser";
 
 /*
  * The page on real processes, in a real browser: Kill sends a real SIGKILL. One system serves all the tests below, in

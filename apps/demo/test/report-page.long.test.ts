@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { after, test, type TestContext } from "node:test";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { promisify } from "node:util";
-import { noBrowser, openPage, type Page } from "nodes/browser";
+import { noBrowser, openPage, type Page } from "@pipit/nodes/browser";
 
 /* The report on a file in a real browser: on a desktop, on a phone and on paper. */
 

@@ -1,4 +1,4 @@
-import { runApp } from "nodes";
+import { runApp } from "@pipit/nodes";
 import { serveStorePage } from "./serve-page.ts";
 import { startStore } from "./start-store.ts";
 import { breakAndCompare } from "./trial.ts";

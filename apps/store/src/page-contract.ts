@@ -1,4 +1,4 @@
-import { actionOptions, Done, JournalLine, nodeFields, nodeMethods } from "nodes/contract";
+import { actionOptions, Done, JournalLine, nodeFields, nodeMethods } from "@pipit/nodes/contract";
 import { array, type Infer, serverStream, service, string, struct, uint, unary } from "pipit";
 import { Row } from "./contracts.ts";
 

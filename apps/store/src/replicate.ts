@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { ChangeSignal } from "nodes/change-signal";
-import type { Others } from "nodes/run";
+import { ChangeSignal } from "@pipit/nodes/change-signal";
+import type { Others } from "@pipit/nodes/run";
 import { type Client, isRpcError, type Server } from "pipit";
 import { type Position, type Row, Sync } from "./contracts.ts";
 import { bucketCount, type Table } from "./table.ts";

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
-import type { RunningNodes } from "nodes";
-import { frameMs } from "nodes/page";
+import type { RunningNodes } from "@pipit/nodes";
+import { frameMs } from "@pipit/nodes/page";
 import { captureWarnings } from "../../../tooling/warnings.ts";
 import { serveStorePage } from "./serve-page.ts";
 

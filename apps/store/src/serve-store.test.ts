@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { testSimulatedFreezes } from "nodes/freeze-tests";
+import { testSimulatedFreezes } from "@pipit/nodes/freeze-tests";
 import { createClient, createServer } from "pipit";
 import { fakeClock, memory, seededRandom, simulatedNetwork } from "pipit/testing";
 import { api } from "../test/api.ts";

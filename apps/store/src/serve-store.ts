@@ -1,4 +1,4 @@
-import { InputBarrier, sleep } from "nodes/input-barrier";
+import { InputBarrier, sleep } from "@pipit/nodes/input-barrier";
 import type { Clock, Server } from "pipit";
 import { type Row, Store } from "./contracts.ts";
 import type { Table } from "./table.ts";

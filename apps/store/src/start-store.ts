@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { type RunningNodes, startNodes } from "nodes";
-import { openDatabase } from "nodes/sqlite";
+import { type RunningNodes, startNodes } from "@pipit/nodes";
+import { openDatabase } from "@pipit/nodes/sqlite";
 
 /** Starts three nodes, each with a file of its own. */
 export function startStore(): Promise<RunningNodes> {

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { openDatabase } from "nodes/sqlite";
+import { openDatabase } from "@pipit/nodes/sqlite";
 import { between, seededRandom } from "pipit/testing";
 import { sampleSize } from "../../../tooling/sample.ts";
 import { Batch } from "./contracts.ts";

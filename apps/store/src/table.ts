@@ -1,5 +1,5 @@
 import { createHash, randomUUID } from "node:crypto";
-import { checkText, type Database, durably, openDatabase, transaction } from "nodes/sqlite";
+import { checkText, type Database, durably, openDatabase, transaction } from "@pipit/nodes/sqlite";
 import { RpcError } from "pipit";
 import type { Batch, Position, Row } from "./contracts.ts";
 

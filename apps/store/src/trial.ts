@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { RunningNode, RunningNodes } from "nodes";
+import type { RunningNode, RunningNodes } from "@pipit/nodes";
 import { Control, Store } from "./contracts.ts";
 import { damage } from "./start-store.ts";
 

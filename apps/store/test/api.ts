@@ -1,4 +1,4 @@
-import type { KeyValueApi } from "nodes/freeze-tests";
+import type { KeyValueApi } from "@pipit/nodes/freeze-tests";
 import { nullable, service, string, struct, unary } from "pipit";
 import { Store } from "../src/contracts.ts";
 

@@ -1,4 +1,4 @@
-import { testRealFreezes } from "nodes/freeze-tests";
+import { testRealFreezes } from "@pipit/nodes/freeze-tests";
 import { startStore } from "../src/start-store.ts";
 import { api } from "./api.ts";
 

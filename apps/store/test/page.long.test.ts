@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { assertRealCode, noBrowser, openPage } from "nodes/browser";
+import { assertRealCode, noBrowser, openPage } from "@pipit/nodes/browser";
 import { serveStorePage } from "../src/serve-page.ts";
 import { startStore } from "../src/start-store.ts";
 

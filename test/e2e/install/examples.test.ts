@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { cpSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { test, type TestContext } from "node:test";
-import { noBrowser, openPage, type Page } from "nodes/browser";
+import { noBrowser, openPage, type Page } from "@pipit/nodes/browser";
 import { freePort } from "../../../tooling/free-port.ts";
 import { codeBlock } from "../../../tooling/manual.ts";
 import { Shell } from "../../../tooling/shell.ts";

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { noBrowser } from "nodes/browser";
+import { noBrowser } from "@pipit/nodes/browser";
 import { freePort } from "../../../tooling/free-port.ts";
 import { replaced } from "../../../tooling/manual.ts";
 import { root } from "../../../tooling/repository.ts";

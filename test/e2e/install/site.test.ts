@@ -5,7 +5,7 @@ import { existsSync, readFileSync } from "node:fs";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { after, test, type TestContext } from "node:test";
-import { openPage, type Page } from "nodes/browser";
+import { openPage, type Page } from "@pipit/nodes/browser";
 import { sidebar } from "../../../site/sidebar.ts";
 import { filesUnder } from "../../../tooling/repository.ts";
 import { maxColumns } from "../../../scripts/support/code-blocks.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
-import { noBrowser, openPage } from "nodes/browser";
+import { noBrowser, openPage } from "@pipit/nodes/browser";
 import { freePort } from "../../../tooling/free-port.ts";
 import { root } from "../../../tooling/repository.ts";
 import { Shell } from "../../../tooling/shell.ts";

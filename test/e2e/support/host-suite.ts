@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { build } from "esbuild";
-import { openPage, type Page } from "nodes/browser";
+import { openPage, type Page } from "@pipit/nodes/browser";
 import type { Running } from "../../../tooling/shell.ts";
 import type { Host } from "./host-list.ts";
 

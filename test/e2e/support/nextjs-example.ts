@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
-import { openPage, type Page } from "nodes/browser";
+import { openPage, type Page } from "@pipit/nodes/browser";
 
 /** A Next.js route that reads the user from `cookies()` and from locals. With two slots, concurrent calls are queued. */
 const routeWithCookies = `

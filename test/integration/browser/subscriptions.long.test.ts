@@ -7,7 +7,7 @@ import { describe, test, type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
-import { noBrowser } from "nodes/browser";
+import { noBrowser } from "@pipit/nodes/browser";
 import { createServer, serverStream, service, struct, u32 } from "pipit";
 import { createLocals, httpHandler } from "pipit/http";
 import { codeBlock } from "../../../tooling/manual.ts";

@@ -7,7 +7,7 @@ import { type AddressInfo, connect } from "node:net";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { decodeFrames, encodeFrame, f64, struct, u32, versioned } from "@pipit/codec";
-import { noBrowser, openPage } from "nodes/browser";
+import { noBrowser, openPage } from "@pipit/nodes/browser";
 import { codeBlock } from "../../../tooling/manual.ts";
 import { run } from "../../../tooling/run.ts";
 import { until } from "../../../tooling/until.ts";

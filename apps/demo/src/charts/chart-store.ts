@@ -1,4 +1,4 @@
-import { type Database, openDatabase, transaction } from "nodes/sqlite";
+import { type Database, openDatabase, transaction } from "@pipit/nodes/sqlite";
 import { Alarm, ChartEvent, type Inspected, type Point } from "../contracts/index.ts";
 import { type ChartEventBody, ChartState, emptyChart, type SourceCount } from "./chart.ts";
 

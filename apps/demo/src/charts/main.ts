@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { ChangeSignal } from "nodes/change-signal";
+import { ChangeSignal } from "@pipit/nodes/change-signal";
 import { Charts, NonConformance } from "../contracts/index.ts";
 import { readControlPlan } from "../control-plan.ts";
 import { runProcess } from "../processes/run-process.ts";

@@ -1,6 +1,6 @@
 import type { Client } from "pipit";
 import type { Alarm, NonConformance } from "../contracts/index.ts";
-import type { ChangeSignal } from "nodes/change-signal";
+import type { ChangeSignal } from "@pipit/nodes/change-signal";
 import type { ChartStore } from "./chart-store.ts";
 
 /** How often the store is read for alarms of other instances, in milliseconds. */

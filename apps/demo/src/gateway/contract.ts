@@ -1,6 +1,6 @@
 /* The contract between the page and the gateway. The page imports this file too. */
 
-import { actionOptions, Done } from "nodes/contract";
+import { actionOptions, Done } from "@pipit/nodes/contract";
 import { type Client, int, optional, serverStream, service, string, struct, uint, unary } from "pipit";
 import type { LiveEvent } from "./events.ts";
 

@@ -1,6 +1,6 @@
 import { join } from "node:path";
-import type { PageServer } from "nodes/page";
-import { followParent, notifyParent, stopWhenAsked } from "nodes/parent";
+import type { PageServer } from "@pipit/nodes/page";
+import { followParent, notifyParent, stopWhenAsked } from "@pipit/nodes/parent";
 import { readAdminToken } from "../processes/admin-token.ts";
 import type { GatewaySettings } from "../processes/settings.ts";
 import { pipitFeed } from "./pipit-feed.ts";

@@ -1,6 +1,6 @@
 import { setMaxListeners } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
-import { ActionError } from "nodes/page";
+import { ActionError } from "@pipit/nodes/page";
 import {
   type Client,
   createServer,

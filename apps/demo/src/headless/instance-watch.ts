@@ -1,5 +1,5 @@
 import type { Registry } from "pipit";
-import { ChangeSignal } from "nodes/change-signal";
+import { ChangeSignal } from "@pipit/nodes/change-signal";
 import { Process } from "../contracts/index.ts";
 
 /** An instance in the registry. */

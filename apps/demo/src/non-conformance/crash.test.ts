@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { type Database, openDatabase } from "nodes/sqlite";
+import { type Database, openDatabase } from "@pipit/nodes/sqlite";
 import { createClient, createServer, type PipitClient, RpcError, type Server } from "pipit";
 import { memory } from "pipit/testing";
 import { type Alarm, NonConformance } from "../contracts/index.ts";

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { openDatabase } from "nodes/sqlite";
+import { openDatabase } from "@pipit/nodes/sqlite";
 import { NonConformance } from "../contracts/index.ts";
 import { runProcess } from "../processes/run-process.ts";
 import { handleNonConformance } from "./handlers.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { type Database, openDatabase } from "nodes/sqlite";
+import { type Database, openDatabase } from "@pipit/nodes/sqlite";
 import type { ReplyClaim } from "pipit";
 import { replySchema, SharedReplyStore } from "./shared-reply-store.ts";
 import type { StoredReply } from "./stored-reply.ts";

@@ -1,4 +1,4 @@
-import { followParent, notifyParent, stopWhenAsked } from "nodes/parent";
+import { followParent, notifyParent, stopWhenAsked } from "@pipit/nodes/parent";
 import { createServer, gossipRegistry, type PipitClient, type Registry, type ReplyStore, type Server } from "pipit";
 import { serveAdmin } from "pipit/server/admin";
 import { Process } from "../contracts/index.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { ChangeSignal } from "nodes/change-signal";
+import { ChangeSignal } from "@pipit/nodes/change-signal";
 import { createClient, createServer } from "pipit";
 import { memory } from "pipit/testing";
 import { ChartStore } from "../charts/chart-store.ts";

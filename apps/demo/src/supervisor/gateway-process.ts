@@ -1,6 +1,6 @@
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import { askToStop, ready } from "nodes";
+import { askToStop, ready } from "@pipit/nodes";
 import type { GatewaySettings } from "../processes/settings.ts";
 import type { System } from "./start-system.ts";
 

@@ -1,5 +1,5 @@
 import type { ChildProcess } from "node:child_process";
-import { NodeProcess, Nursery, programFile } from "nodes";
+import { NodeProcess, Nursery, programFile } from "@pipit/nodes";
 import type { ProcessInfo, ProcessKind } from "../contracts/index.ts";
 import { type GatewaySettings, numberOf, type ProcessSettings } from "../processes/settings.ts";
 

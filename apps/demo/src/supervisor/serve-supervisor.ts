@@ -1,4 +1,4 @@
-import { WrongState } from "nodes";
+import { WrongState } from "@pipit/nodes";
 import { type Context, createServer, type Registry, type Server } from "pipit";
 import { type ProcessInfo, Supervisor } from "../contracts/index.ts";
 import type { ProcessSupervisor } from "./process-supervisor.ts";

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { buildPrograms } from "nodes";
+import { buildPrograms } from "@pipit/nodes";
 import { gossipRegistry, type GossipRegistry, type PipitClient } from "pipit";
 import type { ProcessInfo, ProcessKind } from "../contracts/index.ts";
 import { createAdminToken } from "../processes/admin-token.ts";

@@ -2,7 +2,7 @@ import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
-import { NodeProcess, Nursery } from "nodes";
+import { NodeProcess, Nursery } from "@pipit/nodes";
 import { freePort } from "../../../../../tooling/free-port.ts";
 import { type Database, startDatabase } from "../../../postgres/database.ts";
 import { buildPrograms } from "./build.ts";

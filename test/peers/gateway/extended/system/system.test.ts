@@ -6,8 +6,8 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { NodeProcess } from "nodes";
-import { killBrowser } from "nodes/browser";
+import type { NodeProcess } from "@pipit/nodes";
+import { killBrowser } from "@pipit/nodes/browser";
 import { until } from "../../../../../tooling/until.ts";
 import { type CommitHold, OrdersTable } from "./orders-table.ts";
 import { startProcesses } from "./processes.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
-import { openPage, type Page } from "nodes/browser";
+import { openPage, type Page } from "@pipit/nodes/browser";
 import type { Order, PageState } from "./programs/contract.ts";
 
 /** A user in Chromium, with all that the user's pages have seen. */

@@ -1,5 +1,5 @@
 // A backend with the manual's store for Drizzle, and its subscription to a table.
-import { followParent, notifyParent, stopWhenAsked } from "nodes/parent";
+import { followParent, notifyParent, stopWhenAsked } from "@pipit/nodes/parent";
 import { createServer } from "pipit";
 import type { Untyped } from "../../../../../recipes/support.ts";
 import { Shop } from "./contract.ts";

@@ -1,5 +1,5 @@
 // A gateway that authenticates pages, and forwards their calls to the backends.
-import { followParent, notifyParent, stopWhenAsked } from "nodes/parent";
+import { followParent, notifyParent, stopWhenAsked } from "@pipit/nodes/parent";
 import { createClient, createServer, forward } from "pipit";
 import { http } from "pipit/http";
 import { Shop } from "./contract.ts";

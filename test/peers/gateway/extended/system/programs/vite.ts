@@ -1,7 +1,7 @@
 // Vite's development server: it serves the page, and proxies its calls to the gateways.
 import { randomInt } from "node:crypto";
 import type { IncomingMessage } from "node:http";
-import { followParent, notifyParent } from "nodes/parent";
+import { followParent, notifyParent } from "@pipit/nodes/parent";
 import type { Untyped } from "../../../../../recipes/support.ts";
 
 export interface ViteSettings {
