@@ -1,2 +1,3 @@
 export type { Listener } from "@pipit/core";
-export { listenTogether, openPort } from "./port/port.ts";
+export { listenTogether } from "./port/listen-together.ts";
+export { openPort } from "./port/port.ts";
