@@ -6,7 +6,7 @@ import type { AddressInfo } from "node:net";
 import { test, type TestContext } from "node:test";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
-import { noBrowser } from "nodes/browser";
+import { noBrowser } from "@pipit/nodes/browser";
 import { createServer, service, string, unary } from "pipit";
 import { createLocals, httpHandler } from "pipit/http";
 import { mountable } from "../../../packages/conformance/test/support/mountable.ts";

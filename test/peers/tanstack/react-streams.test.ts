@@ -6,7 +6,7 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { build } from "esbuild";
-import { noBrowser } from "nodes/browser";
+import { noBrowser } from "@pipit/nodes/browser";
 import { createServer } from "pipit";
 import { createLocals, httpHandler } from "pipit/http";
 import { mountable } from "../../../packages/conformance/test/support/mountable.ts";
