@@ -8,8 +8,19 @@ import { certificateFile } from "../../../packages/registry-drivers/peers/server
 import { type ForwardProxy, startProxy } from "./proxy.ts";
 
 const httpClients = [
-  ...["http1", "http2", "grpc", "triple", "thriftHttp", "webSocket", "fetch", "command line"],
-  ...["consul", "etcd", "kubernetes", "nacos login", "nacos"],
+  "http1",
+  "http2",
+  "grpc",
+  "triple",
+  "thriftHttp",
+  "webSocket",
+  "fetch",
+  "command line",
+  "consul",
+  "etcd",
+  "kubernetes",
+  "nacos login",
+  "nacos",
 ];
 
 /** Runs every client, and returns the names of those that went through the proxy. */

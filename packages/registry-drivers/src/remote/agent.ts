@@ -34,7 +34,7 @@ export function agentFor(endpoint: URL): Agent {
     }
   };
   agent.createConnection = (options, callback) => {
-    connect(options as TunnelOptions).then((socket) => callback?.(null, socket), callback as (error: Error) => void);
+    builtin("node:util").callbackify(connect)(options as TunnelOptions, callback as NonNullable<typeof callback>);
     return undefined;
   };
   return agent;
