@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { noBrowser, openPage } from "nodes/browser";
+import { noBrowser, openPage } from "@pipit/nodes/browser";
 import { createServer } from "pipit";
 import { http } from "pipit/http";
 import { pageScript, startSite } from "./lab-site.ts";
