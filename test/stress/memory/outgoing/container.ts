@@ -48,6 +48,7 @@ export const loads = {
   "large replies, on five connections": { bytes: mib, callCount: 300, clientCount: 5 },
   "large stream items": { bytes: mib, callCount: 700, isStream: true },
   "large replies, beside a cache": { bytes: mib, callCount: 700, cacheMib: 100 },
+  "large replies, on five connections beside a cache": { bytes: mib, callCount: 300, clientCount: 5, cacheMib: 100 },
   "large replies, beside a large cache": { bytes: mib, callCount: 700, cacheMib: 250, reservedMib: 100 },
   "large replies of one turn": { bytes: mib, callCount: 700, delayMs: -1 },
 } as const satisfies Record<string, Load>;
@@ -119,8 +120,8 @@ function connectClient(t: TestContext, protocol: Protocol, port: number): PipitC
   return client;
 }
 
-async function read(client: PipitClient, bytes: number): Promise<void> {
-  const { data } = await client.service(Files).read({ bytes, delayMs: 0, isHealthy: true });
+async function read(client: PipitClient, bytes: number, delayMs = 0): Promise<void> {
+  const { data } = await client.service(Files).read({ bytes, delayMs, isHealthy: true });
   assert.equal(data.length, bytes);
 }
 
@@ -196,5 +197,25 @@ export function testContainer(name: string, loadName: keyof typeof loads): void 
       await sleep(100);
     }
     await burst();
+  });
+}
+
+/** Defines the test of a client that reads, and whose replies are all ready in the same turn. */
+export function testBurst(name: string): void {
+  test(`${name}: a server with 512 MiB sends 500 replies of 200 kB to a client that reads, twice`, {
+    skip: noSocketFiles,
+  }, async (t) => {
+    // JSON has bytes in base64, which makes them a third longer.
+    const isJson = ["HTTP/2", "HTTP/1.1", "mounted HTTP"].includes(name);
+    const load = { bytes: isJson ? 150_000 : 200_000, callCount: 500 };
+    const server = await startServer(t, name, load);
+    const client = connectClient(t, containerProtocols[name] as Protocol, (await startRelay(t, server.path)).port);
+    // The second burst finds the garbage of the first.
+    for (let round = 0; round < 2; round++) {
+      await Promise.all(Array.from({ length: load.callCount }, () => read(client, load.bytes, -1)));
+    }
+    const { peakBytes } = await server.report();
+    t.diagnostic(`peak ${Math.round(peakBytes / mib)} MiB`);
+    assert.ok(peakBytes < containerBytes, `The server took ${Math.round(peakBytes / mib)} MiB`);
   });
 }

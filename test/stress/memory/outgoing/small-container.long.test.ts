@@ -1,5 +1,6 @@
 import { containerProtocols } from "./container-contract.ts";
-import { testContainer } from "./container.ts";
+import { testBurst, testContainer } from "./container.ts";
 
 for (const protocol of Object.keys(containerProtocols)) testContainer(protocol, "large replies");
 testContainer("native", "replies of 31 KiB, on five connections");
+for (const protocol of Object.keys(containerProtocols)) testBurst(protocol);
