@@ -18,6 +18,8 @@ export interface PartDescription {
   readonly kind: string;
   /** The minor version of Zod 4, and infinite for the other libraries. */
   readonly minor: number;
+  /** Whether the part is lazy, or has fields or members. */
+  readonly isContainer: boolean;
   /** Whether the part runs another for each item or key of its value. */
   readonly isCollection: boolean;
   /** Whether the part lists all keys of any object, even those of a typed array. */
@@ -28,7 +30,7 @@ export interface PartDescription {
 export interface Region {
   /** The steps that these parts count. */
   readonly steps: number;
-  /** The watched parts at which the region ends. */
+  /** The watched parts at which the region ends, once for each place where they are used. */
   readonly ends: readonly object[];
 }
 
@@ -69,6 +71,7 @@ export function describe(part: object): PartDescription {
     definition,
     kind,
     minor: _zod?.version?.major === 4 ? _zod.version.minor : Infinity,
+    isContainer: containerKinds.test(kind),
     isCollection: checksOtherKeys || collectionKinds.test(kind),
     listsKeys:
       library === "zod4"
@@ -112,11 +115,11 @@ export function regionInside(part: object): Region {
  * @param outerKind the kind of the part around them
  */
 export function regionOf(parts: readonly object[], outerKind: string): Region {
-  const ends = new Set<object>();
+  const ends: object[] = [];
   const open = new Set<object>();
   let steps = 0;
   function add(part: object, parentKind: string): void {
-    if (isWatched(part)) return void ends.add(part);
+    if (isWatched(part)) return void ends.push(part);
     steps += parentKind === "union" ? stepsPerIssue : 1;
     // Only frozen parts can form a cycle here.
     if (open.has(part)) return;
@@ -128,14 +131,14 @@ export function regionOf(parts: readonly object[], outerKind: string): Region {
     open.delete(part);
   }
   for (const part of parts) add(part, outerKind);
-  return { steps, ends: [...ends] };
+  return { steps, ends };
 }
 
 function isWatched(part: object): boolean {
   const description = describe(part);
-  const { kind, definition, owner } = description;
+  const { isContainer, definition, owner } = description;
   const isCompiled = (owner["bag"] as Members | undefined)?.["fallbackRun"] !== undefined;
-  return (containerKinds.test(kind) || definition["async"] === true || isCompiled) && canWrap(description);
+  return (isContainer || definition["async"] === true || isCompiled) && canWrap(description);
 }
 
 function canWrap({ owner, method }: PartDescription): boolean {
