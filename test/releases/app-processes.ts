@@ -1,10 +1,10 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { build } from "esbuild";
 import type { Releases } from "./releases.ts";
-import { nodesFolderOf, type Release, sources } from "./sources.ts";
+import { nodesFolderOf, type Release, sourceOf } from "./sources.ts";
 
 /** A process of an app. */
 export interface AppProcess extends AsyncDisposable {
@@ -18,32 +18,20 @@ export interface AppProcess extends AsyncDisposable {
  * Starts a process of a release's app, as the app's supervisor does.
  *
  * @param main its source file, relative to `apps`
+ * @param nowMs the time at which its `Date.now` starts. Default: the real time
  */
 export async function startAppProcess(
   releases: Releases,
   release: Release,
   main: string,
   settings: object,
+  nowMs?: number,
 ): Promise<AppProcess> {
-  const apps = join(sources[release], "apps");
-  const nodes = join(sources[release], nodesFolderOf(release));
-  const { exports } = JSON.parse(readFileSync(join(nodes, "package.json"), "utf8")) as {
-    readonly exports: Readonly<Record<string, string>>;
-  };
-  const alias = Object.entries(exports).map(([path, file]) => [`nodes${path.slice(1)}`, join(nodes, file)]);
   const outfile = join(releases.folder(release), "apps", main.replace(/ts$/u, "js"));
-  await build({
-    entryPoints: [join(apps, main)],
-    outfile,
-    bundle: true,
-    format: "esm",
-    platform: "node",
-    target: "node26",
-    packages: "external",
-    alias: Object.fromEntries(alias) as Record<string, string>,
-    logLevel: "error",
-  });
-  const child = spawn(process.execPath, [outfile, JSON.stringify(settings)], {
+  if (!existsSync(outfile)) await buildApp(release, main, outfile);
+  const clock = `data:text/javascript,const { now } = Date, shift = ${nowMs} - now(); Date.now = () => now() + shift;`;
+  const flags = nowMs === undefined ? [] : ["--import", clock];
+  const child = spawn(process.execPath, [...flags, outfile, JSON.stringify(settings)], {
     stdio: ["ignore", "ignore", "pipe", "ipc"],
   });
   let errors = "";
@@ -59,4 +47,25 @@ export async function startAppProcess(
     throw new Error(`${main} of ${release} did not start: ${JSON.stringify(message)}\n${errors}`);
   }
   return { address: message.url ?? "", kill, [Symbol.asyncDispose]: kill };
+}
+
+async function buildApp(release: Release, main: string, outfile: string): Promise<void> {
+  const apps = join(sourceOf(release), "apps");
+  const nodes = join(sourceOf(release), nodesFolderOf(release));
+  const { name, exports } = JSON.parse(readFileSync(join(nodes, "package.json"), "utf8")) as {
+    readonly name: string;
+    readonly exports: Readonly<Record<string, string>>;
+  };
+  const alias = Object.entries(exports).map(([path, file]) => [name + path.slice(1), join(nodes, file)]);
+  await build({
+    entryPoints: [join(apps, main)],
+    outfile,
+    bundle: true,
+    format: "esm",
+    platform: "node",
+    target: "node26",
+    packages: "external",
+    alias: Object.fromEntries(alias) as Record<string, string>,
+    logLevel: "error",
+  });
 }

@@ -6,7 +6,7 @@ import type { Addresses } from "./cli-server.ts";
 import { Releases } from "./releases.ts";
 import { peer, type Release } from "./sources.ts";
 
-/* The commands of 1.10 work with today's servers, and today's commands with its servers. */
+/* The commands of the peer release work with today's servers, and today's commands with its servers. */
 
 const programs = ["cli-server.ts", "cli-contracts.ts"].map((name) => fileURLToPath(new URL(name, import.meta.url)));
 const releases = new Releases([peer]);
@@ -47,8 +47,7 @@ test(`every command and option of ${peer} is still there`, async () => {
   const words = earlierHelp.match(/--[a-z\d-]+|(?<=^ {2})[a-z]+/gmu) ?? [];
   assert.ok(words.length > 15, earlierHelp);
   const missing = words.filter((word) => !new RegExp(`(^| )${word}\\b`, "mu").test(help));
-  // `check` is always strict. exported.test.ts shows that it still accepts the flag.
-  assert.deepEqual(new Set(missing), new Set(["--strict"]));
+  assert.deepEqual(missing, []);
 });
 
 test(`the commands of ${peer} call today's server, also over HTTP`, async () => {

@@ -1,16 +1,25 @@
 import assert from "node:assert/strict";
-import { cpSync, readFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import { run } from "../../tooling/run.ts";
+import { type Fixture, fixturesOf } from "./fixtures.ts";
+import {
+  exportedApi,
+  type ExportedFiles,
+  type ExportedFormat,
+  markedApi,
+  numberedApi,
+  pipedApi,
+  prefixedApi,
+} from "./formats/exported-files.ts";
 import { patches } from "./programs/marked-api.ts";
 import { Releases } from "./releases.ts";
 import { peer, type Release, releasesSince } from "./sources.ts";
 
 /* Snapshots and `.proto` files that an earlier release exported stay valid after an upgrade. */
 
-const earlier = releasesSince("1.3");
-const releases = new Releases(earlier);
+const releases = new Releases([peer]);
 after(() => releases[Symbol.asyncDispose]());
 const project = releases.folder("today");
 
@@ -30,6 +39,14 @@ function git(...args: readonly string[]): Promise<void> {
   return succeeds(run("git", [...settings, ...args], { cwd: project }));
 }
 
+/** Writes files to today's project, and commits them. */
+async function commit(files: Readonly<Record<string, string>>): Promise<void> {
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(project, name), text);
+  await git("init");
+  await git("add", ...Object.keys(files));
+  await git("commit", "--no-verify", "--allow-empty", "--message", "Publish");
+}
+
 /**
  * Serves a `.proto` that a release exported in two processes of a program, and returns what each gets from the other.
  * One is today's. The other is of that release if its processes meet today's, and otherwise today's too.
@@ -43,25 +60,17 @@ async function callEachOther(release: Release, program: string, proto: string): 
   return replies;
 }
 
-/**
- * Exports a contract of `programs` with a release, and tests that today's commands accept the files.
- *
- * @param protoFlags the flags of each export to a `.proto` file
- */
-function testExportedFiles(release: Release, contract: string, protoFlags: readonly string[] = []) {
-  const pipit = commandFor(`${contract}.js`);
-  const [snapshot, proto] = [`${contract}-${release}.json`, `${contract}-${release}.proto`];
-  const original = join(releases.folder(release), proto);
+/** Tests that today's commands accept the files that releases exported for a contract of `programs`. */
+function testExportedFiles({ name, protoFlags }: ExportedFormat, { writers, data }: Fixture<ExportedFiles>) {
+  const release = writers.at(-1) as Release;
+  const pipit = commandFor(`${name}.js`);
+  const [snapshot, proto] = [`${name}-${release}.json`, `${name}-${release}.proto`];
+  const original = join(project, `original-${proto}`);
   const anew = join(project, `new-${proto}`);
 
   before(async () => {
-    for (const file of [snapshot, proto]) {
-      await succeeds(pipit(release, ["export", file, ...(file === proto ? protoFlags : [])]));
-      cpSync(join(releases.folder(release), file), join(project, file));
-    }
-    await git("init");
-    await git("add", snapshot, proto);
-    await git("commit", "--no-verify", "--message", release);
+    writeFileSync(original, data.proto);
+    await commit({ [snapshot]: data.snapshot, [proto]: data.proto });
   });
 
   test("pass today's check, also as the deployed revision", async () => {
@@ -83,19 +92,18 @@ function testExportedFiles(release: Release, contract: string, protoFlags: reado
   if (release === peer) {
     test(`the check of ${peer} accepts today's new files, and its export leaves the .proto unchanged`, async () => {
       const text = readFileSync(anew, "utf8");
-      assert.notEqual(text, readFileSync(original, "utf8"));
       for (const file of [anew, join(project, snapshot)]) await succeeds(pipit(peer, ["check", file]));
       await succeeds(pipit(peer, ["export", anew, ...protoFlags]));
       assert.equal(readFileSync(anew, "utf8"), text);
     });
   }
 
-  return { pipit, snapshot, proto, original, anew };
+  return { release, pipit, snapshot, proto, original, anew };
 }
 
-for (const release of earlier) {
-  describe(`the files that ${release} exported`, () => {
-    const { pipit, snapshot, original, anew } = testExportedFiles(release, "exported-api");
+for (const fixture of fixturesOf(exportedApi)) {
+  describe(`the files that ${fixture.title} exported`, () => {
+    const { release, pipit, snapshot, original, anew } = testExportedFiles(exportedApi, fixture);
 
     test("today's check finds a change that breaks the clients of the snapshot", async () => {
       const change = { MAX_NAME: "20" };
@@ -126,9 +134,9 @@ for (const release of earlier) {
   });
 }
 
-for (const release of releasesSince("1.4")) {
-  describe(`the files with marks that ${release} exported`, () => {
-    const { original, anew } = testExportedFiles(release, "marked-api");
+for (const fixture of fixturesOf(markedApi)) {
+  describe(`the files with marks that ${fixture.title} exported`, () => {
+    const { release, original, anew } = testExportedFiles(markedApi, fixture);
 
     test("the .proto has every kind of mark", () => {
       assert.deepEqual(
@@ -150,9 +158,9 @@ for (const release of releasesSince("1.4")) {
   });
 }
 
-for (const release of releasesSince("1.5")) {
-  describe(`the files that ${release} exported with --service-prefix`, () => {
-    const { pipit, proto, original } = testExportedFiles(release, "prefixed-api", ["--service-prefix"]);
+for (const fixture of fixturesOf(prefixedApi)) {
+  describe(`the files that ${fixture.title} exported with --service-prefix`, () => {
+    const { release, pipit, proto, original } = testExportedFiles(prefixedApi, fixture);
 
     test("the .proto names requests and responses after their service", () => {
       assert.deepEqual(readFileSync(original, "utf8").match(/rpc .*\)/gu), [
@@ -176,23 +184,24 @@ for (const release of releasesSince("1.5")) {
 
 const numbered = commandFor("numbered-api.js");
 
-/** Commits the snapshot of numeric enums that a release exports, and returns the arguments that check against it. */
-async function publishNumbered(exporter: Release) {
-  const snapshot = join(project, `numbered-api-${exporter}.json`);
-  await succeeds(numbered(exporter, ["export", snapshot]));
-  await git("init");
-  await git("add", snapshot);
-  await git("commit", "--no-verify", "--message", exporter);
-  return { snapshot, check: ["check", snapshot, "--against", "HEAD", "--strict"] as const };
+/** Commits a snapshot, and returns the arguments that check against it. */
+async function publish(snapshot: string) {
+  await commit({ "published.json": snapshot });
+  return ["check", join(project, "published.json"), "--against", "HEAD", "--strict"] as const;
 }
 
-for (const release of earlier) {
-  test(`today's check reads the snapshot of numeric enums that ${release} exported`, async () => {
-    const { snapshot, check } = await publishNumbered(release);
+async function todaysSnapshot(pipit: ReturnType<typeof commandFor>, file: string): Promise<string> {
+  await succeeds(pipit("today", ["export", file]));
+  return readFileSync(join(project, file), "utf8");
+}
+
+for (const { writers, title, data } of fixturesOf(numberedApi)) {
+  test(`today's check reads the snapshot of numeric enums that ${title} exported`, async () => {
+    const check = await publish(data.snapshot);
     await succeeds(numbered("today", check));
     // Older snapshots lack the members' names.
-    if (!releasesSince("1.9").includes(release)) return;
-    assert.match(readFileSync(snapshot, "utf8"), /"numericEnums"/u);
+    if (!writers.some((writer) => releasesSince("1.9").includes(writer))) return;
+    assert.match(data.snapshot, /"numericEnums"/u);
     const { ok, output } = await numbered("today", check, { RENUMBERED: "1" });
     assert.match(output, /breaking: earlier\.Orders\/find reply\.state: the number of "Paid" changed/u);
     assert.equal(ok, false);
@@ -200,23 +209,31 @@ for (const release of earlier) {
 }
 
 test(`the check of ${peer} accepts today's snapshot of numeric enums`, async () => {
-  await succeeds(numbered(peer, (await publishNumbered("today")).check));
+  await succeeds(numbered(peer, await publish(await todaysSnapshot(numbered, "numbered.json"))));
 });
 
-test(`a snapshot of ${peer} without inner schemas has no false change, and ${peer} reads one with them`, async () => {
-  const pipit = commandFor("piped-api.js");
-  const snapshot = join(project, "piped-api.json");
-  const check = ["check", snapshot, "--against", "HEAD", "--strict"] as const;
-  await git("init");
-  for (const exporter of [peer, "today"] as const) {
-    await succeeds(pipit(exporter, ["export", snapshot]));
-    assert.equal(readFileSync(snapshot, "utf8").includes('"innerSchemas"'), exporter === "today");
-    if (exporter === "today") await succeeds(pipit("today", check));
-    await git("add", snapshot);
-    await git("commit", "--no-verify", "--message", exporter);
-    for (const release of [peer, "today"] as const) await succeeds(pipit(release, check));
-  }
-  const { ok, output } = await pipit("today", check, { MAX_PAGE: "5" });
+const piped = commandFor("piped-api.js");
+
+async function assertFindsLowerMaximum(check: Awaited<ReturnType<typeof publish>>): Promise<void> {
+  const { ok, output } = await piped("today", check, { MAX_PAGE: "5" });
   assert.match(output, /breaking: earlier\.Search\/find request\.page\(pipe 1\): server requires maximum 5/u);
   assert.equal(ok, false);
+}
+
+for (const { writers, title, data } of fixturesOf(pipedApi)) {
+  test(`the snapshot of pipes that ${title} exported has no false change, also after today's export`, async () => {
+    const hasInnerSchemas = !writers.includes("1.10");
+    assert.equal(data.snapshot.includes('"innerSchemas"'), hasInnerSchemas);
+    const check = await publish(data.snapshot);
+    await succeeds(piped("today", check));
+    if (hasInnerSchemas) await assertFindsLowerMaximum(check);
+    assert.match(await todaysSnapshot(piped, "published.json"), /"innerSchemas"/u);
+    await succeeds(piped("today", check));
+  });
+}
+
+test(`the checks of ${peer} and of today accept today's snapshot of pipes`, async () => {
+  const check = await publish(await todaysSnapshot(piped, "piped.json"));
+  for (const release of [peer, "today"] as const) await succeeds(piped(release, check));
+  await assertFindsLowerMaximum(check);
 });

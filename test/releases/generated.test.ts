@@ -1,20 +1,21 @@
 import assert from "node:assert/strict";
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { basename, dirname, join } from "node:path";
+import { basename, join, relative } from "node:path";
 import { after, test } from "node:test";
 import { pathToFileURL } from "node:url";
 import { root } from "../../tooling/repository.ts";
 import { run } from "../../tooling/run.ts";
 import { assertPublishable, compile, writeDeclarations } from "./declarations.ts";
+import { fixturesOf } from "./fixtures.ts";
+import { generate, generatedModules, idlFiles, jarModuleOf } from "./formats/generated-modules.ts";
 import type { GeneratedCommand } from "./programs/generated.ts";
 import { Releases } from "./releases.ts";
-import { peer, type Release, releasesSince, sources } from "./sources.ts";
+import { peer, type Release } from "./sources.ts";
 
 /* Modules that an earlier release generated compile and run with today's packages, beside regenerated modules. */
 
-const earlier = releasesSince("1.0");
-const releases = new Releases(earlier);
+const releases = new Releases([peer]);
 /** The modules are below `today`, so that they find today's declarations. */
 const folder = mkdtempSync(join(tmpdir(), "pipit-generated-"));
 after(async () => {
@@ -25,7 +26,6 @@ writeFileSync(join(folder, "package.json"), '{ "type": "module" }');
 symlinkSync(join(root, "node_modules"), join(folder, "node_modules"));
 await writeDeclarations(folder);
 
-const idlFiles = ["tree.proto", "tree.thrift", "kinds.proto", "kinds-proto2.proto", "kinds-2023.proto"];
 const tree = { name: "oak", children: [{ name: "Zweig 🐦", children: [] }] };
 const calls = [
   ["tree.proto", ["native", "grpc", "triple"], { service: "Trees", method: "copy", request: tree }],
@@ -33,70 +33,63 @@ const calls = [
   ["shop.jar", ["native", "dubbo", "triple"], { service: "Shop", method: "tags", request: { data: ["a", null] } }],
 ] as const;
 
-/** The generated files, by generator and input. Most inputs are the same in every release. */
-const generatedFiles = new Map<string, string>();
+const inputs = [...idlFiles, "shop.jar"];
 
-async function generate(generator: Release, input: string, out: string): Promise<void> {
-  // The files import each other.
-  const texts = idlFiles.map((name) => readFileSync(join(dirname(input), name), "utf8"));
-  const key = JSON.stringify([generator, basename(input), texts]);
-  const generated = generatedFiles.get(key);
-  if (generated !== undefined) return cpSync(generated, out);
-  const args = [releases.command(generator), "generate", basename(input), "--out", out];
-  const { ok, output } = await run("node", args, { cwd: dirname(input) });
-  assert.ok(ok, output);
-  generatedFiles.set(key, out);
-}
+/** Today's modules, by the text of all IDL files, which most releases share. */
+const regenerated = new Map<string, string>();
 
-/** Generates the modules with a release and with today's command, and builds them for the packages that load them. */
-async function prepare(release: Release) {
+/** Writes the modules of a release beside regenerated ones, and builds them for the packages that load them. */
+async function prepare(release: Release, files: Readonly<Record<string, string>>) {
   const modules = join(folder, "today", `generated-${release}`);
-  const sourceOf = (generator: Release, input: string): string => join(modules, generator, `${input}.gen.ts`);
+  const [own, todays] = [join(modules, release), join(modules, "today")];
+  mkdirSync(own, { recursive: true });
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(own, name), text);
+
+  const key = JSON.stringify(idlFiles.map((name) => files[name]));
+  const known = regenerated.get(key);
+  if (known === undefined) {
+    for (const name of idlFiles) await generate(releases, "today", join(own, name), join(todays, `${name}.gen.ts`));
+    writeFileSync(join(todays, "shop.jar.gen.ts"), jarModuleOf("today"));
+    regenerated.set(key, todays);
+  } else cpSync(known, todays, { recursive: true });
+
+  const moduleOf = (generator: Release, input: string): string => join(modules, generator, `${input}.gen.ts`);
   const generators = [release, "today"] as const;
-  const files: string[] = [];
-  for (const generator of generators) {
-    mkdirSync(join(modules, generator), { recursive: true });
-    for (const input of idlFiles) {
-      await generate(generator, join(sources[release], "packages/cli/test", input), sourceOf(generator, input));
-    }
-    // Each release has this module committed, and a test that it is what the generator writes.
-    cpSync(join(sources[generator], "packages/dubbo/peers/shop.gen.ts"), sourceOf(generator, "shop.jar"));
-    files.push(...[...idlFiles, "shop.jar"].map((input) => sourceOf(generator, input)));
-  }
-  await releases.add("today", files, modules);
-  if (release === peer) await releases.add(peer, files, modules);
-  return { release, modules, sourceOf, generators };
+  const all = generators.flatMap((generator) => inputs.map((input) => moduleOf(generator, input)));
+  await releases.add("today", all, folder);
+  if (release === peer) await releases.add(peer, all, folder);
+  return { release, modules, moduleOf, generators };
 }
 
 // Nothing may be awaited after the first test is defined: `after` runs as soon as no test is pending.
 const programs = { [peer]: await releases.start(peer, "generated"), today: await releases.start("today", "generated") };
 const prepared = [];
-for (const release of earlier) prepared.push(await prepare(release));
+for (const { writers, title, data } of fixturesOf(generatedModules)) {
+  prepared.push({ title, ...(await prepare(writers.at(-1) as Release, data)) });
+}
 
-for (const { release, modules, sourceOf, generators } of prepared) {
-  test(`the modules that ${release} generated compile`, async () => {
+for (const { title, release, modules, moduleOf, generators } of prepared) {
+  test(`the modules that ${title} generated compile`, async () => {
     const { ok, output } = await compile(folder, [join(modules, release, "**/*")]);
     assert.ok(ok, output);
   });
 
   if (release === peer) {
-    test(`regenerating the modules of ${release} keeps their exported names, unless they collide`, () => {
-      // This file and the one that it re-exports both declare these names.
-      const colliding: Record<string, string[]> = { "kinds-2023.proto": ["Everything", "EverythingInput", "Kinds"] };
-      for (const input of [...idlFiles, "shop.jar"]) {
+    test(`regenerating the modules of ${release} keeps their exported names`, () => {
+      for (const input of inputs) {
         const [before = [], now] = generators.map((generator) =>
-          readFileSync(sourceOf(generator, input), "utf8").match(/(?<=^export \w+ )\w+/gmu),
+          readFileSync(moduleOf(generator, input), "utf8").match(/(?<=^export \w+ )\w+/gmu),
         );
         assert.ok(before !== null && before.length > 0, input);
         const lost = [...new Set(before)].filter((name) => now?.includes(name) !== true);
-        assert.deepEqual({ input, lost }, { input, lost: colliding[input] ?? [] });
+        assert.deepEqual({ input, lost }, { input, lost: [] });
       }
     });
 
     test(`--check reports the modules of ${release} as up to date`, async () => {
       for (const input of ["kinds.proto", "tree.thrift"]) {
-        const args = [releases.command("today"), "generate", input, "--out", sourceOf(release, input), "--check"];
-        const { ok, output } = await run("node", args, { cwd: join(sources[release], "packages/cli/test") });
+        const args = [releases.command("today"), "generate", input, "--out", moduleOf(release, input), "--check"];
+        const { ok, output } = await run("node", args, { cwd: join(modules, release) });
         assert.ok(ok, output);
       }
     });
@@ -110,9 +103,11 @@ for (const { release, modules, sourceOf, generators } of prepared) {
   ] as const;
   for (const [input, protocols, { request, ...method }] of calls) {
     for (const protocol of protocols) {
-      test(`${protocol}: processes with modules of ${input} from ${release} and today call each other`, async () => {
+      test(`${protocol}: processes with modules of ${input} from ${title} and today call each other`, async () => {
         const send = ([generator, packages]: (typeof versions)[number], rest: Partial<GeneratedCommand>) => {
-          const module = pathToFileURL(join(releases.folder(packages), generator, `${input}.gen.js`)).href;
+          const module = pathToFileURL(
+            join(releases.folder(packages), relative(folder, moduleOf(generator, input)).replace(/ts$/u, "js")),
+          ).href;
           return programs[packages].request({ module, protocol, ...method, ...rest });
         };
         for (const server of versions) {

@@ -9,16 +9,21 @@ import { run } from "../../tooling/run.ts";
 import { hashOf, installOnce } from "../../tooling/tools.ts";
 import { install as installRegistries } from "../../packages/registry-drivers/peers/servers/install.ts";
 import { buildPackages, buildPrograms, programFiles } from "./build.ts";
-import { commits } from "./sources.ts";
+import { commits, type EarlierRelease, peer } from "./sources.ts";
+
+export function install(): Promise<Record<string, string>> {
+  return installReleases([peer]);
+}
 
 /**
  * `EARLIER` is JSON: for each earlier release, a folder with the repository as it was at that commit. `BUILDS` has the
  * built packages of each release, and the programs. Earlier releases are built once per machine, the rest once per run.
  */
-export async function install(): Promise<Record<string, string>> {
+export async function installReleases(releases: readonly EarlierRelease[]): Promise<Record<string, string>> {
   const repositories: Record<string, string> = {};
   const builds = await buildToday();
-  for (const [release, commit] of Object.entries(commits)) {
+  for (const release of releases) {
+    const commit = commits[release];
     repositories[release] = await extract(commit);
     builds[release] = await buildOnce(commit, repositories[release]);
   }

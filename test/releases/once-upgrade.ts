@@ -13,7 +13,7 @@ import { simulate } from "../stress/once/simulation.ts";
 import { upgradeScenarioOf } from "../stress/once/upgrade-scenario.ts";
 import { verdictOf } from "../stress/once/verdict.ts";
 import { entriesIn } from "./packages.ts";
-import { peer, sources } from "./sources.ts";
+import { peer, sourceOf } from "./sources.ts";
 
 /** Searches the seeds from 1 to `count`, until one fails. `SEEDS=7,42` runs those instead, and prints them. */
 export function testOnceDuringUpgrade(count: number): void {
@@ -48,12 +48,12 @@ export function testOnceDuringUpgrade(count: number): void {
 }
 
 /** Builds the simulation's `library.ts` from the sources of the earlier release. */
-export async function loadEarlier(): Promise<Library> {
-  const repository = sources[peer];
+async function loadEarlier(): Promise<Library> {
+  const repository = sourceOf(peer);
   const folder = mkdtempSync(join(tmpdir(), "pipit-once-upgrade-"));
   const outfile = join(folder, "library.mjs");
   try {
-    await build({
+    const { metafile } = await build({
       stdin: {
         contents: readFileSync(join(root, "test/stress/once/library.ts"), "utf8"),
         resolveDir: join(repository, "test/stress/once"),
@@ -68,7 +68,11 @@ export async function loadEarlier(): Promise<Library> {
       platform: "node",
       target: "node26",
       outfile,
+      absWorkingDir: repository,
+      metafile: true,
     });
+    const foreign = Object.keys(metafile.inputs).filter((path) => path.startsWith(".."));
+    assert.deepEqual(foreign, [], `These files are not from ${peer}`);
     return (await import(pathToFileURL(outfile).href)) as Library;
   } finally {
     rmSync(folder, { recursive: true, force: true });

@@ -5,13 +5,15 @@ import { after, test, type TestContext } from "node:test";
 import { run } from "../../tooling/run.ts";
 import type { ClientCommand } from "./programs/shop-client.ts";
 import type { Protocol } from "./programs/shop.ts";
-import { keys, startShops } from "./shops.ts";
+import { Releases } from "./releases.ts";
+import { keys, shopsIn } from "./shops.ts";
 import { pairs, peer } from "./sources.ts";
 
-/* Processes of 1.10 and of today call each other over every protocol. */
+/* Processes of the peer release and of today call each other over every protocol. */
 
-const shops = startShops([peer]);
-after(() => shops[Symbol.asyncDispose]());
+const releases = new Releases([peer]);
+const shops = shopsIn(releases);
+after(() => releases[Symbol.asyncDispose]());
 
 const all: readonly Protocol[] = ["native", "grpc", "thrift", "thrift-compact", "dubbo", "triple"];
 const withMetadata: readonly Protocol[] = ["native", "grpc", "dubbo", "triple"];
@@ -124,7 +126,7 @@ for (const [client, server] of pairs) {
 
   test(`grpc: the command of ${client} imports the contract of a server of ${server} by reflection`, async () => {
     const address = await shops.serve(server, { protocol: "grpc" });
-    const { ok, output } = await run("node", [shops.releases.command(client), "import", address], {
+    const { ok, output } = await run("node", [releases.command(client), "import", address], {
       timeoutMs: 60_000,
     });
     assert.ok(ok, output);
@@ -137,7 +139,7 @@ for (const [client, server] of pairs) {
     const expected = ["invalid_argument", "internal", "8000"];
     const plain = [await shops.serve(server, { protocol: "native" })];
     assert.deepEqual(await shops.call(client, { ...command, ...raised, target: plain }), expected);
-    const target = [await shops.serve(server, { protocol: "native", ...raised })];
+    const target = [await shops.serve(server, { protocol: "native", limits: raised })];
     assert.deepEqual(await shops.call(client, { ...command, target }), expected);
     assert.deepEqual(await shops.call(client, { ...command, ...raised, target }), ["9000", "1", "8000"]);
   });
@@ -149,6 +151,20 @@ for (const [client, server] of pairs) {
       { count: 2 },
     ]);
   });
+}
+
+// Today's servers append a mark to this refusal. It takes both sides to spare the second server.
+for (const [client, server] of [...pairs, ["today", "today"] as const]) {
+  for (const protocol of ["dubbo", "thrift", "thrift-compact"] as const) {
+    test(`${protocol}: a client of ${client} reads the refusal for size of a server of ${server}`, async () => {
+      const start = () => shops.serve(server, { protocol, limits: { maxReceiveMessageBytes: 2000 } });
+      const target = [await start(), await start()];
+      assert.deepEqual(await shops.call(client, { protocol, target, scenario: "tooLarge" }), [
+        { code: "resource_exhausted", namesLimit: true, attempt: client === server ? 1 : 2 },
+        10,
+      ]);
+    });
+  }
 }
 
 const combinations = [

@@ -1,36 +1,24 @@
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
-import { managementToken, startConsul } from "../../packages/registry-drivers/peers/servers/consul-server.ts";
-import { startEtcd } from "../../packages/registry-drivers/peers/servers/etcd-server.ts";
-import { startZooKeeper } from "../../packages/registry-drivers/peers/servers/zookeeper-server.ts";
-import { FakeNacos } from "../../packages/registry-drivers/test/remote/fake-nacos.ts";
+import { fixturesOf } from "./fixtures.ts";
+import { registrationsOf, registryEntries, registryKinds } from "./formats/registry-entries.ts";
+import { startRegistryServers } from "./registry-servers.ts";
 import { Releases } from "./releases.ts";
-import { pairs, peer, releasesSince } from "./sources.ts";
+import { pairs, peer } from "./sources.ts";
 
 /*
- * Today reads the entries that each release has stored in etcd, ZooKeeper, Consul and Nacos. Processes of 1.10 and of
- * today find each other there.
+ * Today reads the entries that each release has stored in etcd, ZooKeeper, Consul and Nacos. Processes of the peer
+ * release and of today find each other there.
  */
 
-const releases = new Releases(releasesSince("0.2"));
-const [etcd, zookeeper, consul] = await Promise.all([startEtcd(), startZooKeeper(), startConsul()]);
-const nacos = new FakeNacos();
+const releases = new Releases([peer]);
+const servers = await startRegistryServers();
 after(async () => {
   await releases[Symbol.asyncDispose]();
-  await Promise.all([etcd.process.close(), zookeeper.process.close(), consul.process.close()]);
-  nacos.close();
+  await servers[Symbol.asyncDispose]();
 });
 
-const inZooKeeper = { servers: [`127.0.0.1:${zookeeper.port}`] };
-const inNacos = await nacos.listen();
-const registries = [
-  { kind: "etcd", since: "0.2", options: { endpoints: [`http://127.0.0.1:${etcd.port}`] } },
-  { kind: "zookeeper", since: "0.2", options: inZooKeeper },
-  { kind: "dubbo", since: "0.2", options: inZooKeeper },
-  { kind: "consul", since: "1.1", options: { agent: `http://127.0.0.1:${consul.port}`, token: managementToken } },
-  { kind: "nacos", since: "1.1", options: inNacos },
-  { kind: "dubbo-nacos", since: "1.1", options: inNacos },
-] as const;
+const registries = registryKinds.map((kind) => ({ kind, options: servers[kind].options }));
 
 interface View {
   readonly names: readonly string[];
@@ -39,21 +27,19 @@ interface View {
 
 const reader = await releases.start("today", "entry-reader");
 
-for (const { kind, since, options } of registries) {
-  for (const release of releasesSince(since)) {
-    const hasTags = release !== "0.2" && !kind.startsWith("dubbo");
-    for (const name of hasTags ? ["plain", "canary"] : ["plain"]) {
+for (const { writers, data } of fixturesOf(registryEntries)) {
+  for (const release of writers) {
+    for (const { kind, name, namespace } of registrationsOf(release)) {
       test(`${kind} registry: today reads the entry that ${release} stored for a ${name} server`, async () => {
-        const where = [kind, `${kind}-${release}-${name}`, JSON.stringify(options)];
-        const writer = await releases.start(release, "registered", name, ...where);
-        const port = writer.last;
+        const { port, stored, entries: expected } = data[namespace] ?? assert.fail(`No entry in ${namespace}`);
+        await servers[kind].restore(namespace, stored);
+        const where = [kind, namespace, JSON.stringify(servers[kind].options)];
         const entries = (await reader.request(where)) as View["instances"];
         assert.deepEqual(
           entries.map((entry) => [entry.port, entry.weight, entry.tag]),
           [name === "canary" ? [port, 3, name] : [port, 1, undefined]],
         );
-        assert.deepEqual(entries, await writer.ask("entries"));
-        await writer.kill();
+        assert.deepEqual(entries, expected);
       });
     }
   }
@@ -108,7 +94,7 @@ for (const [client, server] of pairs) {
 
 test(`nacos registry: ${peer} and today read each other's state after the console has saved an older one`, async () => {
   // The console edits the default namespace.
-  const where = ["nacos", "public", JSON.stringify(inNacos)];
+  const where = ["nacos", "public", JSON.stringify(servers.nacos.options)];
   const old = await releases.start(peer, "registered", "old", ...where);
   const today = await releases.start("today", "registered", "today", ...where);
   const turns = [
@@ -119,7 +105,7 @@ test(`nacos registry: ${peer} and today read each other's state after the consol
     assert.deepEqual(await client.ask("calls 2"), ["old", "today"]);
     await server.ask("false");
     assert.deepEqual(await client.ask("calls 1"), [remaining]);
-    nacos.editInConsole("earlier.Names", port, { weight: 1 });
+    servers.nacosConsole.editInConsole("earlier.Names", port, { weight: 1 });
     await server.ask("true");
     assert.deepEqual(await client.ask("calls 2"), ["old", "today"], "the saved metadata says draining");
   }

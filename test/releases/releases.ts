@@ -6,10 +6,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { root } from "../../tooling/repository.ts";
 import { buildPrograms } from "./build.ts";
-import type { Release } from "./sources.ts";
-
-/** The folders that `install.ts` has built. */
-const builds = JSON.parse(process.env["BUILDS"] ?? "{}") as Readonly<Record<Release | "programs", string>>;
+import { installedIn, type Release } from "./sources.ts";
 
 /**
  * The programs in the folder `programs`, built with the packages of several releases. They import only public entry
@@ -24,7 +21,9 @@ export class Releases implements AsyncDisposable {
     // For third-party libraries. The packages of each release are in a nearer `node_modules`.
     symlinkSync(join(root, "node_modules"), join(this.#folder, "node_modules"));
     for (const release of [...earlier, "today" as const]) {
-      for (const built of [builds[release], builds.programs]) cpSync(built, this.folder(release), { recursive: true });
+      for (const build of [release, "programs"] as const) {
+        cpSync(installedIn("BUILDS", build), this.folder(release), { recursive: true });
+      }
     }
   }
 

@@ -1,17 +1,17 @@
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
+import { fixturesOf } from "./fixtures.ts";
+import { replySchemas } from "./formats/reply-schemas.ts";
 import type { RowsCommand, RowsResult } from "./programs/reply-rows.ts";
 import { Releases, type RunningProgram } from "./releases.ts";
-import { pairs, peer, type Release, releasesSince } from "./sources.ts";
+import { peer, type Release, releasesSince } from "./sources.ts";
 
 /* Since 1.7, a stored reply has its schema. Today reads it, also if one deployment changes Pipit and the contract. */
 
-const earlier = releasesSince("1.7");
-const releases = new Releases(earlier);
+const releases = new Releases([peer]);
 after(() => releases[Symbol.asyncDispose]());
 const programs = new Map<Release, RunningProgram>();
-for (const release of [...earlier, "today" as const])
-  programs.set(release, await releases.start(release, "reply-rows"));
+for (const release of [peer, "today"] as const) programs.set(release, await releases.start(release, "reply-rows"));
 
 type Contract = RowsCommand["contract"];
 
@@ -46,36 +46,52 @@ test(`${peer} and today store equal rows for a reply with every kind of schema`,
   assert.deepEqual((await buy("today", "renamed")).rows, rows);
 });
 
-const upgrades = earlier.map((release) => [release, "today"] as const);
+type Written = (typeof deployments)[number][0];
+type Size = "small" | "large";
 
-for (const [writer, reader] of [...upgrades, ["today", peer] as const]) {
+function testReplays(
+  writer: string,
+  reader: Release,
+  rowsOf: (size: Size, contract: Written) => Promise<RowsResult["rows"]>,
+  largeSchemas: "deflated" | "omitted",
+): void {
   for (const [written, read] of deployments) {
     test(`${reader} (${read}) replays the reply and the declared error that ${writer} (${written}) stored`, async () => {
-      await assertReplays(reader, read, (await buy(writer, written)).rows);
+      await assertReplays(reader, read, await rowsOf("small", written));
     });
   }
 
   test(`${reader} fails a retry with data_loss if the row of ${writer} lacks a required field`, async () => {
-    const { rows } = await buy(writer, "original");
-    const { runs, results } = await buy(reader, "with a required field", { rows });
+    const { runs, results } = await buy(reader, "with a required field", { rows: await rowsOf("small", "original") });
     assert.deepEqual({ runs, results }, { runs: 0, results: ["data_loss", "data_loss"] });
   });
-}
 
-for (const [writer, reader] of pairs) {
+  if (largeSchemas === "omitted") {
+    test(`${reader} replays the results whose large schemas ${writer} omitted`, async () => {
+      const rows = await rowsOf("large", "original");
+      assert.equal(Object.values(rows).filter(({ call }) => !call.includes("cents")).length, 2);
+      await assertReplays(reader, "original", rows, true);
+    });
+    return;
+  }
+
   for (const [written, read] of deployments) {
     test(`${reader} (${read}) replays the results whose large schemas ${writer} (${written}) stored deflated`, async () => {
-      const { rows } = await buy(writer, written, { isLarge: true });
+      const rows = await rowsOf("large", written);
       assert.equal(Object.values(rows).filter(({ call }) => call.includes('"deflated":')).length, 2);
       await assertReplays(reader, read, rows, true);
     });
   }
 }
 
-for (const writer of ["1.7", "1.8", "1.9"] as const) {
-  test(`today replays the results whose large schemas ${writer} omitted`, async () => {
-    const { rows } = await buy(writer, "original", { isLarge: true });
-    assert.equal(Object.values(rows).filter(({ call }) => !call.includes("cents")).length, 2);
-    await assertReplays("today", "original", rows, true);
-  });
+for (const { writers, title, data } of fixturesOf(replySchemas)) {
+  const largeSchemas = writers.some((writer) => releasesSince("1.10").includes(writer)) ? "deflated" : "omitted";
+  testReplays(title, "today", async (size, contract) => data[`${size}, ${contract}`], largeSchemas);
 }
+
+testReplays(
+  "today",
+  peer,
+  async (size, contract) => (await buy("today", contract, { isLarge: size === "large" })).rows,
+  "deflated",
+);

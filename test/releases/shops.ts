@@ -1,19 +1,17 @@
 import type { ClientCommand } from "./programs/shop-client.ts";
 import type { ServerCommand } from "./programs/shop-server.ts";
-import { Releases, type RunningProgram } from "./releases.ts";
-import type { EarlierRelease, Release } from "./sources.ts";
+import type { Releases, RunningProgram } from "./releases.ts";
+import type { Release } from "./sources.ts";
 
 /** One process of `shop-server` and one of `shop-client` for each release. Each runs all protocols. */
 export interface Shops extends AsyncDisposable {
-  readonly releases: Releases;
   /** Starts a server, and returns its address. */
   serve(release: Release, command: ServerCommand): Promise<string>;
   /** Runs a scenario with a new client, and returns its result. */
   call(release: Release, command: ClientCommand): Promise<unknown>;
 }
 
-export function startShops(earlier: readonly EarlierRelease[]): Shops {
-  const releases = new Releases(earlier);
+export function shopsIn(releases: Releases): Shops {
   const running = new Map<string, RunningProgram>();
   const request = async (release: Release, program: string, command: object): Promise<unknown> => {
     const name = `${release}/${program}`;
@@ -22,10 +20,11 @@ export function startShops(earlier: readonly EarlierRelease[]): Shops {
     return started.request(command);
   };
   return {
-    releases,
     serve: async (release, command) => String(await request(release, "shop-server", command)),
     call: (release, command) => request(release, "shop-client", command),
-    [Symbol.asyncDispose]: () => releases[Symbol.asyncDispose](),
+    async [Symbol.asyncDispose]() {
+      for (const program of running.values()) await program.kill();
+    },
   };
 }
 

@@ -20,6 +20,7 @@ export const commits = {
   "1.8": "c528c8831796b026cfefba96ed93e703c8ae1de8",
   "1.9": "11311fe8cae24fed24e63d666cd1a9b7c5ea77ac",
   "1.10": "e66721e0c80bfa45e66b8038502641dd5d413a67",
+  "2.0": "592f0aefd8b92202f97a72c0abac5d5639f578de",
 } as const;
 
 export type EarlierRelease = keyof typeof commits;
@@ -33,7 +34,7 @@ export function releasesSince(first: EarlierRelease): readonly EarlierRelease[] 
 }
 
 /** The one release whose documented programs run with today's packages, and whose processes meet today's. */
-export const peer = "1.10" satisfies EarlierRelease;
+export const peer = "2.0" satisfies EarlierRelease;
 
 /** {@link peer} and today, in both orders. */
 export const pairs: readonly (readonly [Release, Release])[] = [
@@ -43,10 +44,17 @@ export const pairs: readonly (readonly [Release, Release])[] = [
 
 /** The folder of the library that the apps of a release share. */
 export function nodesFolderOf(release: Release): string {
-  return existsSync(join(sources[release], "libs/nodes")) ? "libs/nodes" : "apps/nodes";
+  return existsSync(join(sourceOf(release), "libs/nodes")) ? "libs/nodes" : "apps/nodes";
 }
 
-/** The repository of each release. `install.ts` extracts the earlier ones. */
-export const sources = { ...JSON.parse(process.env["EARLIER"] ?? "{}"), today: root } as Readonly<
-  Record<Release, string>
->;
+/** The repository of a release. `install.ts` extracts an earlier one. */
+export function sourceOf(release: Release): string {
+  return release === "today" ? root : installedIn("EARLIER", release);
+}
+
+/** A folder from an environment variable of `install.ts`. */
+export function installedIn(variable: "EARLIER" | "BUILDS", name: Release | "programs"): string {
+  const folder = (JSON.parse(process.env[variable] ?? "{}") as Readonly<Record<string, string>>)[name];
+  if (folder === undefined) throw new Error(`${name} is not installed. Run this test with npm run test:peers`);
+  return folder;
+}

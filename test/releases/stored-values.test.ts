@@ -1,31 +1,37 @@
 import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { after, test } from "node:test";
+import { decompress, fixturesOf } from "./fixtures.ts";
+import {
+  byType,
+  codecValues,
+  frames,
+  hessianValues,
+  migratedValues,
+  precompiledModules,
+  type CodecProgram,
+  versionedValues,
+} from "./formats/codec.ts";
 import type { StoredFrames } from "./programs/framed.ts";
+import type { Stored } from "./programs/stored.ts";
 import type { StoredOrders } from "./programs/versioned.ts";
 import { Releases, type RunningProgram } from "./releases.ts";
-import { earlierReleases, peer, type Release, releasesSince } from "./sources.ts";
+import { peer, releasesSince } from "./sources.ts";
 
 /*
  * Today's codecs read the values, frames and compiled modules that each release has stored. They also write the same
- * bytes, apart from stored defaults, so 1.10 reads those after a rollback.
+ * bytes, so the peer release reads those after a rollback.
  */
 
-const releases = new Releases(earlierReleases);
+const releases = new Releases([peer]);
 after(() => releases[Symbol.asyncDispose]());
 
-/** Each prints what it stores, and then reads what it is sent. */
-type Program = "stored" | "precompiled" | "versioned" | "migrated" | "framed" | "hessian-values";
-
-async function storedBy<Stored = object>(release: Release, name: Program): Promise<Stored> {
-  const program = await releases.start(release, name);
-  await program.kill();
-  return program.last as Stored;
-}
-
-const readers = new Map<Program, { readonly reader: RunningProgram; readonly own: unknown }>();
+const readers = new Map<CodecProgram, { readonly reader: RunningProgram; readonly own: unknown }>();
 
 /** Today's program, and what it stores. It has no state, so tests share it. */
-async function todays(name: Program) {
+async function todays(name: CodecProgram) {
   const running = readers.get(name);
   if (running !== undefined) return running;
   const reader = await releases.start("today", name);
@@ -34,19 +40,17 @@ async function todays(name: Program) {
   return started;
 }
 
-for (const writer of earlierReleases) {
-  test(`today reads the values of each type that ${writer} stored in codec format 1`, async () => {
-    const [stored, { reader, own }] = [await storedBy(writer, "stored"), await todays("stored")];
-    assert.deepEqual(await reader.request(stored), []);
-    assert.deepEqual(own, stored);
+for (const { title, data } of fixturesOf(codecValues)) {
+  test(`today reads the values of each type that ${title} stored in codec format 1`, async () => {
+    const { reader, own } = await todays("stored");
+    assert.deepEqual(await reader.request(Object.values(data)), []);
+    assert.deepEqual(byType(own as Stored[]), data);
   });
 }
 
-// `precompiled` refuses an older module, and says to build it again.
-for (const writer of releasesSince("1.1")) {
-  test(`today loads the modules that compileToSource of ${writer} wrote`, async () => {
-    const [modules, { reader }] = [await storedBy(writer, "precompiled"), await todays("precompiled")];
-    assert.deepEqual(await reader.request(modules), []);
+for (const { title, data } of fixturesOf(precompiledModules)) {
+  test(`today loads the modules that compileToSource of ${title} wrote`, async () => {
+    assert.deepEqual(await (await todays("precompiled")).reader.request(data), []);
   });
 }
 
@@ -67,27 +71,27 @@ test(`${peer} reads the values that today stores with versioned, and a changed d
   assert.deepEqual(await reader.request(own), { ...orders, stamped: { pid: own.pid }, changed: { isPublic: false } });
 });
 
-for (const writer of releasesSince("1.2")) {
-  test(`today reads with migrated the values that ${writer} stored with versioned`, async () => {
-    const written = await storedBy<StoredOrders>(writer, "versioned");
+for (const { writers, title, data: written } of fixturesOf(versionedValues)) {
+  test(`today reads with migrated the values that ${title} stored with versioned`, async () => {
     const today = await todays("versioned");
     const own = today.own as StoredOrders;
     assert.deepEqual([own.omitted, own.given, own.during], [written.given, written.given, written.during]);
     const { stamped, ...values } = (await today.reader.request(written)) as Record<string, unknown>;
-    // 1.2 does not store a computed default.
-    if (writer !== "1.2") {
+    // 1.2 did not store a computed default.
+    if (writers.some((writer) => writer !== "1.2")) {
       assert.equal(own.computed, written.computed);
       assert.deepEqual(stamped, { pid: written.pid });
     }
-    // These releases did not store a constant default, so their records follow it.
-    assert.deepEqual(values, { ...orders, changed: { isPublic: true } });
+    // Releases before 2.0 did not store a constant default, so their records follow a changed one.
+    const storesDefaults = writers.some((writer) => releasesSince("2.0").includes(writer));
+    assert.deepEqual(values, { ...orders, changed: { isPublic: !storesDefaults } });
   });
 }
 
-for (const writer of releasesSince("1.4")) {
-  test(`today converts the values that ${writer} stored with migrated`, async () => {
-    const [stored, { reader, own }] = [await storedBy(writer, "migrated"), await todays("migrated")];
-    assert.deepEqual(await reader.request(stored), {
+for (const { title, data } of fixturesOf(migratedValues)) {
+  test(`today converts the values that ${title} stored with migrated`, async () => {
+    const { reader, own } = await todays("migrated");
+    assert.deepEqual(await reader.request(data.contacts), {
       upgraded: [
         { name: { given: "Åda", family: "Byron" }, phones: ["1"], language: "en" },
         { name: { given: "Bob", family: "🐦" }, phones: ["2", "3"], language: "en" },
@@ -95,23 +99,30 @@ for (const writer of releasesSince("1.4")) {
       ],
       rolledBack: [{ name: "Åda Byron", tel: "1" }, { name: "Bob 🐦", tel: "2" }, "incompatible"],
     });
-    assert.deepEqual(own, stored);
+    assert.deepEqual(own, data.contacts);
   });
 }
 
-for (const writer of releasesSince("1.7")) {
-  test(`today reads the file of frames that ${writer} wrote`, async () => {
-    const [stored, { reader, own }] = [await storedBy<StoredFrames>(writer, "framed"), await todays("framed")];
-    assert.deepEqual(await reader.request(stored), [true, true, true, true, true, true]);
-    assert.equal((own as StoredFrames).hash, stored.hash);
+for (const { title, data } of fixturesOf(frames)) {
+  test(`today reads the file of frames that ${title} wrote`, async () => {
+    const { reader, own } = await todays("framed");
+    const [file, bytes] = [join(releases.folder("today"), "earlier-frames.bin"), decompress(data.file)];
+    writeFileSync(file, bytes);
+    assert.deepEqual(await reader.request({ file }), [true, true, true, true, true, true]);
+    assert.equal((own as StoredFrames).hash, createHash("sha256").update(bytes).digest("hex"));
   });
 }
 
-test(`today and ${peer} read each other's Hessian records with defaults`, async () => {
-  const [earlier, { reader, own }] = [await releases.start(peer, "hessian-values"), await todays("hessian-values")];
-  const stored = earlier.last as object;
-  const defaults = { limit: 10, tags: ["new"], max: "Infinity", note: "" };
-  const plan = { ...defaults, owners: { zeta: "Zoe", mid: "Max" }, steps: ["pay", "pack"] };
-  assert.deepEqual(await reader.request(stored), [plan, plan]);
-  assert.deepEqual(await earlier.request(own as object), [plan, plan]);
+const defaults = { limit: 10, tags: ["new"], max: "Infinity", note: "" };
+const plan = { ...defaults, owners: { zeta: "Zoe", mid: "Max" }, steps: ["pay", "pack"] };
+
+for (const { title, data } of fixturesOf(hessianValues)) {
+  test(`today reads the Hessian records with defaults that ${title} stored`, async () => {
+    assert.deepEqual(await (await todays("hessian-values")).reader.request(data), [plan, plan]);
+  });
+}
+
+test(`${peer} reads today's Hessian records with defaults`, async () => {
+  const reader = await releases.start(peer, "hessian-values");
+  assert.deepEqual(await reader.request((await todays("hessian-values")).own as object), [plan, plan]);
 });

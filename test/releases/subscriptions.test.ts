@@ -4,7 +4,7 @@ import type { Addresses, Subscribe } from "./programs/expiring.ts";
 import { Releases, type RunningProgram } from "./releases.ts";
 import { pairs, peer, type Release } from "./sources.ts";
 
-/* Clients of 1.10 and of today recognize the expiry of the other's subscriptions, and renew them on the same server. */
+/* Clients of the peer release and of today recognize the expiry of the other's subscriptions, and renew them on the same server. */
 
 const releases = new Releases([peer]);
 after(() => releases[Symbol.asyncDispose]());

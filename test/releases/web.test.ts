@@ -5,7 +5,7 @@ import type { Ports } from "./programs/web-server.ts";
 import { Releases, type RunningProgram } from "./releases.ts";
 import { pairs, peer, type Release } from "./sources.ts";
 
-/* Processes of 1.10 and of today call each other over HTTP, WebSocket and UDP. */
+/* Processes of the peer release and of today call each other over HTTP, WebSocket and UDP. */
 
 const releases = new Releases([peer]);
 after(() => releases[Symbol.asyncDispose]());

@@ -5,7 +5,7 @@ import { root } from "../../../tooling/repository.ts";
 import * as today from "./libraries.ts";
 import type { Library } from "./libraries.ts";
 
-const page = relative(root, join(process.env["PEER_DOCS"] as string, "docs/reply-stores.md"));
+const page = relative(root, join(process.env["COPIED_DOCS"] as string, "docs/reply-stores.md"));
 const copied = (library: Library, name: string): Library => ({
   ...library,
   kind: "guarded",

@@ -17,12 +17,15 @@ export function installPrisma7(name: string, adapters: readonly string[], others
   return installLibraries(name, [...prisma.map((one) => `${one}@${prisma7Version}`), ...others], { latest });
 }
 
-/** Installs PostgreSQL. `PEER_RELEASE` is a folder with the sources of 1.10's packages, and `PEER_DOCS` one with its manual. */
+/**
+ * Installs PostgreSQL. `PEER_RELEASE` is a folder with the sources of the peer release's packages, and `COPIED_DOCS` one
+ * with the last manual that printed stores for PostgreSQL, which users still run.
+ */
 export async function installPostgresAndRelease(): Promise<Record<string, string>> {
   return {
     ...(await installPostgres()),
     PEER_RELEASE: await extract(commits[peer], "packages"),
-    PEER_DOCS: await extract(commits[peer], "docs"),
+    COPIED_DOCS: await extract(commits["1.10"], "docs"),
   };
 }
 

@@ -339,9 +339,9 @@ export async function testLibrary(library: Library, { pgBouncer = false } = {}):
   else testGuard(setting);
   testNetworkFaults(setting);
 
-  test("the table is shared with postgresReplyStore of release 1.10", async (t) => {
+  test("the table is shared with postgresReplyStore of the peer release", async (t) => {
     const earlier = await shops.start(await project.buildPostgresShop(process.env["PEER_RELEASE"] as string));
-    // The other tests use the manual's table. This one uses the table that 1.10 creates.
+    // The other tests use the manual's table. This one uses the table that the peer release creates.
     await database.query("DROP TABLE pipit_reply");
     await earlier.insist("creates the table");
     const pairs: readonly (readonly [string, Server, Server])[] = [

@@ -9,7 +9,7 @@ import { peer, type Release } from "../sources.ts";
 
 /*
  * Two callers, two gateways and two backends find each other through gossip, and save orders in PostgreSQL with `once`
- * calls. Under that load, each process of 1.10 is replaced by today's, and then all go back. Each step waits for
+ * calls. Under that load, each process of the peer release is replaced by today's, and then all go back. Each step waits for
  * orders, and not for time.
  */
 

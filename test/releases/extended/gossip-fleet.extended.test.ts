@@ -5,7 +5,7 @@ import type { Command, Started } from "../programs/gossip-nodes.ts";
 import { Releases, type RunningProgram } from "../releases.ts";
 import { peer, type Release } from "../sources.ts";
 
-/* 200 members and 500 watchers gossip on real sockets, with keys. A fifth of each run release 1.10. */
+/* 200 members and 500 watchers gossip on real sockets, with keys. A fifth of each run the peer release. */
 
 const mix = ["today", "today", "today", "today", peer] as const;
 /** Each poll waits for all processes, so a slow machine gets more time. */

@@ -118,6 +118,22 @@ const scenarios = {
         );
     return await Promise.all([read("size", 9000), read("large trailers", 1), read("size", 8000)]);
   },
+  /** Sends a request of 5,000 bytes, and then a small one. */
+  async tooLarge(client) {
+    const send = (length: number): Promise<unknown> =>
+      client
+        .service(Calls)
+        .blob({ data: new Uint8Array(length) })
+        .then(
+          ({ data }) => data.length,
+          ({ code, message, attempt }: RpcError) => ({
+            code,
+            namesLimit: /max\w*MessageBytes/u.test(message),
+            attempt,
+          }),
+        );
+    return [await send(5000), await send(10)];
+  },
   async userAgent(_, { target }) {
     await using client = createClient({ target, transport: transportOf("grpc", true, "shop/1.0") });
     const streams = client.service(Streams);

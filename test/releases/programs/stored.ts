@@ -4,7 +4,7 @@ import * as p from "pipit";
 import { types } from "./stored-types.ts";
 
 /** A message as it is stored, with the schema that wrote it. */
-interface Stored {
+export interface Stored {
   readonly type: string;
   readonly schema: p.Schema;
   readonly fingerprint: string;

@@ -8,8 +8,8 @@ export interface ThriftCommand {
   readonly module: string;
   readonly struct: string;
   readonly protocol: "binary" | "compact";
-  /** The value to encode. Its field `byId` has the entries of a `Map`. */
-  readonly value?: { readonly byId?: readonly [string, string][]; readonly [field: string]: unknown };
+  /** The value to encode. If its field `byId` is an array, that has the entries of a `Map`. */
+  readonly value?: { readonly byId?: object; readonly [field: string]: unknown };
   /** Without a value, the bytes to decode. */
   readonly hex?: string;
 }
@@ -22,7 +22,7 @@ async function run({ module, struct, protocol, value, hex = "" }: ThriftCommand)
   const structs = (await import(module)) as Record<string, Codec<unknown>>;
   const codec = thriftCodec(structs[struct] as Codec<unknown>, { protocol });
   if (value !== undefined) {
-    const bytes = codec.encode(value.byId === undefined ? value : { ...value, byId: new Map(value.byId) });
+    const bytes = codec.encode(Array.isArray(value.byId) ? { ...value, byId: new Map(value.byId) } : value);
     return Buffer.from(bytes).toString("hex");
   }
   const mapAsObject = (_key: string, part: unknown): unknown => (part instanceof Map ? Object.fromEntries(part) : part);

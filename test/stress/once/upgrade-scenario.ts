@@ -41,14 +41,9 @@ export function upgradeScenarioOf(seed: number): Scenario {
   };
 }
 
-/** Changes what the manual of the caller's release warns of. */
+/** Replies in memory protect only the retries within one call. */
 function safeOrder(order: Order, store: Scenario["system"]["store"]): Order {
-  const isEarlier = order.version === "earlier";
-  // Replies in memory protect only the retries within one call.
-  if (store === "memory")
-    return { ...order, caller: "single call", hasOwnKey: false, interceptor: isEarlier ? "none" : order.interceptor };
-  const needsOwnKey = isEarlier && (order.caller === "mutation" || order.interceptor !== "none");
-  return { ...order, hasOwnKey: order.hasOwnKey || needsOwnKey };
+  return store === "memory" ? { ...order, caller: "single call", hasOwnKey: false } : order;
 }
 
 function restartsOf({ hosts }: Tier, choose: RandomChoices): Fault[] {

@@ -1,7 +1,7 @@
 import { createClient, createServer, type ReplyStore, RpcError } from "pipit";
 import { Director, largeReply, Shop } from "../contract.ts";
 
-/* This file also runs with the packages of release 1.10. */
+/* This file also runs with the packages of the peer release. */
 
 type HandlerContext = { readonly transaction: unknown };
 
