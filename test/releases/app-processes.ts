@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { build } from "esbuild";
 import type { Releases } from "./releases.ts";
-import { nodesFolderOf, type Release, sourceOf } from "./sources.ts";
+import { type Release, sourceOf } from "./sources.ts";
 
 /** A process of an app. */
 export interface AppProcess extends AsyncDisposable {
@@ -51,7 +51,7 @@ export async function startAppProcess(
 
 async function buildApp(release: Release, main: string, outfile: string): Promise<void> {
   const apps = join(sourceOf(release), "apps");
-  const nodes = join(sourceOf(release), nodesFolderOf(release));
+  const nodes = join(sourceOf(release), "libs/nodes");
   const { name, exports } = JSON.parse(readFileSync(join(nodes, "package.json"), "utf8")) as {
     readonly name: string;
     readonly exports: Readonly<Record<string, string>>;

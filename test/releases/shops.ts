@@ -28,5 +28,5 @@ export function shopsIn(releases: Releases): Shops {
   };
 }
 
-/** Idempotency keys that an encoding could change. Over gRPC, 0.2 carries only Latin-1. */
+/** Idempotency keys that an encoding could change. Stored replies have them, so they must not change. */
 export const keys: readonly string[] = ["plain-1", "a b/c+d=", "50%25 off, 100%", "commandé", "k".repeat(200)];

@@ -1,5 +1,3 @@
-import { existsSync } from "node:fs";
-import { join } from "node:path";
 import { root } from "../../tooling/repository.ts";
 
 /**
@@ -41,11 +39,6 @@ export const pairs: readonly (readonly [Release, Release])[] = [
   [peer, "today"],
   ["today", peer],
 ];
-
-/** The folder of the library that the apps of a release share. */
-export function nodesFolderOf(release: Release): string {
-  return existsSync(join(sourceOf(release), "libs/nodes")) ? "libs/nodes" : "apps/nodes";
-}
 
 /** The repository of a release. `install.ts` extracts an earlier one. */
 export function sourceOf(release: Release): string {

@@ -33,9 +33,7 @@ export const requests: readonly (readonly [method: string, status: number, body:
 
 /** Starts a server of a release, and returns a function that posts JSON to it, and gives the status and the body. */
 export async function serve(releases: Releases, release: Release) {
-  const ports = (
-    await releases.start(release, "web-server", ["today", "1.10", "2.0"].includes(release) ? "" : "no waivers")
-  ).last as Ports;
+  const ports = (await releases.start(release, "web-server")).last as Ports;
   return async (method: string, body: string): Promise<Answer> => {
     const init = { method: "POST", headers: { "content-type": "application/json" }, body };
     const response = await fetch(`http://127.0.0.1:${ports.http}/earlier.Web/${method}`, init);

@@ -95,21 +95,27 @@ export const deployedStores = ["postgresReplyStore", "databaseReplyStore"] as co
 type DeployedTables = Record<DeployedCommand["store"], ReplyTable>;
 
 function firstOrdersIn(definition: string): Format<DeployedTables>["write"] {
- return async (releases, release, servers) => {
-  const database = await servers.database();
-  const tables = {} as DeployedTables;
-  for (const store of deployedStores) {
-    await database.reset(definition);
-    const server = await releases.start(release, "deployed");
-    for (const order of ordersAfter(0)) {
-      const command = { database: database.connection, store, contract: "original", order, nextId: order.id } as const;
-      assert.deepEqual(await server.request(command satisfies DeployedCommand), resultOf(order));
+  return async (releases, release, servers) => {
+    const database = await servers.database();
+    const tables = {} as DeployedTables;
+    for (const store of deployedStores) {
+      await database.reset(definition);
+      const server = await releases.start(release, "deployed");
+      for (const order of ordersAfter(0)) {
+        const command = {
+          database: database.connection,
+          store,
+          contract: "original",
+          order,
+          nextId: order.id,
+        } as const;
+        assert.deepEqual(await server.request(command satisfies DeployedCommand), resultOf(order));
+      }
+      await server.stop();
+      tables[store] = await database.dump();
     }
-    await server.stop();
-    tables[store] = await database.dump();
-  }
-  return tables;
-};
+    return tables;
+  };
 }
 
 /** The table of each store after the first orders of a deployment. */

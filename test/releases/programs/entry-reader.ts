@@ -5,7 +5,7 @@ import { entriesOf, openRegistry } from "./open-registry.ts";
 
 console.log("0");
 for await (const line of createInterface(process.stdin)) {
-  const registry = await openRegistry("reader", ...(JSON.parse(line) as [string, string, string]));
+  const registry = openRegistry("reader", ...(JSON.parse(line) as [string, string, string]));
   const entries = await entriesOf(registry, 1);
   await registry.close();
   console.log(JSON.stringify(entries));

@@ -15,9 +15,8 @@ const [name = "", kind = "", namespace = "", json = ""] = process.argv.slice(2);
 const open = () => openRegistry(name, kind, namespace, json);
 
 // A registry lists its own instances from memory, so another one reads what is stored.
-const [own, registry] = [await open(), await open()];
+const [own, registry] = [open(), open()];
 const transport = () => (kind.startsWith("dubbo") ? dubbo() : tcp());
-// 0.2 has no option `tag`.
 const tagged = name === "canary" && { tag: name, weight: 3 };
 const server = createServer({ id: name, registry: own, ...tagged }).handle(Names, { name: () => name });
 const address = await server.listen({ transport: transport() });

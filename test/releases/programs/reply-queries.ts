@@ -1,7 +1,7 @@
 import type { Pool, PoolClient } from "pg";
 import type { DatabaseReplyStoreOptions, ReplyRow } from "pipit";
 
-/** The options of a `databaseReplyStore` on the table `pipit_reply`, with only what 1.4 offers. */
+/** The options of a `databaseReplyStore` on the table `pipit_reply`. */
 export function replyQueries(pool: Pool): DatabaseReplyStoreOptions<PoolClient> {
   return {
     async transaction(run) {

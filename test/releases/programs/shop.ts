@@ -134,12 +134,9 @@ function thriftOf(upgraded: boolean): string {
     ${upgraded ? "service Added { Count fresh(1: Text request) }" : ""}`;
 }
 
-/** Metadata with several values per name. Releases without `append` get the one value that it is equivalent to. */
+/** Metadata with several values per name. */
 export function repeated(name: string): Metadata {
-  const metadata = new Metadata();
-  if ((metadata as Partial<Metadata>).append === undefined)
-    return metadata.set(name, "a,b").set(`${name}-bin`, Uint8Array.of(1));
-  return metadata
+  return new Metadata()
     .append(name, "a")
     .append(name, "b")
     .append(`${name}-bin`, Uint8Array.of(1))

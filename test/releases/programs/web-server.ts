@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { createServer as createHttpServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import { channel, createServer, type ServerOptions } from "pipit";
+import { channel, createServer } from "pipit";
 import { http, httpHandler } from "pipit/http";
 import { memoryReplyStore } from "pipit/server";
 import { udp } from "pipit/transport-udp";
@@ -14,10 +14,8 @@ export type Ports = Readonly<Record<"http" | "mounted" | "udp" | "encryptedUdp",
 const notes = channel<string>();
 const noted = notes[Symbol.asyncIterator]();
 let runs = 0;
-// A mounted server is exposed. Releases before 1.10 have no option `strict`.
-const waivers: ServerOptions =
-  process.argv[2] === "no waivers" ? {} : { identify: () => "ada", strict: { except: ["schemas"] } };
-const server = createServer({ replyStore: memoryReplyStore(), ...waivers })
+// A mounted server is exposed.
+const server = createServer({ replyStore: memoryReplyStore(), identify: () => "ada", strict: { except: ["schemas"] } })
   .handle(Web, {
     echo: (order) => order,
     signUp: ({ name, day, visits }) => ({ name, day, visits: `${visits}n`, passwordHash: "stripped" }),
