@@ -31,21 +31,27 @@ export async function writeDeclarations(folder: string): Promise<void> {
   }
 }
 
-/** Type-checks the programs that `include` matches, which are below `folder`, as a strict user does. */
-export function compile(folder: string, include: readonly string[]): ReturnType<typeof run> {
+/** The compiler options of a strict user. */
+const strictOptions = {
+  target: "es2022",
+  lib: ["es2023", "esnext.disposable"],
+  module: "nodenext",
+  strict: true,
+  exactOptionalPropertyTypes: true,
+  skipLibCheck: true,
+  noEmit: true,
+  allowImportingTsExtensions: true,
+  types: ["node"],
+};
+
+/** Type-checks the programs that `include` matches, which are below `folder`. */
+export function compile(
+  folder: string,
+  include: readonly string[],
+  options: object = strictOptions,
+): ReturnType<typeof run> {
   const project = join(folder, "tsconfig.json");
-  const compilerOptions = {
-    target: "es2022",
-    lib: ["es2023", "esnext.disposable"],
-    module: "nodenext",
-    strict: true,
-    exactOptionalPropertyTypes: true,
-    skipLibCheck: true,
-    noEmit: true,
-    allowImportingTsExtensions: true,
-    typeRoots: [join(root, "node_modules/@types")],
-    types: ["node"],
-  };
+  const compilerOptions = { ...options, typeRoots: [join(root, "node_modules/@types")] };
   writeFileSync(project, JSON.stringify({ compilerOptions, include }));
   return runTsc(project);
 }

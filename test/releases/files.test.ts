@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import type { FilesCommand } from "./programs/files.ts";
 import { Releases, type RunningProgram } from "./releases.ts";
-import { peer, type Release } from "./sources.ts";
+import { pairs, peer, type Release } from "./sources.ts";
 
-/* The peer release takes files only in the form of a fetch client, which today's `http()` sends too. */
+/* Processes of the peer release and of today send each other files. */
 
 const releases = new Releases([peer]);
 after(() => releases[Symbol.asyncDispose]());
@@ -17,21 +17,20 @@ async function send(release: Release, command: FilesCommand): Promise<string> {
 
 const firstRun = "run 1: Grüße.png, image/png, 🐦";
 
-test(`a backend of ${peer} takes today's file over http(), and refuses it over the native protocol`, async () => {
-  const target = await send(peer, { role: "backend" });
-  assert.equal(await send("today", { role: "caller", target, over: "http" }), firstRun);
-  assert.equal(await send(peer, { role: "caller", target, over: "fetch" }), firstRun);
-  const other = await send(peer, { role: "backend" });
-  assert.equal(await send("today", { role: "caller", target: other, over: "tcp" }), "invalid_argument");
-});
+for (const [caller, backend] of pairs) {
+  test(`a backend of ${backend} takes a file of ${caller} over each protocol, and the call runs once`, async () => {
+    const target = await send(backend, { role: "backend" });
+    for (const over of ["tcp", "http", "fetch"] as const) {
+      assert.equal(await send(caller, { role: "caller", target, over }), firstRun);
+    }
+    assert.equal(await send(backend, { role: "caller", target, over: "fetch" }), firstRun);
+  });
+}
 
 test(`a page of ${peer} uploads through today's gateways, and its call runs once`, async () => {
-  for (const [release, protocols] of [
-    ["today", ["tcp", "http"]],
-    [peer, ["http", "http"]],
-  ] as const) {
+  for (const release of ["today", peer] as const) {
     const backend = await send(release, { role: "backend" });
-    for (const over of protocols) {
+    for (const over of ["tcp", "http"] as const) {
       const target = await send("today", { role: "gateway", target: backend, over });
       assert.equal(await send(peer, { role: "caller", target, over: "fetch" }), firstRun);
     }

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -6,13 +6,17 @@ import { version as esbuildVersion } from "esbuild";
 import { installPostgres } from "../../tooling/postgres.ts";
 import { root } from "../../tooling/repository.ts";
 import { run } from "../../tooling/run.ts";
-import { hashOf, installOnce } from "../../tooling/tools.ts";
+import { hashOf, installedTool, installOnce } from "../../tooling/tools.ts";
 import { install as installRegistries } from "../../packages/registry-drivers/peers/servers/install.ts";
 import { buildPackages, buildPrograms, programFiles } from "./build.ts";
 import { commits, type EarlierRelease, peer } from "./sources.ts";
 
-export function install(): Promise<Record<string, string>> {
-  return installReleases([peer]);
+/** Installs the peer release. `JOSE` is the folder of that library, in the version that the release's shop pins. */
+export async function install(): Promise<Record<string, string>> {
+  const env = await installReleases([peer]);
+  const manifest = readFileSync(join(await extract(commits[peer]), "examples/shop/package.json"), "utf8");
+  const { dependencies } = JSON.parse(manifest) as { readonly dependencies: { readonly jose: string } };
+  return { ...env, JOSE: await installedTool("jose", dependencies.jose) };
 }
 
 /**

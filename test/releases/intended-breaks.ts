@@ -1,6 +1,6 @@
 /** A documented program of the peer release that fails with today's packages on purpose. */
 export interface IntendedBreak {
-  /** The document of the peer release, and the line at which the program's code block begins. */
+  /** The document of the peer release, and the line at which the program's code block begins, or `examples/shop`. */
   readonly program: string;
   /** Matches the compiler's errors, followed by the output of the failed run. */
   readonly failure: RegExp;
