@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type * as Pipit from "pipit";
@@ -31,27 +31,37 @@ export async function startNode(releases: Releases, release: Release, app: strin
   return appOf(client, await contractsOf(releases, release, `${app}/src/contracts.ts`), stack.move());
 }
 
-/**
- * Starts a process of the demo with its files in `dataDir`. It is found by gossip.
- *
- * @param nowMs the time at which the process's clock starts
- */
+/** What a process of the demo continues from. */
+interface Predecessor {
+  /** The time at which the process's clock starts. */
+  readonly killedAtMs: number;
+  /** The configuration of the production line. Default: the release's own. */
+  readonly plan?: object;
+}
+
+/** The configuration of the production line that comes with a release. */
+export function planOf(release: Release): object {
+  return JSON.parse(readFileSync(join(sourceOf(release), "apps/demo/data/line.json"), "utf8")) as object;
+}
+
+/** Starts a process of the demo with its files in `dataDir`. It is found by gossip. */
 export async function startDemo(
   releases: Releases,
   release: Release,
   name: string,
   dataDir: string,
-  nowMs?: number,
+  predecessor?: Predecessor,
 ): Promise<App> {
   await using stack = new AsyncDisposableStack();
   const { createClient, gossipRegistry } = await pipitOf(releases, release);
   const registry = stack.adopt(gossipRegistry({ cluster: "demo", onEvent: () => {} }), (own) => own.destroy());
   const { host, port } = await registry.open();
-  const planPath = join(sourceOf(release), "apps/demo/data/line.json");
+  const planPath = join(releases.folder(release), "line.json");
+  writeFileSync(planPath, JSON.stringify(predecessor?.plan ?? planOf(release)));
   const adminTokenPath = join(releases.folder(release), "admin-token");
   writeFileSync(adminTokenPath, randomBytes(16).toString("hex"));
   const settings = { id: `${name}-1`, kind: name, seeds: [`${host}:${port}`], planPath, dataDir, adminTokenPath };
-  stack.use(await startAppProcess(releases, release, `demo/src/${name}/main.ts`, settings, nowMs));
+  stack.use(await startAppProcess(releases, release, `demo/src/${name}/main.ts`, settings, predecessor?.killedAtMs));
   const client = stack.adopt(createClient({ target: { registry } }), (own) => own.close());
   return appOf(client, await contractsOf(releases, release, "demo/src/contracts/index.ts"), stack.move());
 }

@@ -18,7 +18,7 @@ import {
   values,
 } from "./formats/app-files.ts";
 import { Releases } from "./releases.ts";
-import { peer } from "./sources.ts";
+import { peer, releasesSince } from "./sources.ts";
 
 /* Today's apps open the SQLite files that the apps of earlier releases left when they were killed, and lose nothing. */
 
@@ -73,17 +73,19 @@ for (const { title, data } of fixturesOf(ticketFiles)) {
   test(`today's demo has the tickets of the file of ${title}, and replays its stored replies`, async () => {
     // Stored replies expire, so the clock continues from the time of the kill.
     const folder = folderWith(releases, data.files);
-    await using today = await startDemo(releases, "today", "non-conformance", folder, data.killedAtMs);
+    await using today = await startDemo(releases, "today", "non-conformance", folder, data);
     assert.deepEqual(asJson(await changeAndListTickets(today.call)), data.replies);
     assert.equal((await today.call<{ number: number }>("NonConformance.open", ticketFor("third"))).number, 3);
   });
 }
 
-for (const { title, data } of fixturesOf(chartFiles)) {
+for (const { writers, title, data } of fixturesOf(chartFiles)) {
   test(`today's demo has the charts of the file of ${title}, and continues them`, async () => {
-    await using today = await startDemo(releases, "today", "charts", folderWith(releases, data.files), data.killedAtMs);
+    await using today = await startDemo(releases, "today", "charts", folderWith(releases, data.files), data);
     // Capability is computed on each call, and releases sum the readings in different ways.
-    assert.deepEqual(toTenDigits(asJson(await readCharts(today.call))), toTenDigits(data.replies));
+    const charts = toTenDigits(asJson(await readCharts(today.call)));
+    const hasSizes = writers.some((writer) => releasesSince("1.9").includes(writer));
+    assert.deepEqual(hasSizes ? charts : withoutSubgroupSizes(charts), toTenDigits(data.replies));
     assert.deepEqual(await recordMeasurements(today.call, 120), [20, 100]);
   });
 }
@@ -93,4 +95,9 @@ function toTenDigits(reply: unknown): unknown {
   return JSON.parse(JSON.stringify(reply), (_, value: unknown) =>
     typeof value === "number" && !Number.isInteger(value) ? Number(value.toPrecision(10)) : value,
   );
+}
+
+/** A copy of a reply without the field that releases before 1.9 did not report. */
+function withoutSubgroupSizes(reply: unknown): unknown {
+  return JSON.parse(JSON.stringify(reply), (key, value: unknown) => (key === "subgroupSize" ? undefined : value));
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type App, type Call, startDemo, startNode } from "../app-clients.ts";
+import { type App, type Call, planOf, startDemo, startNode } from "../app-clients.ts";
 import { compress, decompress, type Format } from "../fixtures.ts";
 import type { Releases } from "../releases.ts";
 import type { Release } from "../sources.ts";
@@ -131,7 +131,7 @@ export async function readCharts(call: Call): Promise<unknown[]> {
   ];
 }
 
-export const chartFiles = filesOf(
+const chartsWithoutPlan = filesOf(
   "chart-files",
   (releases, release, folder) => startDemo(releases, release, "charts", folder),
   async (call) => {
@@ -139,5 +139,14 @@ export const chartFiles = filesOf(
     return readCharts(call);
   },
 );
+
+/** Charts continue only under the plan that they were recorded with. */
+export const chartFiles: Format<AppFiles<unknown[]> & { readonly plan: object }> = {
+  ...chartsWithoutPlan,
+  write: async (releases, release, servers) => ({
+    ...(await chartsWithoutPlan.write(releases, release, servers)),
+    plan: planOf(release),
+  }),
+};
 
 export const formats = [storeFiles, cacheFiles, ticketFiles, chartFiles];
