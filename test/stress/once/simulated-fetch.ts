@@ -13,7 +13,9 @@ export function simulatedFetch({ clock, random }: Environment, from: SimulatedHo
     const signal = init.signal as AbortSignal;
     const host = hosts[random.u32() % hosts.length];
     const socket = toSocket(await from.connect(`${host}:${port}`, { signal, clock }));
-    const options = { method: init.method, host, path, headers: init.headers as Record<string, string>, signal };
+    // A client of the peer release passes a `Headers` object.
+    const headers = Object.fromEntries(new Headers(init.headers));
+    const options = { method: init.method, host, path, headers, signal };
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       request({ ...options, createConnection: () => socket }, resolve)
         .on("error", reject)
