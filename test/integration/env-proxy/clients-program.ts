@@ -1,6 +1,7 @@
 // Uses every kind of client once, each with a server of its own, and prints the ports of those servers as JSON.
-// With the argument `tls`, every server has TLS.
+// The first argument is the host by which the clients name their servers. With the second, `tls`, every server has TLS.
 import assert from "node:assert/strict";
+import dns from "node:dns";
 import {
   type ClientOptions,
   createClient,
@@ -38,9 +39,16 @@ const proto = parseProto(
 );
 const idl = parseThrift("struct Text { 1: required string text } service Echo { Text say(1: Text request) }");
 
-const hasTls = process.argv[2] === "tls";
+// Every name resolves to 127.0.0.1, where the servers listen.
+for (const api of [dns, dns.promises]) {
+  const lookUp = api.lookup as (host: string, ...rest: unknown[]) => unknown;
+  Object.assign(api, { lookup: (_host: string, ...rest: unknown[]) => lookUp("127.0.0.1", ...rest) });
+}
+
+const host = process.argv[2];
+const hasTls = process.argv[3] === "tls";
 const [serverTls, tls] = hasTls ? [identity("server"), trusting] : [];
-const urlOf = (port: number, scheme = "http"): string => `${scheme}${hasTls ? "s" : ""}://127.0.0.1:${port}`;
+const urlOf = (port: number, scheme = "http"): string => `${scheme}${hasTls ? "s" : ""}://${host}:${port}`;
 const ports: Record<string, number> = {};
 const stack = new AsyncDisposableStack();
 
@@ -70,7 +78,7 @@ const transports: Readonly<Record<string, (options: object | undefined) => Trans
   dubbo: (options) => dubbo({ protocol: "dubbo", tls: options }),
 };
 for (const [name, transportOf] of Object.entries(transports)) {
-  await say({ target: `127.0.0.1:${await listen(name, transportOf(serverTls))}`, transport: transportOf(tls) });
+  await say({ target: `${host}:${await listen(name, transportOf(serverTls))}`, transport: transportOf(tls) });
 }
 const serveHttp = (name: string): Promise<number> => listen(name, http({ tls: serverTls, webSocket: true }));
 await say({ target: urlOf(await serveHttp("proxy: false")), transport: http(), proxy: false });
@@ -88,7 +96,7 @@ await list(kubernetesRegistry({ server: urlOf(kubernetes), namespace: "shop", tl
 const nacos = await stack.adopt(new FakeNacos(), (fake) => fake.close()).listen(serverTls);
 const login = (ports["nacos login"] = Number(nacos.servers[0]?.split(":")[1]));
 ports["nacos"] = login + nacos.grpcPortOffset;
-await list(nacosRegistry({ ...nacos, tls }));
+await list(nacosRegistry({ ...nacos, servers: [`${host}:${login}`], tls, allowPlaintext: !hasTls }));
 
 await stack.disposeAsync();
 console.log(JSON.stringify(ports));

@@ -23,6 +23,9 @@ const httpClients = [
   "nacos",
 ];
 
+/** A name that the test certificate covers. With its final dot, it does not count as loopback. */
+const remote = "localhost.";
+
 /** Runs every client, and returns the names of those that went through the proxy. */
 async function proxiedClients(proxy: ForwardProxy, env: NodeJS.ProcessEnv, ...args: string[]): Promise<string[]> {
   const program = fileURLToPath(new URL("clients-program.ts", import.meta.url));
@@ -40,20 +43,31 @@ async function proxiedClients(proxy: ForwardProxy, env: NodeJS.ProcessEnv, ...ar
 for (const kind of ["plain", "secure"] as const) {
   test(`every client that speaks HTTP, and no other, uses the ${kind} proxy in HTTP_PROXY`, async () => {
     using proxy = await startProxy(kind);
-    assert.deepEqual(await proxiedClients(proxy, { NODE_USE_ENV_PROXY: "1", HTTP_PROXY: proxy.url }), httpClients);
+    const env = { NODE_USE_ENV_PROXY: "1", HTTP_PROXY: proxy.url };
+    assert.deepEqual(await proxiedClients(proxy, env, remote), httpClients);
   });
 
   test(`with TLS, these clients use the ${kind} proxy in HTTPS_PROXY, also by the flag --use-env-proxy`, async () => {
     using proxy = await startProxy(kind);
     const env = { NODE_OPTIONS: "--use-env-proxy", HTTPS_PROXY: proxy.url };
-    assert.deepEqual(await proxiedClients(proxy, env, "tls"), httpClients);
+    assert.deepEqual(await proxiedClients(proxy, env, remote, "tls"), httpClients);
   });
 }
 
 test("no client uses the proxy for a host in NO_PROXY, or without NODE_USE_ENV_PROXY", async () => {
   using proxy = await startProxy();
   const proxies = { HTTP_PROXY: proxy.url, HTTPS_PROXY: proxy.url };
-  await proxiedClients(proxy, { ...proxies, NODE_USE_ENV_PROXY: "1", NO_PROXY: "other.example,127.0.0.1" });
-  await proxiedClients(proxy, proxies);
+  await proxiedClients(
+    proxy,
+    { ...proxies, NODE_USE_ENV_PROXY: "1", NO_PROXY: "other.example,shop.test" },
+    "shop.test",
+  );
+  await proxiedClients(proxy, proxies, "shop.test");
   assert.deepEqual(proxy.ports, []);
+});
+
+test("only Node's own clients use the proxy for loopback", async () => {
+  using proxy = await startProxy();
+  const env = { NODE_USE_ENV_PROXY: "1", HTTP_PROXY: proxy.url };
+  assert.deepEqual(await proxiedClients(proxy, env, "127.0.0.1"), ["webSocket", "fetch"]);
 });

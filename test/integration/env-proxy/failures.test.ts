@@ -1,7 +1,8 @@
 // Runs in its own process: it sets Node's global proxy.
 import assert from "node:assert/strict";
 import { setGlobalProxyFromEnv } from "node:http";
-import { test } from "node:test";
+import { Socket } from "node:net";
+import { test, type TestContext } from "node:test";
 import { inspect } from "node:util";
 import { createClient, createServer, service, string, unary } from "pipit";
 import { http } from "pipit/http";
@@ -13,6 +14,7 @@ import { startFakeConsul } from "../../../packages/registry-drivers/test/remote/
 import { until } from "../../../tooling/until.ts";
 import { startProxy } from "./proxy.ts";
 
+const Echo = service("Echo", { say: unary(string, string) });
 const onEvent = (): void => undefined;
 const registries = {
   Consul: (options: object) => consulRegistry({ agent: "http://registry.test:8500", onEvent, ...options }),
@@ -50,21 +52,48 @@ for (const [name, open] of Object.entries(registries)) {
   });
 }
 
+/** Makes every socket connect to 127.0.0.1, so that a test can give its server another machine's address. */
+function connectOnlyToLoopback(t: TestContext): void {
+  const connect = Reflect.get(Socket.prototype, "connect") as (this: Socket, args: [object]) => Socket;
+  // `net.connect` passes its arguments on as one array.
+  t.mock.method(Socket.prototype, "connect", function (this: Socket, args: [object]) {
+    args[0] = { ...args[0], host: "127.0.0.1" };
+    return connect.call(this, args);
+  });
+}
+
+test("secrets that need no TLS on loopback do not go through the proxy", async (t) => {
+  using proxy = await startProxy();
+  using consul = await startFakeConsul(false);
+  await using server = createServer().handle(Echo, { say: (text) => text });
+  const { port } = await server.listen({ transport: http() });
+  t.after(setGlobalProxyFromEnv({ HTTP_PROXY: proxy.url }));
+  for (const host of ["127.0.0.1", "localhost"]) {
+    await using registry = consulRegistry({ agent: `http://${host}:${consul.port}`, token: "secret" });
+    await registry.list("quotes");
+    assert.deepEqual(proxy.ports, []);
+    const credentials = { metadata: () => ({ authorization: "Bearer secret" }) };
+    await using client = createClient({ target: `${host}:${port}`, transport: http(), credentials });
+    assert.equal(await client.service(Echo).say("hi"), "hi");
+  }
+});
+
 test("a registry obeys a CIDR range in NO_PROXY", async (t) => {
+  connectOnlyToLoopback(t);
   using proxy = await startProxy("refusing");
   using consul = await startFakeConsul(false);
-  t.after(setGlobalProxyFromEnv({ HTTP_PROXY: proxy.url, NO_PROXY: "127.0.0.0/8" }));
-  await using registry = consulRegistry({ agent: `http://127.0.0.1:${consul.port}` });
+  t.after(setGlobalProxyFromEnv({ HTTP_PROXY: proxy.url, NO_PROXY: "192.0.2.0/24" }));
+  await using registry = consulRegistry({ agent: `http://192.0.2.1:${consul.port}` });
   assert.deepEqual([(await registry.list("quotes")).instances, proxy.ports], [[], []]);
 });
 
-test("a name in NO_PROXY exempts the addresses to which a DNS registry resolves it", async () => {
-  const Echo = service("Echo", { say: unary(string, string) });
+test("a name in NO_PROXY exempts the addresses to which a DNS registry resolves it", async (t) => {
+  connectOnlyToLoopback(t);
   using proxy = await startProxy();
   await using server = createServer().handle(Echo, { say: (text) => text });
   const { port } = await server.listen({ transport: http() });
   const resolver = {
-    resolve4: async () => [{ address: "127.0.0.1", ttl: 60 }],
+    resolve4: async () => [{ address: "192.0.2.1", ttl: 60 }],
     resolve6: async () => [],
     resolveSrv: async () => [],
   };

@@ -3,6 +3,7 @@
 // - packages/conformance/test/protocols/http-proxy.test.ts
 // - packages/conformance/test/protocols/proxy-environment.long.test.ts
 import { toBase64 } from "@pipit/codec/internal";
+import { isLoopback } from "../support/ip-address.ts";
 import type { ByteConnectOptions } from "../transport/byte-stream.ts";
 import { certificateHost } from "./host-name.ts";
 import { builtin } from "./node-modules.ts";
@@ -36,6 +37,9 @@ export function proxyFor(option: ByteConnectOptions["proxy"], host: string, port
  * The proxy that Node was told to use for HTTP, or undefined to connect directly. `NODE_USE_ENV_PROXY`,
  * `--use-env-proxy` and `http.setGlobalProxyFromEnv` all give their variables to Node's global agent.
  *
+ * Loopback is exempt, as in Go and unlike in Node. A proxy would connect to its own machine, and would see the secrets
+ * that need no TLS on loopback.
+ *
  * @param dnsName the name that the client has resolved to `host`. `no_proxy` may list either of them.
  * @throws Error for a malformed proxy URL
  */
@@ -45,6 +49,7 @@ export function nodeProxyFor(
   hasTls: boolean,
   dnsName: string = host,
 ): HttpProxy | undefined {
+  if (host === "localhost" || (isLoopback(host) && builtin("node:net").isIP(host) !== 0)) return undefined;
   const env = builtin("node:http").globalAgent?.options?.proxyEnv ?? {};
   const name = (hasTls ? ["https_proxy", "HTTPS_PROXY"] : ["http_proxy", "HTTP_PROXY"]).find(
     (variable) => env[variable],
