@@ -11,8 +11,8 @@ import { oldest, runs } from "./versions.ts";
 
 const zodFolders = JSON.parse(process.env["ZOD"] ?? "{}") as Readonly<Record<string, string>>;
 const program = fileURLToPath(new URL("programs/run-tests.ts", import.meta.url));
-/** The error of a test that calls a function which this release lacks. Pipit itself never imports Zod. */
-const lacksFunction = /^ +error: 'z\.\w+ is not a function'$/mu;
+/** The error of a test that calls a function which this release lacks. Pipit itself never imports Zod or Valibot. */
+const lacksFunction = /^ +error: '[zv]\.\w+ is not a function'$/mu;
 const textOf = (path: string): string => readFileSync(join(root, path), "utf8");
 const files = testFolders()
   .filter((folder) => folder !== "test/repository")
