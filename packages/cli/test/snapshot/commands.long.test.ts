@@ -257,7 +257,7 @@ test("export and check warn of messages without a description, and do not call t
   const { run, write, check, commit } = await project(t);
   for (const [method, warning] of [
     ["unary()", /warning: changes of shop.Shop\/find request, .* cannot be judged: declared by types alone/],
-    ["unary(mini.string(), mini.string())", /cannot be judged: .* Use Zod 4.3 or newer from "zod", not "zod\/mini"/],
+    ["unary(mini.string(), mini.string())", /cannot be judged: .* For "zod\/mini", install the same version of zod/],
   ] as const) {
     write(`find: ${method}`);
     assertResult(await run("export"), 0, warning);
