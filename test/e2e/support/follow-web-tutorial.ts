@@ -32,6 +32,11 @@ export async function followWebTutorial(t: TestContext, tarball: string, screens
   await server.prints(/invalid_argument.*\n/);
   assert.equal(withoutVariableParts(server.output()), serverLog);
   await shell.run(build.join(" && "), folder);
+  // The installed command finds the project's own Zod, which `zod/mini` needs to be described.
+  await shell.run("npx pipit export contract.ts api.json && npx pipit export contract.ts guestbook.proto", folder);
+  assert.match(readFileSync(join(folder, "api.json"), "utf8"), /"maxLength": 200/);
+  assert.match(readFileSync(join(folder, "guestbook.proto"), "utf8"), /google\.protobuf\.Timestamp at = /);
+  await shell.run("npx pipit check contract.ts api.json && npx pipit check contract.ts guestbook.proto", folder);
 
   if (noBrowser !== false) return t.skip(noBrowser);
   const open = (): ReturnType<typeof openPage> =>
@@ -51,6 +56,9 @@ export async function followWebTutorial(t: TestContext, tarball: string, screens
   await page.getByText("Write something first").waitFor({ state: "hidden" });
   for (const each of [page, other.page]) await each.getByText("<b>Hi</b>").waitFor();
   assert.deepEqual(other.complaints, []);
+  await page.getByLabel("Message").fill("x".repeat(201));
+  await page.getByRole("button").click();
+  await page.getByText("Too big: expected string to have <=200 characters").waitFor();
   if (screenshots !== undefined) await page.screenshot({ path: join(screenshots, "web-tutorial.png") });
 
   await server.kill();
