@@ -24,8 +24,8 @@ export interface ClientCallFinish extends ClientCallStart {
 }
 
 /** The diagnostics channel for client connection events. Publish only if `hasSubscribers`. */
-export const connectEvents: DiagnosticsChannel = diagnosticsChannel("pipit:client:connect");
+export const connectEvents: DiagnosticsChannel = /* @__PURE__ */ diagnosticsChannel("pipit:client:connect");
 /** The diagnostics channel for the start of client calls. Publish only if `hasSubscribers`. */
-export const callStart: DiagnosticsChannel = diagnosticsChannel("pipit:client:call:start");
+export const callStart: DiagnosticsChannel = /* @__PURE__ */ diagnosticsChannel("pipit:client:call:start");
 /** The diagnostics channel for the end of client calls. Publish only if `hasSubscribers`. */
-export const callEnd: DiagnosticsChannel = diagnosticsChannel("pipit:client:call:end");
+export const callEnd: DiagnosticsChannel = /* @__PURE__ */ diagnosticsChannel("pipit:client:call:end");
