@@ -15,7 +15,7 @@ const Classic = service("Shop", {
 });
 
 async function reflectionOf(contract: Service): Promise<string> {
-  await using server = createServer({ reflection: true }).handle(contract, { order: () => undefined } as never);
+  await using server = createServer({ reflection: true }).handle(contract, { order: () => undefined });
   await using client = createClient({ target: `127.0.0.1:${(await server.listen()).port}` });
   return JSON.stringify((await client.service(Reflection).list({ jsonSchemas: true })).services);
 }
