@@ -116,7 +116,9 @@ function fallback({ code, base, proto }: Members): Members {
 }
 
 /** Keeps the class of an `instance` in a Valibot schema that `toStandardJsonSchema` has wrapped. */
-function overrideSchema({ valibotSchema }: { readonly valibotSchema: Members }): unknown {
+function overrideSchema({ valibotSchema, jsonSchema }: Record<"valibotSchema" | "jsonSchema", Members>): unknown {
+  // The converter has called the user's function. If that is async, its unhandled rejection would end the process.
+  if (jsonSchema["default"] instanceof Promise) jsonSchema["default"].catch(() => undefined);
   return valibotSchema["class"] && { class: valibotSchema["class"] };
 }
 
