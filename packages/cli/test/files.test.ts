@@ -29,6 +29,7 @@ writeFileSync(
   export const Album = service("test.Album", {
     add: unary(z.object({ at: z.date(), photo: z.file(), scan: z.object({ pages: z.array(z.file()) }) }), z.string()),
     collect: clientStream(z.string(), z.string()),
+    get: unary(z.object({}), z.object({ pages: z.array(z.file()) })),
   });`,
 );
 
@@ -46,6 +47,7 @@ async function serveAlbum(t: TestContext): Promise<string> {
       return [at.getTime(), ...(await Promise.all([photo, ...scan.pages].map(describeFile)))].join("; ");
     },
     collect: () => "",
+    get: () => ({ pages: [new File(["tea"], 'a"\n.txt', { type: "text/plain" })] }),
   } as never);
   t.after(() => server.close({ graceMs: 0 }));
   return `127.0.0.1:${(await server.listen({ transport: [tcp(), http(), grpc({ proto, reflection: true })] })).port}`;
@@ -68,6 +70,19 @@ test("call sends the files of --file over each protocol, with or without the con
       /"5; cat=1\.jpg \(image\/jpeg\): meow; page\.txt \(\): ; cat=1\.jpg \(\): meow"/,
       options.join(),
     );
+  }
+});
+
+test("call prints a reply's files alike over each protocol, with or without the contract", async (t) => {
+  const address = await serveAlbum(t);
+  for (const [target, ...options] of [
+    [address],
+    [`http://${address}`, "--contract", contract],
+    [`grpc://${address}`],
+    [address, "--idl", proto, "--contract", contract],
+  ]) {
+    const reply = await outputOf("call", target as string, "Album/get", ...options);
+    assert.deepEqual(JSON.parse(reply), { pages: [{ name: 'a"\n.txt', type: "text/plain", content: "dGVh" }] });
   }
 });
 
@@ -114,7 +129,11 @@ const Empty = z.object({});
 
 test("export writes one PipitFile for all files, verifies them, and changes nothing the next time", () => {
   const fields = { a: z.file().optional(), b: z.instanceof(File).nullable(), c: z.instanceof(Blob).nullish() };
-  const methods = { put: unary(z.object(fields), Empty), scan: serverStream(z.file(), Empty) };
+  const methods = {
+    put: unary(z.object(fields), Empty),
+    get: unary(Empty, z.object({ ...fields, d: z.array(z.file()) })),
+    scan: serverStream(z.file(), Empty),
+  };
   const { text, ...findings } = exported(methods);
   assert.deepEqual(findings, { problems: [], unverified: [] });
   assert.match(text, /message PipitFile \{\s+string name = 1;\s+string type = 2;\s+bytes content = 3;\s+\}/);
@@ -122,13 +141,18 @@ test("export writes one PipitFile for all files, verifies them, and changes noth
   assert.equal(exported(methods, text).text, text);
 });
 
-test("export refuses a file in a reply, an error or a stream's item", () => {
+test("export refuses a file in an error, a stream's reply or a stream's item", () => {
   const Photo = z.object({ photo: z.file() });
   const errors = { taken: Photo };
-  for (const put of [unary(Photo, Photo), unary(Empty, Empty, { errors }), clientStream(Photo, Empty)])
+  for (const put of [
+    serverStream(Empty, Photo),
+    clientStream(Empty, Photo),
+    unary(Empty, Empty, { errors }),
+    clientStream(Photo, Empty),
+  ])
     assert.match(
       exported({ put }).problems.join("\n"),
-      /^a\.A\/put [\w ]+\.photo: only a single request can hold a file.*$/,
+      /^a\.A\/put [\w ]+\.photo: only a single request or a unary reply can hold a file.*$/,
     );
 });
 

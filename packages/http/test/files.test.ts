@@ -128,11 +128,9 @@ test("a file that a request has twice is sent twice, and no request can name one
   assert.match(await response.text(), /files\[1\]: expected the index of an unused file/);
 });
 
-test("a reply cannot hold a file, and data that looks like a file's tag stays data", async (t) => {
-  const logged: unknown[] = [];
-  const { album } = await start(t, { onError: (error) => logged.push(error) });
-  await assert.rejects(album.echo(jpeg(1)), { code: "internal" });
-  assert.match(String(logged[0]), /only a single request can hold a File/);
+test("a reply of any type can be a file, and data that looks like a file's tag stays data", async (t) => {
+  const { album } = await start(t);
+  assert.deepEqual(await describe((await album.echo(jpeg(1))) as File), await describe(jpeg(1)));
   assert.deepEqual(await album.echo([{ $file: 0 }, new Date(5)]), [{ $file: 0 }, new Date(5)]);
 });
 

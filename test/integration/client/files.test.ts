@@ -49,7 +49,7 @@ async function start(t: TestContext, options: Partial<ClientOptions> = {}) {
     inChecked: ({ title }) => title,
     echo: (value) => value,
     async first(items) {
-      for await (const item of items) return item;
+      for await (const item of items) return [(item as Tagged).tag, (item as Tagged).value];
       return undefined;
     },
   });
@@ -155,7 +155,7 @@ test("the error of an invalid request names the invalid value, and not the file 
   await assert.rejects(album.add({ file: fileOf(""), note: Promise.resolve() }), refused);
 });
 
-test("only a single request decodes tag 27 as a file, and only if it has a file's parts", async (t) => {
+test("only a single message decodes tag 27 as a file, and only if it has a file's parts", async (t) => {
   const { album, received } = await start(t);
   const parts = ["File", "a.txt", "text/plain", Uint8Array.of(116, 101, 97)];
   const tagged = new Tagged(27, parts);
@@ -166,8 +166,8 @@ test("only a single request decodes tag 27 as a file, and only if it has a file'
   const stored = any.encode(tagged);
   assert.equal(Buffer.from(stored).toString("hex"), "d81b846446696c6565612e7478746a746578742f706c61696e43746561");
   assert.deepEqual(any.decode(stored), tagged);
-  assert.throws(() => any.encode(fileOf("")), /only a single request can hold a File/);
-  assert.deepEqual(await album.first([tagged]), tagged);
+  assert.throws(() => any.encode(fileOf("")), /only a single request or a unary reply can hold a File/);
+  assert.deepEqual(await album.first([tagged]), [tagged.tag, parts]);
   for (const other of [parts.slice(0, 3), [...parts, 1], parts.with(0, "Photo"), parts.with(3, "tea"), "File"])
     assert.deepEqual(await album.echo(new Tagged(27, other)), new Tagged(27, other));
 });

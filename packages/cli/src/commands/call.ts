@@ -4,7 +4,7 @@ import { type CallEnd, isRpcError, type Method, service, unary } from "@pipit/co
 import type { Api } from "../remote/api.ts";
 import { type CommandOptions, UsageError, withUsageErrors } from "../shell/command-line.ts";
 import { findMethod } from "../contracts/contracts.ts";
-import { fromJson, toJson } from "../messages/json-values.ts";
+import { fromJson, replyToJson, toJson } from "../messages/json-values.ts";
 import { readGivenFile, withFile } from "../messages/request-files.ts";
 import { readByShape } from "../messages/shape-reader.ts";
 import { shapeOfMessage } from "../messages/shapes.ts";
@@ -33,7 +33,7 @@ export async function makeCall(
     throw new UsageError(`--file needs a single request, but ${method.name} takes a stream`);
   const parse = await parserOf(method, api, options, terminal);
   const print = async (value: unknown): Promise<string> => {
-    if (!options.protojson) return toJson(value, api.isInferred);
+    if (!options.protojson) return replyToJson(value, api.isInferred);
     const text = (value as () => string)();
     return (await api.fetchTypes?.(text)) ? print(value) : text;
   };

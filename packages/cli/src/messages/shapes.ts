@@ -9,8 +9,10 @@ const jsonTypes: readonly string[] = ["null", "boolean", "integer", "number", "s
 
 /** Creates a message type for a shape from reflection. It accepts any value, since the server validates. */
 export function reflectedType(shape: Shape): object {
+  const input = (options?: { readonly libraryOptions?: { readonly fileSchema?: object } }): unknown =>
+    withoutMarks(shape, options?.libraryOptions?.fileSchema);
   const type = {
-    "~standard": { ...unchecked["~standard"], jsonSchema: { input: () => withoutMarks(shape) } },
+    "~standard": { ...unchecked["~standard"], jsonSchema: { input } },
     isAlwaysUndefined: shape["x-type"] === "undefined",
   };
   reflectedShapes.set(type, shape);
@@ -71,9 +73,15 @@ export function asShape(schema: Shape | boolean | undefined): Shape {
   return schema === false ? { not: {} } : {};
 }
 
-/** Copies a shape without the keywords `x-type` and `x-lenient`. A field of such a name stays: its value is an object. */
-function withoutMarks(shape: Shape): unknown {
-  const omitMark = (key: string, value: unknown): unknown =>
-    (key === "x-type" && typeof value === "string") || (key === "x-lenient" && value === true) ? undefined : value;
+/**
+ * Copies a shape without the keywords `x-type` and `x-lenient`. A field of such a name stays: its value is an object.
+ *
+ * @param fileSchema replaces each file, as `toOpenApi` asks for a reply
+ */
+function withoutMarks(shape: Shape, fileSchema: object | undefined): unknown {
+  const omitMark = (key: string, value: unknown): unknown => {
+    if ((key === "x-type" && typeof value === "string") || (key === "x-lenient" && value === true)) return undefined;
+    return (value as Shape | null)?.["x-type"] === "file" ? (fileSchema ?? value) : value;
+  };
   return JSON.parse(JSON.stringify(shape, omitMark));
 }

@@ -1,7 +1,7 @@
 // Tested in packages/conformance/test/protocols/files.test.ts, and in test/integration/client/files.test.ts.
 import { type FileLike, sharingFiles, withFileScope } from "@pipit/codec/internal";
 import { type Method, RpcError, type Transport } from "@pipit/core";
-import { requestToSend, typesOf, uncheckedCodec } from "@pipit/core/internal";
+import { readFiles, requestToSend, typesOf, uncheckedCodec } from "@pipit/core/internal";
 
 /** A copy of a request, which later changes to the caller's object do not reach, and the files that both share. */
 export interface RequestWithFiles {
@@ -39,19 +39,6 @@ export async function encodeWithFiles(
   maxBytes: number,
   encode: (request: unknown) => Uint8Array,
 ): Promise<Uint8Array> {
-  const size = files.reduce((sum, file) => sum + file.size, 0);
-  if (size > maxBytes) {
-    const limitName =
-      "the method's maxRequestBytes, or else the client's limits.maxMessageBytes or maxSendMessageBytes";
-    const text = `Files of ${size} bytes: at most ${maxBytes} can be sent (${limitName})`;
-    throw new RpcError("resource_exhausted", text, { handled: "no" });
-  }
-  let contents: ArrayBuffer[];
-  try {
-    contents = await Promise.all(files.map((file) => file.arrayBuffer()));
-  } catch (cause) {
-    throw new RpcError("invalid_argument", "A file could not be read", { cause, handled: "no" });
-  }
-  const bytesOf = (file: FileLike): Uint8Array => new Uint8Array(contents[files.indexOf(file)] as ArrayBuffer);
-  return withFileScope({ bytesOf }, encode, request);
+  const limitName = "the method's maxRequestBytes, or else the client's limits.maxMessageBytes or maxSendMessageBytes";
+  return withFileScope(await readFiles(files, maxBytes, limitName), encode, request);
 }

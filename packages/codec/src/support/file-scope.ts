@@ -1,6 +1,6 @@
 /*
  * Encoders are synchronous, and reading a `File` is not. So a format writes and reads files only within a scope, which
- * supplies their bytes or creates them. Replies, stream items and stored values are converted outside of any scope.
+ * supplies their bytes or creates them. Stream items and errors are converted outside of any scope.
  */
 import { classNameOf } from "../bytes/codec-error.ts";
 import { fail } from "../bytes/fault.ts";
@@ -13,7 +13,7 @@ export interface FileLike {
   arrayBuffer(): Promise<ArrayBuffer>;
 }
 
-/** How the files of the current request are encoded and decoded. */
+/** How the files of the current message are encoded and decoded. */
 export interface FileScope {
   /** Returns the bytes to write for a file. */
   readonly bytesOf?: (file: FileLike) => Uint8Array;
@@ -21,10 +21,11 @@ export interface FileScope {
   readonly create?: (bytes: Uint8Array, name: string | undefined, type: string) => unknown;
 }
 
-/** The most files in one request. Even an empty file takes far more memory and time than the bytes that describe it. */
+/** The most files in one message. Even an empty file takes far more memory and time than the bytes that describe it. */
 const maxFiles = 100;
 
 let current: FileScope = {};
+let refusals = 0;
 
 /** Returns the scope of the running {@link withFileScope}. Outside of one, it has neither function. */
 export function fileScope(): FileScope {
@@ -55,16 +56,22 @@ export function bytesOfFile(file: FileLike): Uint8Array {
 
 /** @throws Fault for a file in a message that cannot hold one */
 export function refuseFile(file: unknown): never {
-  fail("type", `only a single request can hold a ${classNameOf(file)}`);
+  refusals++;
+  fail("type", `only a single request or a unary reply can hold a ${classNameOf(file)}`);
 }
 
-/** @throws Fault if a request with `count` files has too many */
+/** The number of calls of {@link refuseFile} so far. If it has grown during a failed encoding, the message has a file. */
+export function refusedFiles(): number {
+  return refusals;
+}
+
+/** @throws Fault if a message with `count` files has too many */
 export function checkFileCount(count: number): void {
   if (count > maxFiles) fail("limit", `expected at most ${maxFiles} files`);
 }
 
 /**
- * Returns a scope for copying a request by encoding and decoding it. The copy has the original's files, which are not
+ * Returns a scope for copying a message by encoding and decoding it. The copy has the original's files, which are not
  * read, but added to `files`.
  */
 export function sharingFiles(files: FileLike[]): FileScope {

@@ -1,13 +1,13 @@
-// A single request can hold files, from each of Pipit's clients, directly or through a gateway. No other message can.
+// A single request can hold files, from each of Pipit's clients, directly or through a gateway.
 import assert from "node:assert/strict";
-import { createHash } from "node:crypto";
 import { describe, type TestContext, test } from "node:test";
 import { clientStream, issuesOf, type RpcError, serverStream, service, unary } from "pipit";
 import { z } from "zod";
 import { type Contracts, exportedProto } from "../same-result/contracts.ts";
 import { deploy } from "../same-result/deployment.ts";
-import { hopsOf, isThirdParty, native, type Route, routeNamed, routes, throughGateway } from "../same-result/routes.ts";
+import { hopsOf, type Route, routeNamed } from "../same-result/routes.ts";
 import type { Untyped } from "../support/random-schemas.ts";
+import { comparable, everyByte, fileRoutes, jpeg } from "../support/files.ts";
 
 const Upload = z.object({
   photo: z.file().mime("image/jpeg"),
@@ -30,7 +30,6 @@ const exportable = {
   addTitled: unary(z.object({ photo: z.file(), title: z.string().transform((title) => `${title}!`) }), Count),
   lines: serverStream(Pages, z.string()),
   collect: clientStream(z.object({ item: z.unknown() }), Count),
-  load: unary(Count, z.object({ item: z.unknown() })),
 };
 const large = { addLarge: unary(Pages, Count, { maxRequestBytes }) };
 
@@ -41,20 +40,6 @@ function contractsFor(route: Route): Contracts {
 }
 
 const timeoutMs = 120_000;
-const everyByte = (size: number): Uint8Array<ArrayBuffer> => new Uint8Array(size).map((_, i) => i);
-const jpeg = (size: number, name = "cat.jpg"): File => new File([everyByte(size)], name, { type: "image/jpeg" });
-
-/** Replaces each file in a value with its name, its type and the hash of its bytes. */
-async function comparable(value: Untyped): Promise<unknown> {
-  if (value instanceof Blob) {
-    const hash = createHash("sha256").update(new Uint8Array(await value.arrayBuffer()));
-    return [(value as Partial<File>).name ?? "", value.type, hash.digest("hex")];
-  }
-  if (value instanceof Date) return value.toJSON();
-  if (typeof value !== "object") return value;
-  const members = Object.entries(value).map(async ([key, member]) => [key, await comparable(member)] as const);
-  return Object.fromEntries(await Promise.all(members));
-}
 
 async function start(t: TestContext, route: Route) {
   const deployment = await deploy(route, contractsFor(route));
@@ -65,18 +50,7 @@ async function start(t: TestContext, route: Route) {
   return { ...deployment, received };
 }
 
-const carriers = [native, ...routes].filter(
-  (route) => !isThirdParty(route) && route.encoding !== "thrift" && route.encoding !== "hessian",
-);
-const gateways = [
-  throughGateway("fetch", "native"),
-  throughGateway("fetch", "gRPC"),
-  throughGateway("WebSocket", "http()"),
-  throughGateway("gRPC", "fetch"),
-  throughGateway("Connect", "ProtoJSON"),
-];
-
-for (const route of [...carriers, ...gateways]) {
+for (const route of fileRoutes) {
   const hops = hopsOf(route);
   describe(`files over ${hops.map(({ name }) => name).join(", then ")}`, () => {
     const isDatagram = route.name === "UDP";
@@ -151,12 +125,6 @@ for (const route of [...carriers, ...gateways]) {
       const pages = [file, new File([file], "")];
       await assert.rejects(api.addPages({ pages }), { code: "resource_exhausted", handled: "no" });
       assert.equal(read.mock.callCount(), 0);
-    });
-
-    test("a reply cannot hold a file", async (t) => {
-      const { api, handlers } = await start(t, route);
-      handlers.set("load", () => ({ item: jpeg(1) }));
-      await assert.rejects(api.load({ count: 0 }, { timeoutMs }), { code: "internal" });
     });
 
     if (isDatagram) return;

@@ -10,7 +10,7 @@ import {
   RpcError,
   type SessionLimits,
 } from "@pipit/core";
-import { decodeMessage, typesOf } from "@pipit/core/internal";
+import { decodeMessage, decodeWithFiles, typesOf } from "@pipit/core/internal";
 import * as native from "@pipit/protocol/internal";
 import { assertReceivable, At, Type, writeMessage } from "../format/datagram.ts";
 import { methodFingerprint } from "../format/fingerprint.ts";
@@ -67,7 +67,9 @@ function read(call: OutgoingCall, type: number, reader: Reader, limits: SessionL
   if (type === Type.reply) {
     const { trailers, retriesUsed } = native.readReplyFields(reader, maxMetadataBytes);
     assertReceivable("Reply", reader.end - reader.pos, limits);
-    const reply = decodeMessage(types.response.codec, types.response, reader, "internal", "Reply");
+    const reply = decodeWithFiles(() =>
+      decodeMessage(types.response.codec, types.response, reader, "internal", "Reply"),
+    );
     return { reply, trailers, retriesReturned: Math.max(0, call.retriesLent - retriesUsed) };
   }
   const failure = native.readFailure(reader, maxMetadataBytes);

@@ -1,5 +1,5 @@
 /** Judges what the validators of requests get from the clients of an old `.proto`. A plan knows only the file's fields. */
-import type { Service } from "@pipit/core";
+import type { Method, Service } from "@pipit/core";
 import type { Proto, ProtoField } from "@pipit/protobuf";
 import { isNullable, matchService } from "@pipit/protobuf/internal";
 import { findings, pathOf } from "../breaks.ts";
@@ -47,14 +47,16 @@ function requestFields(old: Proto, now: Proto, contracts: readonly Service[]): R
       const request = oldMethods.find(({ name }) => name === rpc?.name)?.request;
       if (role !== "request" || rpc === undefined || request === undefined) return [];
       const sent = [...reachable<DeclaredType>([request], partsOf)];
-      return compareValidator(source, rpc.request, path, contract.methods[method]).pairs.flatMap((pair) => {
-        const { owner, declared } = pair;
-        // Another message may have taken the place of an empty request.
-        const message = owner === rpc.request ? request : sent.find(({ name }) => name === owner.name);
-        if (message?.kind !== "message") return [];
-        const before = message.fields.find(({ number }) => number === declared.number);
-        return [{ ...pair, before, path: pathOf(owner.name, declared) }];
-      });
+      return compareValidator(source, rpc.request, path, contract.methods[method] as Method, "request").pairs.flatMap(
+        (pair) => {
+          const { owner, declared } = pair;
+          // Another message may have taken the place of an empty request.
+          const message = owner === rpc.request ? request : sent.find(({ name }) => name === owner.name);
+          if (message?.kind !== "message") return [];
+          const before = message.fields.find(({ number }) => number === declared.number);
+          return [{ ...pair, before, path: pathOf(owner.name, declared) }];
+        },
+      );
     });
   });
 }
