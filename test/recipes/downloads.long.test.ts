@@ -9,7 +9,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { build } from "esbuild";
-import { noBrowser, openPage } from "nodes/browser";
+import { noBrowser, openPage } from "@pipit/nodes/browser";
 import type { Context } from "pipit";
 import { httpHandler } from "pipit/http";
 import { importCode } from "../../tooling/import-code.ts";
