@@ -52,7 +52,7 @@ export function isWatchable(schema: StandardSchemaV1): boolean {
 export function definitionOf(part: unknown): Members | undefined {
   if (typeof part !== "object" || part === null) return undefined;
   const { _zod, _def } = part as MaybeZodSchema;
-  return _zod?.def ?? ("_parseSync" in part ? _def : "~run" in part ? (part as Members) : undefined);
+  return _zod?.def ?? ("_parseSync" in part ? _def : "~run" in part ? part : undefined);
 }
 
 /** Describes a part for which {@link definitionOf} has a result. */
@@ -119,7 +119,10 @@ export function regionOf(parts: readonly object[], outerKind: string): Region {
   const open = new Set<object>();
   let steps = 0;
   function add(part: object, parentKind: string): void {
-    if (isWatched(part)) return void ends.push(part);
+    if (isWatched(part)) {
+      ends.push(part);
+      return;
+    }
     steps += parentKind === "union" ? stepsPerIssue : 1;
     // Only frozen parts can form a cycle here.
     if (open.has(part)) return;
