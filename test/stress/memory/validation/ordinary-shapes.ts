@@ -37,6 +37,10 @@ const JsonValue = v.union([v.string(), v.number(), v.boolean(), v.null(), v.arra
 
 const toDate = (text: string): Date => new Date(text);
 const orNull = (text: string | null | undefined): string | null => text || null;
+const ValibotColumn = v.pipe(
+  v.nullish(v.string(), null),
+  v.transform((text) => orNull(text)),
+);
 
 export const shapes: Readonly<Record<string, Shape>> = {
   Rows: [z.array(z.object(fields(10, () => z.string().min(1)))), listOf((row) => fields(10, (i) => `${row}.${i}`))],
@@ -46,9 +50,6 @@ export const shapes: Readonly<Record<string, Shape>> = {
   Polygons: [z.array(z.object({ coordinates: z.array(Ring) })), polygons],
   Drawing: [z.unknown(), polygons],
   Embeddings: [z.array(z.array(z.number())), listOf(() => times(1536, (i) => 0.012_345_67 * (i % 50)))],
-  ValibotContacts: [
-    v.array(v.object(fields(40, () => v.pipe(v.nullish(v.string(), null), v.transform(orNull))))),
-    contacts,
-  ],
+  ValibotContacts: [v.array(v.object(fields(40, () => ValibotColumn))), contacts],
   ValibotEvents: [v.array(v.object({ at: v.pipe(v.string(), v.transform(toDate)), properties: Json })), events],
 };
