@@ -153,18 +153,24 @@ function walkMember(member: unknown, key: unknown, parts: readonly Part[], walke
  *
  * @param items the parts for the values of a record
  */
-function membersOf(object: Fields, objects: readonly ObjectPart[], items: readonly Part[]): readonly Member[] {
+function membersOf(object: Fields, objects: readonly ObjectPart[], items: readonly Part[]): Iterable<Member> {
   const matching = objects.length < 2 ? objects : objects.filter((member) => hasTagsOf(member, object));
   if (matching.length === 1 && items.length === 0) return (matching[0] as ObjectPart).visited;
-  const declared = matching.flatMap(({ visited }) => visited.map(({ name }) => name));
-  const names = new Set([...declared, ...(items.length === 0 ? [] : Object.keys(object))]);
-  return Array.from(names, (name) => ({
-    name,
-    parts: [...matching.flatMap(({ fields }) => fields.get(name) ?? []), ...items],
-  }));
+  return mergedMembers(object, matching, items);
 }
 
-function walkFields(object: Fields, members: readonly Member[], walker: Walker, depth: number): void {
+/** Makes one member at a time, since a list of them would take several times the memory of a large record. */
+function* mergedMembers(object: Fields, objects: readonly ObjectPart[], items: readonly Part[]): Generator<Member> {
+  const memberOf = (name: string): Member => ({
+    name,
+    parts: objects.length === 0 ? items : [...objects.flatMap(({ fields }) => fields.get(name) ?? []), ...items],
+  });
+  const declared = new Set(objects.flatMap(({ visited }) => visited.map(({ name }) => name)));
+  for (const name of declared) yield memberOf(name);
+  if (items.length > 0) for (const name of Object.keys(object)) if (!declared.has(name)) yield memberOf(name);
+}
+
+function walkFields(object: Fields, members: Iterable<Member>, walker: Walker, depth: number): void {
   for (const { name, parts } of members) {
     const field = readField(object, name);
     if (field === undefined) continue;
