@@ -74,7 +74,7 @@ describe("the installed documentation", { concurrency: availableParallelism() },
     }
     const compilerOptions = {
       target: "es2022",
-      lib: ["es2022", "esnext.disposable"],
+      lib: ["es2022", "esnext.disposable", "esnext.temporal"],
       module: "nodenext",
       strict: true,
       noEmit: true,
