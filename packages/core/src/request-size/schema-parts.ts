@@ -48,6 +48,11 @@ export function isWatchable(schema: StandardSchemaV1): boolean {
   return (vendor === "zod" || vendor === "valibot") && definitionOf(schema) !== undefined && canWrap(describe(schema));
 }
 
+/** Whether watching a schema is not enough: with Zod 4.6, several large requests in a row can still fill a small heap. */
+export function needsCount(schema: StandardSchemaV1): boolean {
+  return !isWatchable(schema) || describe(schema).minor < 7;
+}
+
 /** The definition of a part. Undefined for any other value. */
 export function definitionOf(part: unknown): Members | undefined {
   if (typeof part !== "object" || part === null) return undefined;
