@@ -54,7 +54,7 @@ for (const [name, open] of Object.entries(registries)) {
 
 /** Makes every socket connect to 127.0.0.1, so that a test can give its server another machine's address. */
 function connectOnlyToLoopback(t: TestContext): void {
-  const connect = Reflect.get(Socket.prototype, "connect") as (this: Socket, args: [object]) => Socket;
+  const connect = Reflect.get(Socket.prototype, "connect") as unknown as (this: Socket, args: [object]) => Socket;
   // `net.connect` passes its arguments on as one array.
   t.mock.method(Socket.prototype, "connect", function (this: Socket, args: [object]) {
     args[0] = { ...args[0], host: "127.0.0.1" };
