@@ -12,7 +12,7 @@ import {
   type PipitClient,
 } from "../src/index.ts";
 import { createQueries } from "../src/query/create-queries.ts";
-import { resumeStream } from "../src/strategies/resume-stream.ts";
+import { resumeStream } from "../src/resume/resume-stream.ts";
 
 const Bank = service("test.Bank", { pay: unary<string, string>({ idempotency: "once" }) });
 const { pay } = Bank.methods;

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { type Client, serverStream, service, unary } from "@pipit/core";
 import { scriptedClient } from "../../test/support/scripted-client.ts";
 import { createQueries } from "../query/create-queries.ts";
-import { resumeStream } from "../strategies/resume-stream.ts";
+import { resumeStream } from "../resume/resume-stream.ts";
 
 type Page = { after: number };
 const Posts = service("test.Posts", { list: unary<Page, string>(), watch: serverStream<string, string>() });
