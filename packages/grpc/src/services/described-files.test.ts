@@ -14,7 +14,7 @@ test("two versions of one import are served as one file", () => {
   const newer = importing("Orders", "types.proto", "message Item {} message Page {}");
   const files = new DescribedFiles([importing("Users", "types.proto", "message Item {}"), newer]);
   assert.equal(files.fileWith("Item"), "types.proto");
-  assert.equal(files.encoded("other/types.proto"), undefined);
+  assert.deepEqual(files.withImports("other/types.proto"), []);
 });
 
 test("a file does not replace an import that declares the same names", () => {
