@@ -134,6 +134,37 @@ test("the server's deadline ends a call whose file is being read, and the read k
   await until(() => server.stats().inFlight === 0);
 });
 
+test("files count as unsent replies while they are read, so a burst is refused before its reads", async (t) => {
+  const file = new File([new Uint8Array(1_000_000)], "");
+  const content = Promise.withResolvers<ArrayBuffer>();
+  const read = t.mock.method(file, "arrayBuffer", () => content.promise);
+  const { api, logged } = await start(t, unary(), () => file, { limits: { maxProcessUnsentBytes: 8_000_000 } });
+  const calls = Promise.allSettled(Array.from({ length: 20 }, () => api.get({})));
+  await until(() => read.mock.callCount() + logged.length === 20);
+  const reads = read.mock.callCount();
+  content.resolve(new ArrayBuffer(file.size));
+  const refusals = (await calls).filter((result) => result.status === "rejected");
+  assert.ok(reads > 0 && reads <= 8, `${reads} files were read at once`);
+  for (const { reason } of refusals) assert.deepEqual([reason.code, reason.handled], ["resource_exhausted", "yes"]);
+  for (let i = 0; i < 10; i++) assert.equal((await api.get({})).size, file.size);
+});
+
+test("a once call stores its file even if there is no room to send it", async (t) => {
+  const file = new File([new Uint8Array(1_000_000)], "");
+  const content = Promise.withResolvers<ArrayBuffer>();
+  t.mock.method(file, "arrayBuffer", () => content.promise);
+  const handler = t.mock.fn(() => file);
+  const options = { replyStore: memoryReplyStore(), limits: { maxProcessUnsentBytes: 4_000_000 } };
+  const { api } = await start(t, unary({ idempotency: "once" }), handler, options);
+  const keys = Array.from({ length: 8 }, () => ({ idempotencyKey: crypto.randomUUID() }));
+  const calls = Promise.allSettled(keys.map((key) => api.get({}, key)));
+  await until(() => handler.mock.callCount() === keys.length);
+  content.resolve(new ArrayBuffer(file.size));
+  await calls;
+  for (const key of keys) assert.equal((await api.get({}, key)).size, file.size);
+  assert.equal(handler.mock.callCount(), keys.length);
+});
+
 test("only the log gets the reason why a file could not be read", async (t) => {
   const file = tea();
   const cause = new Error("EACCES: /srv/private/a.txt");

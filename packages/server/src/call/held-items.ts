@@ -62,6 +62,6 @@ function sizeOf(item: unknown, asReceived: () => unknown, maxHeapBytes: number):
 }
 
 /** The unsent replies of a connection; undefined if its transport does not count them. */
-function unsentRepliesOf({ memory }: CallSource): UnsentReplies | undefined {
+export function unsentRepliesOf({ memory }: CallSource): UnsentReplies | undefined {
   return memory instanceof MemoryAccount ? memory.replies : undefined;
 }

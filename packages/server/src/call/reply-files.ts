@@ -7,14 +7,15 @@
 import { type FileLike, type FileScope, sharingFiles, withFileScope } from "@pipit/codec/internal";
 import { sendLimitName } from "@pipit/connection/internal";
 import { encodeMessage, isRpcError } from "@pipit/core";
-import { readFiles } from "@pipit/core/internal";
+import { readFiles, sizeOfFiles } from "@pipit/core/internal";
 import { awaitHook } from "./await-hook.ts";
+import { unsentRepliesOf } from "./held-items.ts";
 import type { ServerCall } from "./server-call.ts";
 import { messageToStore } from "./validate-reply.ts";
 
 /**
- * Reads the files of a unary call's reply. The call can be cancelled or time out meanwhile, and one of the callbacks
- * still runs.
+ * Reads the files of a unary call's reply. They count as an unsent reply meanwhile. The call can be cancelled or time
+ * out during the read, and one of the callbacks still runs.
  *
  * @param reply a result of `replyToSend`
  * @param onRead gets the scope in which the reply can be encoded
@@ -34,7 +35,18 @@ export function readReplyFiles(
   } catch (error) {
     return onUnsent(error);
   }
-  awaitHook(call, readFiles(files, call.core.maxSendBytes, sendLimitName), onRead, (error) => {
+  const { maxSendBytes } = call.core;
+  const size = Math.min(sizeOfFiles(files), maxSendBytes);
+  const replies = unsentRepliesOf(call.incoming.source);
+  // A `once` call would store the refusal in place of its reply, and its retry could never get the files.
+  const mustBeStored = call.claim?.isSettled() === false;
+  if (replies?.hasRoom(size) === false && !mustBeStored) return onUnsent(replies.refusal());
+  function count(sign: 1 | -1): void {
+    if (replies !== undefined) replies.heldBytes += sign * size;
+  }
+  count(1);
+  const reading = readFiles(files, maxSendBytes, sendLimitName).finally(() => count(-1));
+  awaitHook(call, reading, onRead, (error) => {
     const isUnreadable = isRpcError(error) && error.code === "invalid_argument";
     onUnsent(isUnreadable ? new UnreadableFileError(error.cause) : error);
   });
