@@ -194,8 +194,8 @@ test("base64 is the same without the base64 methods of Uint8Array, as in React N
           }
   };
   check();
-  t.mock.property(Uint8Array.prototype, "toBase64", undefined as never);
-  t.mock.property(Uint8Array.prototype, "setFromBase64", undefined as never);
+  t.mock.property(Uint8Array.prototype, "toBase64", undefined);
+  t.mock.property(Uint8Array.prototype, "setFromBase64", undefined);
   check();
 });
 
