@@ -32,6 +32,7 @@ describe("text without Buffer", () => {
         assert.equal(portable.writeUtf8(room, 0, text), bytes.length);
         assert.ok(room.equals(bytes), `${count} of ${unit}`);
         assert.equal(portable.readUtf8(bytes, 0, bytes.length), text);
+        assert.equal(portable.readShortUtf8(bytes, 0, bytes.length), text);
         if (unit === "a") assert.equal(portable.readLatin1(bytes, 0, bytes.length), text);
         const writer = new Writer(bytes.length + 9);
         writeText(writer, text);
@@ -40,7 +41,7 @@ describe("text without Buffer", () => {
     }
     for (const bad of ["ff", "c328", "eda080", "e282"]) {
       const bytes = Uint8Array.from(Buffer.from(bad, "hex"));
-      for (const read of [portable.readUtf8, native.readUtf8]) {
+      for (const read of [portable.readUtf8, portable.readShortUtf8, native.readUtf8, native.readShortUtf8]) {
         assert.throws(
           () => read(bytes, 0, bytes.length),
           (error: { readonly code: string }) => error.code === "text",
@@ -64,7 +65,7 @@ describe("text without Buffer", () => {
 
   it("has the same Latin-1 and UTF-16", async () => {
     const portable = await importPortable();
-    for (const text of ["", "abc", "é".repeat(50), "x".repeat(3000), "😀水".repeat(300), "aaaa水"]) {
+    for (const text of ["", "abc", "é".repeat(50), "x".repeat(3000), "😀水".repeat(3000), "aaaa水"]) {
       const [one, other] = [Buffer.alloc(2 * text.length + 16), Buffer.alloc(2 * text.length + 16)];
       const end = native.isWide(text) ? -1 : text.length;
       for (const { writeLatin1 } of [portable, native]) assert.equal(writeLatin1(one, 0, text), end);

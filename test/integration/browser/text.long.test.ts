@@ -22,7 +22,7 @@ const texts: Record<string, string[]> = {
   utf16: rowsOf("\ufeff你好世界今天天气很好你好世界今天天气很好🐦"),
 };
 
-test("a page gets text exactly, and leaves its decoding to the browser", {
+test("a page gets text exactly, and has the browser decode it in large pieces", {
   skip: noBrowser,
   timeout: 120_000,
 }, async (t) => {
@@ -32,8 +32,11 @@ test("a page gets text exactly, and leaves its decoding to the browser", {
   const { page } = await openPage(t, origin);
   for (const [name, text] of Object.entries(texts)) {
     const call = { host: `127.0.0.1:${port}`, name };
-    const { replies, built } = await page.evaluate((given) => receiveTexts(given.host, given.name), call);
+    const { replies, built, decoderCalls } = await page.evaluate((given) => receiveTexts(given.host, given.name), call);
     assert.deepEqual(replies, [text, text, text, text], name);
-    assert.ok(built < 2000, `JavaScript built ${built} characters of ${name}`);
+    // One of the replies is CBOR, whose short non-ASCII strings cannot be cut from a large piece.
+    const looped = text.filter((row) => row.length < 100 && /[^\x00-\x7f]/.test(row)).join("").length;
+    assert.ok(built < looped + 2000, `JavaScript built ${built} characters of ${name}`);
+    assert.ok(decoderCalls < 100, `${decoderCalls} calls of TextDecoder for ${name}`);
   }
 });
