@@ -7,13 +7,7 @@ import { CloseCode, FrameReader, Opcode } from "./frame-reader.ts";
  */
 const pingIntervalMs = 25_000;
 
-/**
- * The size from which the remaining parts of a write go into another message. Chromium takes over a third longer to
- * receive a megabyte as one message than in messages of this size.
- */
-const fullMessageBytes = 65_536;
-
-/** The server's end of a WebSocket, after the handshake. Writes become binary messages; a close frame ends a half. */
+/** The server's end of a WebSocket, after the handshake. Each write is a binary message; a close frame ends a half. */
 export class WebSocketServerStream implements ByteStream, ByteStreamHandler {
   readonly peer: StreamPeer;
   readonly copiesWrites: boolean | undefined;
@@ -124,23 +118,11 @@ export class WebSocketServerStream implements ByteStream, ByteStreamHandler {
 
   #send(opcode: number, parts: readonly Uint8Array[]): boolean {
     if (this.#isOutputEnded) return true;
-    const hasCapacity = this.#socket.writeAll(framesOf(opcode, parts));
+    const size = parts.reduce((sum, part) => sum + part.length, 0);
+    const hasCapacity = this.#socket.writeAll([frameHeader(opcode, size), ...parts]);
     this.#isBackedUp ||= !hasCapacity;
     return hasCapacity;
   }
-}
-
-/** Puts a frame header before the first part, and before each part that follows a full message. */
-function framesOf(opcode: number, parts: readonly Uint8Array[]): Uint8Array[] {
-  const frames: Uint8Array[] = [];
-  let next = 0;
-  do {
-    const first = next;
-    let size = 0;
-    while (next < parts.length && size < fullMessageBytes) size += (parts[next++] as Uint8Array).length;
-    frames.push(frameHeader(opcode, size), ...parts.slice(first, next));
-  } while (next < parts.length);
-  return frames;
 }
 
 /** Encodes the header of an unfragmented frame. A server does not mask its frames. */

@@ -32,17 +32,6 @@ test("writes at the boundaries of the length encodings are single binary frames"
   );
 });
 
-test("a long write of several parts becomes several messages, with the same bytes", () => {
-  const { stream, sent } = scriptedServer();
-  const parts = [9, 65_792, 9, 65_792, 9, 100].map((size, i) => Buffer.alloc(size, i));
-  stream.writeAll(parts);
-  assert.deepEqual(
-    sent().map(({ opcode, payload }) => [opcode, payload.length]),
-    [65_801, 65_801, 109].map((size) => [2, size]),
-  );
-  assert.ok(Buffer.concat(sent().map(({ payload }) => payload)).equals(Buffer.concat(parts)));
-});
-
 for (const [problem, bytes, code = 1002] of [
   ["the frame is not masked", Buffer.of(0x82, 1, 65)],
   ["reserved bits are set, but no extension was negotiated", clientFrame(0xc2, text("a"))],
