@@ -32,7 +32,7 @@ describe("text without Buffer", () => {
         assert.equal(portable.writeUtf8(room, 0, text), bytes.length);
         assert.ok(room.equals(bytes), `${count} of ${unit}`);
         assert.equal(portable.readUtf8(bytes, 0, bytes.length), text);
-        assert.equal(portable.readShortUtf8(bytes, 0, bytes.length), text);
+        assert.equal(portable.readSingleUtf8(bytes, 0, bytes.length), text);
         if (unit === "a") assert.equal(portable.readLatin1(bytes, 0, bytes.length), text);
         const writer = new Writer(bytes.length + 9);
         writeText(writer, text);
@@ -41,7 +41,7 @@ describe("text without Buffer", () => {
     }
     for (const bad of ["ff", "c328", "eda080", "e282"]) {
       const bytes = Uint8Array.from(Buffer.from(bad, "hex"));
-      for (const read of [portable.readUtf8, portable.readShortUtf8, native.readUtf8, native.readShortUtf8]) {
+      for (const read of [portable.readUtf8, portable.readSingleUtf8, native.readUtf8, native.readSingleUtf8]) {
         assert.throws(
           () => read(bytes, 0, bytes.length),
           (error: { readonly code: string }) => error.code === "text",

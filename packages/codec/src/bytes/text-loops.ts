@@ -1,6 +1,6 @@
 // `#text-decoders` outside of web pages. For short strings, the loop for UTF-8 is faster than a native call. The other
 // loops serve runtimes without `Buffer` whose `TextDecoder` may know only UTF-8, such as React Native. A web page uses
-// the loops for UTF-8 and UTF-16 too, but only for short strings.
+// the loop for UTF-8 too, but only for short strings.
 
 type ReadUtf16 = (bytes: Uint8Array, view: DataView, start: number, end: number) => string;
 
@@ -58,11 +58,7 @@ export function decodeUtf8(bytes: Uint8Array, start: number, end: number, readUt
 /** Reads UTF-16, little-endian. Keeps lone surrogates. */
 export function decodeUtf16(_bytes: Uint8Array, view: DataView, start: number, end: number): string {
   let text = "";
-  for (let at = start; at < end; at += pieceBytes) {
-    const piece = new Array<number>(Math.min(pieceBytes, end - at) >> 1);
-    for (let i = 0; i < piece.length; i++) piece[i] = view.getUint16(at + 2 * i, true);
-    text += String.fromCharCode(...piece);
-  }
+  for (let i = start; i < end; i += 2) text += String.fromCharCode(view.getUint16(i, true));
   return text;
 }
 

@@ -13,7 +13,7 @@ import {
   views,
 } from "./cbor-input.ts";
 import { countHeavyValue } from "../bytes/heavy-values.ts";
-import { readAsciiParts, readLatin1, readShortUtf8, readUtf8 } from "../bytes/text-encodings.ts";
+import { readAsciiParts, readLatin1, readSingleUtf8 } from "../bytes/text-encodings.ts";
 
 /** How many bytes the CBOR decoder converts to text in one native call. ASCII strings are sliced from the result. */
 const pageBytes = 4096;
@@ -50,10 +50,7 @@ export function readText(length: number): string {
     for (let i = start; i < stop - 4; i += 4) allBits |= view.getInt32(i);
     allBits |= view.getInt32(stop - 4);
   }
-  if ((allBits & 0x80808080) !== 0) {
-    setFaultPos(start);
-    return readShortUtf8(bytes, start, stop);
-  }
+  if ((allBits & 0x80808080) !== 0) return readUtf8Text(start, stop);
   if (stop > pageEnd || start < pageStart) {
     if (stringCount++ < stringsBeforePages) {
       return readLatin1(bytes, start, stop);
@@ -68,7 +65,7 @@ export function readText(length: number): string {
 
 function readUtf8Text(start: number, stop: number): string {
   setFaultPos(start);
-  return readUtf8(bytes, start, stop);
+  return readSingleUtf8(bytes, start, stop);
 }
 
 /** Decodes a CBOR text string of any length, including an indefinite-length string that is sent in chunks. */
