@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { memoryInUse } from "@pipit/connection/internal";
 // oxlint-disable-next-line no-restricted-imports -- the server does not export its counters
-import { heapInUse } from "../../../packages/server/src/call/request-memory.ts";
+import { heapInUse } from "../../../packages/server/src/call/memory/request-memory.ts";
 import { protocols } from "../../../packages/conformance/test/support/protocols.ts";
 import { scenarioOf } from "./scenario.ts";
 import { simulate, simulateSmallHeap } from "./simulation.ts";

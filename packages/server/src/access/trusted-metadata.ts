@@ -1,7 +1,7 @@
 // Tested in test/integration/browser/upgrade.test.ts.
 import { Metadata, RpcError } from "@pipit/core";
 import { eachValue } from "@pipit/core/internal";
-import { userHeader } from "../call/user-header.ts";
+import { userHeader } from "../call/metadata/user-header.ts";
 
 /**
  * The metadata that `identify` gets for a call on a WebSocket. It lacks the names that only the call has set, because a

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { inspect } from "node:util";
 import { type CallContext, type Context, currentContext, Metadata, RpcError } from "@pipit/core";
 import { cancelled, never, type Script, scriptedServer } from "../../test/support/scripted-server.ts";
-import { afterCall } from "./after-call.ts";
+import { afterCall } from "../after-call.ts";
 
 test("a context describes the request as its transport has received it", async (t) => {
   const { start } = await scriptedServer(t);

@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Context, Metadata, RpcError } from "@pipit/core";
 import { replayedTrailer } from "@pipit/core/internal";
-import { cancelled, scriptedServer } from "../../test/support/scripted-server.ts";
-import { serverCallOf } from "./handler-context.ts";
+import { cancelled, scriptedServer } from "../../../test/support/scripted-server.ts";
+import { serverCallOf } from "../handler-context.ts";
 
 const small = new Metadata({ a: "1" });
 const limit = { maxMetadataBytes: small.byteLength };

@@ -5,8 +5,8 @@ import { chargeMemory } from "@pipit/codec/internal";
 import { MemoryAccount } from "@pipit/connection/internal";
 import type { CallContext, CallSource, Context } from "@pipit/core";
 import { beginDecoding, type ChargedCall, defaultLimits, endDecoding, heapStatistics } from "@pipit/core/internal";
-import { type CallScript, ScriptedCall } from "../../test/support/listening-transport.ts";
-import { cancelled, never, type Script, scriptedServer } from "../../test/support/scripted-server.ts";
+import { type CallScript, ScriptedCall } from "../../../test/support/listening-transport.ts";
+import { cancelled, never, type Script, scriptedServer } from "../../../test/support/scripted-server.ts";
 import { heapInUse } from "./request-memory.ts";
 
 const kib = 1024;

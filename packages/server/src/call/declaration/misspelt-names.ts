@@ -1,5 +1,5 @@
 /** Reports names that are spelt as in a `.proto` file or a database, where the contract has another spelling. */
-import { type MisspeltField, spellingKey } from "../validation/misspelt-fields.ts";
+import { type MisspeltField, spellingKey } from "../../validation/misspelt-fields.ts";
 import type { Method, Service } from "@pipit/core";
 import { emitWarning, methodPath } from "@pipit/core/internal";
 

@@ -10,10 +10,10 @@ import {
   type Validator,
 } from "@pipit/core/internal";
 import type { Validation } from "@pipit/codec/internal";
-import { isAbort } from "./caller-error.ts";
-import type { ServerCall } from "./server-call.ts";
-import { withoutUnknownFields } from "./unknown-fields.ts";
-import { validationQueueFor } from "./validation-queue.ts";
+import { isAbort } from "../errors/caller-error.ts";
+import type { ServerCall } from "../server-call.ts";
+import { withoutUnknownFields } from "../unknown-fields.ts";
+import { validationQueueFor } from "../memory/validation-queue.ts";
 
 /** A validated request, wrapped in an object so that a request with a `then` field is not mistaken for a promise. */
 export interface ValidRequest {

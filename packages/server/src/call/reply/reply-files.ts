@@ -8,10 +8,10 @@ import { type FileLike, type FileScope, sharingFiles, withFileScope } from "@pip
 import { sendLimitName } from "@pipit/connection/internal";
 import { encodeMessage, isRpcError } from "@pipit/core";
 import { readFiles, sizeOfFiles } from "@pipit/core/internal";
-import { awaitHook } from "./await-hook.ts";
-import { unsentRepliesOf } from "./held-items.ts";
-import type { ServerCall } from "./server-call.ts";
-import { messageToStore } from "./validate-reply.ts";
+import { awaitHook } from "../await-hook.ts";
+import { unsentRepliesOf } from "../memory/held-items.ts";
+import type { ServerCall } from "../server-call.ts";
+import { messageToStore } from "../validate-reply.ts";
 
 /**
  * Reads the files of a unary call's reply. They count as an unsent reply meanwhile. The call can be cancelled or time

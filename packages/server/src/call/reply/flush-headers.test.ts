@@ -3,9 +3,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Context, serverStream, service } from "@pipit/core";
 import { virtualClock } from "@pipit/simulation";
-import { ListeningTransport } from "../../test/support/listening-transport.ts";
-import { never, scriptedServer } from "../../test/support/scripted-server.ts";
-import { createServer } from "../create-server.ts";
+import { ListeningTransport } from "../../../test/support/listening-transport.ts";
+import { never, scriptedServer } from "../../../test/support/scripted-server.ts";
+import { createServer } from "../../create-server.ts";
 
 const Feed = service("server.Feed", { watch: serverStream<string, string>() });
 

@@ -14,9 +14,9 @@ import {
 } from "@pipit/core/internal";
 import { interceptOnce } from "./intercept-once.ts";
 import { adoptMetadata, interceptorsOf } from "./interceptor-metadata.ts";
-import { flushAtFirstWait, flushIfPending } from "./flush-headers.ts";
-import { HandlerStream } from "./handler-stream.ts";
-import type { ServerCall } from "./server-call.ts";
+import { flushAtFirstWait, flushIfPending } from "../reply/flush-headers.ts";
+import { HandlerStream } from "../reply/handler-stream.ts";
+import type { ServerCall } from "../server-call.ts";
 
 /** Whether interceptors apply to a call. Only a protocol's public built-in methods are exempt. */
 export function hasInterceptors({ core, entry }: ServerCall): boolean {

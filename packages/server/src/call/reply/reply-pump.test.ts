@@ -3,9 +3,9 @@ import { test } from "node:test";
 import { MemoryAccount } from "@pipit/connection/internal";
 import { RpcError, serverStream, service } from "@pipit/core";
 import { defaultLimits } from "@pipit/core/internal";
-import { ListeningTransport } from "../../test/support/listening-transport.ts";
-import { cancelled, scriptedServer } from "../../test/support/scripted-server.ts";
-import { createServer } from "../create-server.ts";
+import { ListeningTransport } from "../../../test/support/listening-transport.ts";
+import { cancelled, scriptedServer } from "../../../test/support/scripted-server.ts";
+import { createServer } from "../../create-server.ts";
 
 const Feed = service("pump.Feed", { items: serverStream<string, number>() });
 

@@ -1,11 +1,11 @@
 // Tested in packages/conformance/test/guarantees/9-unexpected-errors.test.ts.
 import { type Code, isRpcError, RpcError } from "@pipit/core";
 import { errorIdOf, isFromCall, isPrintableError, originOf, wrapsFault } from "@pipit/core/internal";
-import { attempt } from "../validation/members.ts";
-import { asPassedOn, isFaultWithCause, resumable } from "./handler-error.ts";
+import { attempt } from "../../validation/members.ts";
+import { asPassedOn, isFaultWithCause, resumable } from "../handler-error.ts";
 import { isJdkException } from "./jdk-exception.ts";
-import { filterMetadata } from "./response-metadata.ts";
-import type { ServerCall } from "./server-call.ts";
+import { filterMetadata } from "../metadata/response-metadata.ts";
+import type { ServerCall } from "../server-call.ts";
 
 /** The codes of an outage or overload, on which the caller's retries depend. Others are about a request that it never made. */
 const outageCodes: readonly Code[] = ["unavailable", "deadline_exceeded", "resource_exhausted"];

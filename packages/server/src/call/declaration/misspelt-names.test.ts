@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { array, i32, implicit, message, optional, string, union } from "@pipit/codec";
 import { service, unary } from "@pipit/core";
-import { HandlerTable } from "./handler-table.ts";
+import { HandlerTable } from "../handler-table.ts";
 
 const Account = message({ balanceCents: implicit(i32), contact: optional(union({ emailAddress: string })) });
 const Accounts = service("test.Accounts", { listAll: unary(string, array(Account)), close: unary(string, string) });

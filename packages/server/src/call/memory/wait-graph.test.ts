@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Method } from "@pipit/core";
-import { scriptedServer } from "../../test/support/scripted-server.ts";
-import type { ServerCall } from "./server-call.ts";
+import { scriptedServer } from "../../../test/support/scripted-server.ts";
+import type { ServerCall } from "../server-call.ts";
 import { WaitGraph } from "./wait-graph.ts";
 
 test("a call waits for memory if a nested call does, or if all calls that hold the callee's memory do", async (t) => {

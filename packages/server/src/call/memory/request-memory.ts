@@ -26,7 +26,7 @@ import {
   heapStatistics,
   streamsOutput,
 } from "@pipit/core/internal";
-import type { ServerCall } from "./server-call.ts";
+import type { ServerCall } from "../server-call.ts";
 import { requestOf, WaitGraph } from "./wait-graph.ts";
 
 /** Requests up to this encoded size are not counted, and never wait: `maxConcurrentCalls` bounds them. */

@@ -1,8 +1,8 @@
 // Tested in packages/conformance/test/guarantees/interceptor-metadata.test.ts.
 import { type Interceptor, type InterceptorReply, Metadata } from "@pipit/core";
 import { isSealed } from "@pipit/core/internal";
-import { addMetadata, CallMetadata, filterMetadata, setCookie } from "./response-metadata.ts";
-import type { ServerCall } from "./server-call.ts";
+import { addMetadata, CallMetadata, filterMetadata, setCookie } from "../metadata/response-metadata.ts";
+import type { ServerCall } from "../server-call.ts";
 
 /**
  * Moves the headers and trailers of an interceptor's reply into those of the call. They replace the call's if

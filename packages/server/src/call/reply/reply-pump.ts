@@ -1,11 +1,11 @@
 import { isRpcError } from "@pipit/core";
 import { asReceived, assertIterable, assertStep, isThenable, iterateSource, TurnPacer } from "@pipit/core/internal";
-import { encodedMethod, replyToSend } from "./validate-reply.ts";
+import { encodedMethod, replyToSend } from "../validate-reply.ts";
 import { endStream, endWithThrown, failUnsent } from "./end-call.ts";
-import { returnedError } from "./handler-error.ts";
-import { holdItem } from "./held-items.ts";
-import { activityOf, type StreamActivity } from "./request-memory.ts";
-import type { ServerCall } from "./server-call.ts";
+import { returnedError } from "../handler-error.ts";
+import { holdItem } from "../memory/held-items.ts";
+import { activityOf, type StreamActivity } from "../memory/request-memory.ts";
+import type { ServerCall } from "../server-call.ts";
 
 /**
  * Sends the items of a streaming handler with backpressure: it pulls the next item only while the stream is writable,

@@ -9,7 +9,7 @@
 import { leadsToServer, type WaitingRequest } from "@pipit/connection/internal";
 import type { Method } from "@pipit/core";
 import { getOrInsert, methodPath, type NestedCall } from "@pipit/core/internal";
-import type { ServerCall } from "./server-call.ts";
+import type { ServerCall } from "../server-call.ts";
 
 type Server = WaitingRequest["server"];
 

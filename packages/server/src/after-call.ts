@@ -1,22 +1,11 @@
 // Tested in:
 // - packages/conformance/test/guarantees/after-call.test.ts
 // - test/integration/server/after-call.test.ts
-import type { Code, Context, InterceptorRequest } from "@pipit/core";
+import type { Context, InterceptorRequest } from "@pipit/core";
 import { describeValue } from "@pipit/core/internal";
-import { serverCallOf } from "./handler-context.ts";
-import { interceptedCallOf } from "./interceptor-chain.ts";
-
-/** The argument of a function given to {@link afterCall}. */
-export interface EndedCall {
-  /**
-   * The code with which the call failed; undefined if it succeeded. If a `once` call's result was stored, this is the
-   * code of that result, even if the caller has left. Any other handler may have done its work although its call was
-   * cancelled or timed out.
-   */
-  readonly code: Code | undefined;
-  /** Aborts 10 s after the function starts. Use it in place of the call's signal, which may have aborted already. */
-  readonly signal: AbortSignal;
-}
+import type { EndedCall } from "./call/after-call-runner.ts";
+import { serverCallOf } from "./call/handler-context.ts";
+import { interceptedCallOf } from "./call/interceptors/interceptor-chain.ts";
 
 /**
  * Runs `fn` once, when the call and its handler have ended, however they end. Use it to clean up, bill or audit. Call

@@ -1,7 +1,7 @@
 import { isThenable } from "@pipit/core/internal";
 import { reportUnsent } from "./end-call.ts";
 import { iteratorOf } from "./reply-pump.ts";
-import type { ServerCall } from "./server-call.ts";
+import type { ServerCall } from "../server-call.ts";
 
 /**
  * If the transport asks for it, wraps a streaming handler's result so that the response headers are sent when the handler

@@ -1,9 +1,9 @@
 import { isCodecError } from "@pipit/codec";
 import { isRpcError, RpcError } from "@pipit/core";
 import { type FileScope, refusedFiles, withFileScope } from "@pipit/codec/internal";
-import { withEnumRemedy } from "./enum-remedy.ts";
-import { replyToSend } from "./validate-reply.ts";
-import type { ServerCall } from "./server-call.ts";
+import { withEnumRemedy } from "../errors/enum-remedy.ts";
+import { replyToSend } from "../validate-reply.ts";
+import type { ServerCall } from "../server-call.ts";
 import { readReplyFiles, UnreadableFileError } from "./reply-files.ts";
 
 /* The `end…` functions end a call for its caller, and then free its concurrency slot. */

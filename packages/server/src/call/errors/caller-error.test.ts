@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
 import { channel, type Context, RpcError } from "@pipit/core";
-import { until } from "../../../../tooling/until.ts";
-import { cancelled, scriptedServer } from "../../test/support/scripted-server.ts";
+import { until } from "../../../../../tooling/until.ts";
+import { cancelled, scriptedServer } from "../../../test/support/scripted-server.ts";
 
 const outage = new Error("Cannot return the reserved stock");
 const fault = new RpcError("internal", "Not returned", { cause: outage });

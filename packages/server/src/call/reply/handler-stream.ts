@@ -2,7 +2,7 @@
 import { isWebStream, methodPath } from "@pipit/core/internal";
 import { flushAtFirstWait } from "./flush-headers.ts";
 import { iteratorOf } from "./reply-pump.ts";
-import type { ServerCall } from "./server-call.ts";
+import type { ServerCall } from "../server-call.ts";
 
 type Step = IteratorResult<unknown>;
 

@@ -1,7 +1,7 @@
 import type { InterceptorReply, InterceptorRequest, Method, Next } from "@pipit/core";
 import { methodPath, runInterceptors, warningPerMethod } from "@pipit/core/internal";
 import { interceptorsOf } from "./interceptor-metadata.ts";
-import type { ServerCall } from "./server-call.ts";
+import type { ServerCall } from "../server-call.ts";
 
 const warning = /* @__PURE__ */ warningPerMethod();
 
