@@ -7,6 +7,7 @@ export { Removals } from "./nacos/removals.ts";
 export { checkRemoteOptions } from "./remote/options.ts";
 export { RecordList } from "./remote/record-list.ts";
 export { listServices, listUnder } from "./remote/remote-registry.ts";
+export { identitySettings } from "./remote/tls.ts";
 export type { ZooKeeperClient } from "./zookeeper/client.ts";
 export { hasCode, zooKeeperCodes } from "./zookeeper/connection.ts";
 export {

@@ -22,8 +22,8 @@ function membersOf(value: unknown): unknown[] {
   if (!isObject(value)) return [];
   // A namespace that was compiled to CommonJS has a getter for each export.
   if (dataOf(value, "__esModule") === true) return Object.values(value);
-  const isPlain = Array.isArray(value) || [null, Object.prototype].includes(Object.getPrototypeOf(value) as object);
-  return isPlain ? Object.keys(value).map((key) => dataOf(value, key)) : [];
+  const isContainer = Array.isArray(value) || [null, Object.prototype].includes(Object.getPrototypeOf(value) as object);
+  return isContainer ? Object.keys(value).map((key) => dataOf(value, key)) : [];
 }
 
 /** Reads an own property without running its getter, which in a module's settings may throw. */

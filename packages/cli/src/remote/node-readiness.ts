@@ -1,6 +1,5 @@
 import type { IncomingMessage, RequestOptions } from "node:http";
-import { isIP, type Socket } from "node:net";
-import { checkServerIdentity, type ConnectionOptions } from "node:tls";
+import type { Socket } from "node:net";
 import { RpcError } from "@pipit/core";
 import { connectThrough, messageOf, nodeProxyForUrl, serverOf } from "@pipit/core/internal";
 import type { HealthReply } from "@pipit/server";
@@ -29,8 +28,9 @@ export async function probeReadiness(url: string, options: CommandOptions): Prom
   probe.pathname = probe.pathname.replace(/\/*$/, "/readyz");
   const { get } = probe.protocol === "https:" ? await import("node:https") : await import("node:http");
   const { serverName, ...tls } = (options.tls && (await readTls(options.tls))) ?? {};
+  const identity = serverName && (await import("@pipit/registry-drivers/internal")).identitySettings(serverName);
   const signal = AbortSignal.timeout(Math.min(Math.ceil(options.timeoutMs ?? defaultTimeoutMs), maxTimeoutMs));
-  const settings = { ...tls, ...identitySettings(serverName), headers: options.metadata, signal };
+  const settings = { ...tls, ...identity, headers: options.metadata, signal };
   try {
     const connection = await connectionSettings(probe, signal);
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
@@ -59,10 +59,4 @@ async function startOfBody(response: IncomingMessage): Promise<string> {
     if (body.length > maxBodyChars) break;
   }
   return body;
-}
-
-/** RFC 6066, section 3, allows no IP address in SNI. As in the transports, an address is verified, but not sent. */
-function identitySettings(name: string | undefined): Pick<ConnectionOptions, "servername" | "checkServerIdentity"> {
-  if (name === undefined || isIP(name) === 0) return { servername: name };
-  return { servername: "", checkServerIdentity: (_, certificate) => checkServerIdentity(name, certificate) };
 }

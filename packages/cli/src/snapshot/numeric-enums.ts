@@ -5,7 +5,7 @@ import type { Finding } from "./finding.ts";
 import { pairedParts, validatorGraph } from "./paired-parts.ts";
 import { renamedNumber, renumberedValue, without } from "./risks.ts";
 import type { MessageSnapshot, NumericEnum } from "./snapshot.ts";
-import { partsOf } from "./validator-cases.ts";
+import { subschemaPaths } from "./validator-cases.ts";
 
 /** Holds an enum's members during a conversion. It is never stored. */
 const membersKeyword = "x-members";
@@ -51,7 +51,7 @@ function enumReader({
   validator = {},
   numericEnums,
 }: MessageSnapshot): (parts: readonly ValidatorSchema[]) => NumericEnum[] {
-  const firstUses = partsOf(validator);
+  const firstUses = subschemaPaths(validator);
   return (parts) => {
     const paths = new Set(parts.filter((part) => part.enum !== undefined).map((part) => firstUses.get(part) ?? ""));
     return [...paths].flatMap((path) => numericEnums?.[path] ?? []);

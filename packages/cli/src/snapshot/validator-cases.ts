@@ -46,9 +46,9 @@ function literal(schema: ValidatorSchema): ValidatorSchema {
 
 /** The alternatives of an intersection, given those of its members. Undefined unless all are plain objects. */
 function mergeObjects(members: readonly ValidatorSchema[][]): ValidatorSchema[] | undefined {
-  const isPlain = (schema: ValidatorSchema): boolean =>
+  const hasOnlyFields = (schema: ValidatorSchema): boolean =>
     schema.type === "object" && Object.keys(schema).every((key) => /^(?:type|properties|required|x-opaque)$/.test(key));
-  if (!members.flat().every(isPlain)) return undefined;
+  if (!members.flat().every(hasOnlyFields)) return undefined;
   return members.reduce((merged, cases) => merged.flatMap((a) => cases.map((b) => mergePair(a, b))), [{}]);
 }
 
@@ -121,7 +121,7 @@ export function subschemasOf(schema: ValidatorSchema): (readonly [segment: strin
 }
 
 /** Lists a schema and all its parts, each with a path that starts with `$`. A definition is listed at its first use. */
-export function partsOf(root: ValidatorSchema): Map<ValidatorSchema, string> {
+export function subschemaPaths(root: ValidatorSchema): Map<ValidatorSchema, string> {
   const parts = new Map<ValidatorSchema, string>();
   const visit = (schema: ValidatorSchema, path: string): void => {
     if (parts.has(schema)) return;
@@ -133,12 +133,12 @@ export function partsOf(root: ValidatorSchema): Map<ValidatorSchema, string> {
   return parts;
 }
 
-/** Collects the items that `itemsOf` finds in each part of a schema, by the paths of {@link partsOf}. */
+/** Collects the items that `itemsOf` finds in each part of a schema, by the paths of {@link subschemaPaths}. */
 export function collectByPath<T>(
   root: ValidatorSchema,
   itemsOf: (part: ValidatorSchema) => readonly T[],
 ): Record<string, T[]> {
   const items: Record<string, T[]> = {};
-  for (const [part, path] of partsOf(root)) for (const item of itemsOf(part)) (items[path] ??= []).push(item);
+  for (const [part, path] of subschemaPaths(root)) for (const item of itemsOf(part)) (items[path] ??= []).push(item);
   return items;
 }

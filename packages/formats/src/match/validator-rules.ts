@@ -53,7 +53,7 @@ export function fallsBackTo(input: ValidatorInput | undefined, value: () => unkn
 export function isSameValue(a: unknown, b: unknown): boolean {
   if (isNumeric(a) && isNumeric(b)) return String(a) === String(b);
   if (typeof a !== "object" || typeof b !== "object" || a === null || b === null) return a === b;
-  const [left, right] = [partsOf(a), partsOf(b)];
+  const [left, right] = [contentsOf(a), contentsOf(b)];
   return left.length === right.length && left.every((part, i) => isSameValue(part, right[i]));
 }
 
@@ -62,7 +62,7 @@ function isNumeric(value: unknown): value is number | bigint {
 }
 
 /** The items of a collection, the text of a date or time, or the entries of an object in the order of their keys. */
-function partsOf(value: object): readonly unknown[] {
+function contentsOf(value: object): readonly unknown[] {
   if (Symbol.iterator in value) return [...(value as Iterable<unknown>)];
   if (value instanceof Date || isTemporal(value)) return [value.toJSON()];
   return Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1));
@@ -72,5 +72,5 @@ function partsOf(value: object): readonly unknown[] {
 export function describeAbsent(value: unknown): string {
   if (typeof value === "string") return JSON.stringify(value);
   if (typeof value !== "object" || value === null) return String(value);
-  return partsOf(value).length === 0 ? "an empty value" : "the file's default";
+  return contentsOf(value).length === 0 ? "an empty value" : "the file's default";
 }

@@ -142,8 +142,8 @@ function contractMethods(types: JavaTypes, service: string, all: readonly Resolv
   const methods = new Map<string, JavaMethod>();
   for (const method of all) {
     const { name } = method.member;
-    const isPlain = plain.get(name) === method;
-    let key = isPlain ? name : `${name}With${method.parameters.map((type) => typeName(erase(type))).join("And")}`;
+    const keepsName = plain.get(name) === method;
+    let key = keepsName ? name : `${name}With${method.parameters.map((type) => typeName(erase(type))).join("And")}`;
     if (/^(?:then|catch|finally|constructor|prototype|toJSON)$/.test(key)) key += "_";
     while (methods.has(key) || (plain.get(key) ?? method) !== method) key += "_";
     methods.set(key, contractMethod(types, `${service}.${name}`, method));

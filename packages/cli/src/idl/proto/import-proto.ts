@@ -29,7 +29,7 @@ import {
   zeroOf,
 } from "../contract-writer.ts";
 import { reachable } from "../reachable.ts";
-import { declaredIn, type DeclaredType, kindOf, partsOf } from "./proto-model.ts";
+import { declaredIn, type DeclaredType, kindOf, typesUsedBy } from "./proto-model.ts";
 
 type Writer = ContractWriter<DeclaredType>;
 
@@ -90,7 +90,7 @@ function usedTypes(files: readonly ProtoFile[], options: ImportOptions): readonl
   const methods = files.flatMap((file) => file.services).flatMap((service) => service.methods);
   const roots = [...declaredTypes(files, options), ...methods.flatMap(({ request, response }) => [request, response])];
   const withConstant = (types: readonly DeclaredType[]) => types.filter((type) => !hasBuiltInCodec(type, options));
-  return [...reachable(withConstant(roots), (type) => withConstant(partsOf(type)))];
+  return [...reachable(withConstant(roots), (type) => withConstant(typesUsedBy(type)))];
 }
 
 /** Reserves the names of the services, which it returns, and then those of `types`. */
@@ -135,7 +135,7 @@ function modelOf(proto: Proto, { lossless }: ImportOptions): TypeModel<DeclaredT
 const model: Omit<TypeModel<DeclaredType>, "constantNames"> = {
   fullName: ({ name }) => name,
   commentOf,
-  partsOf,
+  typesUsedBy,
   hasDefaults: (type) => type.kind === "message" && type.fields.some((field) => defaultOf(field) !== undefined),
   define(writer, type) {
     if (type.kind === "enum") return writer.enumeration(type, commentOf);

@@ -5,7 +5,7 @@ import type { ProtoEnum, ProtoFile, ProtoMessage, ProtoMethod } from "@pipit/pro
 export type DeclaredType = ProtoMessage | ProtoEnum;
 
 /** The messages and enums that the fields of a type use. */
-export function partsOf(type: DeclaredType): readonly DeclaredType[] {
+export function typesUsedBy(type: DeclaredType): readonly DeclaredType[] {
   return type.kind === "enum" ? [] : type.fields.map((field) => field.type).filter((part) => typeof part === "object");
 }
 

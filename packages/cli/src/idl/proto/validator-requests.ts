@@ -7,7 +7,7 @@ import { reachable } from "../reachable.ts";
 import { messagesWithoutCodec } from "../without-codec.ts";
 import { compareValidator, type FieldPair } from "./compare-validators.ts";
 import { hasDerivedMark } from "./derived-mark.ts";
-import { type DeclaredType, partsOf } from "./proto-model.ts";
+import { type DeclaredType, typesUsedBy } from "./proto-model.ts";
 import { defaultsToZero, rejectsZero, zeroOf } from "./zero-values.ts";
 
 /** A field of a message that old clients send. */
@@ -46,7 +46,7 @@ function requestFields(old: Proto, now: Proto, contracts: readonly Service[]): R
       const rpc = plan?.methods.get(method)?.method;
       const request = oldMethods.find(({ name }) => name === rpc?.name)?.request;
       if (role !== "request" || rpc === undefined || request === undefined) return [];
-      const sent = [...reachable<DeclaredType>([request], partsOf)];
+      const sent = [...reachable<DeclaredType>([request], typesUsedBy)];
       return compareValidator(source, rpc.request, path, contract.methods[method] as Method, "request").pairs.flatMap(
         (pair) => {
           const { owner, declared } = pair;

@@ -12,7 +12,7 @@ import { contractName, functionsOf, inferredErrors, inferredLeaves, requestOf } 
 import type { SourceText } from "../../text/source-text.ts";
 import { ContractWriter, type ImportOptions, int64Codecs, keyOf, type TypeModel, zeroOf } from "../contract-writer.ts";
 import { defaultOf, describeDefault, namerOf } from "./defaults.ts";
-import { type DeclaredType, partsOf } from "./thrift-model.ts";
+import { type DeclaredType, typesUsedBy } from "./thrift-model.ts";
 
 export type Writer = ContractWriter<DeclaredType>;
 
@@ -50,7 +50,7 @@ export function createWriter(
     constantNames: ({ name, file }) => constantNames(name, file),
     fullName,
     commentOf,
-    partsOf,
+    typesUsedBy,
     hasDefaults: (type) => type.kind !== "enum" && type.fields.some((field) => defaultOf(field, options) !== undefined),
     define(writer, type) {
       if (type.kind === "enum") return writer.enumeration(type, commentOf);

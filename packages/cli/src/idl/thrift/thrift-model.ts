@@ -5,7 +5,7 @@ import { describeType } from "@pipit/thrift/internal";
 export type DeclaredType = ThriftStruct | ThriftEnum;
 
 /** The declared types that the fields of a type use, including the elements of containers. */
-export function partsOf(type: DeclaredType): readonly DeclaredType[] {
+export function typesUsedBy(type: DeclaredType): readonly DeclaredType[] {
   return type.kind === "enum" ? [] : type.fields.flatMap((field) => declaredIn(field.type));
 }
 
