@@ -1,9 +1,9 @@
 /*
- * A refinement or transform often parses a payload that its schema has left as `unknown`. That inner parse cannot be
+ * A refinement or transform often parses a payload that its schema has left open, as `unknown` does. That inner parse cannot be
  * watched, and makes an issue for each invalid item. So the requests of such a schema keep the default count of values.
  */
 // Tested in test/integration/validation/request-values.test.ts.
-import { definitionOf, describe, partsInside } from "../validators/schema-parts.ts";
+import { definitionOf, describe, isPart, partsInside } from "../validators/schema-parts.ts";
 
 type Members = Record<string, unknown>;
 
@@ -17,7 +17,7 @@ export function passesUncheckedValues(schema: object): boolean {
   const insideFunctions = new Map<object, number>();
   for (const levels of [outsideFunctions, insideFunctions]) {
     for (const [part, level] of levels) {
-      if (isCustom(part)) return true;
+      if (getsRawInput(part)) return true;
       const isPassedOn = levels === insideFunctions || hasFunction(part);
       if (isPassedOn && acceptsAnything(part)) return true;
       const next = isPassedOn ? insideFunctions : outsideFunctions;
@@ -28,32 +28,45 @@ export function passesUncheckedValues(schema: object): boolean {
   return false;
 }
 
-/** Zod 4 makes `z.instanceof` from `z.custom`, with a function of its own. */
-function isCustom(part: object): boolean {
-  const { kind, owner } = describe(part);
-  return kind === "custom" && (owner["bag"] as Members | undefined)?.["Class"] === undefined;
+/** Whether a part gives its input to a function of the user before any check, as `custom` and `preprocess` do. */
+function getsRawInput(part: object): boolean {
+  const { kind, owner, definition } = describe(part);
+  // Zod 4 makes `z.instanceof` from `z.custom`, with a function of its own.
+  if (kind === "custom") return (owner["bag"] as Members | undefined)?.["Class"] === undefined;
+  if (kind === "lazy") return definition["async"] === true || (definition["getter"] as () => object).length > 0;
+  const { in: first, effect } = definition as { readonly in?: object; readonly effect?: Members };
+  return definitionOf(first)?.["type"] === "transform" || effect?.["type"] === "preprocess";
 }
 
 /** Whether a function of the user gets the output of the parts inside a part. */
 function hasFunction(part: object): boolean {
   const { pipe, effect, out, transform } = definitionOf(part) as Members;
   if (Array.isArray(pipe)) return pipe.some(({ type }: Members) => /check|transform|guard|_items?$/.test(String(type)));
-  if (effect !== undefined) return (effect as Members)["type"] !== "preprocess";
+  if (effect !== undefined) return true;
   if (out !== undefined && (transform !== undefined || definitionOf(out)?.["type"] === "transform")) return true;
   return checksOf(part).some((check) => definitionOf(check)?.["check"] === "custom");
 }
 
 function acceptsAnything(part: object): boolean {
   const { kind, definition } = describe(part);
+  if (kind === "union") {
+    // A union of lists and records, as in `z.json()`.
+    const kinds = schemasInside(part).map((member) => describe(member).kind);
+    return kinds.includes("array") && kinds.includes("record");
+  }
   return /^(?:unknown|any|loose_object)$/.test(kind) || definition["unknownKeys"] === "passthrough";
 }
 
 function schemasInside(part: object): object[] {
   try {
+    const { kind, library, definition } = describe(part);
+    // These libraries call the function in each run, and keep no result. A pipe of Valibot has the kind of its first schema.
+    if (kind === "lazy" && library !== "zod4" && !("pipe" in definition))
+      return [(definition["getter"] as () => unknown)()].filter(isPart);
     const { fields, others } = partsInside(part);
     return [...fields.map(([, field]) => field), ...others.filter((other) => !checksOf(part).includes(other))];
   } catch {
-    // A getter in a shape has thrown. The validator calls it only for a value that has this object.
+    // A getter has thrown. The validator calls it only for a value that has this part.
     return [];
   }
 }

@@ -176,6 +176,7 @@ function kindOf({ typeName, type }: Members): string {
   return typeof typeName === "string" ? typeName.slice("Zod".length).toLowerCase() : String(type);
 }
 
-function isPart(value: unknown): value is object {
+/** Whether a value is a part of a schema. */
+export function isPart(value: unknown): value is object {
   return definitionOf(value) !== undefined;
 }
