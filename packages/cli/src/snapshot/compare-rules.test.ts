@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ValidatorSchema } from "../messages/validator-schema.ts";
+import type { ValidatorSchema } from "@pipit/core/internal";
 import { compareRules } from "./compare-rules.ts";
 
 test("making an inclusive bound exclusive is breaking, as from min(0) to positive()", () => {

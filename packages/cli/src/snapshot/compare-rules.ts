@@ -1,6 +1,6 @@
 /** Compares the keywords of two JSON Schemas that restrict a value itself, rather than its children. */
 import { isDeepStrictEqual } from "node:util";
-import type { ValidatorSchema } from "../messages/validator-schema.ts";
+import type { ValidatorSchema } from "@pipit/core/internal";
 import { breaking, type Finding, notJudged, readerOf, type Writer } from "./finding.ts";
 import { referencesIn } from "./references.ts";
 

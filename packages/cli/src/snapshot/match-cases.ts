@@ -1,6 +1,6 @@
 /** Decides which case of a reader's union takes a writer's value. All cases are results of `casesOf`. */
 import { isDeepStrictEqual } from "node:util";
-import type { ValidatorSchema } from "../messages/validator-schema.ts";
+import type { ValidatorSchema } from "@pipit/core/internal";
 import { casesOf, fieldOf, fieldsOf, isAny, isCatch, namesOf, recordValuesOf } from "./validator-cases.ts";
 
 /** The two versions of a whole message, in which references are resolved. */

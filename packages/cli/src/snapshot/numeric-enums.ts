@@ -1,6 +1,5 @@
 /** The members of numeric enums. Only their numbers are sent, and a JSON Schema does not show their names. */
-import type { ZodSchema } from "@pipit/codec/internal";
-import type { ValidatorSchema } from "../messages/validator-schema.ts";
+import { numericMembersOf, type ValidatorSchema } from "@pipit/core/internal";
 import type { Finding } from "./finding.ts";
 import { pairedParts, validatorGraph } from "./paired-parts.ts";
 import { renamedNumber, renumberedValue, without } from "./risks.ts";
@@ -12,10 +11,7 @@ const membersKeyword = "x-members";
 
 /** Adds the numeric members of a `z.enum` to its JSON Schema. */
 export function annotateNumericEnum(part: object, schema: ValidatorSchema): void {
-  const { def } = (part as ZodSchema)._zod;
-  if (def.type !== "enum") return;
-  // The object of a TypeScript enum also maps each number back to its name.
-  const members = Object.entries(def["entries"] as object).filter(([, value]) => Number.isFinite(value));
+  const members = numericMembersOf(part);
   if (members.length > 0) schema[membersKeyword] = Object.fromEntries(members);
 }
 

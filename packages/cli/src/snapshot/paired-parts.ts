@@ -1,9 +1,8 @@
 /** Pairs the parts of two versions of a message by the paths at which they are used, also those of shared types. */
 import type { Schema } from "@pipit/codec";
 import { childrenOf, fieldSegment } from "@pipit/codec/internal";
-import { getOrInsert } from "@pipit/core/internal";
+import { getOrInsert, type ValidatorSchema } from "@pipit/core/internal";
 import { typesById } from "../contracts/schema-refs.ts";
-import type { ValidatorSchema } from "../messages/validator-schema.ts";
 import { subschemasOf, targetOf } from "./validator-cases.ts";
 
 /** A type, and the children of its parts. A child with an empty segment describes the same value as its parent. */

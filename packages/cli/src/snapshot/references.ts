@@ -1,6 +1,6 @@
 /** Finds the named and recursive types that differ between two versions of a message. */
 import { isDeepStrictEqual } from "node:util";
-import type { ValidatorSchema } from "../messages/validator-schema.ts";
+import type { ValidatorSchema } from "@pipit/core/internal";
 import { targetOf } from "./validator-cases.ts";
 
 /** Lists each `$ref` within a part of a schema, even under unknown keywords. */

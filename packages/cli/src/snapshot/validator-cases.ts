@@ -1,6 +1,6 @@
 /** Reads the JSON Schemas of validators, whose libraries and releases spell the same type in different ways. */
 import { fieldSegment } from "@pipit/codec/internal";
-import type { ValidatorSchema } from "../messages/validator-schema.ts";
+import type { ValidatorSchema } from "@pipit/core/internal";
 
 /** Splits a schema into alternatives that have at most one `type` and one `const`, and no reference or union. */
 export function casesOf(

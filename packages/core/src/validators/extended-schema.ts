@@ -1,7 +1,10 @@
-/** The JSON Schema of what a validator accepts, extended with what JSON Schema cannot say. */
-import { type ArkTypeContext, inputJsonSchema, type ValibotContext } from "@pipit/core/internal";
-import { temporalTypeOf, temporalTypes, zodClassOf, type ZodDefinition, type ZodSchema } from "@pipit/codec/internal";
-import { constantDefault } from "./constant-default.ts";
+/*
+ * The JSON Schema of what a validator accepts, extended with what JSON Schema cannot say. The command line stores it in
+ * snapshots, and derives `.proto` files from it, so a new release of a library must not change it.
+ */
+// Tested in packages/cli/test/validators and packages/cli/peers/validators.
+import { temporalTypeOf, zodClassOf, type ZodDefinition, type ZodSchema } from "@pipit/codec/internal";
+import { type ArkTypeContext, inputJsonSchema, type ValibotContext } from "./library-options.ts";
 
 /** A JSON Schema of draft 2020-12, with the extensions below. */
 export interface ValidatorSchema {
@@ -34,31 +37,35 @@ export interface ValidatorSchema {
   [keyword: string]: unknown;
 }
 
+/** Returns the default that `read` yields, as JSON. Undefined if it varies between calls. */
+export type ReadDefault = (read: () => unknown) => unknown;
+
+/** Adds keywords to the description of a part. Only Zod reveals its parts in this way. */
+export type Annotate = (part: object, schema: ValidatorSchema) => void;
+
 /**
  * Describes a validator's input. Returns undefined if neither it nor the project's Zod can convert it.
  *
- * @param annotate adds further keywords to the description of each part of a Zod schema
  * @param moreOptions further options for the validator's library
  * @throws what the validator throws for a schema that it cannot describe
  */
-export function jsonSchemaOf(
+export function extendedSchemaOf(
   validator: unknown,
-  annotate?: (part: object, schema: ValidatorSchema) => void,
-  moreOptions: object = {},
+  readDefault: ReadDefault,
+  annotate: Annotate,
+  moreOptions?: object,
 ): ValidatorSchema | undefined {
-  const override: typeof libraryOptions.override = (context) => {
-    libraryOptions.override(context);
-    annotate?.(context.zodSchema, context.jsonSchema);
-  };
-  return inputJsonSchema(validator, { ...libraryOptions, override, ...moreOptions });
+  function override({ zodSchema, jsonSchema }: { zodSchema: ZodSchema; jsonSchema: ValidatorSchema }): void {
+    markZod(zodSchema, jsonSchema, readDefault);
+    annotate(zodSchema, jsonSchema);
+  }
+  return inputJsonSchema(validator, { ...extendingOptions, override, ...moreOptions });
 }
 
 /** Each library ignores the options of the others. */
-const libraryOptions = {
+const extendingOptions = {
   // https://zod.dev/json-schema#override
   unrepresentable: "any",
-  override: ({ zodSchema, jsonSchema }: { zodSchema: ZodSchema; jsonSchema: ValidatorSchema }) =>
-    markZod(zodSchema, jsonSchema),
   // https://arktype.io/docs/configuration#tojsonschema
   fallback({ code, base, domain, proto }: ArkTypeContext): ValidatorSchema {
     const type = domain === "bigint" ? domain : temporalTypeOf(proto);
@@ -71,26 +78,25 @@ const libraryOptions = {
   },
 };
 
-/** The values of {@link ValidatorSchema.type} that JSON Schema lacks. */
-export const addedTypes: ReadonlySet<string> = new Set([
-  "date",
-  "bigint",
-  "set",
-  "map",
-  "file",
-  "nan",
-  "undefined",
-  ...temporalTypes,
-]);
+/** Names a type that JSON Schema lacks, given as Zod and Valibot call it. */
+export function markAddedType(type: string, schema: ValidatorSchema): void {
+  if (/^(?:date|bigint|set|map|file|nan|undefined)$/.test(type)) schema.type = type;
+  if (type === "void") schema.type = "undefined";
+}
 
-function markZod(zod: ZodSchema, schema: ValidatorSchema): void {
+/** Sets a default, or says that it is computed. */
+export function markDefault(value: unknown, schema: ValidatorSchema): void {
+  schema["default"] = value;
+  schema["x-computed-default"] = value === undefined || undefined;
+}
+
+function markZod(zod: ZodSchema, schema: ValidatorSchema, readDefault: ReadDefault): void {
   const { def, traits } = zod._zod;
   const instanceClass = zodClassOf(zod);
   const temporal = temporalTypeOf(instanceClass);
   if (temporal !== undefined) schema.type = temporal;
   const checks = checksOf(def);
-  if (addedTypes.has(def.type)) schema.type = def.type;
-  if (def.type === "void") schema.type = "undefined";
+  markAddedType(def.type, schema);
   if (def.type === "bigint") markBigint(checks, schema);
   if (def.type === "nonoptional") delete schema["x-optional"];
   if (def.type === "optional") schema["x-optional"] = true;
@@ -98,8 +104,10 @@ function markZod(zod: ZodSchema, schema: ValidatorSchema): void {
   if (def.type === "catch") delete schema["default"];
   if (def.type === "default" || def.type === "prefault") {
     schema["x-optional"] = true;
-    schema["default"] = constantDefault(() => def["defaultValue"]);
-    schema["x-computed-default"] = schema["default"] === undefined || undefined;
+    markDefault(
+      readDefault(() => def["defaultValue"]),
+      schema,
+    );
   }
   if (def.type === "tuple") markTuple(def, schema);
   if (def.type === "number") markNumber(checks, schema);
@@ -112,7 +120,7 @@ function markZod(zod: ZodSchema, schema: ValidatorSchema): void {
 }
 
 /** A format such as `z.email()` is its own first check. */
-function checksOf(def: ZodDefinition): ZodDefinition[] {
+export function checksOf(def: ZodDefinition): ZodDefinition[] {
   return [def, ...(def.checks ?? []).map(({ _zod }) => _zod.def)].filter(({ check }) => check !== undefined);
 }
 
@@ -160,7 +168,8 @@ function markBigint(checks: readonly ZodDefinition[], schema: ValidatorSchema): 
   if (maximum !== undefined) schema["maximum"] = String(maximum);
 }
 
-const formatOptions = "offset local precision version prefix suffix includes position alg protocol".split(" ");
+const formatOptions =
+  /* @__PURE__ */ "offset local precision version prefix suffix includes position alg protocol".split(" ");
 
 /** Such as `datetime offset=true`. */
 function describeFormat(def: ZodDefinition): string {
@@ -179,11 +188,12 @@ const opaqueTypes: Readonly<Record<string, string>> = {
   map: "the entries of a Map",
 };
 
-const visibleChecks =
+/** The checks whose rule a JSON Schema shows. */
+export const visibleChecks: RegExp =
   /^(?:(?:greater|less)_than|multiple_of|(?:min|max)_\w+|\w+_equals|\w+_format|mime_type|describe|meta)$/;
 
 /** Names each rule of one Zod schema that its JSON Schema does not show. */
-function opaqueRules(def: ZodDefinition, instanceClass: unknown): string[] {
+export function opaqueRules(def: ZodDefinition, instanceClass: unknown): string[] {
   const checks = checksOf(def);
   const isTransform = ({ check }: ZodDefinition): boolean => check === "overwrite";
   const isRefinement = ({ check = "", fn }: ZodDefinition): boolean => fn !== undefined || !visibleChecks.test(check);
@@ -201,27 +211,4 @@ function opaqueRules(def: ZodDefinition, instanceClass: unknown): string[] {
     def.values?.some((value) => value === undefined || typeof value === "bigint") && "a literal that JSON lacks",
     def.type === "union" && def["inclusive"] === false && !("discriminator" in def) && "an exclusive union",
   ].filter((rule) => typeof rule === "string");
-}
-
-/**
- * Names all rules of a part of a Zod schema that its JSON Schema does not show; `x-opaque` names only one. Includes
- * the rules of what the part wraps, since Zod merges a wrapper's JSON Schema with that of its content.
- *
- * @param isConverted whether the part gets the result of a pipe, and not what was sent. A Temporal class is then a custom
- *   type like any other class
- */
-export function hiddenZodRules(part: object, isConverted = false): string[] {
-  const { def, innerType } = (part as ZodSchema)._zod;
-  // The content of a nullable is a member of `anyOf`, and so a part of its own.
-  const content = def.type === "nullable" ? [] : [innerType ?? def["innerType"], def["in"], def["out"]];
-  const wrapped = (content as (ZodSchema | undefined)[]).flatMap((each) =>
-    each && each._zod.def.type !== "transform" ? [each] : [],
-  );
-  // Of a pipe, only the first side that is no function is described.
-  const later = wrapped.slice(1).flatMap(({ _zod }) => checksOf(_zod.def));
-  return [
-    ...opaqueRules(def, isConverted ? undefined : zodClassOf(part)),
-    ...wrapped.flatMap((each) => hiddenZodRules(each, isConverted || each === def["out"])),
-    ...later.filter(({ check = "" }) => visibleChecks.test(check)).map(() => "a rule after a transform"),
-  ];
 }

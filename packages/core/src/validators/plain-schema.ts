@@ -1,0 +1,71 @@
+/* The JSON Schema of a validator's messages as plain JSON (docs/json.md), for OpenAPI. */
+// Tested in packages/http/src/openapi and packages/cli/peers/validators/descriptions.test.ts.
+import type { JsonSchema } from "@pipit/codec";
+import { zodClassOf } from "@pipit/codec/internal";
+import {
+  type ArkTypeContext,
+  arkTypeName,
+  inputJsonSchema,
+  libraryOptions,
+  type ValibotContext,
+  type ZodContext,
+} from "./library-options.ts";
+
+interface Hooks {
+  override(context: ZodContext): void;
+  fallback(context: ArkTypeContext): JsonSchema;
+  overrideSchema(context: ValibotContext): JsonSchema;
+}
+
+/** What Zod writes for a file and its checks, which describes the content alone. */
+const contentKeywords = ["format", "contentEncoding", "contentMediaType", "minLength", "maxLength", "anyOf"];
+
+/**
+ * Describes the input of a validator. Undefined if it cannot describe itself.
+ *
+ * @param fileSchema describes each file, in place of what the validator's library would write
+ */
+export function plainSchemaOf(validator: unknown, fileSchema?: JsonSchema): JsonSchema | undefined {
+  const hooks = libraryOptions as Hooks;
+  return inputJsonSchema(validator, {
+    ...hooks,
+    // For the types that the command line gets by reflection.
+    fileSchema,
+    override(context: ZodContext): void {
+      hooks.override(context);
+      omitComputedDefault(context);
+      const { zodSchema, jsonSchema } = context;
+      if (!fileSchema || !(isFileType(zodSchema._zod.def.type) || isFileClass(zodClassOf(zodSchema)))) return;
+      for (const keyword of contentKeywords) Reflect.deleteProperty(jsonSchema, keyword);
+      Object.assign(jsonSchema, fileSchema);
+    },
+    fallback: (context: ArkTypeContext): JsonSchema =>
+      fileSchema && isFileType(arkTypeName(context)) ? fileSchema : hooks.fallback(context),
+    overrideSchema(context: ValibotContext): JsonSchema {
+      const isFile = isFileType(context.valibotSchema.type) || isFileClass(context.valibotSchema.class);
+      return fileSchema && isFile ? { ...context.jsonSchema, ...fileSchema } : hooks.overrideSchema(context);
+    },
+  });
+}
+
+/** Zod would show one result of the function, such as one random id, and generated clients would send that with every call. */
+function omitComputedDefault({ zodSchema, jsonSchema }: ZodContext): void {
+  // Since 4.7, Zod marks the getter of a computed default.
+  const { get = {} } = Object.getOwnPropertyDescriptor(zodSchema._zod.def, "defaultValue") ?? {};
+  if ("~defaultFn" in get) Reflect.deleteProperty(jsonSchema, "default");
+}
+
+/** Whether a validator could describe itself after a call of `registerZod`, and cannot now. */
+export function lacksConverter(validator: unknown): boolean {
+  return "_zod" in Object(validator) && plainSchemaOf(validator) === undefined;
+}
+
+/** Whether a validator's name for a type, in lower case, is that of a file. */
+export function isFileType(name: string): boolean {
+  return name === "file" || name === "blob";
+}
+
+/** Whether the instances of a class are sent as files. */
+export function isFileClass(instanceClass: unknown): boolean {
+  return instanceClass === File || instanceClass === Blob;
+}
