@@ -8,7 +8,7 @@ import { parseMeasurements } from "./measurements/measurements-file.ts";
 import { type MeasurementRow, ReadingColumns } from "./measurements/reading-columns.ts";
 import { Readings } from "./measurements/readings.ts";
 import { planForFile } from "./report/plan-for-file.ts";
-import { planNotes } from "./report/plan-notes.ts";
+import { planHint, refuseUnmatched } from "./report/plan-notes.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "pipit-demo-test-"));
 process.once("exit", () => rmSync(folder, { recursive: true, force: true }));
@@ -48,7 +48,8 @@ test("a wrong row is refused with the characteristic's name", () => {
     [{ unit: "mm", lower: 2, upper: 1 }, /row "width": expected lower < upper/],
     [{ unit: 1 }, /row "width": unit: expected string/],
     [{ unit: "mm", uper: 2 }, /row "width": "uper" is none of unit, lower, upper, chart, subgroupSize, baselinePoints/],
-    [{ unit: "mm", lower: "1,2" }, /row "width": lower: expected f64, got string "1,2"/],
+    [{ unit: "mm", lower: "1,2" }, /row "width": write lower as a number .* without quotes.* instead of "1,2"$/],
+    [{ subgroupSize: "5" }, /write subgroupSize as a number/],
     [{ unit: "mm", chart: "pie" }, /row "width": chart: expected one of "xbar-r", "xbar-s", "i-mr", got string "pie"/],
     [{ unit: "mm", subgroupSize: 11 }, /row "width": expected a subgroupSize from 2 to 10/],
     [{ unit: "mm", chart: "xbar-s", subgroupSize: 26 }, /expected a subgroupSize from 2 to 25/],
@@ -117,18 +118,18 @@ test("without a plan, one note has a plan for all characteristics, which keeps t
   for (const text of tables) {
     const measurements = parseMeasurements(text, "m.csv");
     const before = planForFile(new Map(), measurements, "m.csv");
-    const [, example = ""] = /--plan plan\.json.*?(\{.*\})$/.exec(planNotes(new Map(), before, true).join()) ?? [];
+    const example = planHint(before, false)?.json ?? "";
     const filled = readControlPlan(file(example.replaceAll('"upper":null', '"upper":11')));
     const after = planForFile(filled, measurements, "m.csv");
     assert.deepEqual(
       after.map(({ specification: { lower, upper }, arrangement }) => [lower, upper, arrangement]),
       before.map(({ arrangement }) => [undefined, 11, arrangement]),
     );
-    assert.deepEqual(planNotes(filled, after, false), []);
+    assert.equal(planHint(after, true), undefined);
   }
 });
 
-test("a misspelt row of the plan is named, and other spacing or letter case is no misspelling", () => {
+test("a misspelt row of the plan stops the run, and other spacing or letter case is no misspelling", () => {
   const given = readControlPlan(plan({ "Bore diamter": { upper: 1 }, "flange  thickness": { upper: 2 } }));
   const measurements = parseMeasurements("characteristic,value\nBore diameter,5\nFlange thickness,6", "m.csv");
   const charts = planForFile(given, measurements, "m.csv");
@@ -136,9 +137,27 @@ test("a misspelt row of the plan is named, and other spacing or letter case is n
     charts.map(({ specification }) => specification.upper),
     [undefined, 2],
   );
-  const [unused, example = ""] = planNotes(given, charts, false);
-  assert.equal(unused, `No characteristic of the file matches the plan's row "Bore diamter"`);
-  assert.match(example, /add this to the plan.*: \{"Bore diameter":\{[^{]*\}\}$/);
+  assert.throws(
+    () => refuseUnmatched(given, charts, "plan.json"),
+    /plan.json: the file has no readings of "Bore diamter", and the plan has no row for "Bore diameter".*\n\{"Bore diameter":\{[^{]*\}\}$/,
+  );
+});
+
+test("a plan may cover more than the file, or less, and the rows that a refusal offers settle it", () => {
+  const measurements = parseMeasurements("characteristic,value\nbore,5\ncolour,6", "m.csv");
+  const check = (rows: object): void => {
+    const given = readControlPlan(plan(rows));
+    refuseUnmatched(given, planForFile(given, measurements, "m.csv"), "plan.json");
+  };
+  check({ bore: {}, colour: {}, length: {} });
+  check({ bore: {} });
+  assert.throws(
+    () => check({ bore: {}, length: {} }),
+    ({ message }: Error) => {
+      check({ bore: {}, length: {}, ...(JSON.parse(message.slice(message.indexOf("\n"))) as object) });
+      return true;
+    },
+  );
 });
 
 test("a note says whether the plan's subgroup size is the default", () => {

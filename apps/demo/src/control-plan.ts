@@ -17,6 +17,13 @@ const fields: readonly string[] = [
   "baselinePoints",
 ] satisfies (keyof Specification)[];
 
+const numberFields: readonly string[] = [
+  "lower",
+  "upper",
+  "subgroupSize",
+  "baselinePoints",
+] satisfies (keyof Specification)[];
+
 /** A row of the plan. */
 export interface PlanRow extends Specification {
   /** Set if the row states neither `chart` nor `subgroupSize`. */
@@ -62,6 +69,12 @@ function readRow(path: string, characteristic: string, row: unknown): PlanRow {
   if (unknown !== undefined) throw wrong(`${quote(unknown)} is none of ${fields.slice(1).join(", ")}`);
   // The plan that the report suggests has null for limits that are still open.
   const stated = Object.entries(row).filter(([key, value]) => value !== null || (key !== "lower" && key !== "upper"));
+  const quoted = stated.find(([key, value]) => numberFields.includes(key) && typeof value === "string");
+  if (quoted !== undefined) {
+    throw wrong(
+      `write ${quoted[0]} as a number such as 5 or 9.95, without quotes or a unit, instead of ${quote(String(quoted[1]))}`,
+    );
+  }
   const specification: Specification = { ...defaults, ...Object.fromEntries(stated), characteristic };
   try {
     Specification.encode(specification);

@@ -25,7 +25,7 @@ const usage = `Usage: npm run demo -- [options]
   --encoding E   its encoding, such as windows-1252, gb18030 or utf-16 (default: utf-8)
   --dates ORDER  dmy, mdy or ymd: how to read its dates such as 03/02/26, where the file leaves it open
   --decimal MARK point or comma: how to read its numbers such as 1.234, likewise
-  --plan FILE    control plan as JSON (default: the simulated line's; with --csv the sample's)
+  --plan FILE    control plan as JSON (default: the simulated line's; with --csv, none)
   --out FOLDER   folder for the report on a file (default: report)`;
 
 /** The folder in which the command was typed. npm changes to that of the package. */
@@ -89,8 +89,8 @@ async function run(options: Options, signal: AbortSignal): Promise<boolean> {
   if (csv !== undefined) {
     console.log(`Reading ${csv} …`);
     const { runFile } = await import("./report/run-file.ts");
-    const planPath = plan ?? dataFile("limits.json");
-    await runFile({ csvPath: csv, format, planPath, isSamplePlan: plan === undefined, out, signal });
+    const planPath = plan ?? (csv === dataFile("measurements.csv") ? dataFile("limits.json") : undefined);
+    await runFile({ csvPath: csv, format, planPath, out, signal });
     return true;
   }
   console.log("Pipit's demo: a factory line as a dozen processes on this machine, which find each other by gossip.");

@@ -14,8 +14,8 @@ def c4(n):
     return np.sqrt(2 / (n - 1)) * special.gamma(n / 2) / special.gamma((n - 1) / 2)
 
 
-def mean_moving_range(*series):
-    return np.concatenate([np.abs(np.diff(each)) for each in series]).mean()
+def mean_moving_range(values):
+    return np.abs(np.diff(values)).mean()
 
 
 def print_indices(name, values, sigma_within, lower=9.9, upper=10.2):
@@ -35,6 +35,7 @@ print_indices("ranges of 5", x, np.ptp(x.reshape(-1, 5), axis=1).mean() / d2(5))
 print_indices("deviations of 12", x, x.reshape(-1, 12).std(axis=1, ddof=1).mean() / c4(12))
 print_indices("individual values", x, mean_moving_range(x) / d2(2))
 print_indices("upper limit only", x, mean_moving_range(x) / d2(2), lower=-np.inf)
-print_indices("individual values of two stations", offset, mean_moving_range(offset[::2], offset[1::2]) / d2(2))
-by_station = np.concatenate([offset[::2], offset[1::2]])
-print_indices("ranges of two stations", offset, np.ptp(by_station.reshape(-1, 5), axis=1).mean() / d2(5))
+for station, own in (("B", offset[1::2]), ("A", offset[::2])):
+    print_indices(f"individual values at {station}", own, mean_moving_range(own) / d2(2))
+    print_indices(f"ranges at {station}", own, np.ptp(own.reshape(-1, 5), axis=1).mean() / d2(5))
+print_indices("samples that span four cavities", x, np.ptp(x.reshape(-1, 4), axis=1).mean() / d2(4))

@@ -101,25 +101,30 @@ test("a file: every row is recorded or named by its line, and the report has plo
   const sample = readFileSync(new URL("../data/measurements.csv", import.meta.url), "utf8");
   const out = mkdtempSync(join(tmpdir(), "pipit-demo-test-"));
   const extra = "nonsense\n2026-03-09T06:00:00Z,paint-1,colour,3\n2026-03-09T06:00:00Z,bake-1,flow width,x\n";
-  const run = start("--csv", file("m.csv", sample.trimEnd() + "\n" + extra), "--out", out);
+  const run = start(
+    "--csv",
+    file("m.csv", sample.trimEnd() + "\n" + extra),
+    "--plan",
+    "data/limits.json",
+    "--out",
+    out,
+  );
   assert.equal(await run.ended, 0, run.output());
   for (const words of [
     /m\.csv:252: expected 4 fields, got 1/,
     /m\.csv:254: value "x" is no number/,
     /2 bad rows left out, 251 measurements read/,
     /"colour" has no row in the plan: charted as single values, not judged/,
-    /"ring diameter" is judged by the limits of the demo's sample, 73.97 to 74.03 mm. For your own, add --plan/,
     /251 of 251 measurements/,
-    /flow width +125 +4 +25 +0/,
-    /ring diameter +125 +1 +25 +0/,
-    /colour +1 +not judged +1 +0/,
+    /flow width at bake-1 +125 +0\.702 +0\.737 +4 +0/,
+    /ring diameter at forge-2 +125 +0\.962 +0\.942 +1 +0/,
+    /colour at paint-1 +1 +– +– +not judged +0/,
     /251 measurements, 5 violations, 2 bad rows/,
   ]) {
     assert.match(run.output(), words);
   }
   const html = readFileSync(join(out, "report.html"), "utf8");
   assert.equal(html.match(/<svg role="img"/g)?.length, 9);
-  assert.equal(html.match(/is judged by the limits of the demo/g)?.length, 2);
   assert.match(html, /UCL 1\.693/);
   assert.match(html, /expected 4 fields, got 1/);
   const csv = readFileSync(join(out, "violations.csv"), "utf8");
@@ -128,6 +133,18 @@ test("a file: every row is recorded or named by its line, and the report has plo
     /^64,2026-03-02 12:00:20(?: UTC)?,bake-1,flow width,1.8366,specification,above the upper limit 1.8$/m,
   );
   assert.equal(csv.trim().split("\n").length, 6);
+});
+
+test("without a plan, only the demo's own file is judged by the demo's limits", async () => {
+  const csv = file("measurements.csv", "sample,flow width\n1,10.1\n1,10.2\n2,10.3\n2,10.1\n");
+  for (const [path, row] of [
+    [csv, /^flow width +4 +– +– +not judged/m],
+    ["data/measurements.csv", /^flow width at bake-1 +125 +0\.702/m],
+  ] as const) {
+    const run = start("--csv", path, "--out", `${csv}.out`);
+    assert.equal(await run.ended, 0, run.output());
+    assert.match(run.output(), row);
+  }
 });
 
 test("ambiguous columns end with a command that settles them, and the report says how it was read", async () => {

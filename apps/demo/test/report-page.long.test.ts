@@ -14,6 +14,7 @@ const folder = mkdtempSync(join(tmpdir(), "pipit-report-test-"));
 after(() => rmSync(folder, { recursive: true }));
 
 const worst = `Maß <b>über</b> alles, ${"x".repeat(60)}`;
+const at = " at =Grinding cell north 1";
 const readingCount = 1500;
 
 /** The last characteristic is too large after its baseline of 125 readings. The plan omits the second. */
@@ -54,17 +55,17 @@ test("the overview comes first, marks the worst characteristic, and links to it"
   const page = await openReport(t, 1280);
   const rows = (await page.locator("h1 + table tbody tr").allInnerTexts()).map((row) => row.split("\t"));
   assert.deepEqual(
-    rows.map(([name, cpk, outside]) => [name, Math.sign(Number(cpk)), outside]),
+    rows.map(([name, cpk, , outside]) => [name, Math.sign(Number(cpk)), outside]),
     [
-      [`${worst} worst`, -1, String(linesOutside.length)],
-      ["length", 1, "0"],
-      ["colour", Number.NaN, "not judged"],
+      [`${worst}${at} worst`, -1, String(linesOutside.length)],
+      [`length${at}`, 1, "0"],
+      [`colour${at}`, Number.NaN, "not judged"],
     ],
   );
   await page.getByRole("link", { name: "length" }).click();
-  assert.equal(await page.innerText(":target h2"), "length");
+  assert.equal(await page.innerText(":target h2"), `length${at}`);
   await page.getByRole("link", { name: String(linesOutside.length) }).click();
-  assert.equal(await page.innerText(":target"), `${worst}: ${linesOutside.length} readings out of specification`);
+  assert.equal(await page.innerText(":target"), `${worst}${at}: ${linesOutside.length} readings out of specification`);
 });
 
 test("every reading out of specification is listed, however many alarms there are", { skip: noBrowser }, async (t) => {
@@ -113,7 +114,10 @@ for (const [format, widthMm, heightMm] of [
       `${pageCount} pages, ${String(columnCount)} columns`,
     );
     const names = await page.locator("section:first-of-type figcaption h3").allInnerTexts();
-    assert.deepEqual(names, [`X̄ chart of ${worst}`, `R chart of ${worst}`, `Histogram of ${worst}`]);
+    assert.deepEqual(
+      names,
+      ["X̄ chart", "R chart", "Histogram"].map((kind) => `${kind} of ${worst}${at}`),
+    );
   });
 }
 
@@ -134,7 +138,7 @@ test("the terminal and the top of the report say how a table was read", { skip: 
 });
 
 test("the terminal does not count readings that were not judged", () => {
-  assert.match(stdout, /^colour +1500 +not judged +300 /m);
+  assert.match(stdout, /^colour at .* 1500 +– +– +not judged /m);
 });
 
 test("violations.csv has a byte order mark, times as typed, rounded points and no formula", () => {

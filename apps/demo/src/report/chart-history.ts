@@ -1,5 +1,5 @@
 import { setImmediate } from "node:timers/promises";
-import { addMeasurement, emptyChart, switchStation } from "../charts/chart.ts";
+import { addMeasurement, emptyChart } from "../charts/chart.ts";
 import type { ChartLimits } from "../contracts/index.ts";
 import type { Progress } from "../progress.ts";
 import type { PlannedChart } from "./plan-for-file.ts";
@@ -11,7 +11,7 @@ const batchSize = 10_000;
 export interface ChartHistory {
   readonly limits: ChartLimits | undefined;
   readonly location: Float64Array;
-  /** NaN for each station's first individual value, which has no moving range. */
+  /** NaN for the first individual value, which has no moving range. */
   readonly spread: Float64Array;
   /** The alarms of the location chart: bit n is set if Nelson rule n raised one. */
   readonly alarms: Uint16Array;
@@ -28,18 +28,12 @@ export async function chartHistoryOf(
   const spread = new Float64Array(pointCount);
   const alarms = new Uint16Array(pointCount);
   const state = emptyChart();
-  const latestByStation = new Map<string, readonly number[]>();
   // The report takes each point's station and time from its row.
   const time = new Date(0);
   let sequence = 0;
   for (let start = 0; start < charted.length; start += batchSize) {
     const batch = charted.slice(start, start + batchSize);
-    for (const { station, value } of batch) {
-      // Subgroups are already formed, and may span stations. A moving range must not.
-      if (specification.chart === "i-mr") {
-        switchStation(state, specification, "", latestByStation.get(station) ?? []);
-        latestByStation.set(station, [value]);
-      }
+    for (const { value } of batch) {
       const measurement = { station: "", sequence: ++sequence, value, time, verdict: "unspecified" } as const;
       for (const event of addMeasurement(state, specification, measurement) ?? []) {
         if (event.type === "point") {

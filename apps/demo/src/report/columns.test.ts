@@ -53,7 +53,6 @@ const twoPairs: readonly (readonly [table: string, format?: FileFormat])[] = [
   ["Title / B\t5 / B\t6 / A\t7 / A\t8", { value: ["B"], subgroup: "A" }],
   ["x,x / 5,6 / 7,8", { value: ["A,B"] }],
   ["Sample 1,Sample 2 / 4,5 / 3,6 / 2,7 / 1,8", { value: ["Sample 2"] }],
-  ["station,value / a,5 / b,7 / a,6 / b,8", { subgroup: 2 }],
 ];
 
 for (const [table, format] of twoPairs) {
@@ -68,7 +67,7 @@ test("the columns, the grouping and any reordering are stated", () => {
   const { summary, columns, arrangement } = chart("Sample,Piece,Width / 2,1,7 / 2,2,8 / 1,1,5 / 1,2,6");
   assert.equal(summary, "width by 2: 5 6 7 8");
   assert.equal(columns, 'Columns, read from line 2: "Width" (readings); "Sample" (label); "Piece" (ignored)');
-  assert.equal(arrangement, '"Width": 2 subgroups of 2, by "Sample"; rows were reordered by sample number');
+  assert.equal(arrangement, '2 subgroups of 2, by "Sample"; rows were reordered by sample number');
   assert.equal(chart("sample,x1,x2 / 2,7,8 / 1,5,6 / signed,,").summary, summary);
   assert.match(chart("date,x1,x2 / 2026-03-03,7,8 / 2026-03-02,5,6").arrangement, /reordered by time$/);
 });
@@ -286,7 +285,7 @@ test("--subgroup columns makes a subgroup of each column", () => {
   ] as const) {
     const { summary, arrangement } = chart(table, { ...format, byColumn: true });
     assert.match(summary, / by 3: 1 2 3 4 5 6$/, table);
-    assert.match(arrangement, /: 2 subgroups of 3, one per column;/);
+    assert.match(arrangement, /^2 subgroups of 3, one per column;/);
   }
 });
 

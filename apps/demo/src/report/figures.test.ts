@@ -77,3 +77,36 @@ for (const [centre, decimals] of [
     assert.ok(ticks.length > 2 && new Set(ticks).size === ticks.length, ticks.join());
   });
 }
+
+const goodReadings = Array.from({ length: 124 }, (_, i) => 10 + (((i * 7) % 13) + ((i * 5) % 11) - 11) / 200);
+const barsOf = (html: string): string[] => html.match(/(?<=class="bin"[^>]*><title>)\d+/g) ?? [];
+
+test("the histogram has the bars of the good readings, and marks a slipped decimal point", async () => {
+  const row = { lower: 9.9, upper: 10.1 };
+  const good = await reportOf(goodReadings, row);
+  assert.ok(barsOf(good).length > 5);
+  assert.doesNotMatch(good, /outlier/);
+  for (const [slipped, label] of [
+    [[100.2], ">100.2 →<"],
+    [[1.002], ">← 1.002<"],
+    [[100.2, 1002], ">2 as far as 1002 →<"],
+  ] as const) {
+    const html = await reportOf([...goodReadings, ...slipped], row);
+    assert.deepEqual(barsOf(html), barsOf(good));
+    assert.ok(html.includes(label), label);
+    assert.ok(figureOf(html, "Ppk") < 0.1);
+  }
+});
+
+test("an outlier within the specification is marked at its value", async () => {
+  const html = await reportOf([...goodReadings, 15], { lower: 0, upper: 20 });
+  assert.match(html.slice(html.indexOf("Histogram of")), /class="mark" cx="75.00%"[^>]*><title>15</);
+});
+
+test("skewed readings, two peaks, a coarse gauge and a few readings have no outliers", async () => {
+  const exponential = Array.from({ length: 500 }, (_, i) => -Math.log((i + 0.5) / 500).toFixed(4));
+  const twoPeaks = goodReadings.map((value, i) => value + (i < 30 ? 5 : 0));
+  for (const values of [exponential, twoPeaks, [...Array<number>(99).fill(10), 10.1], [10, 10.01, 10.02, 11]]) {
+    assert.doesNotMatch(await reportOf(values, {}), /outlier/);
+  }
+});

@@ -34,10 +34,6 @@ const layouts = {
   "one time per sample": [tidy, (r) => `${at(r.sample)},lathe,width,${r.value}`],
   "a time per reading": [tidy, (r) => `${at(r.sample, r.piece ** 2 * (r.sample + 9))},lathe,width,${r.value}`],
   "a reading every minute": [tidy, (r) => `${at(0, (r.sample * 5 + r.piece) * 60)},lathe,width,${r.value}`],
-  "two stations at once": [
-    tidy,
-    (r) => `${at(r.sample >> 1, r.piece > 2 ? 1 : 0)},lathe ${r.sample % 2},width,${r.value}`,
-  ],
   "a station per reading": [tidy, (r) => `${at(r.sample)},cavity ${r.piece},width,${r.value}`],
   "sample numbers only": ["Sample No.,Reading,Value", (r) => `${r.sample},${r.piece},${r.value}`],
   "several subgroups a day": [

@@ -1,34 +1,61 @@
 import type { Specification } from "../contracts/index.ts";
 import type { ControlPlan } from "../control-plan.ts";
-import { quote } from "../unusable-file.ts";
+import { quote, UnusableFile } from "../unusable-file.ts";
 import type { PlannedChart } from "./plan-for-file.ts";
 
+/** Most rows of a plan that a message names. */
+const maxListedRows = 10;
+
+/** How to judge the characteristics that have no row in the plan. */
+export interface PlanHint {
+  /** A sentence that introduces `json`. */
+  readonly step: string;
+  /** The missing rows, for the user to copy. */
+  readonly json: string;
+}
+
 /**
- * Sentences on where a plan and a file do not match: the plan's unused rows, and rows to add for the file's other characteristics.
+ * A plan may cover more than the file, or less. If it does both, a name is probably misspelt, and its readings would not be judged.
  *
- * @param isSamplePlan whether the user gave no plan, so that `plan` is that of the sample data
+ * @throws UnusableFile if a row of the plan and a characteristic of the file both lack a partner
  */
-export function planNotes(plan: ControlPlan, charts: readonly PlannedChart[], isSamplePlan: boolean): string[] {
-  const notes: string[] = [];
+export function refuseUnmatched(plan: ControlPlan, charts: readonly PlannedChart[], planPath: string): void {
   const used = new Set(charts.map(({ planRow }) => planRow));
-  const unused = isSamplePlan ? [] : [...plan.keys()].filter((name) => !used.has(name));
-  if (unused.length > 0) {
-    const rows = unused.length === 1 ? "row" : "rows";
-    notes.push(`No characteristic of the file matches the plan's ${rows} ${unused.map(quote).join(", ")}`);
-  }
+  const unused = [...plan.keys()].filter((name) => !used.has(name));
+  const missing = missingRows(charts);
+  if (unused.length === 0 || missing.size === 0) return;
+  throw new UnusableFile(
+    `${planPath}: the file has no readings of ${listNames(unused)}, and the plan has no row for ${listNames([...missing.keys()])}. ` +
+      "If they are the same, spell the name in the plan as in the file. Otherwise add this to the plan, where null means no limit:\n" +
+      JSON.stringify(Object.fromEntries(missing)),
+  );
+}
+
+/** The rows to add to the plan; undefined if it has one for each characteristic. */
+export function planHint(charts: readonly PlannedChart[], hasPlan: boolean): PlanHint | undefined {
+  const missing = missingRows(charts);
+  if (missing.size === 0) return undefined;
+  const step = hasPlan ? "add this to the plan" : "save this as plan.json and add --plan plan.json";
+  return {
+    step: `To judge all readings, ${step}, with your limits in place of null:`,
+    json: JSON.stringify(Object.fromEntries(missing)),
+  };
+}
+
+function missingRows(charts: readonly PlannedChart[]): Map<string, object> {
   const unplanned = charts.filter(({ planRow }) => planRow === undefined);
-  if (unplanned.length > 0) {
-    const rows = (isSamplePlan ? charts : unplanned).map(({ specification }) => exampleRow(specification));
-    const step = isSamplePlan ? "save this as plan.json and add --plan plan.json" : "add this to the plan";
-    notes.push(
-      `To judge all readings, ${step}, with your limits in place of null: ${JSON.stringify(Object.fromEntries(rows))}`,
-    );
-  }
-  return notes;
+  // Stations may differ in their subgroup size. The last row of a name wins, which is that of the station with the most readings.
+  unplanned.sort((a, b) => a.rows.length - b.rows.length);
+  return new Map(unplanned.map(({ specification }) => exampleRow(specification)));
 }
 
 /** A row of a plan that keeps the kind of chart, and leaves the limits open. */
 function exampleRow({ characteristic, unit, chart, subgroupSize }: Specification): [name: string, row: object] {
   const grouping = chart === "i-mr" ? { chart } : { chart, subgroupSize };
   return [characteristic, { unit, lower: null, upper: null, ...grouping }];
+}
+
+function listNames(names: readonly string[]): string {
+  const more = names.length > maxListedRows ? ` and ${names.length - maxListedRows} more` : "";
+  return names.slice(0, maxListedRows).map(quote).join(", ") + more;
 }

@@ -55,12 +55,18 @@ test("no text becomes a formula, even where Excel splits lines at semicolons", (
 
 test("the worst characteristic is chosen by readings outside, then Cpk, then alarms, and equals have none", () => {
   const markedOf = (...figures: readonly Partial<Summary>[]): string[] => {
-    const healthy = { specification, measurementCount: 100, outsideCount: 0, signalCount: 0, cpk: undefined };
-    const summaries = figures.map((each, index) => ({ ...healthy, id: String(index), ...each }));
-    return overview(summaries.sort(worstFirst)).match(/\d(?=">width<\/a> <strong)/g) ?? [];
+    const healthy = { specification, measurementCount: 100, outsideCount: 0, signalCount: 0, capability: {} };
+    const summaries = figures.map((each, index) => ({ ...healthy, station: String(index), ...each }));
+    return overview(summaries.sort(worstFirst)).match(/\d(?=<\/a> <strong)/g) ?? [];
   };
-  assert.deepEqual(markedOf({ outsideCount: 2, cpk: 0.5 }, { outsideCount: 1, measurementCount: 10, cpk: 1 }), ["1"]);
-  assert.deepEqual(markedOf({ signalCount: 9 }, { cpk: 2 }, { cpk: 1.1 }), ["2"]);
+  assert.deepEqual(
+    markedOf(
+      { outsideCount: 2, capability: { cpk: 0.5 } },
+      { outsideCount: 1, measurementCount: 10, capability: { cpk: 1 } },
+    ),
+    ["1"],
+  );
+  assert.deepEqual(markedOf({ signalCount: 9 }, { capability: { cpk: 2 } }, { capability: { cpk: 1.1 } }), ["2"]);
   assert.deepEqual(markedOf({}, { signalCount: 1 }, { signalCount: 1 }), ["1", "2"]);
   assert.deepEqual(markedOf({}, {}), []);
   assert.deepEqual(markedOf({ outsideCount: 1 }), []);
@@ -78,6 +84,7 @@ test("text from the file cannot become markup", () => {
   const chunks = htmlReport({
     file: hostile,
     notes: [hostile],
+    hint: { step: hostile, json: hostile },
     characteristics: [
       {
         specification: { ...specification, characteristic: hostile, unit: hostile },
@@ -87,6 +94,9 @@ test("text from the file cannot become markup", () => {
           spread: Float64Array.of(),
           alarms: Uint16Array.of(),
         },
+        station: hostile,
+        measurementCount: rows.length,
+        capability: { mean: 2.5, sigmaOverall: 0 },
         rows,
         charted: rows,
         signalCount: 0,

@@ -12,6 +12,7 @@ dl { display: flex; flex-wrap: wrap; gap: .5rem 1.5rem; }
 dt { color: var(--soft); font-size: .85rem; }
 dd { margin: 0; }
 pre { margin: 0; font: inherit; white-space: pre-wrap; }
+code { display: block; font-size: .85rem; user-select: all; }
 figure { margin: 0; }
 aside { margin: 1rem 0; padding-left: .75rem; border-left: 3px solid var(--values); }
 aside h2 { margin: 0; border: 0; font-size: 1rem; }

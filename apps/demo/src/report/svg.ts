@@ -1,3 +1,4 @@
+import { countOf } from "../count-of.ts";
 import type { Limits } from "../statistics/control-limits.ts";
 import type { Histogram } from "../statistics/histogram.ts";
 import { formatCharted, formatNumber } from "./format-number.ts";
@@ -12,6 +13,9 @@ const maxPoints = 1500;
 
 /** Longer labels of the horizontal axis are shortened, so that they do not overlap. */
 const maxLabelLength = 11;
+
+/** The part of a histogram's width, in percent, that is left free for the outliers beyond an end of its axis. */
+const outlierMargin = 15;
 
 /** A point that violates a rule. */
 export interface Mark {
@@ -34,13 +38,23 @@ export const controlChartLegend: string = legend([
   [line("zone", 6), "1 σ and 2 σ"],
 ]);
 
-/** Explains the lines of {@link histogramChart}. */
-export const histogramLegend: string = legend([[line("limit", 6), "specification limits (LSL, USL)"]]);
+/** Explains the symbols of {@link histogramChart}. */
+export function histogramLegend(hasLimits: boolean, outlierCount: number): string {
+  const entries: [symbol: string, meaning: string][] = [];
+  if (hasLimits) entries.push([line("limit", 6), "specification limits (LSL, USL)"]);
+  if (outlierCount > 0) {
+    entries.push([
+      dot("mark", 50, 6, 4.5, ""),
+      `${countOf(outlierCount, "outlier")}: in the indices, but not in the bars`,
+    ]);
+  }
+  return entries.length === 0 ? "" : legend(entries);
+}
 
 /**
  * A control chart: points in order, centre line and limits, zones, and marks where a rule is violated.
  *
- * @param values NaN is not drawn, as for the first reading of a station, which has no moving range
+ * @param values NaN is not drawn, as for the first reading, which has no moving range
  * @param labelOf the time or label of the point at an index, which is shown below its number
  */
 export function controlChart(
@@ -103,11 +117,19 @@ export function controlChart(
   return svg(title, parts);
 }
 
-/** A histogram with the specification limits. */
-export function histogramChart(title: string, { from, to, counts }: Histogram, lower?: number, upper?: number): string {
+/** A histogram with the specification limits, and marks for the outliers that its bars omit. */
+export function histogramChart(
+  title: string,
+  { from, to, counts }: Histogram,
+  lower?: number,
+  upper?: number,
+  outliers: readonly number[] = [],
+): string {
   const low = Math.min(from, lower ?? from);
   const high = Math.max(to, upper ?? to);
-  const x = scale([low, high], 0, 100);
+  const below = outliers.filter((value) => value < low);
+  const above = outliers.filter((value) => value > high);
+  const x = scale([low, high], below.length > 0 ? outlierMargin : 0, above.length > 0 ? 100 - outlierMargin : 100);
   const y = scale([0, ...counts], baseline, size.top + 2 * size.textLine);
   const width = (to - from) / Math.max(1, counts.length);
   const parts = counts.map((count, i) => {
@@ -122,8 +144,23 @@ export function histogramChart(title: string, { from, to, counts }: Histogram, l
     if (value === undefined) continue;
     parts.push(vertical("limit", x(value), top + 4, baseline), text(x(value), top, `${name} ${value}`, "start"));
   }
+  // Outliers at the same place are drawn once, which bounds the size of the page.
+  const onAxis = outliers.filter((value) => value >= low && value <= high);
+  for (const value of new Map(onAxis.map((each) => [Math.round(x(each)), each])).values()) {
+    parts.push(dot("mark", x(value), baseline - 5, 4.5, String(value)));
+  }
+  parts.push(offAxis(below, "start"), offAxis(above, "end"));
   parts.push(axis(ticks(low, high).map((value) => ({ x: x(value), labels: [formatNumber(value, (high - low) / 8)] }))));
   return svg(title, parts);
+}
+
+/** One mark at an end of the axis for all outliers beyond it, with the value of the farthest. */
+function offAxis(outliers: readonly number[], end: "start" | "end"): string {
+  if (outliers.length === 0) return "";
+  const farthest = outliers.reduce((a, b) => (end === "start" ? Math.min(a, b) : Math.max(a, b)));
+  const values = outliers.length === 1 ? String(farthest) : `${outliers.length} as far as ${farthest}`;
+  const [x, label] = end === "start" ? [0, `← ${values}`] : [100, `${values} →`];
+  return dot("mark", x, baseline - 5, 4.5, values) + text(x, baseline - 16, label, end);
 }
 
 /** Up to nine round numbers from `low` to `high`. */
@@ -200,7 +237,7 @@ function dot(name: string, x: number, y: number, radius: number, title: string):
   return `<circle class="${name}" cx="${percent(x)}" cy="${y.toFixed(1)}" r="${radius}">${inside}</circle>`;
 }
 
-function text(x: number, y: number, content: string, anchor: "start" | "middle"): string {
+function text(x: number, y: number, content: string, anchor: "start" | "middle" | "end"): string {
   return `<text x="${percent(x)}" y="${y.toFixed(1)}" text-anchor="${anchor}">${escapeHtml(content)}</text>`;
 }
 

@@ -12,6 +12,24 @@ const maxBins = 24;
 /** With more steps than this in the range of the values, a step more or less in a bin is not visible. */
 const maxSteps = 20 * maxBins;
 
+/** With fewer values, the middle ones say too little about the spread. */
+const minValuesForOutliers = 20;
+
+/** How far an outlier is from the middle 80 % of the values, in widths of that range. For a normal distribution, it is 9 σ from the mean. */
+const outlierDistance = 3;
+
+/** Separates values so far from the others that a histogram of all would be a single bar, such as one with a slipped decimal point. */
+export function separateOutliers(values: readonly number[]): { kept: readonly number[]; outliers: readonly number[] } {
+  const sorted = new Float64Array(values).sort();
+  const tail = Math.floor(values.length / 10);
+  const [low = 0, high = 0] = [sorted.at(tail), sorted.at(-1 - tail)];
+  if (values.length < minValuesForOutliers || low === high) return { kept: values, outliers: [] };
+  const margin = outlierDistance * (high - low);
+  const isOutlier = (value: number): boolean => value < low - margin || value > high + margin;
+  const outliers = values.filter(isOutlier);
+  return { kept: outliers.length === 0 ? values : values.filter((value) => !isOutlier(value)), outliers };
+}
+
 /** A histogram with about √n bins. For a coarse gauge, each bin spans the same whole number of its steps, which avoids false gaps and peaks. */
 export function histogram(values: readonly number[]): Histogram {
   if (values.length === 0) return { from: 0, to: 0, counts: [] };
