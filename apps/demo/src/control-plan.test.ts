@@ -160,6 +160,15 @@ test("a plan may cover more than the file, or less, and the rows that a refusal 
   );
 });
 
+test("a file that names no characteristic needs a plan with one row", () => {
+  const given = readControlPlan(plan({ bore: {}, length: {} }));
+  const charts = planForFile(given, parseMeasurements("value\n5\n6", "m.csv"), "m.csv");
+  assert.throws(
+    () => refuseUnmatched(given, charts, "plan.json"),
+    /rows "bore", "length", and the file does not say which/,
+  );
+});
+
 test("a note says whether the plan's subgroup size is the default", () => {
   const measurements = parseMeasurements("x1,x2\n10.1,10.2\n10.2,10.3", "m.csv");
   const sizes = [{}, { chart: "xbar-s" }, { subgroupSize: 5 }].map((row) => {

@@ -121,14 +121,40 @@ for (const [format, widthMm, heightMm] of [
   });
 }
 
+test("six charts print on at most seven pages, and say once how the file was read", { skip: noBrowser }, async (t) => {
+  const rows = Array.from(
+    { length: 750 },
+    (_, i) => `Lathe ${i % 6},length,${Math.floor(i / 30)},${10 + ((i ** 2 * 7) % 31) / 1000}`,
+  );
+  writeFileSync(join(folder, "lathes.csv"), ["station,characteristic,sample,value", ...rows].join("\n"));
+  const out = join(folder, "lathes");
+  await runDemo(out, "lathes.csv");
+  const page = await openReport(t, 1280, out);
+  assert.equal(await page.locator("section").count(), 6);
+  assert.equal(await page.getByText("25 subgroups of 5").count(), 1);
+  for (const format of ["A4", "Letter"]) {
+    const pageCount = (await page.pdf({ format })).toString("latin1").match(/\/Type \/Page\b/g)?.length;
+    assert.ok(Number(pageCount) <= 7, `${pageCount} pages of ${format}`);
+  }
+});
+
+test("a click selects the suggested rows of the plan, and nothing else", { skip: noBrowser }, async (t) => {
+  const page = await openReport(t, 1280);
+  await page.click("aside code");
+  const copied = await page.evaluate<string>("String(getSelection())");
+  assert.deepEqual(Object.keys(JSON.parse(copied) as object), ["colour"]);
+});
+
 test("the terminal and the top of the report say how a table was read", { skip: noBrowser }, async (t) => {
   writeFileSync(join(folder, "parts.csv"), "No.,Part 1,Part 2\n1,10.01,10.05\n2,10.02,10.06\n3,10.01,10.07");
+  const plan = join(folder, "one-row.json");
+  writeFileSync(plan, JSON.stringify({ length: limits }));
   const out = join(folder, "parts");
   for (const [options, expected] of [
     [[], /row by row.*"Part 1" to "Part 2".*with --subgroup columns.*3 subgroups of 2, one per row/s],
     [["--subgroup", "columns"], /"Part 1" to "Part 2" is read as one subgroup.*2 subgroups of 3, one per column/s],
   ] as const) {
-    assert.match((await runDemo(out, "parts.csv", ...options)).stdout, expected);
+    assert.match((await runDemo(out, "parts.csv", "--plan", plan, ...options)).stdout, expected);
     const page = await openReport(t, 680, out);
     for (const media of ["screen", "print"] as const) {
       await page.emulateMedia({ media });

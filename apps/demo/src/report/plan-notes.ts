@@ -24,6 +24,12 @@ export function refuseUnmatched(plan: ControlPlan, charts: readonly PlannedChart
   const unused = [...plan.keys()].filter((name) => !used.has(name));
   const missing = missingRows(charts);
   if (unused.length === 0 || missing.size === 0) return;
+  if (charts.every(({ rows }) => rows.at(0)?.characteristic === "")) {
+    throw new UnusableFile(
+      `${planPath} has the rows ${listNames(unused)}, and the file does not say which of them it measures. ` +
+        "Use a plan with only that row, or name the file's column that says what was measured by --characteristic",
+    );
+  }
   throw new UnusableFile(
     `${planPath}: the file has no readings of ${listNames(unused)}, and the plan has no row for ${listNames([...missing.keys()])}. ` +
       "If they are the same, spell the name in the plan as in the file. Otherwise add this to the plan, where null means no limit:\n" +

@@ -149,6 +149,10 @@ test("the label of a specification limit at the left edge extends to the right",
   assert.match(histogramChart("", { from: 74, to: 75, counts: [1] }, 73.9705, 76), /text-anchor="start">LSL 73.9705/);
 });
 
+test("a tick at the end of the axis is not lost to rounding", () => {
+  assert.match(histogramChart("", { from: 10, to: 10.05, counts: [1] }, 9.9, 10.1), /"middle">10.1</);
+});
+
 test("the control limits are drawn over the points and marks", () => {
   const chart = controlChart("X", Float64Array.of(1, 4), { lower: 0, centre: 1, upper: 2 }, [
     { index: 1, title: "rule 1" },

@@ -50,7 +50,9 @@ line { pointer-events: none; }
 }
 @media screen and (max-width: 40rem) {
   table { font-size: .85rem; }
-  .list tr { display: flex; flex-wrap: wrap; }
+  .list tr, .overview tr { display: flex; flex-wrap: wrap; }
+  .overview tr > * { flex: 1; }
+  .overview tr > :first-child { flex-basis: 100%; }
   .list tr > :nth-child(n) { flex: 1; min-width: 0; padding-right: .4rem; overflow-wrap: anywhere; }
   .list tr > :first-child { flex: 0 0 3.6em; }
   .list tr > :last-child { flex-basis: 100%; padding-top: 0; color: var(--soft); }
@@ -58,7 +60,16 @@ line { pointer-events: none; }
 
 @page { margin: 15mm; }
 @media print {
-  body { font-size: 10pt; }
+  /* A chart cannot be split between pages, so its height is the gap that it may leave. */
+  body { font-size: 9pt; line-height: 1.35; }
+  figure > svg { zoom: .7; width: calc(100% - max(120px, 56px + var(--label-length) * 9px)); }
+  svg text { font-size: 13px; }
+  figcaption { display: flex; flex-wrap: wrap; gap: 0 1rem; align-items: baseline; justify-content: space-between; }
+  h2 { margin: 1.25rem 0 .25rem; }
+  h3, aside h2 { font-size: 10pt; }
+  h3 { margin-top: .5rem; }
+  p, dl { margin: .35rem 0; }
+  .legend, dt, code { font-size: 8pt; }
   .axis g:nth-child(even) text { display: none; }
   main { padding: 0 1px; }
   a { color: inherit; text-decoration: none; }

@@ -169,7 +169,9 @@ function ticks(low: number, high: number): number[] {
   const least = (high - low) / 8;
   const power = 10 ** Math.floor(Math.log10(least));
   const step = power * ([1, 2, 5].find((factor) => factor * power >= least) ?? 10);
-  return Array.from({ length: 9 }, (_, i) => (Math.ceil(low / step) + i) * step).filter((value) => value <= high);
+  return Array.from({ length: 9 }, (_, i) => (Math.ceil(low / step) + i) * step).filter(
+    (value) => value <= high + step / 1e6,
+  );
 }
 
 /** The horizontal axis. On a narrow screen, the style sheet hides some of its labels. */
