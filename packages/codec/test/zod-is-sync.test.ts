@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { z } from "zod";
 import * as mini from "zod/mini";
 import { runSchema } from "../src/validators/run-schema.ts";
-import { isSyncZod } from "../src/zod/zod-is-sync.ts";
+import { isSyncZod } from "../src/validators/libraries/zod-is-sync.ts";
 
 type Wrap = (inner: z.ZodType) => readonly [z.ZodType, unknown];
 

@@ -1,7 +1,7 @@
 // Tested in packages/codec/test/migrated.test.ts.
 /** Finds out whether a converted record could pass two validators that transform it. */
 import type { Checks } from "../kinds/checked.ts";
-import { lacksTransforms } from "../zod/zod-is-sync.ts";
+import { lacksTransforms } from "../validators/libraries/zod-is-sync.ts";
 
 /** All installed copies of this package share the key. It is no member of `VersionedCodec`, which users implement. */
 const versionsKey: symbol = /* @__PURE__ */ Symbol.for("@pipit/codec.versionCodecs");

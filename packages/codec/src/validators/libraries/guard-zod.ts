@@ -6,7 +6,7 @@
  * This works only in Zod's asynchronous mode, where every transform of `zod/mini` returns a promise. For callers that
  * cannot wait, the wrappers of transforms and unions produce the same result without one.
  */
-import { classNameOf } from "../bytes/codec-error.ts";
+import { classNameOf } from "../../bytes/codec-error.ts";
 import type { MaybeZodSchema, Zod3Definition, ZodInternals } from "./zod-internals.ts";
 
 type Fields = Record<string, unknown>;

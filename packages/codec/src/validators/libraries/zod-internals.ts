@@ -25,6 +25,10 @@ export interface MaybeZodSchema {
 /** The `_zod` property of a Zod 4 schema: its definition, and what Zod derives from it. */
 export interface ZodInternals {
   readonly def: ZodDefinition;
+  /** The schema's class. */
+  readonly constr: new (
+    def: ZodDefinition,
+  ) => ZodSchema;
   /** The release of Zod that made the schema. */
   readonly version?: { readonly major: number; readonly minor: number };
   /** The names of the schema's class and its base classes, such as `$ZodExactOptional`. */

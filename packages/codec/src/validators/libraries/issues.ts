@@ -1,0 +1,24 @@
+// Tested in test/integration/validation/undefined-properties.test.ts and test/peers/values/empty-form.test.ts.
+import type { StandardIssue } from "../../engine/types.ts";
+
+/**
+ * Whether an issue may be about a missing key.
+ *
+ * @param vendor the validator's library, as Standard Schema names it
+ * @param endsInObject whether the issue's path leads to an object or array of the message
+ */
+export function mayConcernKey(issue: StandardIssue, vendor: string, endsInObject: boolean): boolean {
+  // Effect's issues have no code, but the path of a missing key always ends in that key.
+  return vendor === "effect" ? !endsInObject : !isRefinement(issue);
+}
+
+/** Whether an issue of Zod, Valibot or ArkType says that a value has the right structure, but fails a further check. */
+function isRefinement(issue: unknown): boolean {
+  const { code, kind, errors, issues } = Object(issue) as Readonly<Record<string, unknown>>;
+  // A union lists the issues of each branch, or in Valibot those of the branches that came closest.
+  const branches: unknown[] = Array.isArray(errors) ? errors : Array.isArray(issues) ? [issues] : [];
+  return (
+    ["custom", "too_small", "predicate", "validation", "transformation"].includes((code ?? kind) as string) ||
+    branches.some((branch) => [branch].flat().every(isRefinement))
+  );
+}
