@@ -1,7 +1,7 @@
 /*
  * Zod 4 keeps the schema that a getter or `z.lazy()` returns. If that function makes a new schema at every level, each new
  * path in a request leaves schemas behind for the life of the process. With one such field, the limit on nesting bounds
- * them. With several, there is no bound, so a server refuses the schema.
+ * them. With several, there is no bound, so a server counts them (kept-copies.ts).
  *
  * A *copy* is a part inside another that looks the same, and that a field of the same name leads to. A schema that refers
  * to itself has no copies, however large it is.

@@ -1,5 +1,5 @@
 import type { Method } from "@pipit/core";
-import { methodPath, multipliesItself, type Validator, validatorOf } from "@pipit/core/internal";
+import { type Validator, validatorOf } from "@pipit/core/internal";
 
 /** The validators of a method that has Standard Schemas or `checked` codecs. */
 export interface MethodValidators {
@@ -13,18 +13,9 @@ export interface MethodValidators {
   readonly errors: ReadonlyMap<string, Validator>;
 }
 
-/**
- * Returns a method's validators, or undefined if it validates none of its messages.
- *
- * @throws TypeError if requests could make the schema grow without end
- */
+/** Returns a method's validators, or undefined if it validates none of its messages. */
 export function validatorsOf(method: Method): MethodValidators | undefined {
   const request = validatorOf(method.request);
-  if (request?.schemas.some(multipliesItself) === true)
-    throw new TypeError(
-      `The request schema of ${methodPath(method)} has getters or z.lazy() that make new schemas at every level, which ` +
-        "Zod keeps for good. Refer to a constant, as in const Filter = z.lazy(() => z.object({ not: Filter.optional() }))",
-    );
   const response = validatorOf(method.response);
   const errors = new Map<string, Validator>();
   for (const [name, source] of Object.entries(method.errors)) {

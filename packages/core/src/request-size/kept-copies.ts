@@ -1,0 +1,86 @@
+/*
+ * Zod 4 keeps the schema that a getter or `z.lazy()` returns. If several such functions make a new schema at every level,
+ * each new path in a request leaves schemas behind for the life of the process. So a request of such a schema is followed
+ * through its parts before anything else reads them, and is refused if it needs more new parts than the heap allows.
+ */
+// Tested in test/stress/memory/validation/growing-schemas.long.test.ts.
+import { RpcError } from "../errors/rpc-error.ts";
+import { getOrInsert } from "../support/get-or-insert.ts";
+import { isObject } from "../support/objects.ts";
+import { multipliesItself } from "../validators/endless-schema.ts";
+import { describe, partsInside, regionInside } from "../validators/schema-parts.ts";
+import { heapStatistics } from "#heap";
+
+/** The heap limit that admits one part. A part takes up to 2 kB since Zod 4.6, and up to 14 kB before. */
+const [heapBytesPerPart, heapBytesPerPartBefore46] = [8 * 1024, 64 * 1024];
+/** The parts nearest to the root are not counted, so that no caller can make shallow requests fail. */
+const freeParts = 2000;
+
+const tooManyCopies =
+  "The request schema has getters or z.lazy() that make new schemas at every level, which Zod keeps for good, and the " +
+  "server's heap allows no more. Refer to a constant, as in const Filter = z.lazy(() => z.object({ not: Filter.optional() }))";
+
+/** The parts that get a field of a part's value, each of its members, and the value itself. */
+interface Links {
+  readonly fields: ReadonlyMap<string, object>;
+  readonly members: readonly object[];
+  readonly same: readonly object[];
+}
+
+const linksOfParts = /* @__PURE__ */ new WeakMap<object, Links>();
+/** The free parts of each request schema. Null for a schema whose growth is bounded. */
+const freePartsOfSchemas = /* @__PURE__ */ new WeakMap<object, ReadonlySet<object> | null>();
+/** The heap limit that the counted parts of all schemas need. */
+let neededBytes = 0;
+
+/** Counts the parts that a request adds to its schema. @throws RpcError `resource_exhausted` if there is no room for them */
+export function admitCopies(schema: object, request: unknown): void {
+  const free = getOrInsert(freePartsOfSchemas, schema, () => (multipliesItself(schema) ? freePartsOf(schema) : null));
+  if (free !== null && isObject(request)) follow(request, [schema], free);
+}
+
+function freePartsOf(schema: object): ReadonlySet<object> {
+  const parts = new Set([schema]);
+  for (const part of parts) {
+    if (parts.size >= freeParts) break;
+    const { fields, members, same } = linksOf(part, true);
+    for (const inner of [...fields.values(), ...members, ...same]) parts.add(inner);
+  }
+  return parts;
+}
+
+function follow(value: object, given: readonly object[], free: ReadonlySet<object>): void {
+  const parts = new Set(given);
+  const links: Links[] = [];
+  for (const part of parts) {
+    const own = linksOf(part, free.has(part));
+    links.push(own);
+    for (const same of own.same) parts.add(same);
+  }
+  const members = links.flatMap((own) => own.members);
+  const visit = (member: unknown, name?: string): void => {
+    if (!isObject(member)) return;
+    const inner = name === undefined ? members : [...members, ...links.flatMap(({ fields }) => fields.get(name) ?? [])];
+    if (inner.length > 0) follow(member, inner, free);
+  };
+  if (Array.isArray(value) || value instanceof Set) for (const item of value) visit(item);
+  else if (value instanceof Map) for (const entry of value) entry.forEach((side) => visit(side));
+  else if (!ArrayBuffer.isView(value)) for (const name in value) visit(value[name as never], name);
+}
+
+function linksOf(part: object, isFree: boolean): Links {
+  const known = linksOfParts.get(part);
+  if (known !== undefined) return known;
+  const { isContainer, isCollection, minor } = describe(part);
+  if (isContainer && !isFree) {
+    if (neededBytes > heapStatistics().limitBytes) throw new RpcError("resource_exhausted", tooManyCopies);
+    // Each container inside may be a copy with as many parts. It cannot be read without calling the next getters.
+    const { steps, ends } = regionInside(part);
+    const count = (steps + ends.length) * Math.max(1, ends.length);
+    neededBytes += count * (minor < 6 ? heapBytesPerPartBefore46 : heapBytesPerPart);
+  }
+  const { fields, others } = partsInside(part);
+  const links = { fields: new Map(fields), members: isCollection ? others : [], same: isCollection ? [] : others };
+  linksOfParts.set(part, links);
+  return links;
+}
