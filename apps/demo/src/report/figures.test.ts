@@ -104,7 +104,7 @@ test("an outlier within the specification is marked at its value", async () => {
 });
 
 test("skewed readings, two peaks, a coarse gauge and a few readings have no outliers", async () => {
-  const exponential = Array.from({ length: 500 }, (_, i) => -Math.log((i + 0.5) / 500).toFixed(4));
+  const exponential = Array.from({ length: 500 }, (_, i) => Math.log(500 / (i + 0.5)).toFixed(4));
   const twoPeaks = goodReadings.map((value, i) => value + (i < 30 ? 5 : 0));
   for (const values of [exponential, twoPeaks, [...Array<number>(99).fill(10), 10.1], [10, 10.01, 10.02, 11]]) {
     assert.doesNotMatch(await reportOf(values, {}), /outlier/);

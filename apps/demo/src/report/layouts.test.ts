@@ -182,12 +182,12 @@ test("a subgroup that is too short or too long is reported with its line", () =>
   );
 });
 
-test("labelled subgroups override the plan's size, but times that contradict it are rejected", () => {
-  const chart = chartOf(save(layouts["sample numbers only"], readings), { subgroupSize: 4 });
+test("labelled subgroups may be smaller than the plan's size, but times that contradict it are rejected", () => {
+  const chart = chartOf(save(layouts["sample numbers only"], readings), { subgroupSize: 6 });
   assertSamples(chart, []);
   assert.deepEqual(chart.notes, [
     '"width" has no specification limits: charted as subgroups of 5, not judged',
-    `"width" is charted as subgroups of 5, as in the file; the plan's subgroupSize is 4`,
+    `"width" is charted as subgroups of 5, as in the file; the plan's subgroupSize is 6`,
   ]);
   for (const layout of [layouts["dates and values"], layouts["a time per reading"]]) {
     for (const subgroupSize of [2, 3, 4, 6]) {

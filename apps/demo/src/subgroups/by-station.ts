@@ -36,11 +36,21 @@ export function seriesByStation(inFile: Group, options: SubgroupOptions): Series
       return [{ station: "", rows: withoutMissing(inFile), subgroups }];
     }
   }
-  return stations.map(({ own, rows }) => ({
-    station: rows.at(0)?.station ?? "",
-    rows,
-    subgroups: formSubgroups(own, options),
-  }));
+  return stations.map(({ own, rows }) => {
+    const subgroups = formSubgroups(own, options);
+    refuseIfOversized(subgroups, options);
+    return { station: rows.at(0)?.station ?? "", rows, subgroups };
+  });
+}
+
+/** Samples with more readings than the plan states may mix stations, or include a row that is no reading. */
+function refuseIfOversized({ size, charted }: Subgroups, options: SubgroupOptions): void {
+  const { plannedSize = 1, isSizeStated, subgroup, refuse } = options;
+  if (!isSizeStated || subgroup !== undefined || plannedSize === 1 || size <= plannedSize) return;
+  refuse(
+    `has samples of ${size} readings, as in line ${charted.at(0)?.line}, but its subgroupSize is ${plannedSize}. ` +
+      `If they mix stations, name that column by --station. If a sample does have ${size} readings, correct the plan`,
+  );
 }
 
 function spansStations({ size, charted }: Subgroups): boolean {
