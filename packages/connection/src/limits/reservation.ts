@@ -1,5 +1,3 @@
-import type { Method, ServerIdentity } from "@pipit/core";
-
 /**
  * What memory is reserved for:
  *
@@ -22,14 +20,5 @@ export interface Reservation {
 
 /** What the headers say about a call whose request needs memory. */
 export interface AwaitedCall {
-  readonly method?: Method | undefined;
   readonly deadlineMs?: number | undefined;
-}
-
-/** A request that waits for memory. */
-export interface WaitingRequest {
-  readonly server: ServerIdentity | undefined;
-  readonly method: Method | undefined;
-  /** The call whose handler made the request without a connection, if any. */
-  readonly parent: object | undefined;
 }

@@ -1,7 +1,6 @@
 // Tested in packages/conformance/test/protocols/shared-port.test.ts.
 import { sharePort } from "#share-port";
 import type { ListenAddress, Listener, ListenOptions, Transport } from "@pipit/core";
-import { addLocalPort } from "./local-ports.ts";
 
 /**
  * Opens one port for several transports.
@@ -14,7 +13,5 @@ export async function listenTogether(
   options: ListenOptions,
 ): Promise<Listener> {
   const only = transports.length === 1 ? transports[0] : undefined;
-  const listener = await (only === undefined ? sharePort(transports, where, options) : only.listen(where, options));
-  addLocalPort(listener, options.identity);
-  return listener;
+  return only === undefined ? sharePort(transports, where, options) : only.listen(where, options);
 }

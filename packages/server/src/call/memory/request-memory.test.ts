@@ -2,9 +2,8 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { chargeMemory } from "@pipit/codec/internal";
-import { MemoryAccount } from "@pipit/connection/internal";
-import type { CallContext, CallSource, Context } from "@pipit/core";
-import { beginDecoding, type ChargedCall, defaultLimits, endDecoding, heapStatistics } from "@pipit/core/internal";
+import type { CallContext, CallSource } from "@pipit/core";
+import { beginDecoding, type ChargedCall, endDecoding, heapStatistics } from "@pipit/core/internal";
 import { type CallScript, ScriptedCall } from "../../../test/support/listening-transport.ts";
 import { cancelled, never, type Script, scriptedServer } from "../../../test/support/scripted-server.ts";
 import { heapInUse } from "./request-memory.ts";
@@ -165,31 +164,10 @@ test("the idle streams of another handler are no deadlock while they leave some 
   assert.equal(incoming.ended, undefined);
 });
 
-test("a nested call that waits for the memory budget is stuck only if calls that cannot end hold the budget", async (t) => {
-  for (const [waitingKib, ended] of [
-    [600, "refuse"],
-    [200, undefined],
-  ] as const) {
-    await using rig = await memoryServer(t);
-    const options = { limits: { ...defaultLimits, maxProcessReassemblyBytes: 1000 * kib }, clock: rig.clock };
-    const account = (): MemoryAccount => new MemoryAccount(options, "server");
-    const sized = (size: number) => ({ requestSize: size * kib, source: { running: 0, memory: account() } });
-    const parent = rig.start("unary", decodingTo(limit / 2)).context();
-    rig.start("other", sized(1200 - waitingKib));
-    const { incoming } = rig.start("unary", sized(waitingKib));
-    const nested = Object.assign(account(), { parent });
-    nested.reserve(200 * kib, "call", () => undefined);
-    await rig.clock.advance(5000);
-    nested.close();
-    assert.equal(incoming.ended, ended);
-  }
-});
-
 /** A connection that records the calls that are charged to its memory budget, and refuses requests of 1 MB. */
-function chargingSource(parent?: Context): { source: CallSource; charged: ChargedCall[] } {
+function chargingSource(): { source: CallSource; charged: ChargedCall[] } {
   const charged: ChargedCall[] = [];
   const memory = {
-    parent,
     startCall: (_bytes: number, call?: ChargedCall) => void charged.push(call as ChargedCall),
     endCall: (_bytes: number, call?: ChargedCall) => void charged.splice(charged.indexOf(call as ChargedCall), 1),
     refuses: (bytes: number) => bytes === 1e6,
@@ -249,16 +227,4 @@ test("a stream is not stuck while it waits for its reader or for a nested call",
     charged.map(({ isStuck }) => isStuck),
     [false, false],
   );
-});
-
-test("a call is stuck, and its nested call is refused, if that one waits for the heap that it holds", async (t) => {
-  await using rig = await memoryServer(t);
-  const { source, charged } = chargingSource();
-  const parent = rig.start("unary", decodingTo(limit / 2, { ...large, source })).context();
-  const before = charged[0]?.isStuck;
-  const { incoming } = rig.start("unary", { ...large, source: chargingSource(parent).source });
-  await rig.clock.advance(100);
-  assert.deepEqual([before, charged[0]?.isStuck], [false, true]);
-  await rig.clock.advance(4900);
-  assert.equal(incoming.error?.code, "resource_exhausted");
 });

@@ -8,14 +8,8 @@
  * - test/stress/memory/nested-calls.test.ts
  * - test/stress/memory/small-heap.long.test.ts
  */
-import {
-  deadlockMs,
-  type Holder,
-  MemoryAccount,
-  startDeadlockChecks,
-  type WaitingRequest,
-} from "@pipit/connection/internal";
-import { type Clock, type IncomingCall, RpcError } from "@pipit/core";
+import { deadlockMs, type Holder, startDeadlockChecks } from "@pipit/connection/internal";
+import { type IncomingCall, RpcError } from "@pipit/core";
 import {
   type ChargedCall,
   decodedBytesSoFar,
@@ -27,7 +21,6 @@ import {
   streamsOutput,
 } from "@pipit/core/internal";
 import type { ServerCall } from "../server-call.ts";
-import { requestOf, WaitGraph } from "./wait-graph.ts";
 
 /** Requests up to this encoded size are not counted, and never wait: `maxConcurrentCalls` bounds them. */
 const maxShortBytes = 1024;
@@ -35,9 +28,6 @@ const maxShortBytes = 1024;
 const maxUncountedHeapBytes = 8 * 1024;
 /** A request up to this encoded size is decoded despite heap pressure if its connection has no other large request. */
 const maxFirstBytes = 128 * 1024;
-
-/** The checks of all connections share one wait graph for this many milliseconds. */
-const graphLifeMs = 100;
 
 /** Tracks whether a streaming handler produces items. */
 export interface StreamActivity {
@@ -66,12 +56,8 @@ class Charge implements ChargedCall, StreamActivity {
   }
 
   /** Whether the call is a stream that produces no item, and waits for no nested call. */
-  get isIdle(): boolean {
-    return this.call.core.clock.now() - this.askedAtMs >= deadlockMs && !this.call.hasDependents;
-  }
-
   get isStuck(): boolean {
-    return this.isIdle || waitGraph(this.call.core.clock).waitsForMemory(this.call);
+    return this.call.core.clock.now() - this.askedAtMs >= deadlockMs && !this.call.hasDependents;
   }
 
   get mayAwaitCancellation(): boolean {
@@ -98,7 +84,6 @@ const counts = new WeakMap<object, number>();
 const held = { regular: 0, reserve: 0 };
 let limit = 0;
 let nextSequence = 0;
-const graphs = new WeakMap<Clock, WaitGraph>();
 
 /** The heap bytes that decoded requests may take. The reserve adds a quarter to that. */
 function limitBytes(): number {
@@ -242,10 +227,7 @@ function runWaiting(): void {
 /** Refuses a handler's waiting calls if the calls that hold the heap are stuck or overdue. */
 function startHeapChecks(heap: HandlerHeap, { core, entry }: ServerCall): () => void {
   function* holders(): Generator<Holder> {
-    // Nested calls that wait for the memory budget are not stuck if other calls will free it.
-    const graph = createWaitGraph(MemoryAccount.waitingRequests(stalledBudgetBytes()));
-    for (const { call, heapBytes, sequence, isIdle, mayNeverEnd } of decoded) {
-      const isStuck = isIdle || graph.waitsForMemory(call);
+    for (const { call, heapBytes, sequence, isStuck, mayNeverEnd } of decoded) {
       // A handler's own bytes count twice, as in its share of the heap.
       yield { sequence, bytes: heapBytes * (call.entry === entry ? 2 : 1), isStuck, mayNeverEnd };
     }
@@ -258,31 +240,6 @@ function startHeapChecks(heap: HandlerHeap, { core, entry }: ServerCall): () => 
         call.refuse(deadlock("heap for decoded requests", "--max-old-space-size"));
     }
   });
-}
-
-/** The part of the memory budget that is held by calls which are stuck, or have not started. */
-function stalledBudgetBytes(): number {
-  const stalled = budgetCharges().filter((charge) => !charge.call.handlerStarted || charge.isStuck);
-  return stalled.reduce((sum, { bytes }) => sum + bytes, 0);
-}
-
-function budgetCharges(): Charge[] {
-  return MemoryAccount.chargedCalls().filter((charge) => charge instanceof Charge);
-}
-
-/** The graph of all waits, for the heap and for the memory budget. */
-function waitGraph(clock: Clock): WaitGraph {
-  return getOrInsert(graphs, clock, () => {
-    clock.after(graphLifeMs, () => graphs.delete(clock), { background: true });
-    return createWaitGraph(MemoryAccount.waitingRequests());
-  });
-}
-
-/** The graph of the waits for the heap, and of the given waits for the memory budget. */
-function createWaitGraph(unreceived: Iterable<WaitingRequest>): WaitGraph {
-  const undecoded = Array.from(waitingHandlers).flatMap(({ waiting }) => Array.from(waiting.keys(), requestOf));
-  const running = budgetCharges().flatMap(({ call }) => (call.handlerStarted ? [call] : []));
-  return new WaitGraph([...unreceived, ...undecoded], running);
 }
 
 function deadlock(resource: string, option: string): RpcError {
