@@ -1,26 +1,31 @@
 /*
- * Counts the requests of queued and running calls: their encoded size in the memory budget, and their decoded size in
- * a quarter of the heap. The decoded size is known only afterwards, so a handler's further requests stay encoded while
- * its running calls hold more than is free. That leaves room for other handlers, which they may be calling. Short
- * requests do not wait: they share a reserve, so that one client's large requests cannot stall all others.
+ * Counts the requests of queued and running calls: their encoded size in the memory budget, and their decoded size and
+ * asynchronous validations in the heap.
+ *
+ * - The decoded size is known only afterwards, so a handler's further requests stay encoded while its running calls
+ *   hold more than is free. That leaves room for other handlers, which they may be calling.
+ * - The memory of one validation is bounded, but those that wait, as for a database, add up. So they take turns. They
+ *   have their own part of the heap, because their requests hold decoded memory meanwhile.
+ * - Each of the two has a reserve for small requests, so that one client's large requests cannot stall all others.
  *
  * Tested in:
  * - test/stress/memory/nested-calls.test.ts
  * - test/stress/memory/small-heap.long.test.ts
  */
-import { deadlockMs, type Holder, startDeadlockChecks } from "@pipit/connection/internal";
+import { deadlockMs } from "@pipit/connection/internal";
 import { type IncomingCall, RpcError } from "@pipit/core";
 import {
+  type Admission,
   type ChargedCall,
   decodedBytesSoFar,
   decodeToValidate,
   decodeWithFiles,
   type FileContents,
   getOrInsert,
-  heapStatistics,
   streamsOutput,
 } from "@pipit/core/internal";
 import type { ServerCall } from "../server-call.ts";
+import { HeapPart, HeapQueue, heldTooLong, type Work } from "./heap-queue.ts";
 
 /** Requests up to this encoded size are not counted, and never wait: `maxConcurrentCalls` bounds them. */
 const maxShortBytes = 1024;
@@ -28,6 +33,18 @@ const maxShortBytes = 1024;
 const maxUncountedHeapBytes = 8 * 1024;
 /** A request up to this encoded size is decoded despite heap pressure if its connection has no other large request. */
 const maxFirstBytes = 128 * 1024;
+/** What a request that has not been decoded asks its queue for: any room at all. */
+const unknownBytes = 1;
+
+/** The most values of a request that is validated in the reserve. */
+const maxSmallValues = 1000;
+/** The heap that a validation is taken to need for each promise that it holds. */
+const bytesPerPromise = 1536;
+/** The heap that a decoded value of a stream's item is taken to need. */
+const bytesPerValue = 80;
+
+/** A validator's functions may wait for anything, such as a nested call that is in the queue. */
+const validation: Work = { isStuck: false, mayNeverEnd: true };
 
 /** Tracks whether a streaming handler produces items. */
 export interface StreamActivity {
@@ -41,10 +58,7 @@ class Charge implements ChargedCall, StreamActivity {
   /** The encoded size of the request; 0 if it is short. */
   bytes = 0;
   index = 0;
-  heapBytes = 0;
-  isInReserve = false;
-  /** The position of the call in the order in which requests were decoded. */
-  sequence = 0;
+  releaseHeap: (() => void) | undefined;
   askedAtMs = Number.POSITIVE_INFINITY;
 
   constructor(call: ServerCall) {
@@ -65,61 +79,56 @@ class Charge implements ChargedCall, StreamActivity {
   }
 }
 
-/** The calls of one handler that hold heap memory, or wait for it. */
-class HandlerHeap {
-  bytes = 0;
-  /** The calls whose request stays encoded, in order of arrival, each with the function that runs it. */
-  readonly waiting = new Map<ServerCall, () => void>();
-  cancelDeadlockCheck: (() => void) | undefined;
-}
-
 const charges = new WeakMap<IncomingCall, Charge>();
-/** The charges for decoded requests, except those in the reserve. */
-const decoded = new Set<Charge>();
-const handlers = new WeakMap<object, HandlerHeap>();
-const waitingHandlers = new Set<HandlerHeap>();
-/** Per connection, the number of running calls whose decoded request counts against the heap. */
+/** Per connection, the number of decoded requests that count against the heap. */
 const counts = new WeakMap<object, number>();
-/** Heap bytes of decoded requests: within the limit, and in the reserve for short requests beyond it. */
-const held = { regular: 0, reserve: 0 };
-let limit = 0;
-let nextSequence = 0;
 
-/** The heap bytes that decoded requests may take. The reserve adds a quarter to that. */
-function limitBytes(): number {
-  return (limit ||= heapStatistics().limitBytes / 4);
-}
+const decoded = new HeapPart(1 / 4);
+const decodedReserve = new HeapPart(1 / 16);
+const validating = new HeapPart(1 / 4);
+const validatingReserve = new HeapPart(1 / 16);
+
+const handlerQueues = new WeakMap<object, HeapQueue>();
+/** Nothing waits here: a request that finds no room fails. */
+const reserveQueue = new HeapQueue(decodedReserve);
+const largeValidations = new HeapQueue(validating);
+const smallValidations = new HeapQueue(validatingReserve);
 
 /** Counts a call's encoded request in the memory budget. Returns an error instead if the call must be refused. */
 export function chargeRequest(call: ServerCall): RpcError | undefined {
   const { requestSize = 0, source } = call.incoming;
   if (requestSize <= maxShortBytes) return undefined;
   if (source.memory?.refuses?.(requestSize) === true)
-    return deadlock("memory budget", "limits.maxProcessReassemblyBytes");
-  const charge = chargeOf(call);
+    return heldTooLong("memory budget", "limits.maxProcessReassemblyBytes");
+  const charge = new Charge(call);
   charge.bytes = requestSize;
+  charges.set(call.incoming, charge);
   source.memory?.startCall(requestSize, charge);
   return undefined;
 }
 
 /** Whether a call must wait for memory before its request is decoded. */
-export function mustWaitToDecode({ incoming, entry }: ServerCall): boolean {
-  if (held.regular === 0 && waitingHandlers.size === 0) return false;
-  const heap = heapOf(entry);
-  if (hasShare(heap) && heap.waiting.size === 0) return false;
+export function mustWaitToDecode(call: ServerCall): boolean {
+  if (decoded.heldBytes === 0 && decoded.waiting.size === 0) return false;
+  if (queueOf(call).isFreeFor(unknownBytes)) return false;
+  const { incoming } = call;
   const size = incoming.requestSize ?? incoming.requestBytes.length;
   if (size <= maxShortBytes) return false;
-  return size > maxFirstBytes || (counts.get(incoming.source) ?? 0) > 0 || held.reserve > limitBytes() / 8;
+  return size > maxFirstBytes || (counts.get(incoming.source) ?? 0) > 0 || isReserveHalfFull();
 }
 
 /** Invokes `run` when there is memory to decode the call's request, or when the call has ended. */
 export function waitToDecode(call: ServerCall, run: () => void): void {
-  const heap = heapOf(call.entry);
-  heap.waiting.set(call, run);
-  waitingHandlers.add(heap);
-  heap.cancelDeadlockCheck ??= startHeapChecks(heap, call);
+  const start = (): void => {
+    call.whenEnded(undefined);
+    call.scope.runInAsyncScope(run);
+  };
+  const refuse = (error: RpcError): void => call.refuse(error);
+  const turn = { bytes: unknownBytes, deadlineMs: call.deadlineMs, start, refuse };
+  const withdraw = queueOf(call).enqueue(turn, call.core.clock);
   call.whenEnded(() => {
-    if (stopWaiting(heap, call)) void Promise.resolve().then(() => call.scope.runInAsyncScope(run));
+    withdraw();
+    void Promise.resolve().then(start);
   });
   call.watch();
 }
@@ -134,7 +143,11 @@ export function decodeAndCharge(call: ServerCall, files?: FileContents): unknown
   const before = decodedBytesSoFar();
   const request = decodeWithFiles(decode, call, files);
   const bytes = decodedBytesSoFar() - before;
-  if (bytes > maxUncountedHeapBytes) chargeHeap(call, bytes);
+  if (bytes > maxUncountedHeapBytes) {
+    const charge = charges.get(call.incoming) ?? new Charge(call);
+    charge.releaseHeap = holdDecoded(call, bytes, charge);
+    charges.set(call.incoming, charge);
+  }
   return request;
 }
 
@@ -144,19 +157,58 @@ function decode({ incoming, entry, core }: ServerCall): unknown {
     : decodeToValidate(incoming, entry.validators.request.maxValues(core.maxRequestValues));
 }
 
+/** Whether a validation must wait for others. Its `weight` is a guess from earlier requests. */
+export function mustWaitToValidate({ size, weight }: Admission): boolean {
+  return weight > 0 && !validationQueueFor(size.values).isFreeFor(weight * bytesPerPromise);
+}
+
+/**
+ * Invokes `run` when there is memory to validate a request, and resolves to its result. Rejects if the call is
+ * cancelled or refused first.
+ *
+ * @throws RpcError `resource_exhausted` if the request is the item of a stream, and has no room to wait in
+ */
+export function waitToValidate<T>(call: ServerCall, admission: Admission, run: () => T | Promise<T>): Promise<T> {
+  const { size, weight } = admission;
+  const releaseItem = call.requests === undefined ? undefined : holdItem(call, size.values * bytesPerValue);
+  const { promise, resolve, reject } = Promise.withResolvers<T>();
+  const dependent = {
+    onParentCancelled(reason: RpcError): void {
+      withdraw();
+      refuse(reason);
+    },
+  };
+  function stopWaiting(): void {
+    call.removeDependent(dependent);
+    releaseItem?.();
+  }
+  function refuse(error: RpcError): void {
+    stopWaiting();
+    reject(error);
+  }
+  function start(): void {
+    stopWaiting();
+    resolve(Promise.try(() => call.scope.runInAsyncScope(run)));
+  }
+  const turn = { bytes: weight * bytesPerPromise, deadlineMs: call.deadlineMs, start, refuse };
+  const withdraw = validationQueueFor(size.values).enqueue(turn, call.core.clock);
+  call.addDependent(dependent);
+  return promise;
+}
+
+/** Counts a validation that has started, until the returned function is called. */
+export function holdValidation({ size, weight }: Admission): () => void {
+  return validationQueueFor(size.values).hold(weight * bytesPerPromise, validation);
+}
+
 /** Releases the memory that was counted for a call's request, when its handler has ended or will never run. */
-export function releaseRequest({ incoming, entry }: ServerCall): void {
-  const mayBeCharged = (incoming.requestSize ?? 0) > maxShortBytes || held.regular + held.reserve > 0;
+export function releaseRequest({ incoming }: ServerCall): void {
+  const mayBeCharged = (incoming.requestSize ?? 0) > maxShortBytes || decoded.heldBytes + decodedReserve.heldBytes > 0;
   const charge = mayBeCharged ? charges.get(incoming) : undefined;
   if (charge === undefined) return;
-  const { source } = incoming;
   charges.delete(incoming);
-  if (charge.bytes > 0) source.memory?.endCall(charge.bytes, charge);
-  if (charge.heapBytes === 0) return;
-  counts.set(source, (counts.get(source) ?? 1) - 1);
-  held[charge.isInReserve ? "reserve" : "regular"] -= charge.heapBytes;
-  if (decoded.delete(charge)) heapOf(entry).bytes -= charge.heapBytes;
-  if (waitingHandlers.size > 0) void Promise.resolve().then(runWaiting);
+  if (charge.bytes > 0) incoming.source.memory?.endCall(charge.bytes, charge);
+  charge.releaseHeap?.();
 }
 
 /** Where a response stream records its activity for the deadlock check. Undefined if its request holds no memory. */
@@ -166,86 +218,47 @@ export function activityOf(call: ServerCall): StreamActivity | undefined {
 
 /** The heap bytes of decoded requests, and the handlers that wait for some. Both are zero once all calls have ended. */
 export function heapInUse(): { readonly decodedBytes: number; readonly waitingHandlers: number } {
-  return { decodedBytes: held.regular + held.reserve, waitingHandlers: waitingHandlers.size };
+  return { decodedBytes: decoded.heldBytes + decodedReserve.heldBytes, waitingHandlers: decoded.waiting.size };
 }
 
-function chargeOf(call: ServerCall): Charge {
-  return getOrInsert(charges, call.incoming, () => new Charge(call));
+function queueOf({ entry }: ServerCall): HeapQueue {
+  return getOrInsert(handlerQueues, entry, () => new HeapQueue(decoded, { isShared: true }));
 }
 
-function heapOf(entry: object): HandlerHeap {
-  return getOrInsert(handlers, entry, () => new HandlerHeap());
+function validationQueueFor(values: number): HeapQueue {
+  return values <= maxSmallValues ? smallValidations : largeValidations;
 }
 
-function hasShare(heap: HandlerHeap): boolean {
-  return heap.bytes < limitBytes() - held.regular;
+/** The second half of the reserve is for short requests. */
+function isReserveHalfFull(): boolean {
+  return decodedReserve.heldBytes > decodedReserve.limitBytes / 2;
 }
 
-function chargeHeap(call: ServerCall, bytes: number): void {
-  const heap = heapOf(call.entry);
-  const isInReserve = !hasShare(heap);
-  if (isInReserve && held.reserve + bytes > limitBytes() / 4) {
-    throw new RpcError(
-      "resource_exhausted",
-      "The decoded requests of running calls have used up their part of the server's heap. Retry later, send fewer " +
-        "values per request, or raise the server's --max-old-space-size",
-    );
-  }
-  const charge = chargeOf(call);
+/** Counts a stream's item that waits for its validation. Unlike a single request, it was not counted when it was decoded. */
+function holdItem(call: ServerCall, bytes: number): (() => void) | undefined {
+  if (bytes <= maxUncountedHeapBytes) return undefined;
+  if (!queueOf(call).hasRoomFor(unknownBytes) && isReserveHalfFull()) throw heapIsFull();
+  return holdDecoded(call, bytes, validation);
+}
+
+/** Counts a decoded request in its handler's share, or else in the reserve, until the returned function is called. */
+function holdDecoded(call: ServerCall, bytes: number, work: Work): () => void {
+  const queue = queueOf(call);
+  const hasShare = queue.hasRoomFor(unknownBytes);
+  if (!hasShare && decodedReserve.heldBytes + bytes > decodedReserve.limitBytes) throw heapIsFull();
+  const release = (hasShare ? queue : reserveQueue).hold(bytes, work);
   const { source } = call.incoming;
-  charge.heapBytes = bytes;
-  charge.isInReserve = isInReserve;
   counts.set(source, (counts.get(source) ?? 0) + 1);
-  held[isInReserve ? "reserve" : "regular"] += bytes;
-  if (isInReserve) return;
-  heap.bytes += bytes;
-  charge.sequence = nextSequence++;
-  decoded.add(charge);
+  return () => {
+    counts.set(source, (counts.get(source) ?? 1) - 1);
+    release();
+  };
 }
 
-/** Removes a call from those that wait to be decoded. Returns false if it was not among them. */
-function stopWaiting(heap: HandlerHeap, call: ServerCall): boolean {
-  if (!heap.waiting.delete(call)) return false;
-  if (heap.waiting.size > 0) return true;
-  waitingHandlers.delete(heap);
-  heap.cancelDeadlockCheck?.();
-  heap.cancelDeadlockCheck = undefined;
-  return true;
-}
-
-function runWaiting(): void {
-  for (const heap of waitingHandlers) {
-    for (const [call, run] of heap.waiting) {
-      if (!hasShare(heap)) break;
-      stopWaiting(heap, call);
-      call.whenEnded(undefined);
-      call.scope.runInAsyncScope(run);
-    }
-  }
-}
-
-/** Refuses a handler's waiting calls if the calls that hold the heap are stuck or overdue. */
-function startHeapChecks(heap: HandlerHeap, { core, entry }: ServerCall): () => void {
-  function* holders(): Generator<Holder> {
-    for (const { call, heapBytes, sequence, isStuck, mayNeverEnd } of decoded) {
-      // A handler's own bytes count twice, as in its share of the heap.
-      yield { sequence, bytes: heapBytes * (call.entry === entry ? 2 : 1), isStuck, mayNeverEnd };
-    }
-  }
-  // Requests already wait when exactly the limit is held.
-  const memory = { limitBytes: limitBytes() - 1, nextSequence: () => nextSequence, holders };
-  return startDeadlockChecks(core.clock, memory, (verdict) => {
-    for (const call of Array.from(heap.waiting.keys())) {
-      if (verdict === "deadlocked" || (verdict === "overdue" && call.deadlineMs === Number.POSITIVE_INFINITY))
-        call.refuse(deadlock("heap for decoded requests", "--max-old-space-size"));
-    }
-  });
-}
-
-function deadlock(resource: string, option: string): RpcError {
+function heapIsFull(): RpcError {
   return new RpcError(
     "resource_exhausted",
-    `The server's ${resource} is held by streams, or by calls that wait for nested calls or for their cancellation. Raise ${option}, or lower ` +
-      "maxConcurrentCalls",
+    "The decoded requests of running calls have used up their part of the server's heap. Retry later, send fewer " +
+      "values per request, or raise the server's --max-old-space-size",
   );
 }

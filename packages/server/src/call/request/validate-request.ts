@@ -13,7 +13,7 @@ import type { Validation } from "@pipit/codec/internal";
 import { isAbort } from "../errors/caller-error.ts";
 import type { ServerCall } from "../server-call.ts";
 import { withoutUnknownFields } from "../unknown-fields.ts";
-import { validationQueueFor } from "../memory/validation-queue.ts";
+import { holdValidation, mustWaitToValidate, waitToValidate } from "../memory/request-memory.ts";
 
 /** A validated request, wrapped in an object so that a request with a `then` field is not mistaken for a promise. */
 export interface ValidRequest {
@@ -36,33 +36,9 @@ export function validateRequest(
   const request =
     mayHoldUnknownFields && call.incoming.keepsUnknownFields !== true ? withoutUnknownFields(received) : received;
   const admission = Object.is(request, received) ? counted : admit(call, validator, request);
-  const values = admission.weight;
-  const queue = validationQueueFor(admission.size.values);
-  if (queue.isFreeFor(values)) return validateNow(call, validator, request, admission);
-  return new Promise((resolve, reject) => {
-    const dependent = {
-      onParentCancelled(reason: RpcError): void {
-        withdraw();
-        refuse(reason);
-      },
-    };
-    function refuse(error: RpcError): void {
-      call.removeDependent(dependent);
-      reject(error);
-    }
-    function start(): void {
-      call.removeDependent(dependent);
-      try {
-        resolve(call.scope.runInAsyncScope(() => validateNow(call, validator, request, admission)));
-      } catch (error) {
-        reject(error);
-      }
-    }
-    const { clock } = call.core;
-    const turn = { values, remainingMs: call.remainingMs(), start, refuse };
-    const withdraw = queue.enqueue(turn, clock, call.requests === undefined);
-    call.addDependent(dependent);
-  });
+  return mustWaitToValidate(admission)
+    ? waitToValidate(call, admission, () => validateNow(call, validator, request, admission))
+    : validateNow(call, validator, request, admission);
 }
 
 function admit(call: ServerCall, validator: Validator, request: unknown): Admission {
@@ -97,9 +73,10 @@ function validateNow(
 const maxAbandonedMs = 30_000;
 
 /** Counts a validation in its queue, if it waits for much. Returns the function to call when it has its outcome. */
-function holdWeight({ core }: ServerCall, { size, meter, weight }: Admission): (() => void) | undefined {
+function holdWeight({ core }: ServerCall, admission: Admission): (() => void) | undefined {
+  const { meter, weight } = admission;
   if (weight <= maxFewPromises) return undefined;
-  const release = validationQueueFor(size.values).hold(weight);
+  const release = holdValidation(admission);
   return () => {
     const stopTimer = core.clock.after(maxAbandonedMs, end, { background: true });
     function end(): void {
