@@ -18,27 +18,27 @@ export interface Visitor {
  * @param parts the parts of the validator that may get the value: several in a union
  * @param keys its first `depth` items lead to the value. The array changes after the call
  */
-export type Visit = (value: unknown, parts: readonly Part[], keys: readonly unknown[], depth: number) => unknown;
+export type Visit = (value: unknown, parts: readonly WalkedPart[], keys: readonly unknown[], depth: number) => unknown;
 
 /** Visits the values of a message, and replaces them in place. Returns the message, or its replacement. */
 export type Walk = (message: unknown, visit: Visit) => unknown;
 
-/** A part of a validator. Recursive validators form cycles. */
-export interface Part {
+/** What a walk knows of a part of a validator. Recursive validators form cycles. */
+export interface WalkedPart {
   readonly input: ValidatorInput;
   readonly isTarget: boolean;
   /** Whether the part takes any value. That value is left as it is, with everything inside it, also in a union. */
   readonly isSkipped: boolean;
   /** Whether this part, or one inside it, is a target. */
   hasTarget: boolean;
-  readonly parents: Part[];
+  readonly parents: WalkedPart[];
   readonly objects: ObjectPart[];
-  readonly items: Part[];
+  readonly items: WalkedPart[];
 }
 
 interface ObjectPart {
   /** Each field's part, in a list of its own, so that a walk outside of unions allocates none. */
-  readonly fields: ReadonlyMap<string, readonly [Part]>;
+  readonly fields: ReadonlyMap<string, readonly [WalkedPart]>;
   /** The fields that have a target. */
   readonly visited: Member[];
 }
@@ -46,7 +46,7 @@ interface ObjectPart {
 /** A field's name, and the parts that may get its value. */
 interface Member {
   readonly name: string;
-  readonly parts: readonly Part[];
+  readonly parts: readonly WalkedPart[];
 }
 
 /** The state of one walk. Its keys are overwritten, since `push` and `pop` would take a third of the time. */
@@ -67,7 +67,7 @@ const maxDepth = 512;
 
 /** Plans a walk that enters only the objects that may have a target. Undefined if the validator has no target. */
 export function planWalk(schema: StandardSchemaV1, visitor: Visitor): Walk | undefined {
-  const parts = partsOf(schema, visitor);
+  const parts = walkedPartsOf(schema, visitor);
   const withTarget = new Set(parts.filter(({ isTarget }) => isTarget));
   for (const part of withTarget) {
     part.hasTarget = true;
@@ -80,10 +80,10 @@ export function planWalk(schema: StandardSchemaV1, visitor: Visitor): Walk | und
 }
 
 /** All parts of a validator, beginning with the outermost. */
-function partsOf(schema: StandardSchemaV1, visitor: Visitor): Part[] {
-  const parts = new Map<ValidatorInput, Part>();
-  const ways = new Map<Part, Omit<Lineage, "signature">>();
-  function partOf(given: ValidatorInput, field: string, outer?: Lineage, parent?: Part): Part {
+function walkedPartsOf(schema: StandardSchemaV1, visitor: Visitor): WalkedPart[] {
+  const parts = new Map<ValidatorInput, WalkedPart>();
+  const ways = new Map<WalkedPart, Omit<Lineage, "signature">>();
+  function add(given: ValidatorInput, field: string, outer?: Lineage, parent?: WalkedPart): WalkedPart {
     const input = visitor.ignoresPreprocess ? (given.preprocessed ?? given) : given;
     let part = parts.get(input);
     if (part === undefined) {
@@ -96,7 +96,7 @@ function partsOf(schema: StandardSchemaV1, visitor: Visitor): Part[] {
     if (parent !== undefined) part.parents.push(parent);
     return part;
   }
-  partOf(readInput(schema), "");
+  add(readInput(schema), "");
   let weight = 0;
   for (const [part, { field, outer }] of ways) {
     if (weight > maxCopyWeight) break;
@@ -107,33 +107,30 @@ function partsOf(schema: StandardSchemaV1, visitor: Visitor): Part[] {
     const isDeep = field.endsWith("[]".repeat(maxNestedLists));
     const lineage = { field, signature: names.length > 0 || isDeep ? names.join() : undefined, outer };
     weight += weightOfCopy(generationOf(lineage)) * (names.length + items.length);
-    for (const item of items) part.items.push(partOf(item(), isDeep ? field : `${field}[]`, lineage, part));
+    for (const item of items) part.items.push(add(item(), isDeep ? field : `${field}[]`, lineage, part));
     for (const shape of shapes) {
-      const fields = Array.from(
-        shape,
-        ([name, input]) => [name, [partOf(input, name, lineage, part)] as const] as const,
-      );
+      const fields = Array.from(shape, ([name, input]) => [name, [add(input, name, lineage, part)] as const] as const);
       part.objects.push({ fields: new Map(fields), visited: [] });
     }
   }
   return [...parts.values()];
 }
 
-function walk(given: unknown, parts: readonly Part[], walker: Walker, depth: number): unknown {
-  const part = parts.length === 1 ? (parts[0] as Part) : unionOf(parts);
+function walk(given: unknown, parts: readonly WalkedPart[], walker: Walker, depth: number): unknown {
+  const part = parts.length === 1 ? (parts[0] as WalkedPart) : unionOf(parts);
   if (part.isSkipped || !part.hasTarget) return given;
   const value = part.isTarget ? walker.visit(given, parts, walker.keys, depth) : given;
   if (!isObject(value) || depth > maxDepth) return value;
   const { objects, items } = part;
   if (items.length > 0 && (Array.isArray(value) || !hasFields(value)))
-    walkItems(value, items, parts.length === 1 && isTuple(parts[0] as Part), walker, depth);
+    walkItems(value, items, parts.length === 1 && isTuple(parts[0] as WalkedPart), walker, depth);
   else if (objects.length === 1 && items.length === 0)
     walkFields(value as Fields, (objects[0] as ObjectPart).visited, walker, depth);
-  else walkFields(value as Fields, membersOf(value as Fields, objects, items), walker, depth);
+  else walkFields(value as Fields, fieldsToVisit(value as Fields, objects, items), walker, depth);
   return value;
 }
 
-function unionOf(parts: readonly Part[]): Omit<Part, "input" | "parents"> {
+function unionOf(parts: readonly WalkedPart[]): Omit<WalkedPart, "input" | "parents"> {
   return {
     isSkipped: parts.some(({ isSkipped }) => isSkipped),
     isTarget: parts.some(({ isTarget }) => isTarget),
@@ -143,7 +140,13 @@ function unionOf(parts: readonly Part[]): Omit<Part, "input" | "parents"> {
   };
 }
 
-function walkMember(member: unknown, key: unknown, parts: readonly Part[], walker: Walker, depth: number): unknown {
+function walkMember(
+  member: unknown,
+  key: unknown,
+  parts: readonly WalkedPart[],
+  walker: Walker,
+  depth: number,
+): unknown {
   walker.keys[depth] = key;
   return walk(member, parts, walker, depth + 1);
 }
@@ -153,14 +156,18 @@ function walkMember(member: unknown, key: unknown, parts: readonly Part[], walke
  *
  * @param items the parts for the values of a record
  */
-function membersOf(object: Fields, objects: readonly ObjectPart[], items: readonly Part[]): Iterable<Member> {
+function fieldsToVisit(object: Fields, objects: readonly ObjectPart[], items: readonly WalkedPart[]): Iterable<Member> {
   const matching = objects.length < 2 ? objects : objects.filter((member) => hasTagsOf(member, object));
   if (matching.length === 1 && items.length === 0) return (matching[0] as ObjectPart).visited;
   return mergedMembers(object, matching, items);
 }
 
 /** Makes one member at a time, since a list of them would take several times the memory of a large record. */
-function* mergedMembers(object: Fields, objects: readonly ObjectPart[], items: readonly Part[]): Generator<Member> {
+function* mergedMembers(
+  object: Fields,
+  objects: readonly ObjectPart[],
+  items: readonly WalkedPart[],
+): Generator<Member> {
   const memberOf = (name: string): Member => ({
     name,
     parts: objects.length === 0 ? items : [...objects.flatMap(({ fields }) => fields.get(name) ?? []), ...items],
@@ -179,10 +186,16 @@ function walkFields(object: Fields, members: Iterable<Member>, walker: Walker, d
   }
 }
 
-function walkItems(list: object, items: readonly Part[], byPosition: boolean, walker: Walker, depth: number): void {
+function walkItems(
+  list: object,
+  items: readonly WalkedPart[],
+  byPosition: boolean,
+  walker: Walker,
+  depth: number,
+): void {
   if (Array.isArray(list)) {
     for (let i = 0; i < list.length; i++) {
-      const parts = byPosition ? [items[Math.min(i, items.length - 1)] as Part] : items;
+      const parts = byPosition ? [items[Math.min(i, items.length - 1)] as WalkedPart] : items;
       const result = walkMember(list[i], i, parts, walker, depth);
       if (!Object.is(result, list[i])) list[i] = result;
     }
@@ -196,7 +209,7 @@ function walkItems(list: object, items: readonly Part[], byPosition: boolean, wa
   }
 }
 
-function isTuple({ input: { types } }: Part): boolean {
+function isTuple({ input: { types } }: WalkedPart): boolean {
   return types.length === 1 && types[0] === "tuple";
 }
 

@@ -1,4 +1,6 @@
-import type { MaybeZodSchema, Zod3Definition, ZodDefinition } from "./zod-internals.ts";
+import { type Definition, definitionOf, fieldsOf } from "./definitions.ts";
+import { membersOf } from "./part-details.ts";
+import type { MaybeZodSchema } from "./zod-internals.ts";
 
 /** Zod's kinds of schemas and checks that never wait for a promise, unless one of their parts does. */
 const syncKinds: ReadonlySet<unknown> = /* @__PURE__ */ new Set(
@@ -11,20 +13,17 @@ const syncKinds: ReadonlySet<unknown> = /* @__PURE__ */ new Set(
 /** Ends the search in an endless schema, before Zod's own recursion over the expanded levels overflows the stack. */
 const maxParts = 1000;
 
-type Definition = ZodDefinition | Zod3Definition;
-type Fields = Readonly<Record<PropertyKey, unknown>>;
-
 /** Whether a Zod schema certainly validates synchronously: it has no refinement, transform or unknown part. */
 export function isSyncZod(schema: object): boolean {
   return everyDefinition(schema, (def) => {
     // Zod 3 has names such as `ZodString`.
-    const zod3Kind = (def["typeName"] as string | undefined)?.replace("Zod", "").toLowerCase();
+    const zod3Kind = def.typeName?.replace("Zod", "").toLowerCase();
     return zod3Kind === "lazy" || syncKinds.has(zod3Kind ?? def["check"] ?? def["type"]);
   });
 }
 
 /** Whether a Zod 4 schema certainly leaves its own output unchanged: it has no function, default or union that guesses. */
-export function isSelectingZod(schema: object): boolean {
+export function onlySelectsFields(schema: object): boolean {
   return everyDefinition(schema, (def) => {
     const kind = def["check"] ?? def["type"];
     if (kind === "union") return def["discriminator"] !== undefined && def["unionFallback"] !== true;
@@ -48,19 +47,15 @@ export function lacksTextCoercion(schema: object): boolean {
 
 /** Whether all parts of a Zod schema pass `test`. False if they cannot all be visited. */
 function everyDefinition(schema: object, test: (def: Definition) => boolean): boolean {
-  const definitions = new Set([definitionOf(schema) ?? {}]);
+  const parts = new Set([schema]);
   try {
-    for (const def of definitions) {
-      if (definitions.size > maxParts || !test(def)) return false;
-      // In Zod 3, a function returns the shape.
-      const shape = (typeof def["shape"] === "function" ? def["shape"]() : (def["shape"] ?? {})) as Fields;
-      // Reading `defaultValue` would call the user's function.
-      const members = Object.keys(def).flatMap((key) => (key === "defaultValue" ? [] : def[key]));
-      if (def["typeName"] === "ZodLazy") members.push((def as Zod3Definition).getter?.());
-      for (const member of [...members, ...Reflect.ownKeys(shape).map((key) => shape[key])]) {
-        const inner = definitionOf(member);
-        if (inner !== undefined) definitions.add(inner);
-      }
+    for (const part of parts) {
+      const def = isZodPart(part) ? definitionOf(part) : {};
+      if (parts.size > maxParts || !test(def)) return false;
+      const shape = (def["shape"] === undefined ? {} : fieldsOf(def)) as Readonly<Record<PropertyKey, unknown>>;
+      const fields = Reflect.ownKeys(shape).map((key) => shape[key]);
+      const lazy = def.typeName === "ZodLazy" ? [def.getter?.()] : [];
+      for (const inner of [...membersOf(def), ...fields, ...lazy]) if (isZodPart(inner)) parts.add(inner);
     }
     return true;
   } catch {
@@ -69,7 +64,7 @@ function everyDefinition(schema: object, test: (def: Definition) => boolean): bo
   }
 }
 
-function definitionOf(part: unknown): Definition | undefined {
-  const schema = part as MaybeZodSchema | undefined;
-  return schema?._zod?.def ?? schema?._def;
+function isZodPart(value: unknown): value is object {
+  const schema = value as MaybeZodSchema | undefined;
+  return (schema?._zod?.def ?? schema?._def) !== undefined;
 }

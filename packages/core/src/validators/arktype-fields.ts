@@ -3,15 +3,15 @@
  * output. Tested in test/peers/values/arktype.test.ts.
  */
 import type { StandardSchemaV1 } from "@pipit/codec";
-import { type Fields, isObject } from "./members.ts";
+import { type Fields, isObject } from "../support/objects.ts";
 
 /** The members of a type's `json` whose arrays are not unions. */
 const listKinds = new Set(["required", "optional", "index", "prefix", "optionals", "postfix", "morphs"]);
 
 const namesBySchemas = new WeakMap<readonly StandardSchemaV1[], readonly string[]>();
 
-/** The names of the fields that the ArkType schemas among `schemas` list, at any depth. */
-export function arkTypeFieldsOf(schemas: readonly StandardSchemaV1[]): readonly string[] {
+/** The names of the getters that belong to the output: the fields that the ArkType schemas among `schemas` list, at any depth. */
+export function outputGettersOf(schemas: readonly StandardSchemaV1[]): readonly string[] {
   let names = namesBySchemas.get(schemas);
   if (names === undefined) {
     const types = schemas.filter((schema) => schema["~standard"].vendor === "arktype");
