@@ -112,3 +112,9 @@ test("Zod 4: a union's async member needs a caller that can wait, unless an earl
   // The first member that matches wins, so the result depends on the promise.
   assert.throws(() => validate(email.or(empty)), AsyncSchemaError);
 });
+
+test("Zod 4: issues get their messages without a change to the schema's method", () => {
+  const schema = zod4.string("Send text");
+  Object.defineProperty(schema._zod, "run", { value: schema._zod.run, writable: false });
+  assert.equal(requireSync(runSchema(schema, 1)).issues?.[0]?.message, "Send text");
+});

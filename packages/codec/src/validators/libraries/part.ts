@@ -104,7 +104,7 @@ export function partOf(schema: object, root?: unknown): Part {
 }
 
 /** The library's own name for the type of a schema. Zod 3's is in lower case, and lacks the prefix. */
-function nameOf({ typeName, type }: Definition): string {
+export function nameOf({ typeName, type }: Definition): string {
   return typeName?.slice("Zod".length).toLowerCase() ?? (type as string);
 }
 

@@ -3,9 +3,8 @@
  * watched, and makes an issue for each invalid item. So the requests of such a schema keep the default count of values.
  */
 // Tested in test/integration/validation/request-values.test.ts.
-import { definitionOf, describe, isPart, partsInside } from "../validators/schema-parts.ts";
-
-type Members = Record<string, unknown>;
+import { definitionOf, type Members, type Part, partOf } from "@pipit/codec/internal";
+import { isPart, partsInside } from "./running-parts.ts";
 
 /** A getter can make new parts without end. */
 const [maxLevels, maxParts] = [32, 10_000];
@@ -16,7 +15,8 @@ export function passesUncheckedValues(schema: object): boolean {
   const outsideFunctions = new Map([[schema, 0]]);
   const insideFunctions = new Map<object, number>();
   for (const levels of [outsideFunctions, insideFunctions]) {
-    for (const [part, level] of levels) {
+    for (const [one, level] of levels) {
+      const part = partOf(one);
       if (getsRawInput(part)) return true;
       const isPassedOn = levels === insideFunctions || hasFunction(part);
       if (isPassedOn && acceptsAnything(part)) return true;
@@ -29,41 +29,33 @@ export function passesUncheckedValues(schema: object): boolean {
 }
 
 /** Whether a part gives its input to a function of the user before any check, as `custom` and `preprocess` do. */
-function getsRawInput(part: object): boolean {
-  const { kind, owner, definition } = describe(part);
-  // Zod 4 makes `z.instanceof` from `z.custom`, with a function of its own.
-  if (kind === "custom") return (owner["bag"] as Members | undefined)?.["Class"] === undefined;
-  if (kind === "lazy") return definition["async"] === true || (definition["getter"] as () => object).length > 0;
-  const { in: first, effect } = definition as { readonly in?: object; readonly effect?: Members };
-  return definitionOf(first)?.["type"] === "transform" || effect?.["type"] === "preprocess";
+function getsRawInput({ kind, definition }: Part): boolean {
+  return kind === "custom" || kind === "preprocess" || (kind === "lazy" && definition["async"] === true);
 }
 
 /** Whether a function of the user gets the output of the parts inside a part. */
-function hasFunction(part: object): boolean {
-  const { pipe, effect, out, transform } = definitionOf(part) as Members;
+function hasFunction(part: Part): boolean {
+  const { pipe, effect, out, transform } = part.definition;
   if (Array.isArray(pipe)) return pipe.some(({ type }: Members) => /check|transform|guard|_items?$/.test(String(type)));
   if (effect !== undefined) return true;
-  if (out !== undefined && (transform !== undefined || definitionOf(out)?.["type"] === "transform")) return true;
-  return checksOf(part).some((check) => definitionOf(check)?.["check"] === "custom");
+  if (isPart(out) && (transform !== undefined || partOf(out).kind === "transform")) return true;
+  return checksOf(part).some((check) => definitionOf(check)["check"] === "custom");
 }
 
-function acceptsAnything(part: object): boolean {
-  const { kind, definition } = describe(part);
-  if (kind === "union") {
-    // A union of lists and records, as in `z.json()`.
-    const kinds = schemasInside(part).map((member) => describe(member).kind);
-    return kinds.includes("array") && kinds.includes("record");
-  }
-  return /^(?:unknown|any|loose_object)$/.test(kind) || definition["unknownKeys"] === "passthrough";
+function acceptsAnything(part: Part): boolean {
+  const { kind, isLoose } = part;
+  if (kind !== "union") return kind === "unknown" || kind === "any" || (kind === "object" && isLoose);
+  // A union of lists and records, as in `z.json()`.
+  const kinds = schemasInside(part).map((member) => partOf(member).kind);
+  return kinds.includes("array") && kinds.includes("record");
 }
 
-function schemasInside(part: object): object[] {
+function schemasInside(part: Part): object[] {
   try {
-    const { kind, library, definition } = describe(part);
     // These libraries call the function in each run, and keep no result. A pipe of Valibot has the kind of its first schema.
-    if (kind === "lazy" && library !== "zod4" && !("pipe" in definition))
-      return [(definition["getter"] as () => unknown)()].filter(isPart);
-    const { fields, others } = partsInside(part);
+    if (part.kind === "lazy" && part.library !== "zod4" && part.stages === undefined)
+      return part.inner().filter(isPart);
+    const { fields, others } = partsInside(part.schema);
     return [...fields.map(([, field]) => field), ...others.filter((other) => !checksOf(part).includes(other))];
   } catch {
     // A getter has thrown. The validator calls it only for a value that has this part.
@@ -71,6 +63,6 @@ function schemasInside(part: object): object[] {
   }
 }
 
-function checksOf(part: object): readonly unknown[] {
-  return (definitionOf(part)?.["checks"] as unknown[] | undefined) ?? [];
+function checksOf({ definition }: Part): readonly object[] {
+  return (definition["checks"] as object[] | undefined) ?? [];
 }

@@ -4,20 +4,10 @@
  */
 // Tested in test/integration/validation/request-values.test.ts.
 import type { StandardSchemaV1 } from "@pipit/codec";
-import { isObject } from "../support/objects.ts";
-import { type ArkTypeContext, inputJsonSchema, libraryOptions } from "../validators/library-options.ts";
-
-type Members = Readonly<Record<string, unknown>>;
-
-/** What the values of a request count towards the default of `limits.maxRequestValues`. A field counts one. */
-export interface Prices {
-  /** The least for an object or list, including its members that are no objects. */
-  readonly object: number;
-  /** For an item that is no object. */
-  readonly item: number;
-  /** For each byte of a typed array. */
-  readonly byte: number;
-}
+import type { Members } from "@pipit/codec/internal";
+import type { Prices } from "../../request-size/measure-request.ts";
+import { isObject } from "../../support/objects.ts";
+import { type ArkTypeContext, inputJsonSchema, libraryOptions } from "../library-options.ts";
 
 /** With more members, a union or enum has long issues, or many. */
 const maxFewChoices = 4;

@@ -1,16 +1,16 @@
 /*
  * Makes a schema of Zod or Valibot report to the meter of the request that it validates. The methods of its watched parts
- * (schema-parts.ts) are wrapped until the validation ends.
+ * (running-parts.ts) are wrapped until the validation ends.
  */
 // Tested in test/integration/validation/request-values.test.ts and test/peers/validators/extended/large-requests.test.ts.
 import type { StandardSchemaV1 } from "@pipit/codec";
 import { isSyncZod, promisesMet, type Validation } from "@pipit/codec/internal";
-import { getOrInsert } from "../support/get-or-insert.ts";
-import { isWatchable } from "../validators/schema-parts.ts";
-import type { HeapMeter } from "./heap-meter.ts";
-import type { RequestSize } from "./measure-request.ts";
+import { getOrInsert } from "../../support/get-or-insert.ts";
+import { isWatchable } from "./running-parts.ts";
+import type { HeapMeter } from "../../request-size/heap-meter.ts";
+import type { RequestSize } from "../../request-size/measure-request.ts";
 import { type Root, Watch } from "./watch.ts";
-import { type Part, partOf, stepsPerRun } from "./watched-part.ts";
+import { type WatchedPart, watchedPartOf, stepsPerRun } from "./watched-part.ts";
 import { withWatch, wrap } from "./wrap-part.ts";
 
 /** A request that cannot take more steps, as most cannot, is not watched. */
@@ -32,7 +32,7 @@ export function runWatched(
   meter: HeapMeter,
   run: () => Validation,
 ): Validation {
-  const root = getOrInsert(roots, schema, () => rootOf(schema));
+  const root = getOrInsert(roots, schema, () => measuredRootOf(schema));
   if (root === null) return run();
   if (!size.isLarge && root.maxStepsPerValue * (size.values + size.length) <= maxUnwatchedSteps) {
     const before = promisesMet();
@@ -53,15 +53,15 @@ export function runWatched(
   throw meter.refusal;
 }
 
-function rootOf(schema: StandardSchemaV1): MeasuredRoot | null {
+function measuredRootOf(schema: StandardSchemaV1): MeasuredRoot | null {
   if (!isWatchable(schema)) return null;
-  const part = partOf(schema);
+  const part = watchedPartOf(schema);
   const isGuarded = part.is.library !== "valibot" && !isSyncZod(schema);
   return { part, isGuarded, wrap, maxStepsPerValue: stepsOfAllParts(part) };
 }
 
 /** The steps of one run of each part. Infinite for a recursive schema, and for one of Valibot whose promises must count. */
-function stepsOfAllParts(root: Part): number {
+function stepsOfAllParts(root: WatchedPart): number {
   let steps = 0;
   let level = [root];
   try {

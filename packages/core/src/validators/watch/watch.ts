@@ -1,20 +1,21 @@
 /* Follows one run of a schema: counts the steps and promises of its parts, and holds the parts that may run next. */
 // Tested in test/integration/validation/request-values.test.ts and test/peers/validators/extended/large-requests.test.ts.
 import { promisesMet, type ZodPayload } from "@pipit/codec/internal";
-import { stepsPerIssue } from "../validators/schema-parts.ts";
+import type { Fields } from "../../support/objects.ts";
+import { stepsPerIssue } from "./running-parts.ts";
 import { type Frame, hasEnoughIssues, isMemberOf } from "./frame.ts";
-import type { HeapMeter } from "./heap-meter.ts";
+import type { HeapMeter } from "../../request-size/heap-meter.ts";
 import { IssueLimit, limitAddedIssues, maxIssuesOf } from "./limit-issues.ts";
-import type { RequestSize } from "./measure-request.ts";
+import type { RequestSize } from "../../request-size/measure-request.ts";
 import { bytesPerMember, bytesToAwait, stepsForKeys } from "./member-costs.ts";
-import { type Context, type Inside, type Members, type Part, stepsPerRun, type Wrapping } from "./watched-part.ts";
+import { type Context, type Inside, type WatchedPart, stepsPerRun, type Wrapping } from "./watched-part.ts";
 
 /** The first members of a collection need no limit on their issues. Frames would add half to the time of a small record. */
 const maxPasses = 64;
 
 /** A whole schema that is watched. */
 export interface Root extends Wrapping {
-  readonly part: Part;
+  readonly part: WatchedPart;
 }
 
 /** One run of a schema on a request. */
@@ -36,7 +37,7 @@ export class Watch {
   }
 
   /** Whether a part that has no watch in its context is this run's schema, and not a parse inside a refinement. */
-  startsWith(part: Part): boolean {
+  startsWith(part: WatchedPart): boolean {
     return part === this.#root.part && this.frame === undefined;
   }
 
@@ -70,7 +71,7 @@ export class Watch {
   }
 
   /** Lets a part of Zod 4 that is no container run without a frame, if only a few have done so in its caller. */
-  passes({ inside }: Part, caller: Frame): boolean {
+  passes({ inside }: WatchedPart, caller: Frame): boolean {
     if (caller.passes++ >= maxPasses || !this.meter.step(stepsPerRun + inside.steps)) return false;
     this.open(inside);
     return true;
@@ -81,7 +82,7 @@ export class Watch {
    *
    * @throws the meter's refusal, for the other libraries
    */
-  enter(part: Part, input: Members, context: Context): Frame | undefined {
+  enter(part: WatchedPart, input: Fields, context: Context): Frame | undefined {
     const { frame: outer, meter } = this;
     const { is, inside } = part;
     const isZod4 = is.library === "zod4";
@@ -147,7 +148,7 @@ export class Watch {
    *
    * @param minPromises what the meter's count of promises must reach, with those inside the part
    */
-  wait(part: Part, outer: Frame | undefined, promise: Promise<unknown>, minPromises: number): Promise<unknown> {
+  wait(part: WatchedPart, outer: Frame | undefined, promise: Promise<unknown>, minPromises: number): Promise<unknown> {
     const { meter } = this;
     meter.promises = Math.max(meter.promises + 1, minPromises);
     meter.wait();

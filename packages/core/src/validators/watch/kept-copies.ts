@@ -4,17 +4,22 @@
  * through its parts before anything else reads them, and is refused if it needs more new parts than the heap allows.
  */
 // Tested in test/stress/memory/validation/growing-schemas.long.test.ts.
-import { RpcError } from "../errors/rpc-error.ts";
-import { getOrInsert } from "../support/get-or-insert.ts";
-import { isObject } from "../support/objects.ts";
-import { multipliesItself } from "../validators/endless-schema.ts";
-import { describe, partsInside, regionInside } from "../validators/schema-parts.ts";
+import type { MaybeZodSchema } from "@pipit/codec/internal";
+import { RpcError } from "../../errors/rpc-error.ts";
+import { getOrInsert } from "../../support/get-or-insert.ts";
+import { isObject } from "../../support/objects.ts";
+import { generationOf, type Lineage, weightOfCopy } from "../endless-schema.ts";
+import { describeRun, partsInside, regionInside } from "./running-parts.ts";
 import { heapStatistics } from "#heap";
 
 /** The heap limit that admits one part. A part takes up to 2 kB since Zod 4.6, and up to 14 kB before. */
 const [heapBytesPerPart, heapBytesPerPartBefore46] = [8 * 1024, 64 * 1024];
 /** The parts nearest to the root are not counted, so that no caller can make shallow requests fail. */
 const freeParts = 2000;
+
+/** Two fields that each make a copy exceed this weight within {@link maxGenerations}. */
+const maxCopyWeight = 5000;
+const maxGenerations = 7;
 
 const tooManyCopies =
   "The request schema has getters or z.lazy() that make new schemas at every level, which Zod keeps for good, and the " +
@@ -71,7 +76,7 @@ function follow(value: object, given: readonly object[], free: ReadonlySet<objec
 function linksOf(part: object, isFree: boolean): Links {
   const known = linksOfParts.get(part);
   if (known !== undefined) return known;
-  const { isContainer, isCollection, minor } = describe(part);
+  const { isContainer, isCollection, minor } = describeRun(part);
   if (isContainer && !isFree) {
     if (neededBytes > heapStatistics().limitBytes) throw new RpcError("resource_exhausted", tooManyCopies);
     // Each container inside may be a copy with as many parts. It cannot be read without calling the next getters.
@@ -83,4 +88,33 @@ function linksOf(part: object, isFree: boolean): Links {
   const links = { fields: new Map(fields), members: isCollection ? others : [], same: isCollection ? [] : others };
   linksOfParts.set(part, links);
   return links;
+}
+
+/** Whether a schema of Zod 4 makes ever more copies of itself at each level. */
+export function multipliesItself(schema: object): boolean {
+  const found = new Map<object, Omit<Lineage, "signature">>();
+  if ("_zod" in schema) found.set(schema, { field: "", outer: undefined });
+  let weight = 0;
+  for (const [part, { field, outer }] of found) {
+    try {
+      const lineage = { field, signature: signatureOf(part), outer };
+      const generation = generationOf(lineage);
+      if ((weight += weightOfCopy(generation)) > maxCopyWeight) return true;
+      if (generation >= maxGenerations) continue;
+      const { fields, others } = partsInside(part);
+      const nameOf = (index: number): string => (others.length === 1 ? field : `${field.split("|")[0]}|${index}`);
+      for (const [name, inner] of [...fields, ...others.map((other, i) => [nameOf(i), other] as const)])
+        if (!found.has(inner)) found.set(inner, { field: name, outer: lineage });
+    } catch {
+      // The part refers to a later declaration.
+    }
+  }
+  return false;
+}
+
+/** The field names of an object, or the source text of a lazy schema's function if that makes a new schema. */
+function signatureOf({ _zod }: MaybeZodSchema): string | undefined {
+  const getter = _zod?.def["getter"];
+  if (typeof getter === "function") return getter() === _zod?.innerType ? undefined : String(getter);
+  return _zod?.def.shape && Object.keys(_zod.def.shape).join();
 }

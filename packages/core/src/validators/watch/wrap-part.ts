@@ -4,11 +4,12 @@
  */
 // Tested in test/integration/validation/request-values.test.ts and test/peers/validators/extended/large-requests.test.ts.
 import type { ZodPayload } from "@pipit/codec/internal";
-import { getOrInsert } from "../support/get-or-insert.ts";
-import { regionOf } from "../validators/schema-parts.ts";
+import type { Fields } from "../../support/objects.ts";
+import { getOrInsert } from "../../support/get-or-insert.ts";
+import { regionOf } from "./running-parts.ts";
 import { type Frame, skip } from "./frame.ts";
 import type { Watch } from "./watch.ts";
-import { type Context, Inside, type Members, type Part, type Run } from "./watched-part.ts";
+import { type Context, Inside, type WatchedPart, type Run } from "./watched-part.ts";
 
 /** The regions that begin with the results of lazy schemas. A lazy schema must not keep its own, which may be new each time. */
 const lazyResults = /* @__PURE__ */ new WeakMap<object, Inside>();
@@ -28,16 +29,16 @@ export function withWatch<T>(watch: Watch, run: () => T): T {
 }
 
 /** Returns the wrapper for a part's method, or for its current `parse` if `original` is undefined. */
-export function wrap(part: Part, original: Run | undefined): Run {
+export function wrap(part: WatchedPart, original: Run | undefined): Run {
   const { owner, library, definition, kind, isContainer } = part.is;
-  const uncompiled = (owner["bag"] as Members | undefined)?.["fallbackRun"] as Run | undefined;
+  const uncompiled = (owner["bag"] as Fields | undefined)?.["fallbackRun"] as Run | undefined;
   const mayLackFrame = library === "zod4" && uncompiled === undefined && (kind === "lazy" || !isContainer);
   const isCache = "cacheConfig" in definition;
   const receiver = kind === "lazy" && library !== "zod4" ? reportingCopy(part) : undefined;
   // A recursive schema has this function on the stack at each level, so it does little itself.
   return function (input, given) {
     let run = original ?? (owner["parse"] as Run);
-    let context = library === "zod3" ? ((input["parent"] as Members)["common"] as Context) : given;
+    let context = library === "zod3" ? ((input["parent"] as Fields)["common"] as Context) : given;
     if (context.watch === undefined && current?.startsWith(part) === true) context = current.addTo(context);
     const watch = context.watch as Watch | undefined;
     if (watch === undefined) return run.call(this, input, given);
@@ -69,7 +70,7 @@ export function wrap(part: Part, original: Run | undefined): Run {
 }
 
 /** Copies a lazy schema of Valibot or Zod 3, which calls its function in each run. The copy reports the result. */
-function reportingCopy({ schema, is: { library, definition } }: Part): object {
+function reportingCopy({ schema, is: { library, definition } }: WatchedPart): object {
   function report(watch: Watch, frame: Frame | undefined, inner: object): object {
     if (frame !== undefined && !lazyResults.has(inner)) frame.hasNewParts = true;
     const inside = getOrInsert(lazyResults, inner, () => new Inside(regionOf([inner], "lazy")));

@@ -4,50 +4,50 @@
  */
 // Tested in test/integration/validation/request-values.test.ts.
 import { guardZod } from "@pipit/codec/internal";
-import { getOrInsert } from "../support/get-or-insert.ts";
-import { describe, type PartDescription, type Region, regionInside } from "../validators/schema-parts.ts";
+import type { Fields } from "../../support/objects.ts";
+import { getOrInsert } from "../../support/get-or-insert.ts";
+import { describeRun, type PartRun, type Region, regionInside } from "./running-parts.ts";
 
-export type Members = Record<string, unknown>;
 /** What a part passes on to the parts inside it. */
 export type Context = { watch?: object | undefined; readonly issues?: unknown[]; readonly async?: boolean };
 /** The method that runs a part. */
-export type Run = (this: unknown, input: Members, context: Context) => unknown;
+export type Run = (this: unknown, input: Fields, context: Context) => unknown;
 
 /** How a validation wraps the parts of its schema. */
 export interface Wrapping {
   /** Whether the schema runs with the wrappers of `guardZod`. Those are permanent, so they must be the inner ones. */
   readonly isGuarded: boolean;
   /** @param original the part's method, or undefined for its current `parse` */
-  wrap(part: Part, original: Run | undefined): Run;
+  wrap(part: WatchedPart, original: Run | undefined): Run;
 }
 
 /** What the run of a watched part counts, beside the parts inside it. */
 export const stepsPerRun = 4;
 
-const parts = /* @__PURE__ */ new WeakMap<object, Part>();
+const parts = /* @__PURE__ */ new WeakMap<object, WatchedPart>();
 
-/** Returns the one {@link Part} of a schema. */
-export function partOf(schema: object): Part {
-  return getOrInsert(parts, schema, () => new Part(schema));
+/** Returns the one {@link WatchedPart} of a schema. */
+export function watchedPartOf(schema: object): WatchedPart {
+  return getOrInsert(parts, schema, () => new WatchedPart(schema));
 }
 
 /** A {@link Region} whose ends are wrapped while a validation has opened it. */
 export class Inside {
   readonly steps: number;
-  readonly ends: readonly Part[];
+  readonly ends: readonly WatchedPart[];
   /** The last validation that has opened it. */
   openedBy: object | undefined;
 
   constructor({ steps, ends }: Region) {
     this.steps = steps;
-    this.ends = ends.map(partOf);
+    this.ends = ends.map(watchedPartOf);
   }
 }
 
 /** A watched part of a schema. Its method is wrapped while any validation holds it. */
-export class Part {
+export class WatchedPart {
   readonly schema: object;
-  readonly is: PartDescription;
+  readonly is: PartRun;
   #inside: Inside | undefined;
   #holders = 0;
   #isGuarded = false;
@@ -57,7 +57,7 @@ export class Part {
 
   constructor(schema: object) {
     this.schema = schema;
-    this.is = describe(schema);
+    this.is = describeRun(schema);
   }
 
   get inside(): Inside {

@@ -4,13 +4,14 @@
  */
 // Tested in test/integration/validation/request-values.test.ts and test/peers/validators/extended/large-requests.test.ts.
 import type { ZodPayload } from "@pipit/codec/internal";
+import type { Fields } from "../../support/objects.ts";
 import { IssueLimit, stopIssue } from "./limit-issues.ts";
-import type { Members, Part } from "./watched-part.ts";
+import type { WatchedPart } from "./watched-part.ts";
 
 /** The synchronous part of one run of a watched part. */
 export interface Frame {
-  readonly part: Part;
-  readonly input: Members;
+  readonly part: WatchedPart;
+  readonly input: Fields;
   readonly outer: Frame | undefined;
   /** The number of the value's members if it has many, and else 0. */
   readonly members: number;

@@ -1,20 +1,25 @@
 /*
- * What the parts of a schema of Zod 4, Zod 3 or Valibot are, and which of them are watched: those through which a
+ * How the parts of a schema of Zod 4, Zod 3 or Valibot run, and which of them are watched: those through which a
  * request can make work repeat. Between two watched parts, the work is bounded by the size of the schema.
  */
 import type { StandardSchemaV1 } from "@pipit/codec";
-import type { MaybeZodSchema } from "@pipit/codec/internal";
+import {
+  definitionOf,
+  type MaybeZodSchema,
+  type Members,
+  membersOf,
+  nameOf,
+  type Part,
+  partOf,
+} from "@pipit/codec/internal";
+import { type Fields, isObject } from "../../support/objects.ts";
 
-type Members = Record<string, unknown>;
-
-/** A part of a schema, in the same terms for each library. */
-export interface PartDescription {
-  readonly library: "zod4" | "zod3" | "valibot";
+/** How a library runs a {@link Part}. */
+export interface PartRun extends Pick<Part, "library" | "definition"> {
   /** The object that has the method which runs the part, and the name of that method. */
-  readonly owner: Members;
+  readonly owner: Fields;
   readonly method: string;
-  readonly definition: Members;
-  /** Such as `array` or `lazy`, in lower case. */
+  /** The library's own name for the type, such as `loose_object`, since what a run costs depends on its code. */
   readonly kind: string;
   /** The minor version of Zod 4, and infinite for the other libraries. */
   readonly minor: number;
@@ -39,39 +44,29 @@ export const stepsPerIssue = 8;
 
 const collectionKinds = /^(?:array|record|map|set|tuple|(?:tuple|object)_with_rest)$/;
 const containerKinds = /^(?:array|record|map|set|lazy|intersection)$|tuple|object/;
-/** The members of a definition that are not read, since that would call a function of the user, or copy a default. */
-const valueNames: readonly string[] = ["defaultValue", "catchValue", "default", "fallback", "~standard"];
 
 /** Whether a schema is one of Zod or Valibot, and can be watched. */
 export function isWatchable(schema: StandardSchemaV1): boolean {
   const { vendor } = schema["~standard"];
-  return (vendor === "zod" || vendor === "valibot") && definitionOf(schema) !== undefined && canWrap(describe(schema));
+  return (vendor === "zod" || vendor === "valibot") && isPart(schema) && canWrap(describeRun(schema));
 }
 
 /** Whether watching a schema is not enough: with Zod 4.6, several large requests in a row can still fill a small heap. */
 export function needsCount(schema: StandardSchemaV1): boolean {
-  return !isWatchable(schema) || describe(schema).minor < 7;
+  return !isWatchable(schema) || describeRun(schema).minor < 7;
 }
 
-/** The definition of a part. Undefined for any other value. */
-export function definitionOf(part: unknown): Members | undefined {
-  if (typeof part !== "object" || part === null) return undefined;
-  const { _zod, _def } = part as MaybeZodSchema;
-  return _zod?.def ?? ("_parseSync" in part ? _def : "~run" in part ? part : undefined);
-}
-
-/** Describes a part for which {@link definitionOf} has a result. */
-export function describe(part: object): PartDescription {
+/** Describes how a part runs, for which {@link isPart} holds. */
+export function describeRun(part: object): PartRun {
   const { _zod } = part as MaybeZodSchema;
-  const library = _zod !== undefined ? "zod4" : "~run" in part ? "valibot" : "zod3";
-  const definition = definitionOf(soleMemberOf(part) ?? part) as Members;
-  const kind = kindOf(definition);
+  const { library, definition } = partOf(soleMemberOf(part) ?? part);
+  const kind = nameOf(definition);
   const catchall =
-    definition["catchall"] === undefined ? undefined : kindOf(definitionOf(definition["catchall"]) ?? {});
+    definition["catchall"] === undefined ? undefined : nameOf(definitionOf(definition["catchall"] as object));
   const checksOtherKeys = catchall !== undefined && !["never", "unknown", "any"].includes(catchall);
   return {
     library,
-    owner: (_zod ?? part) as Members,
+    owner: (_zod ?? part) as Fields,
     method: library === "zod4" ? "run" : library === "zod3" ? "_parse" : "~run",
     definition,
     kind,
@@ -87,12 +82,12 @@ export function describe(part: object): PartDescription {
 
 /** The parts directly inside a part, the fields with their names. Makes those that Zod makes on demand, and keeps. */
 export function partsInside(part: object): { readonly fields: [string, object][]; readonly others: object[] } {
-  const definition = definitionOf(part) as Members;
+  const definition = definitionOf(part);
   const { _zod, _getCached } = part as MaybeZodSchema & { _getCached?: () => Members };
   // A pipe of Valibot has the members of its first schema too.
   if (Array.isArray(definition["pipe"])) return { fields: [], others: definition["pipe"].filter(isPart) };
   const shape = _getCached?.call(part)["shape"] ?? definition["shape"] ?? definition["entries"] ?? {};
-  const others = Object.keys(definition).flatMap((name) => (valueNames.includes(name) ? [] : definition[name]));
+  const others = membersOf(definition);
   return {
     fields: Object.entries(shape as Members).filter((field): field is [string, object] => isPart(field[1])),
     others: [...new Set([...others, _zod?.innerType].filter(isPart))],
@@ -101,12 +96,12 @@ export function partsInside(part: object): { readonly fields: [string, object][]
 
 /** Returns what a watched part runs. Call it only when the part runs, because a schema can be endless. */
 export function regionInside(part: object): Region {
-  const outer = describe(part);
+  const outer = describeRun(part);
   const { fields, others } = partsInside(soleMemberOf(part) ?? part);
   const inner = [...fields.map(([, field]) => field), ...others];
   const isWrapper = "pipe" in outer.definition;
   const isMember = (one: object): boolean =>
-    outer.isCollection && !isWrapper && canWrap(describe(one)) && !needsNoStep(one, outer);
+    outer.isCollection && !isWrapper && canWrap(describeRun(one)) && !needsNoStep(one, outer);
   const region = regionOf(
     inner.filter((one) => !isMember(one)),
     outer.kind,
@@ -133,7 +128,7 @@ export function regionOf(parts: readonly object[], outerKind: string): Region {
     if (open.has(part)) return;
     open.add(part);
     const { fields, others } = partsInside(part);
-    const kind = kindOf(definitionOf(part) as Members);
+    const kind = nameOf(definitionOf(part));
     for (const [, field] of fields) add(field, kind);
     for (const other of others) add(other, kind);
     open.delete(part);
@@ -143,13 +138,13 @@ export function regionOf(parts: readonly object[], outerKind: string): Region {
 }
 
 function isWatched(part: object): boolean {
-  const description = describe(part);
+  const description = describeRun(part);
   const { isContainer, definition, owner } = description;
   const isCompiled = (owner["bag"] as Members | undefined)?.["fallbackRun"] !== undefined;
   return (isContainer || definition["async"] === true || isCompiled) && canWrap(description);
 }
 
-function canWrap({ owner, method }: PartDescription): boolean {
+function canWrap({ owner, method }: PartRun): boolean {
   return typeof owner[method] === "function" && !Object.isFrozen(owner);
 }
 
@@ -157,10 +152,10 @@ function canWrap({ owner, method }: PartDescription): boolean {
  * Whether a collection's member only tests a type, and something else ends the loop: a record's key is watched, and a list
  * stops at the first wrong type. A step would double the time for a list of numbers.
  */
-function needsNoStep(member: object, { library, kind, definition, minor }: PartDescription): boolean {
-  const own = definitionOf(member) as Members;
+function needsNoStep(member: object, { library, kind, definition, minor }: PartRun): boolean {
+  const own = definitionOf(member);
   const hasChecks = own["check"] !== undefined || "pipe" in own || (own["checks"] as unknown[] | undefined)?.[0];
-  if (hasChecks || !/^(?:string|number|bigint|boolean|unknown|any)$/.test(kindOf(own))) return false;
+  if (hasChecks || !/^(?:string|number|bigint|boolean|unknown|any)$/.test(nameOf(own))) return false;
   if (kind === "record") return member !== (definition["keyType"] ?? definition["key"]);
   return kind === "array" && library !== "zod3" && minor >= 6 && definition["async"] !== true;
 }
@@ -172,11 +167,9 @@ function soleMemberOf(part: object): object | undefined {
   return member && (soleMemberOf(member) ?? member);
 }
 
-function kindOf({ typeName, type }: Members): string {
-  return typeof typeName === "string" ? typeName.slice("Zod".length).toLowerCase() : String(type);
-}
-
-/** Whether a value is a part of a schema. */
+/** Whether a value is a schema or check of Zod, or a schema or action of Valibot. */
 export function isPart(value: unknown): value is object {
-  return definitionOf(value) !== undefined;
+  return (
+    isObject(value) && ((value as MaybeZodSchema)._zod?.def !== undefined || "_parseSync" in value || "~run" in value)
+  );
 }

@@ -4,7 +4,7 @@
  */
 // Tested in packages/core/test/zod-issue-limit.test.ts.
 import type { ZodIssue } from "@pipit/codec/internal";
-import type { RequestSize } from "./measure-request.ts";
+import type { RequestSize } from "../../request-size/measure-request.ts";
 
 const maxIssuesIfLarge = 500;
 const maxIssuesIfSmall = 20_000;

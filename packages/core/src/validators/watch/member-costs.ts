@@ -1,7 +1,7 @@
 /* What a part takes for a large value in loops that run no watched part, and that the meter therefore cannot interrupt. */
 // Tested in test/integration/validation/request-values.test.ts and test/peers/validators/extended/large-requests.test.ts.
-import { type PartDescription, stepsPerIssue } from "../validators/schema-parts.ts";
-import type { Bulk } from "./measure-request.ts";
+import { type PartRun, stepsPerIssue } from "./running-parts.ts";
+import type { Bulk } from "../../request-size/measure-request.ts";
 import type { Context } from "./watched-part.ts";
 
 /** The bytes to await a member. */
@@ -14,7 +14,7 @@ const bytesToCopy = 24;
 const comparisonsPerStep = 200;
 
 /** The bytes that a part takes for each member of a value. */
-export function bytesPerMember(is: PartDescription, value: unknown, context: Context): number {
+export function bytesPerMember(is: PartRun, value: unknown, context: Context): number {
   const { library, kind, definition, isCollection, listsKeys } = is;
   if ("pipe" in definition) return 0;
   if (ArrayBuffer.isView(value)) return listsKeys ? bytesToList : 0;
@@ -25,7 +25,7 @@ export function bytesPerMember(is: PartDescription, value: unknown, context: Con
 }
 
 /** The steps of the loops over a value's keys that run no watched part. */
-export function stepsForKeys({ kind, minor, listsKeys }: PartDescription, value: unknown, bulk: Bulk): number {
+export function stepsForKeys({ kind, minor, listsKeys }: PartRun, value: unknown, bulk: Bulk): number {
   if (kind === "intersection" && minor < 7) return bulk.keyPairs / comparisonsPerStep;
   if (ArrayBuffer.isView(value)) return listsKeys ? bulk.members * stepsPerIssue : 0;
   return listsKeys || kind === "intersection" ? bulk.members * stepsPerIssue : bulk.members;
