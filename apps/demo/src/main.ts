@@ -3,7 +3,8 @@ import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import type { FileFormat } from "./measurements/measurements-file.ts";
-import { AmbiguousColumns } from "./measurements/refuse.ts";
+import type { LineRange } from "./measurements/raw-rows.ts";
+import { NeedsOption } from "./measurements/refuse.ts";
 import { maxSubgroup } from "./statistics/constants.ts";
 
 /* The demo's command line. See README.md. */
@@ -21,7 +22,11 @@ const usage = `Usage: npm run demo -- [options]
                  or "columns" if each column is a subgroup
   --characteristic NAME, --station NAME, --time NAME
                  its columns for these, if they have other headings; date and time apart: --time day,clock
-                 (--characteristic none: all rows measure the same)
+                 (none: all rows measure the same, or come from one station)
+  --skip LINES   its lines to leave out, such as 2-4,31
+  --keep LINES   its lines that are samples, although their labels have no number or name a statistic
+  --header LINE  the line of its header (0: it has none), where the file leaves it open
+  --separator S  comma, semicolon, tab, bar, space or none, likewise
   --encoding E   its encoding, such as windows-1252, gb18030 or utf-16 (default: utf-8)
   --dates ORDER  dmy, mdy or ymd: how to read its dates such as 03/02/26, where the file leaves it open
   --decimal MARK point or comma: how to read its numbers such as 1.234, likewise
@@ -55,7 +60,7 @@ async function main(): Promise<number> {
     return isOk ? exitCodes.ok : exitCodes.failed;
   } catch (error) {
     if (interrupted.signal.aborted) return isEndless(options) ? exitCodes.ok : exitCodes.interrupted;
-    if (error instanceof AmbiguousColumns) {
+    if (error instanceof NeedsOption) {
       return printUsageError(`${error.message}. For example:\n  ${commandWith(error.option, error.example)}`);
     }
     return printUsageError((error as Error).message);
@@ -131,6 +136,10 @@ function readOptions(): Options | string {
         characteristic: { type: "string" },
         station: { type: "string" },
         time: { type: "string" },
+        skip: { type: "string" },
+        keep: { type: "string" },
+        header: { type: "string" },
+        separator: { type: "string" },
         encoding: { type: "string" },
         dates: { type: "string" },
         decimal: { type: "string" },
@@ -157,6 +166,17 @@ function readOptions(): Options | string {
         characteristic: values.characteristic,
         station: values.station,
         time: values.time,
+        skip: lineRanges("--skip", values.skip),
+        keep: lineRanges("--keep", values.keep),
+        header: values.header === undefined ? undefined : wholeNumber("--header", values.header, 0, 1_000_000),
+        separator: oneOf("--separator", values.separator, {
+          comma: "comma",
+          semicolon: "semicolon",
+          tab: "tab",
+          bar: "bar",
+          space: "space",
+          none: "none",
+        }),
         encoding: values.encoding,
         dates: oneOf("--dates", values.dates, { dmy: "dmy", mdy: "mdy", ymd: "ymd" }),
         decimal: oneOf("--decimal", values.decimal, { point: ".", comma: "," }),
@@ -183,6 +203,14 @@ function inputFile(path: string): string {
 function oneOf<T>(option: string, text: string | undefined, meanings: Readonly<Record<string, T>>): T | undefined {
   if (text === undefined || Object.hasOwn(meanings, text)) return meanings[text ?? ""];
   throw new Error(`${option}: expected ${Object.keys(meanings).join(" or ")}, got ${JSON.stringify(text)}`);
+}
+
+function lineRanges(option: string, text: string | undefined): LineRange[] | undefined {
+  return text?.split(",").map((range) => {
+    const [, first, last = first] = /^(\d+)(?:-(\d+))?$/.exec(range.trim()) ?? [];
+    if (Number(first) <= Number(last)) return [Number(first), Number(last)];
+    throw new Error(`${option}: expected lines such as 2-4,31, got ${JSON.stringify(text)}`);
+  });
 }
 
 function wholeNumber(option: string, text: string, min: number, max: number): number {

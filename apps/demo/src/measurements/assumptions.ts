@@ -13,8 +13,9 @@ import { type Header, listColumns } from "./columns.ts";
  */
 export function describeAssumptions(header: Header, byColumn: boolean, isOneCharacteristic: boolean): string[] {
   const { value, characteristic } = header.cells;
+  const hasColumnForEach = new Set(header.characteristics).size > 1;
   const sentences: string[] = [];
-  if (value.length > 1) {
+  if (header.isWide && !hasColumnForEach) {
     const range = `${listColumns(header, value.slice(0, 1))} to ${listColumns(header, value.slice(-1))}`;
     const columns = `the ${value.length} columns from ${range}`;
     sentences.push(
@@ -24,7 +25,7 @@ export function describeAssumptions(header: Header, byColumn: boolean, isOneChar
             "Cp, Cpk, the control limits and the alarms are wrong: run again with --subgroup columns",
     );
   }
-  if (characteristic.length > 0) return sentences;
+  if (characteristic.length > 0 || hasColumnForEach) return sentences;
   const together = "All rows are charted together, as one characteristic";
   const others = [...header.names.keys()].filter(
     (index) => !value.includes(index) && !header.cells.timestamp.includes(index),

@@ -9,9 +9,9 @@ export function widthOf(row: readonly string[]): number {
   return row.findLastIndex((cell) => cell.trim() !== "") + 1;
 }
 
-/** The form of a label: "Sample 1" and "Sample 12" give the same text, and "Sample" gives another. */
-export function withoutDigits(cell = ""): string {
-  return cleanCell(cell).replace(/\d+/g, "#");
+/** The same text for all spellings of a name that differ in letter case or spacing. */
+export function caseless(text: string): string {
+  return text.normalize("NFC").replace(/\s+/g, " ").trim().toLowerCase();
 }
 
 /** A column's name in a spreadsheet: A for index 0, and AA after Z. */

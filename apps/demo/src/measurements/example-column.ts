@@ -30,17 +30,14 @@ export function columnArgument({ names }: Header, index: number): string {
   return isUnique && /^\p{L}[\p{L}\d _.-]*$/u.test(name) ? name : letterOf(index);
 }
 
-/** The first column that looks most like readings. It is only suggested, and never read without `--value`. */
+/** The last column that looks most like readings. It is only suggested, and never read without `--value`. */
 function likelyReadings({ names, cells }: Header, shape: Shape): number {
   const labels = [...cells.timestamp, ...cells.sample, ...cells.station, ...shape.counters];
   const preferences: readonly ((column: number) => boolean)[] = [
     (column) => !isDerived(names[column]),
-    (column) => !shape.constant.includes(column),
     (column) => shape.fractional.includes(column),
-    (column) => !shape.ascending.includes(column),
-    (column) => shape.measured.includes(column),
   ];
   let candidates = shape.numeric.filter((column) => !labels.includes(column));
   for (const isPreferred of preferences) if (candidates.some(isPreferred)) candidates = candidates.filter(isPreferred);
-  return candidates[0] ?? names.length - 1;
+  return candidates.at(-1) ?? names.length - 1;
 }

@@ -6,21 +6,26 @@ import { parseMeasurements, readMeasurements } from "./measurements-file.ts";
 
 const header = "timestamp,station,characteristic,value";
 
-test("every row is either read or reported with its line number", () => {
-  const { rows, bad } = parseMeasurements(
-    [
-      header,
-      "2026-03-02T06:00:00Z,bake-1,flow width,1.3235",
-      "2026-03-02T06:00:00Z,bake-1,flow width",
-      "",
-      "yesterday,bake-1,flow width,1.3",
-      "2026-03-02T06:00:00Z,,flow width,1.3",
-      "2026-03-02T06:00:00Z,bake-1,,1.3",
-      "2026-03-02T06:00:00Z,bake-1,flow width,1.3x",
-      " 2026-03-02T06:00:10Z , bake-1 , flow width , -2e-1 ",
-    ].join("\r\n"),
-    "m.csv",
-  );
+test("a row without a reading is reported, and a reading without a time or a name stops the run until --skip names it", () => {
+  const text = [
+    header,
+    "2026-03-02T06:00:00Z,bake-1,flow width,1.3235",
+    "2026-03-02T06:00:00Z,bake-1,flow width",
+    "",
+    "yesterday,bake-1,flow width,1.3",
+    "2026-03-02T06:00:00Z,,flow width,1.3",
+    "2026-03-02T06:00:00Z,bake-1,,1.3",
+    "2026-03-02T06:00:00Z,bake-1,flow width,n/a",
+    " 2026-03-02T06:00:10Z , bake-1 , flow width , -2e-1 ",
+  ].join("\r\n");
+  assert.throws(() => parseMeasurements(text, "m.csv"), {
+    message:
+      /line 5: timestamp "yesterday" is no time\n.*line 6: station is empty\n.*line 7: characteristic is empty\n/,
+    option: "--skip",
+    example: "5-7",
+  });
+  assert.throws(() => parseMeasurements(text, "m.csv", { skip: [[6, 6]] }), { example: "6,5,7" });
+  const { rows, bad } = parseMeasurements(text, "m.csv", { skip: [[5, 7]] });
   const common = { station: "bake-1", characteristic: "flow width", sample: undefined, unit: undefined };
   assert.deepEqual(
     [...rows],
@@ -31,10 +36,8 @@ test("every row is either read or reported with its line number", () => {
   );
   assert.deepEqual(bad, [
     { line: 3, reason: "expected 4 fields, got 3" },
-    { line: 5, reason: 'timestamp "yesterday" is no time' },
-    { line: 6, reason: "station is empty" },
-    { line: 7, reason: "characteristic is empty" },
-    { line: 8, reason: 'value "1.3x" is no number' },
+    ...[5, 6, 7].map((line) => ({ line, reason: "left out by --skip" })),
+    { line: 8, reason: 'value "n/a" is no number' },
   ]);
 });
 
@@ -43,7 +46,7 @@ test("a header that is shorter than every row is named as the cause, and the adv
     // As R's write.table saves a table with row names.
     const text = '"sample","value"\n"1",1,74.03\n"2",1,74.01\n\n"3",2,73.99\n'.replaceAll(",", separator);
     assert.throws(() => parseMeasurements(text, "m.csv"), {
-      message: /^m\.csv: every row has 3 fields, but the header has only 2\. Give each column a heading(?!.*quote)/,
+      message: /^m\.csv line 2: expected 2 fields, got 3; each column needs a heading/,
     });
     const { rows } = parseMeasurements(`"row"${separator}${text}`, "m.csv");
     assert.deepEqual(
@@ -53,12 +56,42 @@ test("a header that is shorter than every row is named as the cause, and the adv
   }
 });
 
-test("the header is not blamed for rows of different widths", () => {
-  const reason = 'expected 2 fields, got 3; one with "," in it needs quotes';
-  assert.deepEqual(parseMeasurements("sample,value\na,b,1.5\nc,1.6\nd,1.7", "m.csv").bad, [{ line: 2, reason }]);
-  assert.throws(() => parseMeasurements("sample,value\na,b,1.5\nc,d,e,1.6", "m.csv"), {
-    message: `m.csv has no measurement; line 2: ${reason}`,
-  });
+test("a damaged number stops the run, and keeps its position as a missing reading once --skip names it", () => {
+  for (const cell of ["1.2.3", "1.3x", "<0.01", "(1.3)", "1.3-"]) {
+    const text = `Size\n1.1\n${cell}\n1.2`;
+    assert.throws(() => parseMeasurements(text, "m.csv"), {
+      message: /^m.csv line 3: value ".+" is no number\n/,
+      example: "3",
+    });
+    const { withMissing, bad } = parseMeasurements(text, "m.csv", { skip: [[3, 3]] });
+    assert.deepEqual(
+      withMissing.map(({ value }) => value),
+      [1.1, Number.NaN, 1.2],
+    );
+    assert.deepEqual(bad, [{ line: 3, reason: "left out by --skip" }]);
+  }
+});
+
+test("a missing first reading is not the heading of a single column", () => {
+  for (const cell of ["n/a", "NaN", "#DIV/0!", "-"]) {
+    assert.equal(parseMeasurements(`Size\n${cell}\n1.1\n1.2`, "m.csv").rows.at(0)?.characteristic, "Size");
+  }
+});
+
+test("the header of a second table stops the run, and a repeated header does not", () => {
+  const stacked = (heading: string) => parseMeasurements(`Sample,value\n1,5.1\n\nSample,${heading}\n2,7.1`, "m.csv");
+  assert.throws(() => stacked("Length"), /line 4: seems to be the header of another table/);
+  assert.deepEqual(stacked("value").bad, [{ line: 4, reason: "repeats the header" }]);
+});
+
+test("names that differ in letter case are one, unless they are symbols or the plan has both", () => {
+  const namesOf = (names: readonly string[], planned: readonly string[] = []): string[] => {
+    const text = ["station,characteristic,value", ...names.map((name) => `${name},${name},1.5`)].join("\n");
+    return parseMeasurements(text, "m.csv", { planned }).rows.map((row) => `${row.station}/${row.characteristic}`);
+  };
+  assert.deepEqual(namesOf(["Outer wall", "outer  WALL"]), ["Outer wall/Outer wall", "Outer wall/Outer wall"]);
+  assert.deepEqual(namesOf(["d1", "D1"]), ["d1/d1", "D1/D1"]);
+  assert.deepEqual(namesOf(["dia", "DIA"], ["dia", "DIA"]), ["dia/dia", "dia/DIA"]);
 });
 
 test("an unusable file is refused with a message of one line", () => {
@@ -66,10 +99,10 @@ test("an unusable file is refused with a message of one line", () => {
     ["", /^m\.csv is empty: expected the header/],
     [
       "a,b\nc,d",
-      /^m\.csv: expected columns of numbers, or the header "timestamp,station,characteristic,value", got "a,b"$/,
+      /^m\.csv: expected numbers below a header such as "timestamp,station,characteristic,value", got "c,d"$/,
     ],
-    [`${header}\n`, /^m\.csv has no measurement$/],
-    [`${header}\nx\n`, /^m\.csv has no measurement; line 2: expected 4 fields, got 1$/],
+    [`${header}\n`, /^m\.csv: expected numbers below a header/],
+    [`${header}\n2026-03-02,7,width,\n`, /^m\.csv has no measurement; line 2: value is empty$/],
   ];
   for (const [text, words] of refusals) {
     assert.throws(

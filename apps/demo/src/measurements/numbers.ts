@@ -1,4 +1,6 @@
+import { quote } from "../unusable-file.ts";
 import type { Cell, Refuse } from "./refuse.ts";
+import type { Separator } from "./split-rows.ts";
 
 /** The character before the decimals. */
 export type DecimalMark = "." | ",";
@@ -6,8 +8,6 @@ export type DecimalMark = "." | ",";
 /** How the numbers of a file are written. */
 export interface NumberFormat {
   readonly decimal: DecimalMark;
-  /** Whether the other mark is known to separate thousands, as in 1,234.5. */
-  readonly hasThousands: boolean;
   /** Set if the file's decimal mark is ambiguous: a number that could be misread, and advice for that case. */
   readonly assumption?: { readonly cell: Cell; readonly why: string };
 }
@@ -29,9 +29,6 @@ const grouped = /^\d{1,3}([.,])\d{3}(?:\1\d{3})*(?:(?!\1)[.,]\d*)?$/;
 /** Most readings are written like this, and need no further parsing. */
 const simple = /^-?\d+(?:\.\d+)?$/;
 
-/** A number whose point cannot separate thousands. */
-const pointDecimal = /^-?\d{1,20}\.(?:\d\d?|\d{4,20})$/;
-
 /** Mantissa, exponent and unit. */
 const shape = /^([+-]?[\d.,]*)(e[+-]?\d+)?\s*([^\d\s.,+-].*)?$/i;
 
@@ -39,57 +36,44 @@ const shape = /^([+-]?[\d.,]*)(e[+-]?\d+)?\s*([^\d\s.,+-].*)?$/i;
 const units =
   /^(?:[nµμumcdk]?m|in(?:ch)?|mil|thou|["″%°]|°?[CF]|K|deg|[µμum]?rad|[µμumk]?g|t|lbs?|oz|[µμumcd]?l|[mkM]?N|[mckM]?Nm|[hkM]?Pa|m?bar|psi|HRC|HV|HB|[nµμum]?s|min|h|[kM]?Hz|rpm|[µμumk]?[VAW]|[mkM]?Ω|Ra|pcs)[²³23]?$/iu;
 
-/** Collects what the numbers of a file show about their format. */
+/** Collects the decimal marks that the numbers of a file have. */
 export class NumberSurvey {
-  /** How many numbers have each decimal mark. */
-  readonly seen = { ".": 0, ",": 0 };
-  hasThousands = false;
-  /** The first number such as 1.234, whose mark may separate thousands. */
-  unclear: Cell | undefined;
+  /** The first number with each decimal mark. `1.234` counts for the point, and `1.234.567` for the comma. */
+  readonly first: Partial<Record<DecimalMark, Cell>> = {};
+  /** Whether some number shows that its mark does not separate thousands, as `1.5` does and `1.234` does not. */
+  isProven = false;
 
   add(cell: Cell): void {
-    if (pointDecimal.test(cell.text)) {
-      this.seen["."] += 1;
-      return;
-    }
-    const [digits = ""] = /[\d.,]+/.exec(plain(cell.text)) ?? [];
-    const mark = grouped.exec(digits)?.[1] as DecimalMark | undefined;
-    if (mark === undefined || digits.startsWith("0")) {
-      if (/^\d*[.,]\d*$/.test(digits)) this.seen[digits.includes(".") ? "." : ","] += 1;
-    } else if (/[.,].*[.,]/.test(digits)) {
-      this.hasThousands = true;
-      this.seen[otherMark(mark)] += 1;
-    } else this.unclear ??= cell;
+    if (this.isProven && this.first["."] !== undefined && simple.test(cell.text)) return;
+    const digits = shape.exec(plain(cell.text))?.[1]?.replace(/^[+-]/, "") ?? "";
+    const marks = digits.match(/[.,]/g) as DecimalMark[] | null;
+    if (marks === null || !isNumber(cell.text)) return;
+    const last = marks.at(-1) as DecimalMark;
+    this.first[marks.length > 1 && marks[0] === last ? otherMark(last) : last] ??= cell;
+    this.isProven ||= marks.length > 1 || digits.startsWith("0") || !grouped.test(digits);
   }
 }
 
-/** Detects the number format from all numbers of a file. */
-export function numberFormatOf(
-  { seen, hasThousands, unclear }: NumberSurvey,
-  separator: string,
-  refuse: Refuse,
-): NumberFormat {
-  if (seen["."] + seen[","] > 0) return { decimal: seen["."] >= seen[","] ? "." : ",", hasThousands };
-  if (unclear === undefined) return { decimal: ".", hasThousands };
-  const text = plain(unclear.text);
-  const decimal = text.includes(".") ? "." : ",";
-  // Who writes commas between the fields has points in the numbers, so this comma may well separate thousands.
-  if (separator === "," && decimal === ",") return refuse(unclear, `${readings(text)}: ${remedy}`);
+/** The format that all numbers of a file have. `refuse` is called if two numbers contradict each other. */
+export function numberFormatOf({ first, isProven }: NumberSurvey, separator: Separator, refuse: Refuse): NumberFormat {
+  const [cell, other] = Object.values(first).sort((a, b) => a.line - b.line);
+  if (cell === undefined) return { decimal: "." };
+  if (other !== undefined) {
+    const why = `does not have the decimal mark of ${quote(cell.text)} in line ${cell.line}`;
+    return refuse(other, `${why}. Correct the wrong cell, or ${remedy}; the other mark then separates thousands`);
+  }
+  const decimal = first["."] === undefined ? "," : ".";
   // Excel puts semicolons between the fields where it writes decimal commas.
-  if (separator === (decimal === "." ? "," : ";")) return { decimal, hasThousands };
+  if (isProven || separator === (decimal === "." ? "comma" : "semicolon")) return { decimal };
+  const [small, large] = [plain(cell.text).replace(",", "."), plain(cell.text).replace(/[.,]/, "")];
+  // Who writes commas between the fields has points in the numbers, so this comma may well separate thousands.
+  if (separator === "comma") return refuse(cell, `may be ${large} or ${small}: ${remedy}`);
   // Gauges with three decimals are far more common than measured values in whole thousands.
-  return {
-    decimal,
-    hasThousands,
-    assumption: {
-      cell: unclear,
-      why: `is read as ${text.replace(",", ".")}, not ${text.replace(/[.,]/, "")}: ${remedy}`,
-    },
-  };
+  return { decimal, assumption: { cell, why: `is read as ${small}, not ${large}: ${remedy}` } };
 }
 
 /** Reads a number, such as `1,234.5`, `-2e-1` or `1.32 mm`. */
-export function readNumber(original: string, { decimal, hasThousands }: NumberFormat): ReadNumber {
+export function readNumber(original: string, { decimal }: NumberFormat): ReadNumber {
   if (decimal === "." && original.length <= maxLength && simple.test(original)) return { value: Number(original) };
   if (/^#+$/.test(original)) return { reason: "is no number: Excel writes # where a column is too narrow" };
   const none = { reason: "is no number" };
@@ -97,12 +81,8 @@ export function readNumber(original: string, { decimal, hasThousands }: NumberFo
   const [whole = "", decimals = "", ...more] = mantissa.split(decimal);
   if (more.length > 0 || !/\d/.test(mantissa) || (unit !== undefined && !units.test(unit))) return none;
   const thousands = otherMark(decimal);
-  if (mantissa.includes(thousands)) {
-    if (!grouped.test(mantissa.replace(/^[+-]/, "")) || decimals.includes(thousands)) {
-      const name = decimal === "." ? "point" : "comma";
-      return { reason: `is no number with a decimal ${name}, as others in this file have` };
-    }
-    if (!hasThousands) return { reason: readings(original) };
+  if (mantissa.includes(thousands) && (!grouped.test(mantissa.replace(/^[+-]/, "")) || decimals.includes(thousands))) {
+    return { reason: `is no number with a decimal ${decimal === "." ? "point" : "comma"}` };
   }
   const value = Number(`${whole.replaceAll(thousands, "")}.${decimals}${exponent}`);
   if (!Number.isFinite(value)) return none;
@@ -111,7 +91,12 @@ export function readNumber(original: string, { decimal, hasThousands }: NumberFo
 
 /** Whether a cell is a number with either decimal mark. */
 export function isNumber(text: string): boolean {
-  return ([".", ","] as const).some((decimal) => "value" in readNumber(text, { decimal, hasThousands: true }));
+  return ([".", ","] as const).some((decimal) => "value" in readNumber(text, { decimal }));
+}
+
+/** Whether a cell is meant as a number, readable or not: `1.2.3`, `<0.01` and `(1.3)` are, but `n/a` and `#DIV/0!` are not. */
+export function beginsLikeNumber(text: string): boolean {
+  return /^[^\p{L}#\d]*\d/u.test(text);
 }
 
 /** Whether a cell has only a unit: "mm", "(mm)" or "[mm]". */
@@ -128,8 +113,4 @@ function plain(text: string): string {
 
 function otherMark(mark: DecimalMark): DecimalMark {
   return mark === "." ? "," : ".";
-}
-
-function readings(text: string): string {
-  return `may be ${text.replace(/[.,]/, "")} or ${text.replace(",", ".")}`;
 }

@@ -9,8 +9,8 @@ export interface Cell {
 /** Rejects a file because a cell has several meanings. `why` continues a sentence that begins with the cell's text. */
 export type Refuse = (cell: Cell, why: string) => never;
 
-/** Thrown when the user must name a column. The command line adds the command to run. */
-export class AmbiguousColumns extends UnusableFile {
+/** Thrown for a file that can be read once an option says how. The command line adds the command to run. */
+export class NeedsOption extends UnusableFile {
   readonly option: string;
   /** A possible value of the option. */
   readonly example: string;

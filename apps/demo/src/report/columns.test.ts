@@ -34,8 +34,6 @@ const twoPairs: readonly (readonly [table: string, format?: FileFormat])[] = [
   ["5,0 / 6,0 / 7,0 / 8,0", { decimal: "," }],
   ["sample,value / SN4711,5 / SN4712,6 / SN4713,7 / SN4714,8"],
   ["date,sample,value / 2026-03-02,1,5 / 2026-03-03,2,6 / 2026-03-04,3,7 / 2026-03-05,4,8"],
-  ["Subgroup,Observation,Width / 1,104,5 / 1,101,6 / 2,109,7 / 2,107,8"],
-  ["sample,width,reading / 1,6,5 / 1,6,6 / 2,6,7 / 2,6,8"],
   ["lot,x1,x2 / 2,5,6 / 1,7,8", { subgroup: "lot" }],
   ["Time,x1,x2,, / 23:10,5,6,,Lathe 2 / 06:15,7,8,,4711 / ,,,,Signed"],
   ["width, / 5,new tool / 6, / 7, / 8, / 6.5,Mean / 3,Range"],
@@ -95,25 +93,69 @@ test("--subgroup overrides the plan and the layout", () => {
   assert.deepEqual([specification.chart, specification.subgroupSize], ["xbar-r", 4]);
 });
 
-test("a column of readings that cannot be a counter is charted beside the planned column", () => {
-  assert.equal(chart("date,width,reading / 2026-03-02,5,5.1 / 2026-03-02,6,5.9").summary, "width by 2: 5.1 5.9");
-  const whole = "date,width,reading / 2026-03-02,50,51 / 2026-03-02,50,49 / 2026-03-03,52,51 / 2026-03-03,52,53";
-  assert.equal(chart(whole).summary, "width by 2: 51 49 51 53");
+test("a column that counts the pieces is not charted, in any order", () => {
+  const rows = [3, 1, 2, 2, 1, 3].map((piece, at) => `${at < 3 ? 1 : 2},${piece},${at + 4}`);
+  assert.equal(chart(`Subgroup,Observation,Width / ${rows.join(" / ")}`).summary, "width by 3: 4 5 6 7 8 9");
 });
 
-test("piece numbers are not charted, whatever their order and first number", () => {
-  for (const pieces of ["3 1 2 2 1 3", "2 1 0 2 1 0", "11 12 13 11 12 13"]) {
-    const rows = pieces.split(" ").map((piece, at) => `${at < 3 ? 1 : 2},${piece},${at + 4}`);
-    assert.equal(chart(`Subgroup,Observation,Width / ${rows.join(" / ")}`).summary, "width by 3: 4 5 6 7 8 9");
-  }
+test("a column of readings beside the planned column stops the run until --value says which", () => {
+  const table = "date,width,reading / 2026-03-02,5,5.1 / 2026-03-02,5,5.9";
+  assert.throws(() => chart(table), { message: /may be in "reading" or "width"/, example: "reading" });
+  assert.match(chart(table, { value: ["reading"] }).summary, /: 5.1 5.9$/);
 });
 
 test("cells that an unquoted separator has shifted are not taken for notes", () => {
-  const { bad } = parseMeasurements("sample,value,\n1,5,\n1,5,3\n1,5,3,\n1,6,new tool", "m.csv");
-  assert.deepEqual(
-    bad.map(({ line }) => line),
-    [3, 4],
-  );
+  assert.throws(() => chart("sample,value, / 1,5, / 1,5,3 / 1,5,3, / 1,6,new tool"), {
+    option: "--skip",
+    example: "3-4",
+  });
+});
+
+test("each column that is named after a characteristic of the plan gets its own chart", () => {
+  const plan = new Map(["width", "M 2"].map((characteristic) => [characteristic, { ...pairs, characteristic }]));
+  for (const [table, format] of [
+    ["Sample,Width (mm),Temp,M 2 / 1,1,20,5 / 1,2,21,6 / 2,3,20,7 / 2,4,20,8"],
+    ["Sample,Width,M 2 / 1,1,5 / ,2,6 / 2,3,7 / ,4,8", { value: ["Width,M 2"] }],
+    ["Sample,Width 1,Width 2,M 2 #1,M 2 #2 / 1,1,2,5,6 / 2,3,4,7,8"],
+  ] as const) {
+    const file = parseMeasurements(table.replaceAll(" / ", "\n"), "m.csv", { planned: [...plan.keys()], ...format });
+    assert.deepEqual(
+      planForFile(plan, file, "m.csv").map(
+        ({ specification: { characteristic, subgroupSize }, charted }) =>
+          `${characteristic} by ${subgroupSize}: ${charted.map(({ value }) => value).join(" ")}`,
+      ),
+      ["Width by 2: 1 2 3 4", "M 2 by 2: 5 6 7 8"],
+      table,
+    );
+    assert.deepEqual(file.assumptions, []);
+  }
+});
+
+test("an unread column that may name the stations stops the run until --station says whether it does", () => {
+  const rows = "1,A,5 / 1,A,6 / 1,B,7 / 1,B,8";
+  for (const [heading, table] of [
+    ["Line", `Sample,Line,width / ${rows}`],
+    ["Line", "Line,value / 1,5 / 1,6 / 2,7 / 2,8"],
+    ["Tour", `Sample,Tour,width / ${rows}`],
+  ] as const) {
+    assert.throws(() => chart(table), { option: "--station", example: heading });
+    assert.equal(chart(table, { station: heading }).rows.length, 2);
+  }
+  assert.equal(chart(`Sample,Line,width / ${rows}`, { station: "none" }).rows.length, 4);
+  assert.equal(chart("Sample,Verdict,width / 1,OK,5 / 1,OK,6 / 1,OK,7 / 1,NOK,8").rows.length, 4);
+  assert.equal(chart("Line,width / 1,5 / 2,6 / 3,7 / 4,8").rows.length, 4);
+});
+
+test("whole numbers beside the readings are no characteristics if they are a condition, or if the user has named the columns", () => {
+  const rows = "1,21,5 / 1,23,6 / 2,21,7 / 2,22,8";
+  for (const { summary } of [
+    chart(`Sample,Temp,Value / ${rows}`),
+    chart(`Sample,Feed (mm),Value / ${rows}`),
+    chart(`Sample,Feed,Value / ${rows}`, { value: ["Value"], subgroup: "Sample" }),
+  ]) {
+    assert.equal(summary, "width by 2: 5 6 7 8");
+  }
+  assert.throws(() => chart(`Sample,Test,Value / ${rows}`), { option: "--characteristic" });
 });
 
 test("a chosen column does not get the limits of another column", () => {
@@ -127,7 +169,7 @@ test("ambiguous or unknown columns are refused with the columns that exist", () 
     example: "Bore",
   });
   assert.throws(() => chart("1.5,2.5 / 1.6,2.6"), /Without a header, the columns are A, B\./);
-  assert.throws(() => chart("1,5 / 1,6"), /say which with --decimal comma or --decimal point/);
+  assert.throws(() => chart("1,5 / 1,6"), /say which with --separator none or --separator comma/);
   assert.throws(() => chart("lot,width / 1,5", { subgroup: "lit" }), {
     message: /no column is named "lit"/,
     example: "lot",
