@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { sampleSize } from "../../../../tooling/sample.ts";
 import type { Specification } from "../contracts/index.ts";
@@ -213,4 +214,44 @@ test("columns that may be different characteristics are not merged silently", ()
   assert.throws(() => chartOf("date,a1,a2,b1,b2\n2026-03-02,1,2,3,4"), /values may be in "a1" or "a2" or "b1"/);
   const { assumptions } = parseMeasurements("date,item,value\n2026-03-02,width,2", "m.csv");
   assert.match(assumptions.join(), /All rows are charted together.*the column "item" says what was measured/);
+});
+
+test("each layout in the table of csv.md gives its subgroups, with the options of its row", () => {
+  const guide = readFileSync(new URL("../../csv.md", import.meta.url), "utf8");
+  const rows = [...guide.matchAll(/^\| (`.+?) \| (.+?) \|(.*)\|$/gm)];
+  assert.ok(rows.length > 0);
+  for (const [, headers = "", subgroup = "", options = ""] of rows) {
+    const option = (name: string): string | undefined => new RegExp(`--${name} ([\\w,]+)`).exec(options)?.[1];
+    for (const [, header = ""] of headers.matchAll(/`(.+?)`/g)) {
+      const cellOf = (heading: string, row: number): string | number => {
+        if (/^(?:sample|lot|coil)$/i.test(heading)) return subgroup === "one row" ? row + 1 : (row >> 1) + 1;
+        if (/^(?:date|timestamp)$/.test(heading)) return day(subgroup === "one row" ? row : row >> 1);
+        if (heading === "Reading") return `x${row + 1}`;
+        return /^(?:station|characteristic|Line|Test)$/.test(heading) ? "Bore" : 10.5 + row;
+      };
+      const lines = [0, 1, 2, 3].map((row) =>
+        header
+          .split(",")
+          .map((heading) => cellOf(heading, row))
+          .join(),
+      );
+      const names = header.includes("Wall") ? ["Bore", "Wall"] : ["Bore"];
+      const file = parseMeasurements([header, ...lines].join("\n"), "m.csv", {
+        planned: names,
+        value: option("value")?.split(","),
+        subgroup: subgroup === "one column" ? undefined : option("subgroup"),
+        byColumn: option("subgroup") === "columns",
+        station: option("station"),
+        characteristic: option("characteristic"),
+      });
+      const size = subgroup === "one column" ? 4 : /x3|Right/.test(header) ? 3 : 2;
+      const row = { unit: "mm", chart: "xbar-r", subgroupSize: size, baselinePoints: 25 } as const;
+      const charts = planForFile(new Map(names.map((name) => [name, { ...row, characteristic: name }])), file, "m.csv");
+      assert.deepEqual(
+        charts.map(({ planRow, specification, leftOut }) => [planRow, specification.subgroupSize, leftOut]),
+        names.map((name) => [name, size, []]),
+        header,
+      );
+    }
+  }
 });

@@ -36,7 +36,7 @@ test("a station without any reading gets no chart", () => {
 test("samples that are larger than the plan states stop the run, until their stations are named", () => {
   const lines = ["sample,spindle,value", "1,a,5", "1,a,6", "1,b,7", "1,b,8"];
   assert.throws(
-    () => seriesOf(lines, { characteristic: "none" }),
+    () => seriesOf(lines, { characteristic: "none", station: "none" }),
     /samples of 4 readings, as in line 2, but its subgroupSize is 2.*--station/,
   );
   assert.deepEqual(seriesOf(lines, { station: "spindle" }), ["a by 2: 5 6", "b by 2: 7 8"]);
