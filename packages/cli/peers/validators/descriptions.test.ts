@@ -83,5 +83,5 @@ test("toOpenApi describes a Valibot message with trim, a date and a void reply",
   assert.deepEqual((responses as Record<string, unknown>)["200"], {
     description: "The call succeeded. The body is empty.",
   });
-  assert.match(String(mock.calls[0]?.arguments[0]), /cannot send \$\.at \(date\), \$\.id \(bigint\)/);
+  assert.equal(mock.callCount(), 0);
 });
