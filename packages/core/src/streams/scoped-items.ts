@@ -4,20 +4,16 @@ type AnyIterator = AsyncIterator<unknown> | Iterator<unknown>;
 
 /** An async iterable whose source runs in the async context of its creator, not of its reader. */
 export class ScopedItems implements AsyncIterable<unknown> {
-  /** Whether all readers share one iterator, as those of a generator do. */
-  readonly isSingleUse: boolean;
+  /** What `open` iterates. */
+  readonly source: unknown;
   readonly #open: () => AnyIterator;
   readonly #scope: AsyncScope;
 
-  /** Creates an iterable that calls `open` for the source's iterator, and runs each of its steps in `scope`. */
-  constructor(
-    open: () => AnyIterator,
-    scope: AsyncScope = keepScope(),
-    { isSingleUse = false }: { isSingleUse?: boolean } = {},
-  ) {
+  /** Creates an iterable that calls `open` for the iterator of `source`, and runs each of its steps in `scope`. */
+  constructor(source: unknown, open: () => AnyIterator, scope: AsyncScope = keepScope()) {
+    this.source = source;
     this.#open = open;
     this.#scope = scope;
-    this.isSingleUse = isSingleUse;
   }
 
   [Symbol.asyncIterator](): AsyncIterator<unknown> {
