@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as v from "valibot";
-import * as z from "zod";
+import * as z from "zod/v4";
 import * as z3 from "zod/v3";
 import type { StandardSchemaV1 } from "../src/index.ts";
 import { rootOf } from "../src/validators/libraries/definitions.ts";

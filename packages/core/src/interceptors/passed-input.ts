@@ -11,6 +11,7 @@ import {
   usedRequestsError,
 } from "../streams/item-source.ts";
 import { ScopedItems } from "../streams/scoped-items.ts";
+import { keepScope } from "../system/async-scope.ts";
 import { isThenable } from "../support/iteration.ts";
 import type { Interceptor, InterceptorRequest } from "./interceptor.ts";
 
@@ -30,7 +31,7 @@ export class PassedInput extends ScopedItems {
 
   /** @param usedError creates the error for a single-use source that cannot be opened again */
   constructor(source: Items<unknown>, usedError: () => Error = usedRequestsError) {
-    super(source, () => iterateRequests(source, usedError));
+    super(() => iterateRequests(source, usedError), keepScope(), { isSingleUse: isSingleUseSource(source) });
     this.#usedError = usedError;
     guardSource(source);
   }
@@ -44,7 +45,7 @@ export class PassedInput extends ScopedItems {
 
   /** @throws the result of `usedError` if the source is single-use, and cannot be opened again */
   override [Symbol.asyncIterator](): AsyncIterator<unknown> {
-    if (!isSingleUseSource(this.source)) return (this.#iterator = super[Symbol.asyncIterator]());
+    if (!this.isSingleUse) return (this.#iterator = super[Symbol.asyncIterator]());
     if (this.#iterator === undefined) return (this.#iterator = this.#observeEnd(super[Symbol.asyncIterator]()));
     if (this.#isSpent) throw this.#usedError();
     return this.#iterator;

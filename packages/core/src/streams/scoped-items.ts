@@ -4,16 +4,20 @@ type AnyIterator = AsyncIterator<unknown> | Iterator<unknown>;
 
 /** An async iterable whose source runs in the async context of its creator, not of its reader. */
 export class ScopedItems implements AsyncIterable<unknown> {
-  /** What `open` iterates. */
-  readonly source: unknown;
+  /** Whether all readers share one iterator, as those of a generator do. */
+  readonly isSingleUse: boolean;
   readonly #open: () => AnyIterator;
   readonly #scope: AsyncScope;
 
-  /** Creates an iterable that calls `open` for the iterator of `source`, and runs each of its steps in `scope`. */
-  constructor(source: unknown, open: () => AnyIterator, scope: AsyncScope = keepScope()) {
-    this.source = source;
+  /** Creates an iterable that calls `open` for the source's iterator, and runs each of its steps in `scope`. */
+  constructor(
+    open: () => AnyIterator,
+    scope: AsyncScope = keepScope(),
+    { isSingleUse = false }: { isSingleUse?: boolean } = {},
+  ) {
     this.#open = open;
     this.#scope = scope;
+    this.isSingleUse = isSingleUse;
   }
 
   [Symbol.asyncIterator](): AsyncIterator<unknown> {

@@ -7,6 +7,7 @@
  * cannot wait, the wrappers of transforms and unions produce the same result without one.
  */
 import { classNameOf } from "../../bytes/codec-error.ts";
+import { resultOf } from "./definitions.ts";
 import type { MaybeZodSchema, Zod3Definition, ZodInternals } from "./zod-internals.ts";
 
 type Fields = Record<string, unknown>;
@@ -29,9 +30,11 @@ export function guardZod(schema: unknown): void {
   if (isObject(internals)) {
     guarded.add(schema);
     const { traits } = internals;
-    if (traits?.has("$ZodTransform") === true && !traits.has("ZodTransform")) wrapMiniTransform(internals);
-    if (traits?.has("$ZodTransform") === true) allowSkipping(internals);
-    if (traits?.has("$ZodUnion") === true) wrapUnion(internals);
+    if (traits?.has("$ZodTransform")) {
+      if (!traits.has("ZodTransform")) wrapMiniTransform(internals);
+      allowSkipping(internals);
+    }
+    if (traits?.has("$ZodUnion")) wrapUnion(internals);
     // A check may hold schemas too, as `z.property()` does.
     for (const name of ["check", "run"]) wrap(internals, name, () => guardZod4Parts(internals));
   } else if (isObject(def) && typeof schema["_parseSync"] === "function") {
@@ -117,12 +120,12 @@ function pending(): Promise<never> {
 function guardZod4Parts({ def, innerType, traits }: ZodInternals): void {
   guardParts(def, innerType);
   // A union of one member calls the `run` that the member had before it was wrapped.
-  if (traits?.has("$ZodUnion") === true && def.options?.length === 1)
+  if (traits?.has("$ZodUnion") && def.options?.length === 1)
     for (const member of def.options) guardZod4Parts(member._zod);
 }
 
 function guardZod3Parts(def: Zod3Definition): void {
-  const { effect, getter, shape } = def;
+  const { effect, getter } = def;
   if (isObject(effect)) for (const name of ["refinement", "transform"]) wrap(effect, name);
   // `z.lazy` may return a new schema each time.
   if (typeof getter === "function") {
@@ -132,14 +135,14 @@ function guardZod3Parts(def: Zod3Definition): void {
       return inner;
     });
   }
-  guardParts(def, typeof shape === "function" ? Object.values(shape() as Fields) : undefined);
+  guardParts(def, undefined);
 }
 
 function guardParts(def: unknown, more: unknown): void {
   if (!isObject(def)) return;
   // Reading `defaultValue` would call the user's function.
   const parts = Object.keys(def).flatMap((key) => (key === "defaultValue" ? [] : def[key]));
-  for (const part of parts.concat(more, isObject(def["shape"]) ? Object.values(def["shape"]) : [])) guardZod(part);
+  for (const part of parts.concat(more, Object.values(resultOf(def["shape"]) ?? {}))) guardZod(part);
 }
 
 /**

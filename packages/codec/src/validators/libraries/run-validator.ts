@@ -23,11 +23,13 @@ export function runValidator(schema: StandardSchemaV1, value: unknown, mode: Run
   const { canWait, abortEarly = false } = mode;
   // Zod's `~standard.validate` tries a synchronous run first, and starts again when it meets an async refinement.
   if (isZod(schema)) {
-    const async = mayWait(schema);
-    if (schema._zod !== undefined) {
-      if (async && canWait === false) return runWithoutWaiting(schema, schema._zod, value, abortEarly);
-      return runZod4(schema._zod, value, { async, abortEarly, canWait });
-    }
+    const state = stateOf(schema);
+    const { async } = state;
+    const core = schema._zod;
+    if (core !== undefined)
+      return async && canWait === false
+        ? runWithoutWaiting(core, state, value, abortEarly)
+        : runZod4(core, state, value, { async, abortEarly, canWait });
     if (async && canWait === true)
       return schema
         .safeParseAsync(value)
@@ -53,34 +55,40 @@ interface Zod extends StandardSchemaV1, MaybeZodSchema {
   safeParseAsync(value: unknown): Promise<{ data?: unknown; error?: { issues: readonly StandardIssue[] } }>;
 }
 
-const waitingSchemas = new WeakMap<Zod, boolean>();
-
 function isZod(schema: StandardSchemaV1): schema is Zod {
   const { _zod, safeParseAsync } = schema as Partial<Zod>;
   if (typeof safeParseAsync !== "function") return false;
   return _zod === undefined ? "_parseSync" in schema : typeof _zod.run === "function";
 }
 
-/** Whether a Zod schema may be asynchronous. Other schemas run synchronously, which is several times as fast. */
-function mayWait(schema: Zod): boolean {
-  let async = waitingSchemas.get(schema);
-  if (async === undefined) {
-    waitingSchemas.set(schema, (async = !isSyncZod(schema)));
-    if (async) guardZod(schema);
-  }
-  return async;
+/** What is known about a Zod schema that has run. */
+interface ZodState {
+  /** Whether the schema may be asynchronous. Other schemas run synchronously, which is several times as fast. */
+  readonly async: boolean;
+  /** Whether the schema has met a promise in a run that could not wait. */
+  hasMetPromise?: boolean;
+  /** A private copy of the schema, which takes a finished run as its value, and only reports the issues. */
+  reporter?: ZodSchema & StandardSchemaV1;
 }
 
-/** The schemas that have met a promise in a run that could not wait. */
-const promisingSchemas = new WeakSet<Zod>();
+const states = /* @__PURE__ */ new WeakMap<Zod, ZodState>();
+
+function stateOf(schema: Zod): ZodState {
+  let state = states.get(schema);
+  if (state === undefined) {
+    states.set(schema, (state = { async: !isSyncZod(schema) }));
+    if (state.async) guardZod(schema);
+  }
+  return state;
+}
 
 /**
  * Validates for a caller that cannot wait. Zod's synchronous mode is twice as fast, but mishandles a promise, which need
  * not fail the validation: another member of a union may match. So a run that meets one is repeated in the other mode.
  */
-function runWithoutWaiting(schema: Zod, core: ZodInternals, value: unknown, abortEarly: boolean): Validation {
-  const run = (async: boolean): Validation => runZod4(core, value, { async, abortEarly, canWait: false });
-  if (promisingSchemas.has(schema)) return run(true);
+function runWithoutWaiting(core: ZodInternals, state: ZodState, value: unknown, abortEarly: boolean): Validation {
+  const run = (async: boolean): Validation => runZod4(core, state, value, { async, abortEarly, canWait: false });
+  if (state.hasMetPromise) return run(true);
   const before = promisesMet();
   try {
     const result = run(false);
@@ -89,7 +97,7 @@ function runWithoutWaiting(schema: Zod, core: ZodInternals, value: unknown, abor
   } catch (error) {
     if (promisesMet() === before) throw error;
   }
-  promisingSchemas.add(schema);
+  state.hasMetPromise = true;
   return run(true);
 }
 
@@ -97,27 +105,15 @@ function runWithoutWaiting(schema: Zod, core: ZodInternals, value: unknown, abor
  * Validates a value with a Zod 4 schema, and returns a promise only if a refinement has returned one. `safeParseAsync`
  * always does, so that later calls would overtake a call whose schema has a synchronous refinement or transform.
  */
-function runZod4(core: ZodInternals, value: unknown, context: ZodRunContext): Validation {
+function runZod4(core: ZodInternals, state: ZodState, value: unknown, context: ZodRunContext): Validation {
   const finish = (payload: ZodPayload): Validation => {
     if (payload.issues.length === 0) return { value: payload.value };
     const issues = context.abortEarly ? payload.issues.slice(0, maxIssuesAfterAbort) : payload.issues;
-    return reporterOf(core)["~standard"].validate({ ...payload, issues });
+    // Only the public API gives issues their messages. It gets the finished run, so that no refinement runs twice.
+    const reporter = (state.reporter ??= new core.constr(core.def) as ZodSchema & StandardSchemaV1);
+    reporter._zod.run = ({ value }) => value as ZodPayload;
+    return reporter["~standard"].validate({ ...payload, issues });
   };
   const payload = core.run({ value, issues: [] }, context);
   return payload instanceof Promise ? payload.then(finish) : finish(payload);
-}
-
-const reporters = new WeakMap<ZodInternals, ZodSchema & StandardSchemaV1>();
-
-/**
- * Only Zod's public API gives issues their messages, and no refinement may run twice. Returns a private copy of a
- * schema that takes a finished run as its value, and only reports the issues.
- */
-function reporterOf(core: ZodInternals): StandardSchemaV1 {
-  let reporter = reporters.get(core);
-  if (reporter === undefined) {
-    reporters.set(core, (reporter = new core.constr(core.def) as ZodSchema & StandardSchemaV1));
-    reporter._zod.run = ({ value }) => value as ZodPayload;
-  }
-  return reporter;
 }

@@ -158,6 +158,6 @@ function replyOf(call: ServerCall, given: unknown): InterceptorReply {
     return { streaming: false, message: given, metadata, trailers };
   }
   const { iterator } = new HandlerStream(call, given);
-  const messages = new ScopedItems(iterator, () => iterator);
+  const messages = new ScopedItems(() => iterator, undefined, { isSingleUse: true });
   return { streaming: true, messages, metadata, trailers };
 }
