@@ -41,11 +41,19 @@ export function copyPages(folder: string): void {
   const links = /^```[^]*?^```$|`[^`\n]+`|(?<=\]\(| src="| srcset=")(?![a-z]+:)([^)"\s#]+)/gm;
   for (const file of documents) {
     const text = readFileSync(join(root, file), "utf8");
-    write(
-      pageOf(file),
-      text.replaceAll(links, (match, target?: string) => (target === undefined ? match : linkTo(target, file))),
+    const linked = text.replaceAll(links, (match, target?: string) =>
+      target === undefined ? match : linkTo(target, file),
     );
+    write(pageOf(file), withThemedImages(linked));
   }
+}
+
+/** A `<picture>` follows the system's color scheme, and ignores the site's switch. This replaces it by one image for each theme. */
+function withThemedImages(page: string): string {
+  return page.replaceAll(
+    /<picture>\s*<source media="\(prefers-color-scheme: dark\)" srcset="(?<dark>[^"]+)">\s*<img alt="(?<alt>[^"]*)" src="(?<light>[^"]+)">\s*<\/picture>/g,
+    '<p><img class="light-only" alt="$<alt>" src="$<light>"><img class="dark-only" alt="$<alt>" src="$<dark>"></p>',
+  );
 }
 
 /** The source files below a folder of the repository. Does not ask git, because a downloaded archive has no `.git`. */

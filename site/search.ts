@@ -6,9 +6,10 @@ export const miniSearch = {
     // "Next.js" is also indexed as "nextjs".
     tokenize: (text: string): string[] => text.replace(/\b(\w+)[.-]js\b/g, "$& $1js").match(/[\p{L}\p{N}]+/gu) ?? [],
     // The stem lets "retry" find "retries" and "retried". The whole word is kept for queries that are partly typed.
+    // "Installation" and "cancellation" are also indexed by their verbs' stems.
     processTerm: (term: string): string[] => {
       const word = term.toLowerCase();
-      return [...new Set([word, word.replace(/(?<=.{4})(?:ie[sd]?|y?ing|y|e[sd]?|(?<![sj])s)$/, "")])];
+      return [...new Set([word, word.replace(/(?<=.{4})(?:ie[sd]?|y?ing|y|e[sd]?|(?<![sj])s|(?<=ll)ation)$/, "")])];
     },
   },
   searchOptions: {
@@ -22,7 +23,7 @@ export const miniSearch = {
     // The doc comments of `reference-details` rank with the guides, because no other page has their facts.
     boostDocument: (id: string, _term: string, section?: { titles?: readonly string[] }): number => {
       const reference =
-        /^\/(?:reference\.html|apps|examples|libs|packages|CONTRIBUTING|docs\/(?:options|decisions|glossary|benchmarks|maintaining|spec|#))/;
+        /^\/(?:reference\.html|apps(?!\/demo\/)|examples|libs|packages|CONTRIBUTING|docs\/(?:options|decisions|glossary|benchmarks|maintaining|spec|#))/;
       if (reference.test(id)) return 0.3;
       // A page of detailed rules ranks below the guide that introduces its topic.
       if (id.includes("-rules.html")) return 0.85;

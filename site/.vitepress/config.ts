@@ -1,4 +1,5 @@
 import { defineConfig } from "vitepress";
+import { diffButtons } from "../diffs.ts";
 import { anchorOf } from "../links.ts";
 import { miniSearch } from "../search.ts";
 import { sidebar } from "../sidebar.ts";
@@ -47,6 +48,7 @@ export default defineConfig({
   transformPageData: (page) => ({ frontmatter: { ...page.frontmatter, ...frontmatter[page.relativePath] } }),
   markdown: {
     anchor: { slugify: anchorOf },
+    codeTransformers: [diffButtons],
     languageAlias: { haproxy: "ini", hex: "ini", thrift: "proto" },
     // Vue would evaluate `{{ … }}` in code spans.
     config: (markdown) => {

@@ -110,6 +110,51 @@ test("a search finds the guide first, and an exported name in the API reference"
     }
   }));
 
+test("a search finds the installation and the demo first", (t) =>
+  visit(t, "/", { name: "search-demo", scheme: "light", width: 1400 }, async (page) => {
+    await page.getByRole("button", { name: "Search" }).click();
+    for (const [query, first] of [
+      ["install", /^\/docs\/setup\.html#installation/],
+      ["control chart", /^\/apps\/demo\//],
+      ["csv", /^\/apps\/demo\//],
+    ] as const) {
+      const found = await firstResults(page, query);
+      assert.match(found[0] ?? "", first, `"${query}" finds ${found.join(", ")}`);
+    }
+  }));
+
+test("each run of added lines in a diff is copied by itself, without its plus signs", (t) =>
+  visit(t, "/docs/authentication.html", { name: "diff", scheme: "dark", width: 1024 }, async (page) => {
+    await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
+    const diff = page.locator("div.language-diff", { hasText: "// server.ts" });
+    await diff.hover();
+    const copied: string[] = [];
+    for (const button of await diff.getByRole("button").all()) {
+      await button.click();
+      await button.and(page.locator(".copied")).waitFor();
+      copied.push(await page.evaluate("navigator.clipboard.readText()"));
+    }
+    assert.deepEqual(copied, [
+      'import { identify } from "./identify.ts";\n',
+      'const server = createServer({\n  identify,\n  publicMethods: ["declared"],\n});\n',
+    ]);
+  }));
+
+for (const [scheme, other] of [
+  ["light", "dark"],
+  ["dark", "light"],
+] as const) {
+  test(`the home page's picture follows the switch from ${scheme} to ${other}`, (t) =>
+    visit(t, "/", { name: "picture", scheme, width: 1400 }, async (page) => {
+      const picture = page.getByRole("img", { name: "The demo" });
+      assert.equal(await picture.getAttribute("src"), `/docs/images/demo-${scheme}.png`);
+      await page.locator(".VPNavBarAppearance button").click();
+      await page.locator(other === "dark" ? "html.dark" : "html:not(.dark)").waitFor();
+      assert.equal(await picture.getAttribute("src"), `/docs/images/demo-${other}.png`);
+      await picture.scrollIntoViewIfNeeded();
+    }));
+}
+
 test("a search finds a fact that only the remarks of a doc comment state", (t) =>
   visit(t, "/", { name: "search-remarks", scheme: "light", width: 1400 }, async (page) => {
     await page.getByRole("button", { name: "Search" }).click();
