@@ -1,6 +1,7 @@
 /* Formats numbers and times. */
 
 const wholeNumber = new Intl.NumberFormat("en", { maximumFractionDigits: 0 });
+const timeOfDay = new Intl.DateTimeFormat("en-GB", { timeStyle: "medium" });
 
 /** @param {number} value */
 export function count(value) {
@@ -44,7 +45,7 @@ export function percent(share) {
 
 /** @param {number} atMs */
 export function clock(atMs) {
-  return new Date(atMs).toLocaleTimeString("en-GB");
+  return timeOfDay.format(atMs);
 }
 
 /**

@@ -31,6 +31,8 @@ let current = "overview";
 let isScheduled = false;
 /** Scrolls to a view that was just opened, once it is drawn. @type {(() => void) | undefined} */
 let scroll;
+/** Whether the address has changed since the last drawing. */
+let hasNavigated = false;
 
 const kpis = createKpis();
 /** @type {Readonly<Record<string, readonly ((state: PageState) => void)[]>>} */
@@ -62,7 +64,6 @@ function pickCharacteristic(characteristic) {
 function showView() {
   const { view, characteristic, ticket } = currentRoute();
   if (characteristic !== undefined) pickCharacteristic(characteristic);
-  // The skip link changes the fragment too, but not the view.
   if (Object.hasOwn(views, view) && view !== current) {
     current = view;
     // On a phone, the totals would fill the screen in place of what a link points to.
@@ -89,7 +90,15 @@ function draw() {
     for (const update of views[current] ?? []) update(state);
     scroll?.();
     scroll = undefined;
+    if (hasNavigated) keepFocus();
+    hasNavigated = false;
   });
+}
+
+/** A link often hides itself, with its view. The keyboard then continues in the view that is open, and not at the top of the page. */
+function keepFocus() {
+  const focused = document.activeElement;
+  if (focused === document.body || !focused?.checkVisibility()) byId(`view-${current}`).focus({ preventScroll: true });
 }
 
 void follow(
@@ -99,5 +108,13 @@ void follow(
     draw();
   },
 );
-addEventListener("hashchange", showView);
+addEventListener("hashchange", () => {
+  hasNavigated = true;
+  showView();
+});
+// The fragment names the view, so the skip link must not replace it.
+document.querySelector(".skip")?.addEventListener("click", (event) => {
+  event.preventDefault();
+  byId("content").focus();
+});
 showView();

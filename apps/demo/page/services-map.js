@@ -43,9 +43,8 @@ export function createServicesMap(pick, onPick) {
   updates.push(actionBar(pick));
 
   return (state) => {
-    if (!state.instances.some(({ id }) => id === pick.selected)) {
-      pick.selected = (state.instances.find(({ service }) => service === "inspection") ?? state.instances[0])?.id;
-    }
+    // A restarted gateway finds the instances one by one. The selection waits for its instance, or the next Kill would hit another.
+    pick.selected ??= (state.instances.find(({ service }) => service === "inspection") ?? state.instances[0])?.id;
     for (const update of updates) update(state);
   };
 }

@@ -14,7 +14,8 @@ import { showResult } from "./toast.js";
  * @param {() => string} you returns the user's name
  * @param {(ticket: number) => void} askResolution
  */
-export function ticketRow({ number, openedAtMs, characteristic, station, point, rule, text }, you, askResolution) {
+export function ticketRow(ticket, you, askResolution) {
+  const { number, openedAtMs, characteristic, station, rule, text } = ticket;
   const state = h("td", { "data-head": "State" }, "");
   const assign = button("Assign to me", () =>
     showResult(gateway.assignTicket({ ticket: number, assignee: you() }), `Ticket ${number} assigned to ${you()}`),
@@ -23,7 +24,7 @@ export function ticketRow({ number, openedAtMs, characteristic, station, point, 
     showResult(gateway.releaseTicket({ ticket: number, assignee: you() }), `Ticket ${number} is open again`),
   );
   const close = button("Close…", () => askResolution(number));
-  const alarm = h("a", { href: chartLink(characteristic, number) }, `${title(characteristic)}, point ${point}`);
+  const alarm = h("a", { href: chartLink(characteristic, number) }, alarmText(ticket));
   const element = h(
     "tr",
     { "data-ticket": number },
@@ -40,16 +41,32 @@ export function ticketRow({ number, openedAtMs, characteristic, station, point, 
   );
   return {
     element,
-    update(/** @type {Ticket} */ ticket) {
-      element.dataset.state = ticket.state;
-      setText(state, [ticket.state, ticket.assignee, ticket.resolution].filter(Boolean).join(" · "));
-      const isOpen = ticket.state === "open";
-      const isMine = ticket.state === "assigned" && ticket.assignee === you();
+    update(/** @type {Ticket} */ current) {
+      element.dataset.state = current.state;
+      setText(state, stateText(current));
+      const isOpen = current.state === "open";
+      const isMine = current.state === "assigned" && current.assignee === you();
       assign.setAttribute("aria-disabled", String(!isOpen));
       release.setAttribute("aria-disabled", String(!isMine));
       close.setAttribute("aria-disabled", String(!isOpen && !isMine));
     },
   };
+}
+
+/** The text of a ticket's row, without its buttons. @param {Ticket} ticket */
+export function rowText(ticket) {
+  const { number, openedAtMs, rule, station, text } = ticket;
+  return [`#${number}`, clock(openedAtMs), rule, alarmText(ticket), station, text, stateText(ticket)].join(" ");
+}
+
+/** @param {Ticket} ticket */
+function alarmText({ characteristic, point }) {
+  return `${title(characteristic)}, point ${point}`;
+}
+
+/** @param {Ticket} ticket */
+function stateText({ state, assignee, resolution }) {
+  return [state, assignee, resolution].filter(Boolean).join(" · ");
 }
 
 /** @param {string} label @param {() => void} act */

@@ -4,7 +4,7 @@ import { createCloseDialog } from "./close-dialog.js";
 import { byId, h, keyedChildren, setText } from "./dom.js";
 import { count, countOf } from "./format.js";
 import { currentRoute } from "./route.js";
-import { ticketRow } from "./ticket-row.js";
+import { rowText, ticketRow } from "./ticket-row.js";
 
 /** @typedef {import("../src/gateway/events.ts").PageState} PageState */
 /** @typedef {import("../src/gateway/events.ts").Ticket} Ticket */
@@ -117,23 +117,40 @@ export function createTicketsView() {
 
     const numbers = new Set(shown.map(({ number }) => number));
     const added = wanted.filter(({ number }) => !numbers.has(number)).length;
-    const status = `Showing ${count(wanted.length - added)} of ${countOf(total, "ticket")}`;
-    setText(byId("ticket-status"), linked === undefined ? status : `Showing only ticket #${linked}`);
+    setText(byId("ticket-status"), linked === undefined ? listStatus(known, total) : linkStatus(linked));
     setText(byId("ticket-refresh"), added === 0 ? "Refresh" : `Show ${count(added)} new`);
     byId("ticket-refresh").hidden = linked !== undefined;
     byId("ticket-all").hidden = linked === undefined;
+  }
+
+  /** Counts the rows. A row stays in the list when its ticket leaves the filter. @param {readonly Ticket[]} known @param {number} total */
+  function listStatus(known, total) {
+    const inFilter = new Set(known.map(({ number }) => number));
+    const left = shown.filter(({ number }) => !inFilter.has(number)).length;
+    if (left === 0) return `Showing ${count(shown.length)} of ${countOf(total, "ticket")}`;
+    return `Showing ${count(shown.length)} (${count(left)} no longer ${filter.label.toLowerCase()})`;
+  }
+
+  /** The page has only the recent tickets, so it cannot tell an old one from one that never existed. @param {number} linked */
+  function linkStatus(linked) {
+    return shown.length > 0 ? `Showing only ticket #${linked}` : `No recent ticket has the number ${linked}`;
   }
   return show;
 }
 
 /**
- * A number finds that ticket. Other text is looked for in the characteristic, station, description and assignee.
+ * A number finds that ticket. Other text is looked for in the text of its row.
  *
  * @param {Ticket} ticket
  * @param {string} search
  */
-function matches({ number, characteristic, station, text, assignee }, search) {
-  const wanted = search.trim().toLowerCase();
-  if (/^#?\d+$/.test(wanted)) return number === Number(wanted.replace("#", ""));
-  return [characteristic, station, text, assignee].some((field) => field?.toLowerCase().includes(wanted));
+function matches(ticket, search) {
+  const wanted = normalized(search);
+  if (/^#?\d+$/.test(wanted)) return ticket.number === Number(wanted.replace("#", ""));
+  return wanted === "" || normalized(rowText(ticket)).includes(wanted);
+}
+
+/** Text that is copied from a row has tabs and line breaks between its parts. @param {string} text */
+function normalized(text) {
+  return text.trim().replaceAll(/\s+/g, " ").toLowerCase();
 }

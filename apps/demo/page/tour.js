@@ -1,6 +1,6 @@
 import { gateway } from "./client.js";
 import { byId, h, keyedChildren, setText } from "./dom.js";
-import { duration } from "./format.js";
+import { countOf, duration } from "./format.js";
 import { showResult } from "./toast.js";
 
 /** @typedef {import("../src/gateway/events.ts").PageState} PageState */
@@ -43,15 +43,19 @@ export function createTour() {
     running = tour.state === "running";
     play.setAttribute("aria-disabled", String(running));
     setText(play, running ? "Playing…" : tour.state === "idle" ? "Play the tour" : "Play it again");
-    verdict.dataset.state = tour.state === "done" && tour.failedCalls > 0 ? "failed" : tour.state;
-    setText(
-      verdict,
-      {
-        idle: "Kills one instance",
-        running: `Target: ${tour.target ?? "one instance"}`,
-        done: `${tour.failedCalls} user calls failed`,
-        failed: "A step took too long",
-      }[tour.state],
-    );
+    const hasProblem = tour.isInterrupted || (tour.state === "done" && tour.failedCalls > 0);
+    verdict.dataset.state = hasProblem ? "failed" : tour.state;
+    setText(verdict, verdictOf(tour));
   };
+}
+
+/** @param {PageState["tour"]} tour */
+function verdictOf({ state, target, failedCalls, isInterrupted }) {
+  if (isInterrupted) return "Interrupted by a restart of the gateway";
+  return {
+    idle: "Kills one instance",
+    running: `Target: ${target ?? "one instance"}`,
+    done: `${countOf(failedCalls, "user call")} failed`,
+    failed: "A step took too long",
+  }[state];
 }

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { Sensors } from "../src/contracts/index.ts";
 import { startGateway } from "../src/supervisor/gateway-process.ts";
@@ -201,6 +202,24 @@ test("the page on real processes", { skip: noBrowser }, async (t) => {
     assert.deepEqual(await page.evaluate("fallen"), []);
     await open(page, "overview");
     await page.waitForSelector("#sensors li >> text=/°C$/");
+  });
+
+  await t.test("a gateway that is killed during the tour restarts its instance, and the selection stays", async () => {
+    await page.click('.node[data-instance="charts-2"]');
+    await page.waitForSelector('.node[data-instance="inspection-1"][data-look="well"]');
+    // The test watches the supervisor, so that a slow browser cannot delay the kill until the tour is over.
+    const dead = () => system.supervisor.list().find(({ state }) => state === "crashed");
+    const clicked = page.click("#play-tour");
+    let target = dead();
+    for (const end = Date.now() + patienceMs; target === undefined && Date.now() < end; target = dead())
+      await sleep(10);
+    process.kill(gateway.pid as number, "SIGKILL");
+    await clicked;
+
+    await page.waitForSelector('.verdict:text-is("Interrupted by a restart of the gateway")');
+    await page.waitForSelector(`[data-step="restart"][data-state="done"]:has-text("${target?.id} is back")`);
+    assert.equal(dead(), undefined);
+    assert.equal(await page.getAttribute('.node[aria-pressed="true"]', "data-instance"), "charts-2");
   });
 });
 

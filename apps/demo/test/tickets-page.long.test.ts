@@ -46,7 +46,7 @@ async function start(t: TestContext, count: number, options: Parameters<typeof o
   const client = connect(registry);
   const tickets = client.service(NonConformance, { waitForReady: true, timeoutMs: patienceMs });
 
-  const feed = pipitFeed({ seeds: [`${host}:${port}`], adminToken: "", countersPath: join(folder, "counters.json") });
+  const feed = pipitFeed({ seeds: [`${host}:${port}`], adminToken: "", dataDir: folder });
   let emit: (event: LiveEvent) => void = () => {};
   const gateway = await servePage({
     feed: {
@@ -124,6 +124,76 @@ test("a ticket stays mine while the operators work, until I close it", { skip: n
   await page.click("#close-submit");
   await page.waitForSelector(`${row(1)}:has-text("closed · Ada · Tool changed")`);
   assert.deepEqual(complaints, []);
+});
+
+test("an old ticket that I give back stays open while the operators work", { skip: noBrowser }, async (t) => {
+  const { page, store, tickets, raise } = await start(t, 1);
+  await page.click(button(1, "Assign to me"));
+  await raise(keptOpen + 10);
+  await page.click(button(1, "Give back"));
+  await page.waitForSelector(`${row(1)}[data-state="open"]`);
+
+  for (let round = 0; round < 20; round++) await workOnTickets(tickets, t.signal);
+  assert.equal(store.get(2)?.state, "closed");
+  assert.equal(store.get(1)?.state, "open");
+  await page.click(button(1, "Assign to me"));
+  await page.waitForSelector(`${row(1)}:has-text("assigned · Ada")`);
+});
+
+test("the search finds any text of a row", { skip: noBrowser }, async (t) => {
+  const { page, tickets } = await start(t, 3);
+  await tickets.close({ number: 3, resolution: "Tool changed" });
+  await page.waitForSelector(`${row(3)}[data-state="closed"]`);
+  async function found(text: string): Promise<string[]> {
+    await page.fill("#ticket-search", text);
+    return page.locator("#ticket-list tbody th").allTextContents();
+  }
+  assert.deepEqual(await found("Bore width, point"), ["#2", "#1"]);
+  assert.deepEqual(await found(await page.innerText(`${row(2)} [data-head="Description"]`)), ["#2"]);
+  assert.deepEqual(await found("too narrow"), []);
+  await page.click('[data-filter="closed"]');
+  assert.deepEqual(await found("tool changed"), ["#3"]);
+});
+
+test("the status counts the rows, also those that have left the filter", { skip: noBrowser }, async (t) => {
+  const { page, tickets } = await start(t, 12, { ...phone, width: 320 });
+  const before = await page.locator(row(12)).boundingBox();
+  for (let number = 1; number <= 10; number++) await tickets.close({ number, resolution: "Sorted" });
+  await page.waitForSelector('[data-filter="closed"] small:text-is("10")');
+  assert.equal(await page.textContent("#ticket-status"), "Showing 12 (10 no longer pending)");
+  assert.deepEqual(await page.locator(row(12)).boundingBox(), before);
+});
+
+test("a link to an unknown ticket says so", { skip: noBrowser }, async (t) => {
+  const { page } = await start(t, 1);
+  await page.evaluate('location.hash = "#tickets?ticket=999"');
+  await page.waitForSelector("#ticket-all:visible");
+  assert.equal(await page.textContent("#ticket-status"), "No recent ticket has the number 999");
+});
+
+test("the keyboard continues in the view that a link opens", { skip: noBrowser }, async (t) => {
+  const { page } = await start(t, 3);
+  for (const [link, shown, view] of [
+    [`${row(2)} a`, "#linked-alarm a", "charts"],
+    ["#linked-alarm a", "#ticket-all", "tickets"],
+    ["#ticket-all", row(3), "tickets"],
+  ] as const) {
+    await page.press(link, "Enter");
+    await page.waitForSelector(shown);
+    await page.waitForSelector(`#view-${view}:focus`);
+  }
+});
+
+test("Shift+Tab puts no button under the sticky bar", { skip: noBrowser }, async (t) => {
+  const { page } = await start(t, 30);
+  await page.focus(button(1, "Close…"));
+  for (let i = 0; i < 30 * 4; i++) {
+    await page.keyboard.press("Shift+Tab");
+    const gap = await page.evaluate<number>(
+      'document.activeElement.getBoundingClientRect().top - document.querySelector(".bar").getBoundingClientRect().bottom',
+    );
+    assert.ok(gap >= 0, `the focus is ${-gap} px under the bar`);
+  }
 });
 
 test("a tap hits the ticket that was read, however many arrive, and is undone by Give back", {

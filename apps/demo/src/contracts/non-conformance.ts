@@ -1,4 +1,4 @@
-import { array, date, enumeration, type Infer, optional, service, string, struct, u8, uint, unary } from "pipit";
+import { array, bool, date, enumeration, type Infer, optional, service, string, struct, u8, uint, unary } from "pipit";
 import { Alarm } from "./charts.ts";
 
 export const TicketState = enumeration(["open", "assigned", "closed"]);
@@ -47,9 +47,9 @@ export const NonConformance = service("demo.NonConformance", {
     errors: { notFound, alreadyClosed },
   }),
   get: unary(struct({ number: uint }), Ticket, { idempotency: "safe", errors: { notFound } }),
-  /** The latest tickets first; `limit` defaults to 50, at most 500. */
+  /** The latest tickets first; `limit` defaults to 50, at most 500. `excludeReleased` leaves out those that were ever given back. */
   list: unary(
-    struct({ state: optional(TicketState), limit: optional(uint) }),
+    struct({ state: optional(TicketState), limit: optional(uint), excludeReleased: optional(bool) }),
     struct({ tickets: array(Ticket), counts: struct({ open: uint, assigned: uint, closed: uint }) }),
     { idempotency: "safe" },
   ),

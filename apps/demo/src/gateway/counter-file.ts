@@ -1,5 +1,5 @@
-import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { CounterFollower, type SavedCounter } from "./counter-follower.ts";
+import { JsonFile } from "./json-file.ts";
 
 /** What is counted. A process makes `calls`, and answers `served` ones. */
 type CounterName = "served" | "servedFailed" | "calls" | "callsFailed" | "measurements" | "duplicates" | "resumed";
@@ -9,13 +9,13 @@ type CounterName = "served" | "servedFailed" | "calls" | "callsFailed" | "measur
  * with the process.
  */
 export class CounterFile {
-  readonly #path: string;
+  readonly #file: JsonFile<[string, SavedCounter][]>;
   /** By name and source, such as `calls charts-2`. */
   readonly #followers: Map<string, CounterFollower>;
 
   constructor(path: string) {
-    this.#path = path;
-    const saved: [string, SavedCounter][] = existsSync(path) ? JSON.parse(readFileSync(path, "utf8")) : [];
+    this.#file = new JsonFile(path);
+    const saved = this.#file.read() ?? [];
     this.#followers = new Map(saved.map(([key, counter]) => [key, new CounterFollower(counter)]));
   }
 
@@ -33,10 +33,7 @@ export class CounterFile {
     return named.reduce((sum, [, { total }]) => sum + total, 0);
   }
 
-  /** Replaces the file atomically, since the gateway may be killed at any time. */
   save(): void {
-    const draft = `${this.#path}.new`;
-    writeFileSync(draft, JSON.stringify([...this.#followers].map(([key, { saved }]) => [key, saved])));
-    renameSync(draft, this.#path);
+    this.#file.save([...this.#followers].map(([key, { saved }]) => [key, saved]));
   }
 }

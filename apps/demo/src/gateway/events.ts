@@ -212,6 +212,8 @@ export interface Tour {
   readonly steps: readonly TourStep[];
   /** Failed user calls during the tour. */
   readonly failedCalls: number;
+  /** The gateway was restarted during the tour, so the tour only restarts its instance, and measures no more times. */
+  readonly isInterrupted?: boolean | undefined;
 }
 
 /** A line of the journal: what happened, and who or what caused it. */

@@ -67,8 +67,7 @@ async function followChart({ client, emit, addToJournal, signal }: Follower, sum
         case "owner": {
           const { owner, version } = event.value;
           // Only a change that happens after the gateway's start is news.
-          if (number > lastEvent && frame.owner !== "")
-            addToJournal(`${owner} took over ${characteristic} from ${frame.owner}`);
+          if (number > lastEvent && frame.owner !== "") addToJournal(takeoverText(characteristic, frame.owner, owner));
           frame = { ...frame, owner, version };
           emit({ type: "chart", chart: frame });
           break;
@@ -78,4 +77,11 @@ async function followChart({ client, emit, addToJournal, signal }: Follower, sum
       }
     }
   });
+}
+
+/** The journal's line for a chart's new owner. An instance that was restarted can follow itself. */
+function takeoverText(characteristic: string, before: string, owner: string): string {
+  return owner === before
+    ? `${owner} resumed ${characteristic}`
+    : `${owner} took over ${characteristic} from ${before}`;
 }

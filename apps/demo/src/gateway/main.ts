@@ -1,4 +1,3 @@
-import { join } from "node:path";
 import type { PageServer } from "@pipit/nodes/page";
 import { followParent, notifyParent, stopWhenAsked } from "@pipit/nodes/parent";
 import { readAdminToken } from "../processes/admin-token.ts";
@@ -21,8 +20,7 @@ try {
 
 /** Joins the cluster as a client, and serves the page. */
 async function openPage({ seeds, port, adminTokenPath, dataDir }: GatewaySettings): Promise<PageServer> {
-  const countersPath = join(dataDir, "counters.json");
-  const feed = pipitFeed({ seeds, adminToken: readAdminToken(adminTokenPath), countersPath });
+  const feed = pipitFeed({ seeds, adminToken: readAdminToken(adminTokenPath), dataDir });
   try {
     return await servePage({ feed, port });
   } catch (error) {

@@ -1,4 +1,5 @@
 import { setMaxListeners } from "node:events";
+import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { ActionError } from "@pipit/nodes/page";
 import {
@@ -22,11 +23,12 @@ import type { Feed } from "./feed.ts";
 import { chartsOfGateway, followCharts, type Follower } from "./follow-charts.ts";
 import { followTickets } from "./follow-tickets.ts";
 import { InstanceTable } from "./instance-table.ts";
+import { JsonFile } from "./json-file.ts";
 import { ProcessClients } from "./process-clients.ts";
 import { repeat } from "./repeat.ts";
 import { SensorTable } from "./sensor-table.ts";
 import { memberOf } from "./to-page.ts";
-import { advanceTour, beginTour, chooseTarget, idleTour, type TourRun, type TourView } from "./tour.ts";
+import { advanceTour, beginTour, chooseTarget, idleTour, resumeTour, type TourRun, type TourView } from "./tour.ts";
 
 /** How often the statistics of every process are requested, in milliseconds. */
 const pollMs = 250;
@@ -42,8 +44,8 @@ export interface PipitFeedOptions {
   readonly seeds: NonNullable<GossipRegistryOptions["seeds"]>;
   /** The secret for the instances' admin service. */
   readonly adminToken: string;
-  /** File in which the counters outlast a restart of the gateway. */
-  readonly countersPath: string;
+  /** Folder in which the counters and the tour outlast a restart of the gateway. */
+  readonly dataDir: string;
 }
 
 /**
@@ -73,9 +75,12 @@ class PipitFeed implements Feed {
   #logged: { failed: number; atMs: number };
   #membersBefore = "";
   #tour: TourRun | undefined;
+  readonly #tourFile: JsonFile<TourRun>;
+  #hasFoundSupervisor = false;
 
-  constructor({ seeds, adminToken, countersPath }: PipitFeedOptions) {
-    this.#counters = new CounterFile(countersPath);
+  constructor({ seeds, adminToken, dataDir }: PipitFeedOptions) {
+    this.#counters = new CounterFile(join(dataDir, "counters.json"));
+    this.#tourFile = new JsonFile(join(dataDir, "tour.json"));
     this.#table = new InstanceTable(this.#counters);
     this.#logged = { failed: this.#counters.total("callsFailed"), atMs: 0 };
     this.#adminToken = adminToken;
@@ -96,7 +101,9 @@ class PipitFeed implements Feed {
 
   start(emit: (event: LiveEvent) => void): void {
     this.#emit = emit;
-    emit({ type: "tour", tour: idleTour });
+    const saved = this.#tourFile.read();
+    if (saved === undefined) emit({ type: "tour", tour: idleTour });
+    else this.#setTour(resumeTour(saved, Date.now()));
     const { signal } = this.#stopping;
     // One listener per watch and per running call: more than ten, Node's limit for its warning about leaks.
     setMaxListeners(100, signal);
@@ -186,6 +193,7 @@ class PipitFeed implements Feed {
   async #askSupervisor(): Promise<void> {
     const { processes, canaryPercent } = await this.#supervisor.list({}, { timeoutMs: 2000 });
     this.#table.setProcesses(processes);
+    this.#hasFoundSupervisor = true;
     this.#emit({ type: "canary", percent: canaryPercent });
   }
 
@@ -240,7 +248,10 @@ class PipitFeed implements Feed {
       this.#logged = { failed, atMs: nowMs };
     }
     this.#failedBefore = failed;
-    if (this.#tour !== undefined) this.#setTour(advanceTour(this.#tour, { nowMs, instances, failedCalls: failed }));
+    // Until the supervisor has answered, a new gateway cannot tell whether the tour's instance runs, and could not restart it.
+    if (this.#tour !== undefined && this.#hasFoundSupervisor) {
+      this.#setTour(advanceTour(this.#tour, { nowMs, instances, failedCalls: failed }));
+    }
   }
 
   #noteTraffic(): void {
@@ -267,6 +278,8 @@ class PipitFeed implements Feed {
   #setTour(run: TourRun): void {
     if (run === this.#tour) return;
     this.#tour = { ...run, pendingFault: undefined };
+    // Saved before the kill, so that the next gateway knows which instance to restart.
+    this.#tourFile.save(this.#tour);
     this.#emit({ type: "tour", tour: run.tour });
     // A refusal is in the journal, and the tour notices by itself that the fault did not happen.
     if (run.pendingFault !== undefined) this.perform(run.pendingFault).catch(() => {});

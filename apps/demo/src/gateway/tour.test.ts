@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Instance } from "./events.ts";
-import { advanceTour, beginTour, chooseTarget, type TourRun, type TourView } from "./tour.ts";
+import { advanceTour, beginTour, chooseTarget, resumeTour, type TourRun, type TourView } from "./tour.ts";
 
 function instance(id: string, changes: Partial<Instance> = {}): Instance {
   const service = id.slice(0, id.lastIndexOf("-"));
@@ -47,7 +47,7 @@ test("each step is measured from the fault that caused it, and its failed calls 
   assert.equal(steps(run)[2], "rebalance active");
   run = advanceTour(run, view(1900, { ...dead, seen: "gone" }, { callsPerSecond: 170 }, 8));
   assert.equal(steps(run)[2], "rebalance done 900");
-  assert.equal(run.tour.steps[2]?.text, "1 other instance serves all 170 calls/s");
+  assert.equal(run.tour.steps[2]?.text, "1 other instance serves all calls to inspection");
   assert.equal(run.pendingFault, undefined);
 
   assert.equal(advanceTour(run, view(2000, { ...dead, seen: "gone" })), run, "it waits, so that a person can follow");
@@ -65,4 +65,17 @@ test("a step that is not completed in time has failed", () => {
   const run = advanceTour(beginTour(healthy[0] as Instance, 200, view(0)), view(60_001));
   assert.equal(run.tour.state, "failed");
   assert.match(run.tour.steps[0]?.text ?? "", /^Not seen within 60 s/);
+});
+
+test("a resumed tour restarts its dead instance, and reports no time that it did not measure", () => {
+  const dead = { condition: "crashed", callsPerSecond: 0, share: 0, seen: "gone" } as const;
+  let run = advanceTour(beginTour(healthy[0] as Instance, 200, view(0)), view(20, dead));
+  run = resumeTour(run, 5000);
+  assert.deepEqual(steps(run), ["kill done 20", "detect failed", "rebalance failed", "restart active"]);
+  assert.equal(advanceTour(run, view(5100, { condition: "starting" })).pendingFault, undefined);
+  run = advanceTour(run, view(5100, dead));
+  assert.deepEqual(run.pendingFault, { type: "restart", instance: "inspection-1" });
+  run = advanceTour(run, view(6000));
+  assert.deepEqual([steps(run)[3], run.tour.state, run.tour.isInterrupted], ["restart done", "done", true]);
+  assert.equal(resumeTour(run, 9000), run);
 });

@@ -71,6 +71,17 @@ export function beginTour(target: Instance, leastRate: number, view: TourView): 
   };
 }
 
+/** The tour that a restarted gateway continues. Nobody observed the steps meanwhile, so a running tour skips to the instance's restart. */
+export function resumeTour(run: TourRun, nowMs: number): TourRun {
+  if (run.tour.state !== "running") return run;
+  const steps = run.tour.steps.map((step): TourStep => {
+    if (step.state === "done") return step;
+    if (step.id === "restart") return { ...step, state: "active" };
+    return { ...step, state: "failed", text: "Not measured, because the gateway was restarted" };
+  });
+  return { ...run, tour: { ...run.tour, steps, isInterrupted: true }, pendingFault: undefined, restartAtMs: nowMs };
+}
+
 /** The tour after a new observation. Returns the same object if nothing has changed. */
 export function advanceTour(run: TourRun, view: TourView): TourRun {
   const { tour, restartAtMs } = run;
@@ -79,9 +90,11 @@ export function advanceTour(run: TourRun, view: TourView): TourRun {
   if (tour.state !== "running" || step === undefined) return run;
   if (restartAtMs !== undefined) {
     if (view.nowMs < restartAtMs || target === undefined) return run;
+    // A person, or the previous gateway, may have restarted it already.
+    const isDead = target.condition === "crashed";
     return {
       ...run,
-      pendingFault: { type: "restart", instance: target.id },
+      pendingFault: isDead ? { type: "restart", instance: target.id } : undefined,
       sinceMs: view.nowMs,
       restartAtMs: undefined,
     };
@@ -97,7 +110,12 @@ export function advanceTour(run: TourRun, view: TourView): TourRun {
     return { ...run, pendingFault: undefined, tour: { ...tour, state: "failed", steps, failedCalls } };
   }
 
-  const steps = put(tour.steps, { ...step, state: "done", elapsedMs, text });
+  const steps = put(tour.steps, {
+    ...step,
+    state: "done",
+    elapsedMs: tour.isInterrupted ? undefined : elapsedMs,
+    text,
+  });
   const next = steps.find(({ state }) => state === "waiting");
   if (next === undefined)
     return { ...run, pendingFault: undefined, tour: { ...tour, state: "done", steps, failedCalls } };
@@ -122,7 +140,8 @@ function outcomeOf(step: TourStepId, target: Instance, run: TourRun, view: TourV
       const calls = own.reduce((sum, { callsPerSecond }) => sum + callsPerSecond, 0);
       const moved = target.callsPerSecond === 0 && calls > 0 && calls >= run.leastRate * rebalancedShare;
       const others = serving.length === 1 ? "1 other instance serves" : `${serving.length} other instances serve`;
-      return moved ? `${others} all ${Math.round(calls)} calls/s` : undefined;
+      // The text has no rate: the last second includes the failover, so its rate is not the steady one.
+      return moved ? `${others} all calls to ${target.service}` : undefined;
     }
     case "restart":
       // Any call counts: a new process answers its first calls slowly, and the balancer notices that.

@@ -52,7 +52,10 @@ export function handleNonConformance(store: TicketStore, now: () => Date): Imple
       const ticket = ticketFor(number, assignee, context);
       const { assignee: _, ...unassigned } = ticket;
       const released: Ticket = { ...unassigned, state: "open" };
-      unitOfWorkOf(context.transaction).add(() => assertUnchanged(store.replace(ticket, released)));
+      unitOfWorkOf(context.transaction).add(() => {
+        assertUnchanged(store.replace(ticket, released));
+        store.markReleased(number);
+      });
       return released;
     },
 
@@ -71,8 +74,8 @@ export function handleNonConformance(store: TicketStore, now: () => Date): Imple
       return ticket;
     },
 
-    list: ({ state, limit = defaultListed }) => ({
-      tickets: store.list(state, Math.min(limit, maxListed)),
+    list: ({ state, limit = defaultListed, excludeReleased = false }) => ({
+      tickets: store.list(state, Math.min(limit, maxListed), { excludeReleased }),
       counts: store.counts(),
     }),
   };

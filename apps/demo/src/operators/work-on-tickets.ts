@@ -10,10 +10,13 @@ const limit = 500;
 
 const names = ["Grace", "Walter", "Kaoru"].map((name) => `${name} (simulated)`);
 
-/** One round of the simulated operators: they take the oldest open ticket, and close the oldest of their own. */
+/**
+ * One round of the simulated operators: they take the oldest open ticket, and close the oldest of their own. They leave a ticket that a
+ * person has given back: it is often the oldest, and would be gone before that person sees it open again.
+ */
 export async function workOnTickets(tickets: Client<typeof NonConformance>, signal: AbortSignal): Promise<void> {
   const [open, assigned] = await Promise.all([
-    tickets.list({ state: "open", limit }, { signal }),
+    tickets.list({ state: "open", limit, excludeReleased: true }, { signal }),
     tickets.list({ state: "assigned", limit }, { signal }),
   ]);
   const own = assigned.tickets.filter(({ assignee = "" }) => names.includes(assignee));

@@ -27,7 +27,7 @@ export interface GatewaySettings {
   readonly seeds: readonly string[];
   /** File of the secret for the admin service. */
   readonly adminTokenPath: string;
-  /** Folder of the file with its counters. */
+  /** Folder of the files with its counters and its tour. */
   readonly dataDir: string;
   /** TCP port of the page on loopback; 0 chooses a free one. */
   readonly port: number;
