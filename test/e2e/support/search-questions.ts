@@ -96,7 +96,7 @@ export const questions: readonly Question[] = [
     "cors error",
     ["http#cors-and-csrf", "troubleshooting#a-browser-reports-a-cors-error"],
   ],
-  ["How do I upload a file?", "file upload", ["uploads#file-uploads"]],
+  ["How do I upload a file?", "file upload", ["uploads#file-uploads-and-downloads"]],
   ["How do I cancel a request?", "cancel request", ["calls#cancellation"]],
   [
     "Does a WebSocket reconnect?",
