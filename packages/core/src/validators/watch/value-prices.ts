@@ -7,7 +7,7 @@ import type { StandardSchemaV1 } from "@pipit/codec";
 import type { Members } from "@pipit/codec/internal";
 import type { Prices } from "../../request-size/measure-request.ts";
 import { isObject } from "../../support/objects.ts";
-import { type ArkTypeContext, inputJsonSchema, libraryOptions } from "../library-options.ts";
+import { type ArkTypeContext, inputJsonSchema, libraryOptions } from "../json/library-options.ts";
 
 /** With more members, a union or enum has long issues, or many. */
 const maxFewChoices = 4;

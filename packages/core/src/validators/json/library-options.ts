@@ -6,7 +6,7 @@ import {
   type ZodSchema,
 } from "@pipit/codec/internal";
 import type { JsonSchema } from "@pipit/codec";
-import { ignoringRejectedDefaults } from "./own-defaults.ts";
+import { ignoringRejectedDefaults } from "../own-defaults.ts";
 
 /** The plain JSON of the types that JSON Schema lacks, by their name in lower case (docs/json.md). */
 export const plainForms: ReadonlyMap<unknown, JsonSchema> = new Map<unknown, JsonSchema>([
