@@ -6,7 +6,7 @@ import { lacksTransforms } from "../validators/libraries/zod-is-sync.ts";
 /** All installed copies of this package share the key. It is no member of `VersionedCodec`, which users implement. */
 const versionsKey: symbol = /* @__PURE__ */ Symbol.for("@pipit/codec.versionCodecs");
 
-interface CheckedCodec {
+interface WithChecks {
   readonly "~checks": Checks;
 }
 
@@ -15,9 +15,9 @@ export function withVersions<C extends object>(codec: C, versions: readonly obje
   return Object.defineProperty(codec, versionsKey, { value: versions });
 }
 
-/** Returns what {@link withVersions} recorded. */
-export function versionCodecsOf(codec: object): readonly object[] {
-  return (codec as Record<symbol, readonly object[] | undefined>)[versionsKey] ?? [];
+/** Returns what {@link withVersions} recorded, or no codecs for any other value. */
+export function versionCodecsOf(codec: unknown): readonly object[] {
+  return (codec as Record<symbol, readonly object[] | undefined> | null | undefined)?.[versionsKey] ?? [];
 }
 
 /** Whether a value that `other` has decoded may be transformed, and may be again by the version that `codec` writes. */
@@ -28,10 +28,10 @@ export function mayTransformTwice(codec: object, other: object): boolean {
   return earlier.length > 0 && written.some(mayTransform) && earlier.some(mayTransform);
 }
 
-function isChecked(codec: object): codec is CheckedCodec {
+function isChecked(codec: object): codec is WithChecks {
   return "~checks" in codec;
 }
 
-function mayTransform(codec: CheckedCodec): boolean {
+function mayTransform(codec: WithChecks): boolean {
   return !codec["~checks"].schemas.every(lacksTransforms);
 }
