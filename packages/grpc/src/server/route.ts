@@ -1,5 +1,5 @@
 import { type CallHeaders, fieldOf } from "@pipit/connection/internal";
-import { CallFields, hasCopiedFields } from "../calls/call-fields.ts";
+import { CallFields, isCopiedRequest } from "../calls/call-fields.ts";
 import type { FoundMethod } from "../formats/formats.ts";
 import type { RequestHeaders } from "../http2/headers.ts";
 import { acceptsGzip } from "../rules/compression.ts";
@@ -25,7 +25,7 @@ export class Route {
   constructor(headers: RequestHeaders, found: FoundMethod, timeoutMs: number, isPipitClient: boolean) {
     const { fields } = headers;
     const callFields = new CallFields(fields, headers.isPlain);
-    if (hasCopiedFields(headers)) callFields.dropCopied();
+    if (isCopiedRequest(headers)) callFields.dropCopied();
     if (found.tagField !== undefined) callFields.tag = fieldOf(fields, found.tagField) ?? callFields.tag;
     this.found = found;
     this.timeoutMs = timeoutMs;
