@@ -14,6 +14,8 @@ export {
   unavailable as fieldOf,
   unavailable as interpretDecode,
   unavailable as interpretEncode,
+  unavailable as isOverLimit,
+  unavailable as limitHeavyValues,
   unavailable as membersNode,
   unavailable as objectMaker,
   unavailable as planOf,
