@@ -32,6 +32,6 @@ function unknownFlags(flags: number, { frame, mask }: KnownFlags): ProtocolFault
 }
 
 /** Whether a frame with these flags contains its complete, uncompressed message. */
-export function isPlain(flags: number): boolean {
+export function isWholeAndUncompressed(flags: number): boolean {
   return (flags & (Flag.chunked | Flag.compressed)) === 0;
 }
