@@ -76,6 +76,8 @@ test("a missing first reading is not the heading of a single column", () => {
   for (const cell of ["n/a", "NaN", "#DIV/0!", "-"]) {
     assert.equal(parseMeasurements(`Size\n${cell}\n1.1\n1.2`, "m.csv").rows.at(0)?.characteristic, "Size");
   }
+  assert.throws(() => parseMeasurements("Size\nabout 1.3\n1.1\n1.2", "m.csv"), { option: "--header" });
+  assert.equal(parseMeasurements("Bore 12.5\n12.4\n12.6", "m.csv").rows.length, 2);
 });
 
 test("the header of a second table stops the run, and a repeated header does not", () => {

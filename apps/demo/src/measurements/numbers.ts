@@ -13,7 +13,7 @@ export interface NumberFormat {
 }
 
 /** A number with its unit, if it has one; or why it is none. */
-export type ReadNumber = { readonly value: number; readonly unit?: string } | { readonly reason: string };
+type ReadNumber = { readonly value: number; readonly unit?: string } | { readonly reason: string };
 
 const remedy = "say which with --decimal point or --decimal comma";
 

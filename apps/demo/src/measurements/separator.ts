@@ -1,6 +1,6 @@
 import { quote } from "../unusable-file.ts";
 import { type DecimalMark, isNumber } from "./numbers.ts";
-import { NeedsOption } from "./refuse.ts";
+import { type Cell, NeedsOption } from "./refuse.ts";
 import { type TopRow, topRows } from "./shape.ts";
 import type { Separator } from "./split-rows.ts";
 
@@ -15,12 +15,7 @@ export function separatorOf(top: string, path: string, decimal: DecimalMark | un
   const lines = topRows(top, "none");
   const textOf = (row: TopRow | undefined): string => row?.cells[0] ?? "";
   const refuse = (row: TopRow, other: Separator): never => {
-    throw new NeedsOption(
-      `${path} line ${row.line}: the ${other} in ${quote(textOf(row))} may be part of a number, or separate columns: ` +
-        `say which with --separator none or --separator ${other}`,
-      "--separator",
-      "none",
-    );
+    throw ambiguousSeparator(path, { text: textOf(row), line: row.line }, other);
   };
   const above = (row: TopRow): string => textOf(lines[lines.indexOf(row) - 1]);
   const numbers = lines.filter((row) => row.numbers.length > 0);
@@ -55,6 +50,16 @@ export function separatorOf(top: string, path: string, decimal: DecimalMark | un
     return /^\S+\s*$/.test(heading) ? "none" : refuse(spaced, "space");
   }
   return "none";
+}
+
+/** The refusal of a line that is one number, or else several cells with `separator` between them. */
+export function ambiguousSeparator(path: string, { text, line }: Cell, separator: Separator): NeedsOption {
+  return new NeedsOption(
+    `${path} line ${line}: the ${separator} in ${quote(text)} may be part of a number, or separate columns: ` +
+      `say which with --separator none or --separator ${separator}`,
+    "--separator",
+    "none",
+  );
 }
 
 /** A table is `aligned` if two spaces give a row of headings as many cells as the row below it. */
