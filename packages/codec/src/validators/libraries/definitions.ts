@@ -22,8 +22,7 @@ export interface Definition extends Members {
 
 /** A schema of Valibot, and a JSON Schema, is its own definition. */
 export function definitionOf(schema: object): Definition {
-  const { _zod, _def } = schema as MaybeZodSchema;
-  return (_zod?.def ?? _def ?? schema) as Definition;
+  return ((schema as MaybeZodSchema)._zod?.def ?? (schema as MaybeZodSchema)._def ?? schema) as Definition;
 }
 
 /**

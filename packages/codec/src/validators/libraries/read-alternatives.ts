@@ -10,6 +10,7 @@ import {
   definitionOf,
   fieldsOf,
   innerOf,
+  isVoidSchema,
   itemsOf,
   type Members,
   restOf,
@@ -39,6 +40,7 @@ export interface Survey {
   readonly read: (schema: unknown) => readonly Alternative[];
   /** Whether the validator may name a Temporal class. */
   readonly namesClass: boolean;
+  readonly isVoid: boolean;
 }
 
 /** Ends the search and the cache of a validator whose getters create new schemas endlessly. */
@@ -73,17 +75,18 @@ function survey(validator: StandardSchemaV1): Survey {
     }
     return found;
   }
+  let root = anything;
+  let namesClass = false;
   try {
-    const root = read((rootSchema = rootOf(validator) ?? {}));
-    const all = new Set(root);
+    const all = new Set((root = read((rootSchema = rootOf(validator) ?? {}))));
     for (const { temporal, fields = {}, rest } of all) {
-      if (temporal !== undefined || known.size >= maxSchemas) return { root, read, namesClass: true };
+      if ((namesClass = temporal !== undefined || known.size >= maxSchemas)) break;
       for (const inner of [...Object.values(fields), rest].flatMap(read)) all.add(inner);
     }
-    return { root, read, namesClass: false };
   } catch {
-    return { root: anything, read, namesClass: false };
+    root = anything;
   }
+  return { root, read, namesClass, isVoid: isVoidSchema(validator) };
 }
 
 function alternativesOf(schema: MaybeZodSchema, read: Survey["read"], root: unknown): readonly Alternative[] {
