@@ -32,10 +32,11 @@ export class Reader {
 
   /**
    * Points the reader at other bytes. Reuses the `DataView` if the array is the same, as for messages in one chunk.
+   * Returns the reader.
    *
    * @throws RangeError when `start` or `end` is outside `bytes`
    */
-  reset(bytes: Uint8Array, start = 0, end: number = bytes.length): void {
+  reset(bytes: Uint8Array, start = 0, end: number = bytes.length): this {
     if (!(start >= 0 && start <= end && end <= bytes.length)) {
       throw new RangeError(`Reader window ${start}..${end} is outside ${bytes.length} bytes`);
     }
@@ -44,5 +45,6 @@ export class Reader {
     this.bytes = bytes;
     this.pos = start;
     this.end = end;
+    return this;
   }
 }

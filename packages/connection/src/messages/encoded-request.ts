@@ -1,6 +1,6 @@
 import type { Reader } from "@pipit/codec";
 import { copyBytes } from "@pipit/codec/internal";
-import { decodeWhole, type MessageFormat, setReader } from "./message-format.ts";
+import { decodeWhole, type MessageFormat } from "./message-format.ts";
 
 const noBytes = new Uint8Array(0);
 
@@ -44,7 +44,7 @@ export class EncodedRequest {
 
   /** Points `reader` at the request, and drops it. */
   takeInto(reader: Reader): Reader {
-    setReader(reader, this.#buffer, this.#start, this.#start + this.size);
+    reader.reset(this.#buffer, this.#start, this.#start + this.size);
     this.drop();
     return reader;
   }

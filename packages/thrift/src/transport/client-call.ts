@@ -1,4 +1,4 @@
-import { decodeReply, setReader } from "@pipit/connection/internal";
+import { decodeReply } from "@pipit/connection/internal";
 import { UnaryClientCall } from "@pipit/connection/unstable";
 import { type OutgoingCall, RpcError } from "@pipit/core";
 import { MessageType } from "../protocol/message-head.ts";
@@ -68,7 +68,7 @@ export function settleCall(
 ): void {
   const { protocol } = context.style;
   if (type === MessageType.exception) {
-    const body = setReader(context.reader, bytes, start, end);
+    const body = context.reader.reset(bytes, start, end);
     const { error, handled, isRefused, isDraining } = readApplicationError(protocol, body, target.format.calledAs);
     if (isDraining === true) target.onServerDraining?.();
     return target.fail(error, handled, isRefused);
@@ -101,7 +101,7 @@ function failDeclared(
     return target.fail(new RpcError("unknown", text, { raisedBy: "business exception" }), "yes");
   }
   const data = decodeReply(target.call, reader, declared.format, bytes, start, end);
-  const details = readDetails(style.protocol, setReader(reader, bytes, start, end));
+  const details = readDetails(style.protocol, reader.reset(bytes, start, end));
   if (details !== undefined) {
     const { error, handled } = details;
     return target.fail(RpcError.with(error, error.message, { error: name, data }), handled);
