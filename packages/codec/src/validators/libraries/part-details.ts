@@ -65,6 +65,6 @@ const valueNames: readonly string[] = ["defaultValue", "catchValue", "default", 
  * The values of all members of a definition, with lists flattened. Among them are its checks, and the schemas of kinds that
  * Pipit does not know, but not an object's fields.
  */
-export function membersOf(definition: Members): unknown[] {
+export function memberValuesOf(definition: Members): unknown[] {
   return Object.keys(definition).flatMap((name) => (valueNames.includes(name) ? [] : definition[name]));
 }

@@ -7,7 +7,7 @@ import {
   definitionOf,
   type MaybeZodSchema,
   type Members,
-  membersOf,
+  memberValuesOf,
   nameOf,
   type Part,
   partOf,
@@ -87,7 +87,7 @@ export function partsInside(part: object): { readonly fields: [string, object][]
   // A pipe of Valibot has the members of its first schema too.
   if (Array.isArray(definition["pipe"])) return { fields: [], others: definition["pipe"].filter(isPart) };
   const shape = _getCached?.call(part)["shape"] ?? definition["shape"] ?? definition["entries"] ?? {};
-  const others = membersOf(definition);
+  const others = memberValuesOf(definition);
   return {
     fields: Object.entries(shape as Members).filter((field): field is [string, object] => isPart(field[1])),
     others: [...new Set([...others, _zod?.innerType].filter(isPart))],
