@@ -28,7 +28,7 @@ async function received(schema: MessageSource, json: unknown): Promise<unknown> 
   server.handle(Hotel, { book: (value) => void (request = value) });
   const init = { method: "POST", headers: { "content-type": "application/json" }, body: JSON.stringify(json) };
   const response = await httpHandler(server).fetch(new Request("http://localhost/Hotel/book", init));
-  return response.ok ? request : response.text();
+  return response.ok ? request : await response.text();
 }
 
 /** Each message is made once as JSON, and once as the handler must get it. */
