@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { writeText } from "../src/cbor/cbor-text.ts";
+import { writeCborText } from "../src/cbor/cbor-text.ts";
 import * as native from "../src/bytes/text-encodings.ts";
 import { Writer } from "../src/bytes/writer.ts";
 
@@ -35,7 +35,7 @@ describe("text without Buffer", () => {
         assert.equal(portable.readSingleUtf8(bytes, 0, bytes.length), text);
         if (unit === "a") assert.equal(portable.readLatin1(bytes, 0, bytes.length), text);
         const writer = new Writer(bytes.length + 9);
-        writeText(writer, text);
+        writeCborText(writer, text);
         assert.ok(Buffer.from(writer.take()).subarray(-bytes.length).equals(bytes) || count === 0);
       }
     }
@@ -57,7 +57,7 @@ describe("text without Buffer", () => {
       `\ud800${"é".repeat(70_000)}`,
     ]) {
       const writer = new Writer();
-      writeText(writer, text);
+      writeCborText(writer, text);
       const expected = Buffer.from(text.replace(/[\ud800-\udfff]/gu, "\ufffd"));
       assert.ok(Buffer.from(writer.take()).subarray(-expected.length).equals(expected));
     }

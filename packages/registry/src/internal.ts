@@ -9,7 +9,7 @@ export {
   type LeaseEntry,
   type LeasePort,
   lostLeaseError,
-  viewOf,
+  instanceViewOf,
 } from "./instances/lease.ts";
 export { limitWarning } from "./instances/limit-warning.ts";
 export { nameIn, type ServiceNames } from "./instances/service-names.ts";

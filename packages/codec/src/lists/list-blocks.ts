@@ -29,7 +29,9 @@ function int53List(name: string, lowest: number): DenseList {
         const stop = Math.min(i + blockLength, n);
         out.reserve(7 * (stop - i) + 9);
         const needed =
-          width > 4 ? writeWide(out, values, i, stop, width, lowest) : writeNarrow(out, values, i, stop, width, lowest);
+          width > 4
+            ? writeLongBlock(out, values, i, stop, width, lowest)
+            : writeInt32Block(out, values, i, stop, width, lowest);
         if (needed !== width) width = rewriteBlock(out, values, i, stop, name, lowest);
         out.bytes[out.pos] = width;
         out.pos += 1 + width * (stop - i);
@@ -54,13 +56,13 @@ function rewriteBlock(
 ): number {
   const wrong = findInvalid(values, start, stop, lowest);
   if (wrong >= 0) failAtElement(name, values[wrong], wrong);
-  let width = writeNarrow(out, values, start, stop, 4, lowest);
+  let width = writeInt32Block(out, values, start, stop, 4, lowest);
   if (width === 4) return width;
   if (width === 0) for (width = 7; width > 5 && !isNeeded(values, start, stop, width);) width--;
   const written =
     width > 4
-      ? writeWide(out, values, start, stop, width, lowest)
-      : writeNarrow(out, values, start, stop, width, lowest);
+      ? writeLongBlock(out, values, start, stop, width, lowest)
+      : writeInt32Block(out, values, start, stop, width, lowest);
   // If a getter returned a different value this time, part of the block is unwritten. Never send uninitialized memory.
   return written === width ? width : fail("type", `expected ${name}, got a list that changes while it is read`);
 }
@@ -79,7 +81,7 @@ function isNeeded(values: readonly unknown[], start: number, stop: number, width
  * Writes a block of 32-bit integers in `width` bytes each. Returns the width that they actually need, or 0 if any value
  * is not a 32-bit integer of this type.
  */
-function writeNarrow(
+function writeInt32Block(
   { view, pos: blockPos }: Writer,
   values: readonly unknown[],
   start: number,
@@ -103,7 +105,7 @@ function writeNarrow(
 }
 
 /** Writes a block of a packed list with `width` (5 to 7) bytes per integer. Returns `width`, or 0 if it is wrong. */
-function writeWide(
+function writeLongBlock(
   { view, pos: blockPos }: Writer,
   values: readonly unknown[],
   start: number,

@@ -1,7 +1,7 @@
 import { toCodecError } from "../bytes/fault.ts";
 import type { Node } from "../engine/node.ts";
 import { planOf } from "../engine/plan.ts";
-import { type HasDef, isCodec, writerDef } from "./reader-of.ts";
+import { type HasDef, hasDeclaration, writerDef } from "./reader-of.ts";
 import { resolve } from "./resolve.ts";
 import type { Schema } from "../engine/schema.ts";
 
@@ -30,5 +30,5 @@ export function diff(writer: Schema | HasDef, reader: Schema | HasDef): SchemaDi
 }
 
 function nodeOf(side: Schema | HasDef): Node {
-  return planOf(isCodec(side) ? side["~def"] : writerDef(side)).node;
+  return planOf(hasDeclaration(side) ? side["~def"] : writerDef(side)).node;
 }

@@ -25,15 +25,15 @@ const scratch = /* @__PURE__ */ new Uint8Array(traceparentBytes + 4);
 /** Whether a text is a valid `traceparent`. */
 export function isTraceparent(text: string): boolean {
   if (text.length !== traceparentBytes) return text.length > traceparentBytes && longer.test(text);
-  return writeUtf8(scratch, 0, text) === traceparentBytes && isPlain(scratch, 0);
+  return writeUtf8(scratch, 0, text) === traceparentBytes && hasTraceparentSyntax(scratch, 0);
 }
 
 /** Reads the W3C `traceparent` of {@link traceparentBytes} bytes at `start`. Returns undefined if it is invalid. */
 export function traceparentAt(bytes: Uint8Array, start: number): string | undefined {
-  return isPlain(bytes, start) ? readLatin1(bytes, start, start + traceparentBytes) : undefined;
+  return hasTraceparentSyntax(bytes, start) ? readLatin1(bytes, start, start + traceparentBytes) : undefined;
 }
 
-function isPlain(bytes: Uint8Array, start: number): boolean {
+function hasTraceparentSyntax(bytes: Uint8Array, start: number): boolean {
   return (
     digitsAt(bytes, start, 2) < 2 &&
     !(bytes[start] === letterF && bytes[start + 1] === letterF) &&

@@ -16,7 +16,7 @@ export function assertCanOmitSurplus(context: DubboContext, method: Method, requ
   const { isTuple, argumentCount } = context.typesOf(method);
   const { name, types = [] } = context.signatures.of(method);
   const surplus: unknown[] = isTuple && Array.isArray(request) ? request.slice(types.length) : [request];
-  if (context.signatures.isGiven(method) ? isToleratedByJava(surplus[0]) : surplus.every(isEmpty)) return;
+  if (context.signatures.isGiven(method) ? isToleratedByJava(surplus[0]) : surplus.every(isEmptyArgument)) return;
   const message = `The request has ${argumentCount} argument(s), but the Java method is ${name}(${types.join(", ")})`;
   throw new RpcError("failed_precondition", message, { handled: "no" });
 }
@@ -27,7 +27,7 @@ function isToleratedByJava(argument: unknown): boolean {
 }
 
 /** A validator always counts as one argument, so `z.object({})` and `z.void()` are recognized by their values. */
-function isEmpty(argument: unknown): boolean {
+function isEmptyArgument(argument: unknown): boolean {
   if (argument === undefined || argument === null) return true;
   // An instance of a class may keep its fields behind getters.
   const isPlain = Object.getPrototypeOf(Object.getPrototypeOf(argument) ?? Object.prototype) === null;

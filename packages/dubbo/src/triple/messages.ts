@@ -11,7 +11,7 @@ import type { MethodTypes } from "../calls/method-types.ts";
 import { descriptorOf, genericTypes } from "../calls/signatures.ts";
 import { HessianReader } from "../hessian/hessian-reader.ts";
 import { HessianWriter } from "../hessian/hessian-writer.ts";
-import { encodeText, readWrapper, type Span, writeField, writeSerialization, writeText } from "./wrappers.ts";
+import { encodeText, readWrapper, type Span, writeField, writeSerialization, writeTextField } from "./wrappers.ts";
 
 /** A parsed request, before its contract method is known. */
 export interface JavaRequest {
@@ -94,7 +94,7 @@ export function requestFormat(context: DubboContext, method: Method): MessageFor
           types.writeArguments(to, request);
         });
       } else types.writeArguments(to, request, add);
-      for (const name of typeNames) writeText(out, 3, name);
+      for (const name of typeNames) writeTextField(out, 3, name);
     },
     decodeFrom(reader) {
       const { given, types: sent, messageBytes } = readValues(reader, types.isLossless);

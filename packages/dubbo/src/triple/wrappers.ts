@@ -17,10 +17,10 @@ const serializeType = /* @__PURE__ */ encodeText("hessian4");
 
 /** Writes `serializeType` (Hessian2), the first Protobuf field of Triple's request and response wrapper messages. */
 export function writeSerialization(out: Writer): void {
-  writeText(out, 1, serializeType);
+  writeTextField(out, 1, serializeType);
 }
 
-export function writeText(out: Writer, number: number, text: Uint8Array): void {
+export function writeTextField(out: Writer, number: number, text: Uint8Array): void {
   writeField(out, number, () => appendBytes(out, text));
 }
 

@@ -16,12 +16,12 @@ export function outlineOf(plan: Plan | undefined, known: Map<Plan, Outline> = ne
   let outline = known.get(plan);
   if (outline === undefined) {
     known.set(plan, (outline = {}));
-    Object.assign(outline, partsOf(plan, known));
+    Object.assign(outline, outlineOfMembers(plan, known));
   }
   return outline;
 }
 
-function partsOf(plan: Plan, known: Map<Plan, Outline>): Outline {
+function outlineOfMembers(plan: Plan, known: Map<Plan, Outline>): Outline {
   if (plan.kind === "list" || plan.kind === "map") return { items: outlineOf(plan.value, known) };
   if (plan.kind === "oneof") return { cases: new Map(plan.cases.map((one) => [one.tag, outlineOf(one.value, known)])) };
   if (plan.kind !== "message") return {};

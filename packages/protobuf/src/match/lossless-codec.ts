@@ -78,7 +78,7 @@ export function losslessCodecs(
   };
   const memberOf = ({ field, cases, isOptional }: InferredMember): unknown => {
     const codec = cases === undefined ? fieldOf(field) : unionOf(cases);
-    const absent = options.appliesDefaults && isOptional && !cases ? defaultOf(field, options.int64) : undefined;
+    const absent = options.appliesDefaults && isOptional && !cases ? decodedDefaultOf(field, options.int64) : undefined;
     if (absent !== undefined) return optional(codec, { default: absent });
     if (isOptional) return optional(codec);
     return field.presence === "required" ? codec : implicit(codec);
@@ -97,7 +97,7 @@ export function losslessCodecs(
 }
 
 /** The decoded value of a field's `[default = …]`. Undefined if it has none, or if a `number` cannot hold it. */
-function defaultOf(field: ProtoField, form: Int64Form | undefined): unknown {
+function decodedDefaultOf(field: ProtoField, form: Int64Form | undefined): unknown {
   const { type, default: value } = field;
   if (value === undefined) return undefined;
   if (typeof type === "object") {

@@ -4,7 +4,7 @@ import { tagOf, Wire } from "../codec/wire/wire-type.ts";
 import type { JsonField, JsonMessage, JsonTypes } from "../json/json-types.ts";
 import type { ProtoMessage, ProtoOption } from "../proto/model/proto.ts";
 import { joinNames } from "../proto/model/unlinked.ts";
-import { parseInteger } from "../proto/parse/literals.ts";
+import { parseIntegerLiteral } from "../proto/parse/literals.ts";
 import { ProtoReader } from "../proto/parse/proto-reader.ts";
 
 /**
@@ -70,7 +70,7 @@ function readScalar(reader: ProtoReader, type: JsonField["type"]): unknown {
   const sign = reader.take("-") ? -1 : 1;
   const { text } = reader.token;
   reader.position++;
-  const integer = parseInteger(text);
+  const integer = parseIntegerLiteral(text);
   if (type === "bool") {
     if (/^(?:[Tt]rue|t|1)$/.test(text)) return true;
     return /^(?:[Ff]alse|f|0)$/.test(text) ? false : reader.fail(`expected true or false, got ${text}`);

@@ -1,5 +1,5 @@
 import type { Instance, InstanceView } from "@pipit/core";
-import { type LeaseEntry, viewOf, withState } from "@pipit/registry/internal";
+import { type LeaseEntry, instanceViewOf, withState } from "@pipit/registry/internal";
 import type { RegistryDriver } from "./driver.ts";
 
 /** What one list of the registry server says about this process's instances of a service. */
@@ -49,7 +49,7 @@ export class OwnInstance implements LeaseEntry {
 
   /** Applies a change of the lease. Returns a function to call once new lists can be expected to have it. */
   change({ instance, draining }: Readonly<LeaseEntry>): () => void {
-    const old = viewOf(this);
+    const old = instanceViewOf(this);
     const keys = leaseFields.map((field) => keyOf(field, old[field]));
     for (const key of keys) this.#replaced.set(key, keys);
     this.#replacedSinceList ??= keys;
@@ -82,13 +82,13 @@ export class OwnInstance implements LeaseEntry {
     // Where lists show a drain as a removal, that removal is outdated once the drain has ended.
     const hasReturned = this.#driver.omitsDraining === true && this.#replaced.has(keyOf("state", "draining"));
     if (onServer === "removed" && !this.draining && !hasReturned) return undefined;
-    const view = typeof onServer === "string" ? viewOf(this) : this.#withOwnChanges(onServer);
+    const view = typeof onServer === "string" ? instanceViewOf(this) : this.#withOwnChanges(onServer);
     if (this.#view === undefined || textOf(this.#view) !== textOf(view)) this.#view = view;
     return this.#view;
   }
 
   #withOwnChanges(listed: InstanceView): InstanceView {
-    const own = viewOf(this);
+    const own = instanceViewOf(this);
     const outdated = leaseFields.filter((field) => {
       const key = keyOf(field, listed[field]);
       return this.#replaced.has(key) || this.#replacedSinceList?.includes(key) === true;

@@ -11,8 +11,8 @@ export function hasMovedNames(value: unknown, writer: Schema, reader: Schema | u
   if (reader.type === "nullable") return hasMovedNames(value, writer, reader.of);
   if (writer.type === "enumeration")
     return reader.type === "enumeration" && hasMoved(writer.of.indexOf(value as string), writer.of, reader.of);
-  const written = partsOf(writer);
-  const read = partsOf(reader);
+  const written = childSchemasOf(writer);
+  const read = childSchemasOf(reader);
   return valuesOf(value, writer).some(
     ([at, part]) =>
       hasMoved(at, written.names, read.names) || hasMovedNames(part, written.of[at] as Schema, read.of[at]),
@@ -26,7 +26,7 @@ function hasMoved(at: number, written: readonly string[], read: readonly string[
 }
 
 /** The schemas within a schema, in their order, and their names if they have any. */
-function partsOf(schema: Exclude<Schema, string>): { readonly names: string[]; readonly of: readonly Schema[] } {
+function childSchemasOf(schema: Exclude<Schema, string>): { readonly names: string[]; readonly of: readonly Schema[] } {
   switch (schema.type) {
     case "struct":
       return { names: schema.fields.map(({ name }) => name), of: schema.fields.map(({ of }) => of) };
@@ -49,7 +49,7 @@ function partsOf(schema: Exclude<Schema, string>): { readonly names: string[]; r
   }
 }
 
-/** The values within a value, each with the position of its schema in {@link partsOf}. */
+/** The values within a value, each with the position of its schema in {@link childSchemasOf}. */
 function valuesOf(value: unknown, schema: Exclude<Schema, string>): (readonly [at: number, value: unknown])[] {
   switch (schema.type) {
     case "struct": {

@@ -7,7 +7,7 @@ export interface LabeledKey {
 }
 
 /** A list of keys, and the result of sorting it. */
-interface Shape {
+interface SortedKeyList {
   readonly keys: readonly string[];
   readonly sorted: readonly LabeledKey[];
 }
@@ -19,7 +19,7 @@ const maxShapeLength = 512;
 const maxShapeKeys = 48;
 
 /** The recently sorted lists of keys, by their first key. Most objects of a request have the keys of an earlier one. */
-const shapes = /* @__PURE__ */ new Map<string | undefined, Shape[]>();
+const shapes = /* @__PURE__ */ new Map<string | undefined, SortedKeyList[]>();
 
 /** Sorts an object's keys by their JSON text. The caller must not change `keys` afterwards. */
 export function sortedKeys(keys: readonly string[]): readonly LabeledKey[] {

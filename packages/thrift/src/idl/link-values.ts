@@ -32,10 +32,10 @@ export class ValueLinker {
     switch (type.kind) {
       case "list":
       case "set":
-        if (isEmpty(literal)) return [];
+        if (isEmptyContainer(literal)) return [];
         return literal.kind === "list" ? literal.items.map((item) => this.valueOf(scope, item, type.of)) : undefined;
       case "map":
-        if (isEmpty(literal)) return new Map();
+        if (isEmptyContainer(literal)) return new Map();
         if (literal.kind !== "map") return undefined;
         return new Map(
           literal.entries.map(([key, value]) => {
@@ -112,7 +112,7 @@ export class ValueLinker {
 type MemberOf<T> = T extends ThriftEnum ? ThriftEnum["values"][number] : ThriftStruct["fields"][number];
 
 /** Whether a literal is `[]` or `{}`. Thrift accepts either for any empty container. */
-function isEmpty(literal: Literal): boolean {
+function isEmptyContainer(literal: Literal): boolean {
   return literal.kind === "list" ? literal.items.length === 0 : literal.kind === "map" && literal.entries.length === 0;
 }
 

@@ -92,7 +92,7 @@ export class ThriftMatcher extends TypeMatcher<ThriftStruct, ValuePlan> {
   }
 
   /** Matches the fields of a contract's struct against the fields of a struct, or the arguments of a function. */
-  members(shape: Shape, name: string, fields: readonly ThriftField[], path: string): MemberPlan[] {
+  members(shape: ContractStruct, name: string, fields: readonly ThriftField[], path: string): MemberPlan[] {
     const required = fields.filter(({ requiredness }) => requiredness === "required");
     // A `message` and an inferred struct mirror the file. Other types say for themselves what an absent field means.
     const mirrorsFile = shape.form === "object" && (shape.isStrict === true || this.isInferred);
@@ -130,7 +130,7 @@ export class ThriftMatcher extends TypeMatcher<ThriftStruct, ValuePlan> {
   #struct(schema: Schema, type: ThriftStruct, path: string): ValuePlan {
     const known = this.plansOf(schema).get(type);
     if (known !== undefined) return known;
-    const shape = shapeOf(schema, type);
+    const shape = contractStructOf(schema, type);
     if (shape === undefined) return this.mismatch(path, schema, type.name, type.kind === "union" ? "Use a union" : "");
     const members: MemberPlan[] = [];
     const typeName = this.typeNameOf(schema);
@@ -142,7 +142,7 @@ export class ThriftMatcher extends TypeMatcher<ThriftStruct, ValuePlan> {
   }
 }
 
-interface Shape {
+interface ContractStruct {
   readonly form: StructPlan["form"];
   readonly fields: readonly FieldSchema[];
   /** Whether the contract type has `$unknown` besides `fields`. */
@@ -150,12 +150,12 @@ interface Shape {
 }
 
 /** Returns the part of a struct's plan that says whether it keeps unknown fields. */
-export function unknownFieldsOf({ isStrict }: Shape): Pick<StructPlan, "keepsUnknown"> {
+export function unknownFieldsOf({ isStrict }: ContractStruct): Pick<StructPlan, "keepsUnknown"> {
   return isStrict === true ? { keepsUnknown: true } : {};
 }
 
 /** Decides how a type maps to a Thrift struct: as object, tuple, union or only field. Undefined if incompatible. */
-function shapeOf(schema: Schema, type: ThriftStruct): Shape | undefined {
+function contractStructOf(schema: Schema, type: ThriftStruct): ContractStruct | undefined {
   if (type.kind === "union") {
     if (!isKind(schema, "union")) return undefined;
     const known = schema.of.filter(({ tag, of }) => tag !== unknownKey || of !== "bytes");

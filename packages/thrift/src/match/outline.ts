@@ -11,12 +11,12 @@ export function outlineOf(plan: ValuePlan | undefined, known: Map<ValuePlan, Out
   let outline = known.get(plan);
   if (outline === undefined) {
     known.set(plan, (outline = {}));
-    Object.assign(outline, partsOf(plan, known));
+    Object.assign(outline, outlineOfMembers(plan, known));
   }
   return outline;
 }
 
-function partsOf(plan: ValuePlan, known: Map<ValuePlan, Outline>): Outline {
+function outlineOfMembers(plan: ValuePlan, known: Map<ValuePlan, Outline>): Outline {
   if (plan.kind === "list") return { items: outlineOf(plan.item, known) };
   if (plan.kind === "map") return { items: outlineOf(plan.value, known) };
   if (plan.kind !== "struct") return {};

@@ -2,7 +2,7 @@
 import { decodeText } from "@pipit/formats/internal";
 
 /** Parses a decimal, hexadecimal (`0x`) or octal (`0`) integer. Undefined if the text is not an integer. */
-export function parseInteger(text: string): bigint | undefined {
+export function parseIntegerLiteral(text: string): bigint | undefined {
   if (/^0[0-7]+$/.test(text)) return BigInt(`0o${text.slice(1)}`);
   return /^(?:0|[1-9]\d*|0[xX][\da-fA-F]+)$/.test(text) ? BigInt(text) : undefined;
 }

@@ -1,5 +1,5 @@
 import { failAt } from "@pipit/formats/internal";
-import { textOfBytes, parseInteger } from "./literals.ts";
+import { textOfBytes, parseIntegerLiteral } from "./literals.ts";
 import type { ProtoFile, ProtoOption, ProtoRange } from "../model/proto.ts";
 import type { ProtoReader } from "./proto-reader.ts";
 
@@ -51,7 +51,7 @@ function parseConstant(reader: ProtoReader): ProtoOption["value"] {
   if (kind !== "name" && kind !== "number") reader.expected("a value for the option");
   reader.position++;
   if (kind === "name") return { identifier: sign + text };
-  const whole = parseInteger(text);
+  const whole = parseIntegerLiteral(text);
   if (whole === undefined) return Number(sign + text);
   return sign === "" ? whole : -whole;
 }

@@ -1,5 +1,5 @@
 import { failAt, type Lexicon, type Reference, type Source, TokenReader } from "@pipit/formats/internal";
-import { bytesOfLiteral, invalidEscape, textOfBytes, parseInteger } from "./literals.ts";
+import { bytesOfLiteral, invalidEscape, textOfBytes, parseIntegerLiteral } from "./literals.ts";
 import { identifierOf } from "../model/options.ts";
 import type { ProtoDeclaration, ProtoOption } from "../model/proto.ts";
 
@@ -38,7 +38,7 @@ export class ProtoReader extends TokenReader {
 
   integer(what: string): number {
     const sign = this.take("-") ? -1 : 1;
-    const value = this.token.kind === "number" ? parseInteger(this.token.text) : undefined;
+    const value = this.token.kind === "number" ? parseIntegerLiteral(this.token.text) : undefined;
     if (value === undefined) this.expected(what);
     this.position++;
     return sign * Number(value);

@@ -11,7 +11,7 @@ import {
 } from "@pipit/codec/internal";
 import type { EnumPlan, ListPlan, MapPlan, ScalarPlan, StructPlan, ValuePlan } from "../../match/plan.ts";
 import { minBytes, WireType, wireTypeOf } from "../../protocol/wire-type.ts";
-import { fromHalves, isPlain } from "../values/integers.ts";
+import { fromHalves, isAlwaysNumber } from "../values/integers.ts";
 import { costOf, inOrder, scalarWords, tableCost } from "../values/members.ts";
 import { unknownCase, UnknownFields } from "../values/unknown-fields.ts";
 import { codeWeightsOf } from "./code-weight.ts";
@@ -156,13 +156,13 @@ export class DecoderGenerator {
     const convert = fromHalves(plan);
     if (!isShort(wire)) {
       const join = source.external(this.#dialect.name === "compact" ? withUnzigzag(convert) : convert);
-      source.line(this.#dialect.readLong(x, join, isPlain(type) || type === "integer"));
-      if (isPlain(type) && type !== "int") source.line(`if(${isOutside(type, x)})bad();`);
+      source.line(this.#dialect.readLong(x, join, isAlwaysNumber(type) || type === "integer"));
+      if (isAlwaysNumber(type) && type !== "int") source.line(`if(${isOutside(type, x)})bad();`);
       return x;
     }
     source.line(this.#dialect.readInteger(wire, x));
     if (type === wire || type === "int" || type === "integer") return x;
-    if (!isPlain(type)) return `${source.external((value: number) => convert(value, value >> 31))}(${x})`;
+    if (!isAlwaysNumber(type)) return `${source.external((value: number) => convert(value, value >> 31))}(${x})`;
     source.line(`if(${isOutside(type, x)})bad();`);
     return x;
   }

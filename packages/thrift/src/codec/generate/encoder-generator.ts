@@ -3,7 +3,7 @@ import { EncoderSource, highHalf, isAbsent, isOutside, lowHalf } from "@pipit/fo
 import { isTemporalType, temporalText, writeUuid } from "@pipit/codec/internal";
 import type { ListPlan, MapPlan, MemberPlan, ScalarPlan, StructPlan, ValuePlan } from "../../match/plan.ts";
 import { WireType, wireTypeOf } from "../../protocol/wire-type.ts";
-import { isPlain, toWireInteger } from "../values/integers.ts";
+import { isAlwaysNumber, toWireInteger } from "../values/integers.ts";
 import { inOrder } from "../values/members.ts";
 import { codeWeightsOf } from "./code-weight.ts";
 import { type Dialect, isShort } from "./dialect.ts";
@@ -119,16 +119,16 @@ export class EncoderGenerator {
     const { wire, type } = plan;
     const dialect = this.#dialect;
     const check = toWireInteger(plan);
-    if (isPlain(type)) source.line(`if(${isOutside(type, v)})bad();`);
+    if (isAlwaysNumber(type)) source.line(`if(${isOutside(type, v)})bad();`);
     if (isShort(wire)) {
-      if (!isPlain(type)) {
+      if (!isAlwaysNumber(type)) {
         const toWire = source.external((value: unknown) => Number(check(value)));
         return source.line(dialect.writeInteger(wire, source.bind(`${toWire}(${v})`)));
       }
       if (type !== wire) source.line(`if(${isOutside(wire, v)})bad();`);
       return source.line(dialect.writeInteger(wire, v));
     }
-    if (isPlain(type)) return source.line(dialect.writeLong(source, v));
+    if (isAlwaysNumber(type)) return source.line(dialect.writeLong(source, v));
     const put = (bytes: Uint8Array, view: DataView, start: number, value: unknown): number => {
       const number = check(value);
       return dialect.putHalves(bytes, view, start, lowHalf(number), highHalf(number));

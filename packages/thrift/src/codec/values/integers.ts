@@ -11,7 +11,7 @@ export function isInteger(wire: ScalarPlan["wire"]): wire is WireInteger {
 }
 
 /** Whether an integer type's values are always JavaScript numbers, so that generated code can check them inline. */
-export function isPlain(type: ScalarType): type is Exclude<ScalarType, "date" | "u64" | "i64" | "integer"> {
+export function isAlwaysNumber(type: ScalarType): type is Exclude<ScalarType, "date" | "u64" | "i64" | "integer"> {
   return type !== "date" && type !== "integer" && !isBigintType(type);
 }
 
