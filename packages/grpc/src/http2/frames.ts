@@ -85,6 +85,11 @@ export class Http2Fault extends Error {
   }
 }
 
+/** The connection error for a header block that cannot be decoded (RFC 9113, section 4.3). */
+export function compressionError(message: string): Http2Fault {
+  return new Http2Fault(ErrorCode.compressionError, message);
+}
+
 /** Writes a frame header at `pos`. The caller must have reserved the space. */
 export function putFrameHeader(
   view: DataView,

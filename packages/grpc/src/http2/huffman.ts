@@ -1,5 +1,5 @@
 import { readLatin1, viewOf } from "@pipit/codec/internal";
-import { ErrorCode, Http2Fault } from "./frames.ts";
+import { compressionError } from "./frames.ts";
 
 /*
  * Decodes HPACK's Huffman code (RFC 7541, appendix B). There is no encoder: repeated header fields are indexed, so
@@ -116,7 +116,7 @@ export function decodeHuffman(bytes: Uint8Array, start: number, end: number, obs
     let index = 0;
     for (let size = 1; ; size++) {
       if (count === 0) {
-        if (pos === end) throw malformed("Invalid padding in a Huffman-coded string");
+        if (pos === end) throw compressionError("Invalid padding in a Huffman-coded string");
         bits = bytes[pos++] as number;
         count = 8;
       }
@@ -126,14 +126,10 @@ export function decodeHuffman(bytes: Uint8Array, start: number, end: number, obs
       index += counts[size] as number;
     }
     const symbol = symbols[index + offset] as number;
-    if (symbol === endOfString) throw malformed("EOS symbol inside a Huffman-coded string");
+    if (symbol === endOfString) throw compressionError("EOS symbol inside a Huffman-coded string");
     if (observer !== undefined && (symbol < 0x20 || symbol > 0x7e)) observer.isPlain = false;
     text[length++] = symbol;
   }
-}
-
-function malformed(message: string): Http2Fault {
-  return new Http2Fault(ErrorCode.compressionError, message);
 }
 
 function buildTable(): HuffmanTable {
