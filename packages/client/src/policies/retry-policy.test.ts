@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Code, type Handled, type Idempotency, RpcError } from "@pipit/core";
-import { subscriptionExpired } from "@pipit/core/internal";
+import { subscriptionExpiry } from "@pipit/core/internal";
 import { budgetForNestedCall, budgetForServer } from "./call-retries.ts";
 import { errorKindOf, isExpiry, judgeRetry, resultOf, type RetrySituation } from "./retry-policy.ts";
 
@@ -152,7 +152,7 @@ test("the balancer counts only a server's own faults against it", () => {
 
 test("only the server's own notice counts as the expiry of a subscription", () => {
   const expires = (code: Code, handled: Handled, rest: object = {}): boolean => {
-    const error = new RpcError(code, "x", { retryAfterMs: 0, serverMessage: subscriptionExpired, ...rest });
+    const error = new RpcError(code, "x", { retryAfterMs: 0, serverMessage: subscriptionExpiry(0).message, ...rest });
     return isExpiry({ error, handled, refused: false, retriesReturned: 0 });
   };
   assert.deepEqual(

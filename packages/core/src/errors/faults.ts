@@ -3,7 +3,7 @@
 // - test/integration/forward/forward.test.ts
 import type { Code } from "./code.ts";
 import { isRpcError, originOf, type RpcError } from "./rpc-error.ts";
-import { subscriptionExpired } from "./subscription-expired.ts";
+import { isSubscriptionExpiry } from "./subscription-expired.ts";
 
 /** The codes of a failure of the server, and not of the request. Over HTTP, their status is 500 or more. */
 export const faultCodes: readonly Code[] = [
@@ -40,6 +40,6 @@ export function wrapsFault(error: RpcError): boolean {
   const { thrown } = origin;
   if (!isRpcError(thrown)) return faultCodes.includes(error.code);
   // The caller recognizes an expiry by its message.
-  if (thrown.serverMessage === subscriptionExpired) return false;
+  if (isSubscriptionExpiry(thrown)) return false;
   return !isAnswer(thrown) || thrown.raisedBy === "JDK exception";
 }

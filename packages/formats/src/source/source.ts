@@ -22,10 +22,15 @@ export interface Reference {
 /** A mutable version of `T`, for a parsed IDL declaration that is completed later, when type names are resolved. */
 export type Draft<T> = { -readonly [K in keyof T]: T[K] };
 
-/** Throws a SyntaxError with a position: `shop.proto:3:5: …`, or `line 3, column 5: …` if there is no path. */
-export function failAt({ path, text }: Source, offset: number, message: string): never {
+/** Throws a SyntaxError whose message starts with its position. */
+export function failAt(source: Source, offset: number, message: string): never {
+  throw new SyntaxError(`${positionOf(source, offset)}: ${message}`);
+}
+
+/** Describes an offset as `shop.proto:3:5`, or as `line 3, column 5` if there is no path. */
+export function positionOf({ path, text }: Source, offset: number): string {
   const lines = text.slice(0, offset).split(/\r\n|\r|\n/);
   const line = lines.length;
   const column = (lines.at(-1) as string).length + 1;
-  throw new SyntaxError(`${path === "" ? `line ${line}, column ${column}` : `${path}:${line}:${column}`}: ${message}`);
+  return path === "" ? `line ${line}, column ${column}` : `${path}:${line}:${column}`;
 }

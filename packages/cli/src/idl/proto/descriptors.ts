@@ -1,6 +1,6 @@
 /** Reads file descriptors, from a descriptor set or from gRPC reflection. */
 import { type Proto, type ProtoMessage, protobuf } from "@pipit/protobuf";
-import { losslessCodecs, parseAll, parseDescriptorProto } from "@pipit/protobuf/internal";
+import { losslessCodecs, MissingImportError, parseAll, parseDescriptorProto } from "@pipit/protobuf/internal";
 import { type FileDescriptor, textOfDescriptor } from "./descriptor-text.ts";
 
 /** Returns a function that decodes a message of `descriptor.proto`, such as `FileDescriptorSet`. */
@@ -25,6 +25,7 @@ export function protoOfDescriptors(names: readonly string[], files: ReadonlyMap<
     return parse(false);
   } catch (error) {
     const fix = "pass the .proto files, or a descriptor set that protoc wrote with --include_imports";
-    throw new Error((error as Error).message.replace(/add an include path.*/, fix), { cause: error });
+    const message = error instanceof MissingImportError ? `${error.problem}: ${fix}` : (error as Error).message;
+    throw new Error(message, { cause: error });
   }
 }

@@ -1,8 +1,19 @@
-import { failAt, type Reference } from "@pipit/formats/internal";
+import { failAt, positionOf, type Reference } from "@pipit/formats/internal";
 import type { ProtoEnum, ProtoMessage } from "../model/proto.ts";
 import { joinNames, type ParsedFile, type Scope } from "../model/unlinked.ts";
 
 type Type = ProtoMessage | ProtoEnum;
+
+/** A type is unknown, and its file has imports that were not found. */
+export class MissingImportError extends SyntaxError {
+  /** The message without its remedy, for callers that have no include paths. */
+  readonly problem: string;
+
+  constructor(problem: string) {
+    super(`${problem}: add an include path (-I, or includePaths)`);
+    this.problem = problem;
+  }
+}
 
 /** The symbol table: resolves the type names that files use. */
 export class Symbols {
@@ -80,14 +91,16 @@ export class Symbols {
     const bare = name.replace(/^\./, "");
     const elsewhere = [...this.types.values()].find((type) => type.name === bare || type.name.endsWith(`.${bare}`));
     const missing = file.imports.filter(({ path }) => !this.#files.has(path)).map(({ path }) => `"${path}"`);
+    if (missing.length > 0) {
+      const notFound = `${missing.join(" and ")} ${missing.length > 1 ? "were" : "was"} not found`;
+      throw new MissingImportError(`${positionOf(source, at)}: unknown type ${bare}. ${notFound}`);
+    }
     const hint =
-      missing.length > 0
-        ? `. ${missing.join(" and ")} ${missing.length > 1 ? "were" : "was"} not found: add an include path (-I, or includePaths)`
-        : elsewhere === undefined
-          ? ""
-          : elsewhere.file === file.path || elsewhere.file === ""
-            ? `. Did you mean ${elsewhere.name}?`
-            : `. ${elsewhere.name} is in "${elsewhere.file}", which this file does not import`;
+      elsewhere === undefined
+        ? ""
+        : elsewhere.file === file.path || elsewhere.file === ""
+          ? `. Did you mean ${elsewhere.name}?`
+          : `. ${elsewhere.name} is in "${elsewhere.file}", which this file does not import`;
     failAt(source, at, `unknown type ${bare}${hint}`);
   }
 }

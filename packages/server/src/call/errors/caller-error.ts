@@ -1,6 +1,6 @@
 // Tested in packages/conformance/test/guarantees/9-unexpected-errors.test.ts.
 import { type Code, isRpcError, RpcError } from "@pipit/core";
-import { errorIdOf, isFromCall, isPrintableError, originOf, wrapsFault } from "@pipit/core/internal";
+import { errorIdOf, isFromCall, isPrintableError, originOf, withErrorId, wrapsFault } from "@pipit/core/internal";
 import { attempt } from "../../validation/members.ts";
 import { asPassedOn, isFaultWithCause, resumable } from "../handler-error.ts";
 import { isJdkException } from "./jdk-exception.ts";
@@ -54,7 +54,7 @@ function hideAndReport(call: ServerCall, thrown: unknown): RpcError {
   // With a backend's id, the caller's error leads to the cause in one search.
   const id = (isRpcError(thrown) ? errorIdOf(thrown) : undefined) ?? call.core.createId();
   if (!isSilent) call.core.reportError(call, thrown, id);
-  return new RpcError(code, `The handler failed, error id ${id}`);
+  return new RpcError(code, withErrorId("The handler failed", id));
 }
 
 /** Whether the caller must not read the text that `RpcError.from` or `RpcError.forward` has taken from `origin`. */

@@ -1,5 +1,6 @@
 import { isCodecError } from "@pipit/codec";
 import { isRpcError, RpcError } from "@pipit/core";
+import { withErrorId } from "@pipit/core/internal";
 import { type FileScope, refusedFiles, withFileScope } from "@pipit/codec/internal";
 import { withEnumRemedy } from "../errors/enum-remedy.ts";
 import { replyToSend } from "../validate-reply.ts";
@@ -85,12 +86,12 @@ export function reportUnsent(call: ServerCall, error: unknown): RpcError {
   // These name only a size limit, or metadata that the protocol cannot carry.
   if (isRpcError(error) && (error.code === "resource_exhausted" || error.cause === undefined)) return error;
   const problem = error instanceof UnreadableFileError ? error.message : "Reply failed validation";
-  return new RpcError("internal", `${problem}, error id ${id}`);
+  return new RpcError("internal", withErrorId(problem, id));
 }
 
 /** Adds the remedy for an object in a codec's `string`, such as a `Decimal`. Returns any other error unchanged. */
 function withTextRemedy(error: unknown): unknown {
   const cause = isRpcError(error) ? error.cause : error;
-  if (!isCodecError(cause) || !/expected string, got (?:object|[A-Z]\w*)$/.test(cause.message)) return error;
+  if (!isCodecError(cause) || cause.needsText !== true) return error;
   return new TypeError(`${cause.message}. Convert a Decimal or an ObjectId with toString() in the handler`, { cause });
 }

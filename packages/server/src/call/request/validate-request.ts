@@ -8,6 +8,7 @@ import {
   type ItemStream,
   maxFewPromises,
   type Validator,
+  withErrorId,
 } from "@pipit/core/internal";
 import type { Validation } from "@pipit/codec/internal";
 import { isAbort } from "../errors/caller-error.ts";
@@ -124,7 +125,7 @@ function validatorFailure(call: ServerCall, thrown: unknown): RpcError {
   if (isRpcError(thrown)) return call.core.toCallerError(call, thrown);
   const id = call.core.createId();
   if (!isAbort(call, thrown)) call.core.reportError(call, thrown, id);
-  return new RpcError("internal", `Request could not be validated: the validator threw, error id ${id}`);
+  return new RpcError("internal", withErrorId("Request could not be validated: the validator threw", id));
 }
 
 /** Adds the position of an invalid item to its error. The paths of the issues stay relative to the item. */
