@@ -86,3 +86,12 @@ function toFault(error: unknown): Fault {
 export function checkAbsent(head: number): void {
   if (head !== 0) fail("malformed", "malformed message: an absent or null field has its value bits set");
 }
+
+/** Runs `work`, and converts what it throws with {@link toCodecError}. */
+export function withCodecError<T>(work: () => T): T {
+  try {
+    return work();
+  } catch (error) {
+    throw toCodecError(error);
+  }
+}

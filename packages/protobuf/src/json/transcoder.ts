@@ -1,5 +1,5 @@
 import type { Writer } from "@pipit/codec";
-import { fail, Slabs, toCodecError } from "@pipit/codec/internal";
+import { fail, Slabs, withCodecError } from "@pipit/codec/internal";
 import type { Proto, ProtoMessage } from "../proto/model/proto.ts";
 import { JsonReader } from "./json-reader.ts";
 import { JsonToWire } from "./json-to-wire.ts";
@@ -39,12 +39,4 @@ export function jsonTranscoder(
     toJson: (bytes) => withCodecError(() => new WireToJson(bytes, types).message(message, [0, bytes.length])),
     toWire: (text) => withCodecError(() => slabs.encode(encoder, text, false)),
   };
-}
-
-function withCodecError<T>(convert: () => T): T {
-  try {
-    return convert();
-  } catch (error) {
-    throw toCodecError(error);
-  }
 }
