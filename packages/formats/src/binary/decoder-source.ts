@@ -25,7 +25,7 @@ import {
 import { budgetFor } from "./budget.ts";
 import { type ListContainer, toContainer } from "../lists/containers.ts";
 import { absentValue, isPlainName, mayBeLeftOut, type MemberBase, type MessageForm } from "./members.ts";
-import { MessageSource } from "./message-source.ts";
+import { BinaryCodecSource } from "./binary-codec-source.ts";
 import { textReader } from "./text-and-varints.ts";
 
 /**
@@ -71,7 +71,7 @@ const maxTableSize = 256;
  * is its successor, and goes back to the `switch` otherwise. Single reads are not bounds-checked: an overrun leaves `p`
  * past the end, which is checked once per message. Lengths and counts are checked immediately.
  */
-export class DecoderSource extends MessageSource {
+export class DecoderSource extends BinaryCodecSource {
   /** Whether any field has a default. Defaults run user code, so the generated decoder must guard against re-entry. */
   #usesDefaults = false;
 

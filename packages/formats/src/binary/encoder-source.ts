@@ -20,7 +20,7 @@ import {
   type MemberBase,
   type MessageForm,
 } from "./members.ts";
-import { MessageSource } from "./message-source.ts";
+import { BinaryCodecSource } from "./binary-codec-source.ts";
 
 /** Writes a message at `writer.pos`, which advances only on success. Throws a dummy value on any error. */
 export type CompiledEncoder = (writer: Writer, value: unknown) => void;
@@ -44,7 +44,7 @@ const maxCompared = 8;
  * Each function reserves the maximum size of its fixed-size fields on entry. Strings, lists and nested messages reserve
  * their own size, and then renew that reservation.
  */
-export class EncoderSource extends MessageSource {
+export class EncoderSource extends BinaryCodecSource {
   /** The output bytes that the function being generated reserves on entry, for its fixed-size fields. */
   reserved = 0;
   readonly #names = new Map<object, string>();

@@ -15,7 +15,7 @@ export const codeWeights: Readonly<Record<"field" | "list" | "map" | "unionCase"
 const maxFunctionWeight = 200;
 
 /** The source of a Protobuf or Thrift codec, which has one function for each message type. */
-export class MessageSource extends Source {
+export class BinaryCodecSource extends Source {
   /** Whether a function is too long to optimize, so that the codec must stay interpreted. */
   protected isTooLong = false;
 
