@@ -10,6 +10,11 @@ export function streamsOutput({ kind }: Method): boolean {
   return kind === "server_stream" || kind === "bidi";
 }
 
+/** Whether a method streams its requests or its replies. */
+export function isStreaming(method: Method): boolean {
+  return streamsInput(method) || streamsOutput(method);
+}
+
 /** The full name of a method, such as `helloworld.Greeter/sayHello`. */
 export function methodPath({ service, name }: Method): string {
   return `${service}/${name}`;

@@ -1,5 +1,5 @@
 import { type CallAcceptor, type Method, RpcError } from "@pipit/core";
-import { streamsInput, streamsOutput } from "@pipit/core/internal";
+import { isStreaming } from "@pipit/core/internal";
 import { JavaList, JavaMap } from "../hessian/java-values.ts";
 import type { DubboContext } from "./dubbo-context.ts";
 import { echoMethod, echoName } from "./echo.ts";
@@ -61,7 +61,7 @@ function assertUnambiguous(
   { service, name, given }: Invocation,
 ): void {
   for (const other of overloads) {
-    if (other === method || streamsInput(other) || streamsOutput(other)) continue;
+    if (other === method || isStreaming(other)) continue;
     if (!takes(parameterCount(context, other), given)) continue;
     const problem = `${service}.${name} is overloaded, and the call names no parameter types`;
     throw new RpcError("invalid_argument", `${problem}. ${remedy}`, { handled: "no" });
