@@ -21,6 +21,7 @@ test("a description handles the rejection of an async default, and leaves Promis
   }
   const inner = z.object({ a: z.string().default(fail), b: z.string().prefault(fail), c: z.string().catch(fail) });
   const schema = z.object({
+    nested: z.any().default(() => ({ id: 1, users: [Object.freeze({ user: fail() })] })),
     lazy: z.lazy(() => z.string().default(fail)),
     get list() {
       return z.array(inner);
@@ -28,6 +29,6 @@ test("a description handles the rejection of an async default, and leaves Promis
   });
   inputJsonSchema(schema, libraryOptions);
   await setImmediate();
-  assert.ok(members.length >= 4);
+  assert.ok(members.length >= 5);
   for (const keys of members) assert.deepEqual(keys, Reflect.ownKeys(Promise.prototype));
 });

@@ -6,7 +6,7 @@ import {
   type ZodSchema,
 } from "@pipit/codec/internal";
 import type { JsonSchema } from "@pipit/codec";
-import { ignoringRejectedDefaults } from "../own-defaults.ts";
+import { ignoreRejections, ignoringRejectedDefaults } from "../own-defaults.ts";
 
 /** The plain JSON of the types that JSON Schema lacks, by their name in lower case (docs/json.md). */
 export const plainForms: ReadonlyMap<unknown, JsonSchema> = new Map<unknown, JsonSchema>([
@@ -66,8 +66,7 @@ export const libraryOptions: object = {
   errorMode: "ignore",
   overrideSchema({ valibotSchema, jsonSchema }: ValibotContext): JsonSchema {
     const { default: value } = jsonSchema;
-    // The converter has called the user's function. If that is async, its unhandled rejection would end the process.
-    if (value instanceof Promise) value.catch(() => undefined);
+    ignoreRejections(value);
     const plainDefault = typeof value === "bigint" && { default: String(value) };
     return {
       ...jsonSchema,

@@ -3,6 +3,7 @@
 // - packages/cli/peers/validators/commands.test.ts
 import type { JsonSchema, StandardSchemaV1 } from "@pipit/codec";
 import { leafJsonSchemas, temporalTypeOf, zodClassOf } from "@pipit/codec/internal";
+import { ignoreRejections } from "../own-defaults.ts";
 import {
   type ArkTypeContext,
   arkTypeName,
@@ -209,7 +210,6 @@ function markZod({ zodSchema, jsonSchema }: ZodContext): void {
   Object.assign(jsonSchema, markOf(typeName), markOfLiterals(def.values ?? []), markOfTemporal(instanceClass));
   if (def.in?._zod.def.type === "transform") Object.assign(jsonSchema, { "x-type": "preprocess" });
   if (def.coerce === true || def.type === "catch") Object.assign(jsonSchema, { "x-lenient": true });
-  ignoreRejectedDefault(jsonSchema);
   // Zod throws at a default that is no JSON, such as that of `z.bigint().catch(0n)`.
   Object.assign(jsonSchema, { default: undefined });
 }
@@ -221,7 +221,7 @@ function markArkType(context: ArkTypeContext): JsonSchema {
 }
 
 function markValibot({ valibotSchema, jsonSchema }: ValibotContext): JsonSchema {
-  ignoreRejectedDefault(jsonSchema);
+  ignoreRejections(jsonSchema["default"]);
   if ("fallback" in valibotSchema) Object.assign(jsonSchema, { "x-lenient": true });
   const { type } = valibotSchema;
   if (type === "loose_object") return { ...jsonSchema, additionalProperties: true };
@@ -231,11 +231,6 @@ function markValibot({ valibotSchema, jsonSchema }: ValibotContext): JsonSchema 
     ...markOfTemporal(valibotSchema.class),
     ...markOf(type === "instance" ? builtInName(valibotSchema.class) : type),
   };
-}
-
-/** The converter has called the user's function. If that is async, its unhandled rejection would end the process. */
-function ignoreRejectedDefault({ default: defaultValue }: JsonSchema): void {
-  if (defaultValue instanceof Promise) defaultValue.catch(() => undefined);
 }
 
 /** The keywords for a type that JSON lacks, by its name in lower case. Undefined for other types. */
