@@ -1,5 +1,5 @@
 import type { Service } from "@pipit/core";
-import { checkOptions, describeValue, type OptionNames } from "@pipit/core/internal";
+import { checkOptions, describeValue, enableContext, type OptionNames } from "@pipit/core/internal";
 import { createFetchClient, type FetchClient } from "./fetch/fetch-client.ts";
 import type { FetchClientOptions } from "./fetch/options.ts";
 import { basePathKey, type HttpHandler } from "./server/adapters/http-handler.ts";
@@ -39,6 +39,7 @@ export function createLocalClient<S extends Service, A extends unknown[] = []>(
     throw new TypeError(`createLocalClient: expected what httpHandler() returned, got ${describeValue(handler)}`);
   }
   checkOptions("createLocalClient", options, optionNames);
+  enableContext();
   const basePath = (handler as { readonly [basePathKey]?: string })[basePathKey] ?? "";
   return createFetchClient(contract, {
     ...options,
