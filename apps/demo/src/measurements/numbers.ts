@@ -42,11 +42,14 @@ export class NumberSurvey {
   readonly first: Partial<Record<DecimalMark, Cell>> = {};
   /** Whether some number shows that its mark does not separate thousands, as `1.5` does and `1.234` does not. */
   isProven = false;
+  /** Whether some number has no mark. A gauge that writes three decimals writes them in every reading. */
+  hasWholeNumber = false;
 
   add(cell: Cell): void {
     if (this.isProven && this.first["."] !== undefined && simple.test(cell.text)) return;
     const digits = shape.exec(plain(cell.text))?.[1]?.replace(/^[+-]/, "") ?? "";
     const marks = digits.match(/[.,]/g) as DecimalMark[] | null;
+    this.hasWholeNumber ||= marks === null && isNumber(cell.text);
     if (marks === null || !isNumber(cell.text)) return;
     const last = marks.at(-1) as DecimalMark;
     this.first[marks.length > 1 && marks[0] === last ? otherMark(last) : last] ??= cell;
@@ -55,7 +58,8 @@ export class NumberSurvey {
 }
 
 /** The format that all numbers of a file have. `refuse` is called if two numbers contradict each other. */
-export function numberFormatOf({ first, isProven }: NumberSurvey, separator: Separator, refuse: Refuse): NumberFormat {
+export function numberFormatOf(survey: NumberSurvey, separator: Separator, refuse: Refuse): NumberFormat {
+  const { first, isProven, hasWholeNumber } = survey;
   const [cell, other] = Object.values(first).sort((a, b) => a.line - b.line);
   if (cell === undefined) return { decimal: "." };
   if (other !== undefined) {
@@ -66,8 +70,8 @@ export function numberFormatOf({ first, isProven }: NumberSurvey, separator: Sep
   // Excel puts semicolons between the fields where it writes decimal commas.
   if (isProven || separator === (decimal === "." ? "comma" : "semicolon")) return { decimal };
   const [small, large] = [plain(cell.text).replace(",", "."), plain(cell.text).replace(/[.,]/, "")];
-  // Who writes commas between the fields has points in the numbers, so this comma may well separate thousands.
-  if (separator === "comma") return refuse(cell, `may be ${large} or ${small}: ${remedy}`);
+  // Who writes commas between the fields has points in the numbers, so this comma may well separate thousands. So may 1.002 beside 998.
+  if (separator === "comma" || hasWholeNumber) return refuse(cell, `may be ${large} or ${small}: ${remedy}`);
   // Gauges with three decimals are far more common than measured values in whole thousands.
   return { decimal, assumption: { cell, why: `is read as ${small}, not ${large}: ${remedy}` } };
 }
