@@ -393,3 +393,20 @@ test("options name the columns of a laboratory's export", () => {
     option: "--characteristic",
   });
 });
+
+test("an unread column of readings beside a plan's row without a column stops the run, since a name may be misspelt", () => {
+  const planned = ["width", "length"];
+  const table = (heading: string): string => `sample,width,${heading} / 1,5,1.5 / 1,6,1.6 / 2,7,1.7 / 2,8,1.8`;
+  assert.throws(() => chart(table("lenght"), { planned }), {
+    message: /no column is named "length".*"lenght"/,
+    option: "--value",
+    example: "width",
+  });
+  const healthy = [
+    chart(table("lenght"), { planned, value: ["width"] }),
+    chart(table("speed")),
+    chart(table("Temperature"), { planned }),
+    chart(table("Deviation"), { planned }),
+  ];
+  for (const { summary } of healthy) assert.equal(summary, "width by 2: 5 6 7 8");
+});
