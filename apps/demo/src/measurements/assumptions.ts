@@ -26,7 +26,7 @@ export function describeAssumptions(header: Header, byColumn: boolean, isOneChar
     );
   }
   if (characteristic.length > 0 || hasColumnForEach) return sentences;
-  const together = "All rows are charted together, as one characteristic";
+  const together = "All rows are read as one characteristic";
   const others = [...header.names.keys()].filter(
     (index) => !value.includes(index) && !header.cells.timestamp.includes(index),
   );

@@ -410,3 +410,8 @@ test("an unread column of readings beside a plan's row without a column stops th
   ];
   for (const { summary } of healthy) assert.equal(summary, "width by 2: 5 6 7 8");
 });
+
+test("the note on a single characteristic does not claim that stations share a chart", () => {
+  const { assumptions } = parseMeasurements("station,value\na,5\nb,6", "m.csv");
+  assert.match(assumptions.join(), /^All rows are read as one characteristic\./);
+});

@@ -213,7 +213,7 @@ test("columns that may be different characteristics are not merged silently", ()
   assert.throws(() => chartOf("date,width,height\n2026-03-02,1,2"), /values may be in "width" or "height"/);
   assert.throws(() => chartOf("date,a1,a2,b1,b2\n2026-03-02,1,2,3,4"), /values may be in "a1" or "a2" or "b1"/);
   const { assumptions } = parseMeasurements("date,item,value\n2026-03-02,width,2", "m.csv");
-  assert.match(assumptions.join(), /All rows are charted together.*the column "item" says what was measured/);
+  assert.match(assumptions.join(), /All rows are read as one characteristic.*the column "item" says what was measured/);
 });
 
 test("each layout in the table of csv.md gives its subgroups, with the options of its row", () => {
