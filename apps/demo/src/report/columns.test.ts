@@ -415,3 +415,13 @@ test("the note on a single characteristic does not claim that stations share a c
   const { assumptions } = parseMeasurements("station,value\na,5\nb,6", "m.csv");
   assert.match(assumptions.join(), /^All rows are read as one characteristic\./);
 });
+
+test("rows with the same number are one sample wherever they are, unless that makes a sample too large", () => {
+  assert.equal(chart("sample,value / 1,1 / 2,3 / 2,4 / 3,5 / 3,6 / 1,2").summary, "width by 2: 1 2 3 4 5 6");
+  // The number 3 is used twice, so a number alone does not identify a sample, and the stray readings of 1 and 2 are reported.
+  const reused = "sample,value / 1,1 / 2,1 / 3,5 / 3,6 / 4,7 / 4,8 / 5,7 / 5,8 / 1,2 / 2,2 / 6,7 / 6,8 / 3,9 / 3,9";
+  assert.deepEqual(
+    chart(reused).leftOut.map(({ line }) => line),
+    [2, 3, 10, 11],
+  );
+});

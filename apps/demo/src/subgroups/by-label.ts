@@ -25,18 +25,19 @@ export function groupByLabel(rows: Group, plannedSize: number | undefined): Grou
 
   // Some label returns after another: the rows are shuffled or stacked, or the label is used again.
   const daily = labelled.flatMap((group) => group.groupBy((row) => Math.floor(timeOf(row) / dayMs)));
-  const candidates = [labelled, daily, runs].filter(ifSubgroups).map((groups) => {
-    const size = usualSize(groups);
-    return { groups, isPlanned: size === plannedSize, complete: groups.filter(({ length }) => length === size).length };
-  });
-  const [best] = candidates.sort((a, b) => Number(b.isPlanned) - Number(a.isPlanned) || b.complete - a.complete);
-  if (best === undefined || usualSize(runs) > 1) return best?.groups;
+  const widestFirst = [labelled, daily, runs].filter(ifSubgroups);
+  const sizes = widestFirst.map(usualSize);
+  // A sample has the planned size, or else that of the narrowest grouping. Equal labels are joined unless that makes a sample larger.
+  const size = sizes.find((each) => each === plannedSize) ?? sizes.at(-1) ?? 0;
+  const ofSize = widestFirst.filter((_, index) => sizes[index] === size);
+  const samples = ofSize.find((groups) => groups.every(({ length }) => length <= size)) ?? ofSize.at(-1);
+  if (samples === undefined || usualSize(runs) > 1) return samples;
 
   // The label changes with every reading, so it may count the pieces of each subgroup, from 1 to n.
   const neverSharesTime = labelled.every((group) => new Set(group.map(timeOf)).size === group.length);
   const countsToSize = new Set(labelled.map(([first]) => first?.sample)).size === plannedSize;
-  const isPieceNumber = best.isPlanned ? neverSharesTime && countsToSize : neverSharesTime || countsToSize;
-  return isPieceNumber ? undefined : best.groups;
+  const isPieceNumber = size === plannedSize ? neverSharesTime && countsToSize : neverSharesTime || countsToSize;
+  return isPieceNumber ? undefined : samples;
 }
 
 /** Groups consecutive readings with the same label, separately for each station unless a sample spans stations. */
