@@ -425,3 +425,13 @@ test("rows with the same number are one sample wherever they are, unless that ma
     [2, 3, 10, 11],
   );
 });
+
+test("the usual German headings need no options", () => {
+  const long =
+    "Datum;Uhrzeit;Maschine;Merkmal;Stichprobe;Messwert / 02.03.2026;08:00;M1;width;1;5,0 / 02.03.2026;08:00;M1;width;1;6,0";
+  assert.match(
+    chart(long).columns,
+    /"Messwert" .readings.; "Stichprobe" .label.; "Datum", "Uhrzeit" .time.; "Maschine" .station.; "Merkmal"/,
+  );
+  assert.equal(chart("Stichprobe;Messwert 1;Messwert 2 / 1;5,0;6,0 / 2;7,0;8,0").summary, "width by 2: 5 6 7 8");
+});
