@@ -2,7 +2,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { MessageChannel } from "node:worker_threads";
-import { asInCall } from "../fuzz/support/growth.ts";
 import { any, array, bytes, cbor, type Codec, map, record, set, string, struct, typedArray, u8 } from "../src/index.ts";
 import { engines } from "./engines.ts";
 
@@ -177,26 +176,25 @@ describe("values that take far more memory than bytes", () => {
   };
   for (const engine of engines) {
     for (const [what, [schema, value]] of Object.entries(kinds)) {
-      it(`${engine.name}: ${what} are limited in a call, but not in stored data`, () => {
+      it(`${engine.name}: ${what} have one limit for encoding and decoding`, () => {
         const codec = engine.of(schema);
-        const countIn = (encoded: Uint8Array): number => (codec.decode(encoded, { views: true }) as unknown[]).length;
-        const [full, more] = [most, most + 1].map((count) => codec.encode(new Array(count).fill(value)));
-        assert.equal(
-          asInCall(() => countIn(full as Uint8Array)),
-          most,
-        );
-        assert.throws(() => asInCall(() => countIn(more as Uint8Array)), {
-          code: "limit",
-          message: /too many byte strings/,
-        });
-        assert.equal(countIn(more as Uint8Array), most + 1);
+        const bytes = codec.encode(new Array(most).fill(value));
+        assert.equal((codec.decode(bytes, { views: true }) as unknown[]).length, most);
+        assert.throws(() => codec.encode(new Array(most + 1).fill(value)), { code: "limit" });
+        // A message that another program wrote: one element more than the count in its head.
+        const more = new Uint8Array(bytes.length + 2);
+        more.set(bytes);
+        more.set(bytes.subarray(-2), bytes.length);
+        if (schema === any) new DataView(more.buffer).setUint32(1, most + 2);
+        else more[0] = (more[0] as number) + 1;
+        assert.throws(() => codec.decode(more), { code: schema === any ? "limit" : /limit|trailing/ });
       });
     }
 
     it(`${engine.name}: a longer message may have one for each 4 bytes`, () => {
       const codec = engine.of(array(bytes));
       const values = new Array(most + 100_000).fill(Uint8Array.of(1, 2, 3));
-      assert.equal(asInCall(() => codec.decode(codec.encode(values), { views: true })).length, values.length);
+      assert.equal((codec.decode(codec.encode(values), { views: true }) as unknown[]).length, values.length);
     });
   }
 });

@@ -12,7 +12,7 @@ import {
   view,
   views,
 } from "./cbor-input.ts";
-import { countHeavyValue } from "../bytes/decoded-size.ts";
+import { countHeavyValue } from "../bytes/heavy-values.ts";
 import { readAsciiParts, readLatin1, readSingleUtf8 } from "../bytes/text-encodings.ts";
 
 /** How many bytes the CBOR decoder converts to text in one native call. ASCII strings are sliced from the result. */

@@ -1,5 +1,11 @@
 // `#binary` without the `pipit-json-only` import condition: the parts of the binary format that every codec refers to.
-export { isOverLimit, limitHeavyValues } from "../bytes/decoded-size.ts";
+export {
+  beginHeavyValues,
+  checkHeavyValues,
+  endHeavyValues,
+  hadTooManyHeavyValues,
+  heavyValuesSoFar,
+} from "../bytes/heavy-values.ts";
 export { Slabs } from "../bytes/slabs.ts";
 export { Writer } from "../bytes/writer.ts";
 export { CompileCounter } from "../support/compile-counter.ts";

@@ -89,11 +89,6 @@ export class Generator extends Source {
     return this.isSaved ? `${text}.${method}(${args})` : `String.prototype.${method}.call(${text},${args})`;
   }
 
-  /** Returns the source of a call that has no effect on the result, but that the text of saved code has. */
-  savedCall(callee: () => void): string {
-    return this.isSaved ? `${this.external(callee)}();` : "";
-  }
-
   /** Adds a statement that the decoder runs at the start of each message. Ignores duplicates. */
   addPrologue(statement: string): void {
     if (!this.prologue.includes(statement)) this.prologue += statement;

@@ -4,7 +4,7 @@
  */
 import { decodeWithHead, encodeWithHead } from "./bits.ts";
 import { fail, toCodecError } from "../bytes/fault.ts";
-import { decodedSize, limitHeavyValues } from "../bytes/decoded-size.ts";
+import { beginHeavyValues, checkHeavyValues, endHeavyValues, heavyValuesSoFar } from "../bytes/heavy-values.ts";
 import type { Plan } from "./plan.ts";
 import { DecodeState, EncodeState, freeValuesIn } from "./state.ts";
 import { writeText } from "../bytes/text.ts";
@@ -20,9 +20,14 @@ export function interpretEncode(plan: Plan, writer: Writer, value: unknown, requ
   const { node, hasText } = plan;
   const start = writer.pos;
   try {
-    if (node.wholeMessage !== undefined) return node.wholeMessage.encode(writer, value);
+    if (node.wholeMessage !== undefined) {
+      const before = heavyValuesSoFar();
+      node.wholeMessage.encode(writer, value);
+      return checkHeavyValues(before, writer.pos - start);
+    }
     // `writeText` returns -1 if a string assumed to be narrow was wide. The message is then written again.
     for (let end = -1; end < 0;) {
+      const before = heavyValuesSoFar();
       const out = new EncodeState(writer, requiresDefaults, plan.wide === true);
       encodeWithHead(out, node, value);
       end = writer.pos;
@@ -31,6 +36,7 @@ export function interpretEncode(plan: Plan, writer: Writer, value: unknown, requ
         plan.wide = end < 0 || out.wide.length > 0;
         writer.pos = Math.max(start, end);
       }
+      if (end >= 0) checkHeavyValues(before, end - start);
       if (end >= 0 && out.freeValues > freeValuesIn(end - start)) {
         fail("limit", `${out.freeValues} zero-size elements exceed the limit for a ${end - start}-byte message`);
       }
@@ -51,7 +57,7 @@ export function interpretDecode(
   views: boolean,
 ): unknown {
   const from = new DecodeState(bytes, view, start, end, views, foreign === true);
-  const outer = limitHeavyValues(end - start);
+  const outer = beginHeavyValues(end - start);
   try {
     if (node.wholeMessage !== undefined) return node.wholeMessage.decode(from);
     if (hasText) from.end = from.text.open(bytes, view, start, end);
@@ -63,6 +69,6 @@ export function interpretDecode(
     // Dense lists can read past the end before they check the bounds.
     throw toCodecError(error, Math.min(Math.max(from.pos, start), end) - start);
   } finally {
-    decodedSize.heavyLeft = outer;
+    endHeavyValues(outer);
   }
 }

@@ -10,12 +10,15 @@ export class Slabs {
 }
 
 export {
+  unavailable as beginHeavyValues,
+  unavailable as checkHeavyValues,
   unavailable as CompileCounter,
+  unavailable as endHeavyValues,
+  unavailable as hadTooManyHeavyValues,
+  unavailable as heavyValuesSoFar,
   unavailable as fieldOf,
   unavailable as interpretDecode,
   unavailable as interpretEncode,
-  unavailable as isOverLimit,
-  unavailable as limitHeavyValues,
   unavailable as membersNode,
   unavailable as objectMaker,
   unavailable as planOf,

@@ -1,5 +1,5 @@
 import { expected } from "../bytes/fault.ts";
-import { countHeavyValue } from "../bytes/decoded-size.ts";
+import { countHeavyValue } from "../bytes/heavy-values.ts";
 import { type LeafSpec, leaf } from "../engine/leaf.ts";
 import { wideCharacter } from "../bytes/text-encodings.ts";
 import type { CodecFor } from "../engine/types.ts";
@@ -56,6 +56,7 @@ const bytesSpec: LeafSpec = {
   maxBytes: 5,
   encode(out, value) {
     if (!isBytes(value)) expected("bytes", value);
+    countHeavyValue();
     out.varint(value.length);
     appendBytes(out.writer, value);
   },
@@ -66,7 +67,7 @@ const bytesSpec: LeafSpec = {
     return from.views ? from.bytes.subarray(start, start + size) : copyBytes(from.bytes, start, size);
   },
   genEncode(g, v) {
-    g.line(`if(!${g.external(isBytes)}(${v}))bad();${g.savedCall(countHeavyValue)}`);
+    g.line(`if(!${g.external(isBytes)}(${v}))bad();${g.external(countHeavyValue)}();`);
     const n = g.newName();
     g.line(`const ${n}=${v}.length;${g.writeVarint(n)}`);
     g.reserve(n);

@@ -1,7 +1,7 @@
 import { makeCodec } from "../engine/codec.ts";
 import { classNameOf } from "../bytes/codec-error.ts";
 import { expected, failTruncated } from "../bytes/fault.ts";
-import { countHeavyValue } from "../bytes/decoded-size.ts";
+import { countHeavyValue } from "../bytes/heavy-values.ts";
 import type { Def, Node } from "../engine/node.ts";
 import type { Codec } from "../engine/types.ts";
 import { copyBytes } from "../engine/values.ts";
@@ -65,6 +65,7 @@ function typedArrayNode(name: string): TypedArrayNode {
   /** Returns the bytes of a typed array of this type. Throws for any other value. */
   const bytesOf = (value: unknown): Uint8Array => {
     if (classNameOf(value) !== name || !ArrayBuffer.isView(value)) expected(name, value);
+    countHeavyValue();
     return new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
   };
   /** Creates a typed array from a copy of the bytes at `start`. */
