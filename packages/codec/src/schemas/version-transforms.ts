@@ -15,9 +15,9 @@ export function withVersions<C extends object>(codec: C, versions: readonly obje
   return Object.defineProperty(codec, versionsKey, { value: versions });
 }
 
-/** Returns what {@link withVersions} recorded, or no codecs for any other value. */
-export function versionCodecsOf(codec: unknown): readonly object[] {
-  return (codec as Record<symbol, readonly object[] | undefined> | null | undefined)?.[versionsKey] ?? [];
+/** Returns what {@link withVersions} recorded. */
+export function versionCodecsOf(codec: object): readonly object[] {
+  return (codec as Record<symbol, readonly object[] | undefined>)[versionsKey] ?? [];
 }
 
 /** Whether a value that `other` has decoded may be transformed, and may be again by the version that `codec` writes. */
