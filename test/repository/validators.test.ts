@@ -6,35 +6,62 @@ import { test } from "node:test";
 import { transformSync } from "esbuild";
 import { filesUnder, publicPackages, root } from "../../tooling/repository.ts";
 
-/** The codec has what `checked` needs. See "Validation" in docs/spec/architecture.md. */
-const folders = ["packages/codec/src/validators/libraries/", "packages/core/src/validators/"];
+/** See "Validation" in docs/spec/architecture.md. The monitors replace the methods with which a schema runs. */
+const privateReaders = [
+  "packages/codec/src/validators/libraries/",
+  ...["running-parts", "kept-copies", "wrap-part"].map((name) => `packages/core/src/validators/watch/${name}.ts`),
+];
+/** These may also name a library, and read the options in a definition. */
+const libraryUsers = [...privateReaders, "packages/core/src/validators/"];
 
 /** A quoted text, or a word of code. */
 const tokens = /"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|`(?:\\.|[^`\\])*`|\.?[\w$]+/gs;
 const libraryName = /^(?:.*(?:zod|valibot|arktype).*|effect)$/i;
-/** The members that lead to a library's own records. */
-const internalName = /^(?:_zod|_def|_parse\w*|~run|\.definition)$/;
+/** The private properties that lead to a library's own records. */
+const privateName = /^(?:_zod|_def|_parse\w*|_cached|_getCached|~run|~defaultFn|\$Zod\w+)$/;
 const publicName = /^\.?registerZod$/;
+
+const bare = (token: string): string => token.replaceAll(/^["'`.]|["'`]$/g, "");
 
 /** The words of a module's code that name a library or its internals. Types, comments and messages may name them. */
 function libraryWordsIn(source: string): string[] {
   // Most files need no compiler.
-  if (!/zod|valibot|arktype|"effect"|_def|_parse|~run|\.definition/i.test(source)) return [];
+  if (!/zod|valibot|arktype|"effect"|_def|_parse|_cached|_getCached|~run|~defaultFn|\.definition/i.test(source))
+    return [];
   const { code } = transformSync(source, { loader: "ts", minifyWhitespace: true, legalComments: "none" });
   const words = (code.match(tokens) ?? []).filter((token) => !/\s|\.ts"$/.test(token));
   return words.filter((token) => {
-    const word = token.replaceAll(/^["'`.]|["'`]$/g, "");
+    const word = bare(token);
     if (publicName.test(token)) return false;
-    return internalName.test(token) || internalName.test(word) || (token !== "effect" && libraryName.test(word));
+    return token === ".definition" || privateName.test(word) || (token !== "effect" && libraryName.test(word));
   });
 }
 
-test("only the folders of validators name a library or its internals", () => {
+/** The words that `isWanted` among the {@link libraryWordsIn} each source file, except those under the `allowed` paths. */
+function wordsOutside(allowed: readonly string[], isWanted: (word: string) => boolean): string[] {
   const found = publicPackages()
     .flatMap(({ folder }) => filesUnder(`${folder}/src`))
-    .filter((path) => /(?<!\.test|\.d|\/internal)\.ts$/.test(path) && !folders.some((one) => path.startsWith(one)))
-    .flatMap((path) => libraryWordsIn(readFileSync(join(root, path), "utf8")).map((word) => `${path}: ${word}`));
-  assert.deepEqual([...new Set(found)], []);
+    .filter((path) => /(?<!\.test|\.d|\/internal)\.ts$/.test(path) && !allowed.some((one) => path.startsWith(one)))
+    .flatMap((path) =>
+      libraryWordsIn(readFileSync(join(root, path), "utf8"))
+        .filter(isWanted)
+        .map((word) => `${path}: ${word}`),
+    );
+  return [...new Set(found)];
+}
+
+test("only one folder, and the monitors of validation, read a library's private properties", () => {
+  assert.deepEqual(
+    wordsOutside(privateReaders, (word) => privateName.test(bare(word))),
+    [],
+  );
+});
+
+test("only the folders of validators name a library, or read a definition", () => {
+  assert.deepEqual(
+    wordsOutside(libraryUsers, () => true),
+    [],
+  );
 });
 
 test("the search finds code that knows a library, and passes over comments and messages", () => {

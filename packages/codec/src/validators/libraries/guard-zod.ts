@@ -7,7 +7,7 @@
  * cannot wait, the wrappers of transforms and unions produce the same result without one.
  */
 import { classNameOf } from "../../bytes/codec-error.ts";
-import { resultOf } from "./definitions.ts";
+import { zodChildrenOf } from "./part-details.ts";
 import type { MaybeZodSchema, Zod3Definition, ZodInternals } from "./zod-internals.ts";
 
 type Fields = Record<string, unknown>;
@@ -118,7 +118,7 @@ function pending(): Promise<never> {
 }
 
 function guardZod4Parts({ def, innerType, traits }: ZodInternals): void {
-  guardParts(def, innerType);
+  [...zodChildrenOf(def), innerType].forEach(guardZod);
   // A union of one member calls the `run` that the member had before it was wrapped.
   if (traits?.has("$ZodUnion") && def.options?.length === 1)
     for (const member of def.options) guardZod4Parts(member._zod);
@@ -135,14 +135,7 @@ function guardZod3Parts(def: Zod3Definition): void {
       return inner;
     });
   }
-  guardParts(def, undefined);
-}
-
-function guardParts(def: unknown, more: unknown): void {
-  if (!isObject(def)) return;
-  // Reading `defaultValue` would call the user's function.
-  const parts = Object.keys(def).flatMap((key) => (key === "defaultValue" ? [] : def[key]));
-  for (const part of parts.concat(more, Object.values(resultOf(def["shape"]) ?? {}))) guardZod(part);
+  zodChildrenOf(def).forEach(guardZod);
 }
 
 /**

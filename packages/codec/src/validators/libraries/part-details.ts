@@ -58,13 +58,21 @@ function contentOf({ inner }: Part): Part {
   return partOf(inner()[0] as object);
 }
 
-/** The members of a definition that are not read, since that would call a function of the user, or copy a default. */
-const valueNames: readonly string[] = ["defaultValue", "catchValue", "default", "fallback", "~standard"];
+/** The members of a definition that are a default or a fallback. Reading one may call a function of the user. */
+export const defaultNames: readonly string[] = ["defaultValue", "catchValue", "default", "fallback"];
 
 /**
  * The values of all members of a definition, with lists flattened. Among them are its checks, and the schemas of kinds that
  * Pipit does not know, but not an object's fields.
  */
 export function memberValuesOf(definition: Members): unknown[] {
-  return Object.keys(definition).flatMap((name) => (valueNames.includes(name) ? [] : definition[name]));
+  return Object.keys(definition).flatMap((name) =>
+    defaultNames.includes(name) || name === "~standard" ? [] : definition[name],
+  );
+}
+
+/** The {@link memberValuesOf} a Zod definition, and the schemas of its fields. May call the user's getters. */
+export function zodChildrenOf(definition: Members): unknown[] {
+  const shape = (resultOf(definition["shape"]) ?? {}) as Readonly<Record<PropertyKey, unknown>>;
+  return [...memberValuesOf(definition), ...Reflect.ownKeys(shape).map((key) => shape[key])];
 }

@@ -12,8 +12,6 @@
 /** A schema of Zod 4. A check, such as the one that `.min(1)` adds, has the same form, with fewer internals. */
 export interface ZodSchema {
   readonly _zod: ZodInternals;
-  /** The same as `_zod.def`. Schemas of `zod/v4/core` lack it. */
-  readonly def?: ZodDefinition;
 }
 
 /** A value that may be a schema of Zod 4, of Zod 3, or of neither. Test `_zod` first: Zod 4 may also have `_def`. */

@@ -1,5 +1,5 @@
-import { type Definition, definitionOf, fieldsOf } from "./definitions.ts";
-import { memberValuesOf } from "./part-details.ts";
+import { type Definition, definitionOf } from "./definitions.ts";
+import { zodChildrenOf } from "./part-details.ts";
 import type { MaybeZodSchema } from "./zod-internals.ts";
 
 /** Zod's kinds of schemas and checks that never wait for a promise, unless one of their parts does. */
@@ -52,10 +52,8 @@ function everyDefinition(schema: object, test: (def: Definition) => boolean): bo
     for (const part of parts) {
       const def = isZodPart(part) ? definitionOf(part) : {};
       if (parts.size > maxParts || !test(def)) return false;
-      const shape = (def["shape"] === undefined ? {} : fieldsOf(def)) as Readonly<Record<PropertyKey, unknown>>;
-      const fields = Reflect.ownKeys(shape).map((key) => shape[key]);
       const lazy = def.typeName === "ZodLazy" ? [def.getter?.()] : [];
-      for (const inner of [...memberValuesOf(def), ...fields, ...lazy]) if (isZodPart(inner)) parts.add(inner);
+      for (const inner of [...zodChildrenOf(def), ...lazy]) if (isZodPart(inner)) parts.add(inner);
     }
     return true;
   } catch {

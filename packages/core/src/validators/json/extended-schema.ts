@@ -3,7 +3,17 @@
  * snapshots, and derives `.proto` files from it, so a new release of a library must not change it.
  */
 // Tested in packages/cli/test/validators and packages/cli/peers/validators.
-import { temporalTypeOf, zodClassOf, type ZodDefinition, type ZodSchema } from "@pipit/codec/internal";
+import {
+  hasOptionalKey,
+  isExactOptional,
+  partOf,
+  temporalTypeOf,
+  zodChecksOf,
+  zodClassOf,
+  type ZodDefinition,
+  zodDefinitionOf,
+  zodValuesOf,
+} from "@pipit/codec/internal";
 import { type ArkTypeContext, inputJsonSchema, type ValibotContext } from "./library-options.ts";
 
 /** A JSON Schema of draft 2020-12, with the extensions below. */
@@ -55,7 +65,7 @@ export function extendedSchemaOf(
   annotate: Annotate,
   moreOptions?: object,
 ): ValidatorSchema | undefined {
-  function override({ zodSchema, jsonSchema }: { zodSchema: ZodSchema; jsonSchema: ValidatorSchema }): void {
+  function override({ zodSchema, jsonSchema }: { zodSchema: object; jsonSchema: ValidatorSchema }): void {
     markZod(zodSchema, jsonSchema, readDefault);
     annotate(zodSchema, jsonSchema);
   }
@@ -90,17 +100,17 @@ export function markDefault(value: unknown, schema: ValidatorSchema): void {
   schema["x-computed-default"] = value === undefined || undefined;
 }
 
-function markZod(zod: ZodSchema, schema: ValidatorSchema, readDefault: ReadDefault): void {
-  const { def, traits } = zod._zod;
+function markZod(zod: object, schema: ValidatorSchema, readDefault: ReadDefault): void {
+  const def = zodDefinitionOf(zod);
   const instanceClass = zodClassOf(zod);
   const temporal = temporalTypeOf(instanceClass);
   if (temporal !== undefined) schema.type = temporal;
-  const checks = checksOf(def);
+  const checks = zodChecksOf(def);
   markAddedType(def.type, schema);
   if (def.type === "bigint") markBigint(checks, schema);
   if (def.type === "nonoptional") delete schema["x-optional"];
   if (def.type === "optional") schema["x-optional"] = true;
-  if (traits?.has("$ZodExactOptional") === true) schema["x-opaque"] = "an exactOptional";
+  if (isExactOptional(zod)) schema["x-opaque"] = "an exactOptional";
   if (def.type === "catch") delete schema["default"];
   if (def.type === "default" || def.type === "prefault") {
     schema["x-optional"] = true;
@@ -119,15 +129,10 @@ function markZod(zod: ZodSchema, schema: ValidatorSchema, readDefault: ReadDefau
   if (opaque !== undefined) schema["x-opaque"] = opaque;
 }
 
-/** A format such as `z.email()` is its own first check. */
-export function checksOf(def: ZodDefinition): ZodDefinition[] {
-  return [def, ...(def.checks ?? []).map(({ _zod }) => _zod.def)].filter(({ check }) => check !== undefined);
-}
-
 /** Older releases of Zod leave out a tuple's length. */
 function markTuple(def: ZodDefinition, schema: ValidatorSchema): void {
-  const items = def["items"] as readonly ZodSchema[];
-  schema["minItems"] ??= items.map(({ _zod }) => _zod.optin).lastIndexOf(undefined) + 1;
+  const items = def.items ?? [];
+  schema["minItems"] ??= items.findLastIndex((item) => !hasOptionalKey(partOf(item))) + 1;
   if (def["rest"]) return;
   schema.items = false;
   schema["maxItems"] ??= items.length;
@@ -144,13 +149,13 @@ function markNumber(checks: readonly ZodDefinition[], schema: ValidatorSchema): 
 
 /** Releases of Zod disagree on numeric keys, and on whether optional values need their keys. */
 function markRecord(def: ZodDefinition, schema: ValidatorSchema): void {
-  const key = (def["keyType"] as ZodSchema)._zod;
-  const value = (def["valueType"] as ZodSchema)._zod;
-  if (key.def.type === "number") {
+  const key = def["keyType"] as object;
+  const keys = zodValuesOf(key);
+  if (zodDefinitionOf(key).type === "number") {
     schema.propertyNames = { type: "string", "x-formats": ["number"], "x-opaque": "the range of numeric keys" };
   }
-  if (value.optin !== undefined) delete schema.required;
-  else if (key.values !== undefined && def["partial"] !== true) schema.required = [...key.values].map(String);
+  if (hasOptionalKey(partOf(def.valueType as object))) delete schema.required;
+  else if (keys !== undefined && def["partial"] !== true) schema.required = [...keys].map(String);
 }
 
 function markBigint(checks: readonly ZodDefinition[], schema: ValidatorSchema): void {
@@ -194,7 +199,7 @@ export const visibleChecks: RegExp =
 
 /** Names each rule of one Zod schema that its JSON Schema does not show. */
 export function opaqueRules(def: ZodDefinition, instanceClass: unknown): string[] {
-  const checks = checksOf(def);
+  const checks = zodChecksOf(def);
   const isTransform = ({ check }: ZodDefinition): boolean => check === "overwrite";
   const isRefinement = ({ check = "", fn }: ZodDefinition): boolean => fn !== undefined || !visibleChecks.test(check);
   // A custom type is its own first check.

@@ -2,15 +2,17 @@
 // Tested in packages/cli/test/snapshot and packages/cli/peers/validators.
 import {
   isTemporalType,
-  type MaybeZodSchema,
+  partOf,
   temporalTypeOf,
+  zodChecksOf,
   zodClassOf,
+  zodContentOf,
   type ZodDefinition,
-  type ZodSchema,
+  zodDefinitionOf,
+  zodVersionOf,
 } from "@pipit/codec/internal";
 import {
   type Annotate,
-  checksOf,
   extendedSchemaOf,
   markAddedType,
   markDefault,
@@ -65,7 +67,7 @@ export function addHiddenRule(schema: ValidatorSchema, rule: string): void {
 export function annotateHiddenRules(part: object, schema: ValidatorSchema, isConverted = false): void {
   const rules = hiddenZodRules(part, isConverted);
   // The class that a function returns says nothing about what a peer must send.
-  const isPreprocessed = (part as ZodSchema)._zod.def.in?._zod.def.type === "transform";
+  const isPreprocessed = partOf(part).kind === "preprocess";
   if (isTemporalType(schema.type) && (isConverted || isPreprocessed)) {
     delete schema.type;
     schema["x-opaque"] = rules[0] as string;
@@ -80,10 +82,10 @@ export function annotateHiddenRules(part: object, schema: ValidatorSchema, isCon
  * the rules of what the part wraps, since Zod merges a wrapper's JSON Schema with that of its content.
  */
 function hiddenZodRules(part: object, isConverted: boolean): string[] {
-  const { def } = (part as ZodSchema)._zod;
-  const wrapped = contentOf(part);
+  const def = zodDefinitionOf(part);
+  const wrapped = mergedSchemasOf(part);
   // Of a pipe, only the first side that is no function is described.
-  const later = wrapped.slice(1).flatMap(({ _zod }) => checksOf(_zod.def));
+  const later = wrapped.slice(1).map(zodDefinitionOf).flatMap(zodChecksOf);
   return [
     ...opaqueRules(def, isConverted ? undefined : zodClassOf(part)),
     ...wrapped.flatMap((each) => hiddenZodRules(each, isConverted || each === def["out"])),
@@ -92,11 +94,11 @@ function hiddenZodRules(part: object, isConverted: boolean): string[] {
 }
 
 /** The schemas whose JSON Schema Zod merges into that of a wrapper or pipe. */
-function contentOf(part: object): ZodSchema[] {
-  const { def, innerType = def.innerType } = (part as ZodSchema)._zod;
+function mergedSchemasOf(part: object): object[] {
+  const def = zodDefinitionOf(part);
   // The content of a nullable is a member of `anyOf`, and so a part of its own.
-  const content = def.type === "nullable" ? [] : [innerType, def.in, def["out"] as ZodSchema | undefined];
-  return content.flatMap((each) => (each && each._zod.def.type !== "transform" ? [each] : []));
+  const content = def.type === "nullable" ? [] : [zodContentOf(part), def.in, def["out"] as object | undefined];
+  return content.flatMap((each) => (each && zodDefinitionOf(each).type !== "transform" ? [each] : []));
 }
 
 /** What `@valibot/to-json-schema` passes to its hooks. `errors` is set for what JSON Schema cannot express. */
@@ -130,7 +132,7 @@ function valibotOptions(readDefault: ReadDefault): object {
 
 /** Names what a validator's library may leave out of its JSON Schema without a trace. */
 function hiddenByLibrary(validator: unknown): string | undefined {
-  const version = (validator as MaybeZodSchema)._zod?.version;
+  const version = zodVersionOf(validator);
   if (version === undefined) return "any transforms, and the rules that follow them";
   // Zod 4.2 skips its `override` hook for a schema that another one was derived from.
   return version.major === 4 && version.minor < 3 ? needsNewerLibrary : undefined;
@@ -150,21 +152,23 @@ export function innerSchemasOf<Described>(
   part: object,
   describe: (schema: object, isConverted?: boolean) => Described,
 ): InnerSchema<Described>[] {
-  const { def } = (part as ZodSchema)._zod;
-  const describeChild = (key: string): Described => describe(def[key] as ZodSchema);
+  const def = zodDefinitionOf(part);
+  const describeChild = (key: string): Described => describe(def[key] as object);
   if (def.type === "set") return [["[]", describeChild("valueType")], sizeOf(def)];
   if (def.type === "map") return [["{key}", describeChild("keyType")], ["{}", describeChild("valueType")], sizeOf(def)];
   // Of a pipe, the JSON Schema describes the first side that is no function.
-  const [first, second] = contentOf(part);
+  const [first, second] = mergedSchemasOf(part);
   const earlier = first === undefined ? [] : innerSchemasOf(first, describe);
   const stage = 1 + earlier.filter(([segment]) => segment.startsWith("(pipe")).length;
   return second === undefined ? earlier : [...earlier, [`(pipe ${stage})`, describe(second, true)]];
 }
 
 /** Describes the allowed sizes of a map or set as the range of an integer. */
-function sizeOf({ checks = [] }: ZodDefinition): InnerSchema<never> {
+function sizeOf(def: ZodDefinition): InnerSchema<never> {
   const limits = (key: string): number[] =>
-    checks.map(({ _zod: { def } }) => def[key] ?? def["size"]).filter((limit) => typeof limit === "number");
+    zodChecksOf(def)
+      .map((check) => check[key] ?? check["size"])
+      .filter((limit) => typeof limit === "number");
   const minimum = Math.max(0, ...limits("minimum"));
   const maximum = Math.min(...limits("maximum"));
   return ["(size)", { validator: { type: "integer", minimum, ...(maximum < Infinity && { maximum }) } }];
@@ -172,7 +176,7 @@ function sizeOf({ checks = [] }: ZodDefinition): InnerSchema<never> {
 
 /** The names and numbers of an enum's numeric members. Empty for any other part. */
 export function numericMembersOf(part: object): [name: string, value: unknown][] {
-  const { def } = (part as ZodSchema)._zod;
+  const def = zodDefinitionOf(part);
   // The object of a TypeScript enum also maps each number back to its name.
   return def.type === "enum"
     ? Object.entries(def["entries"] as object).filter(([, value]) => Number.isFinite(value))

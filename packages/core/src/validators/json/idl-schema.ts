@@ -1,6 +1,6 @@
 /* What the command line needs of a validator to derive an IDL file from it. */
 // Tested in packages/cli/test/idl/proto.
-import { temporalTypeOf, zodClassOf, type ZodSchema } from "@pipit/codec/internal";
+import { partOf, temporalTypeOf, zodDefinitionOf, zodOriginalOf, zodVersionOf } from "@pipit/codec/internal";
 import { extendedSchemaOf, type ReadDefault, type ValidatorSchema } from "./extended-schema.ts";
 import { registerZod, type ZodModule } from "./library-options.ts";
 import { isFileClass } from "./plain-schema.ts";
@@ -33,18 +33,19 @@ export function idlSchemaOf(
   names?: ReadonlyMap<unknown, string>,
 ): IdlSchema | undefined {
   return extendedSchemaOf(source, readDefault, (zod, schema: IdlSchema) => {
-    const { def, bag, parent } = (zod as ZodSchema)._zod;
-    const name = names?.get(zod) ?? names?.get(parent);
+    const def = zodDefinitionOf(zod);
+    const { kind, instanceOf } = partOf(zod);
+    const name = names?.get(zod) ?? names?.get(zodOriginalOf(zod));
     if (name !== undefined) schema["x-name"] ??= name;
     if (def.type === "any" || def.type === "unknown") schema["x-any"] = true;
     if (def.coerce === true || def.type === "catch") schema["x-converts"] = true;
     if (def.coerce === true) schema["x-coerces"] = true;
     if (def.type === "catch") schema["x-catches"] = true;
-    if (def.in?._zod.def.type === "transform") schema["x-preprocessed"] = true;
+    if (kind === "preprocess") schema["x-preprocessed"] = true;
     if (def.type === "pipe") schema["x-transforms"] = true;
     if (def.type === "default" && schema["x-transforms"]) schema["x-skips-transform"] = true;
     if (["custom", "symbol", "function"].includes(def.type))
-      schema.type = typeOfClass(bag?.Class) ?? temporalTypeOf(zodClassOf(zod)) ?? def.type;
+      schema.type = typeOfClass(instanceOf) ?? temporalTypeOf(instanceOf) ?? def.type;
   });
 }
 
@@ -56,7 +57,7 @@ function typeOfClass(instanceClass: unknown): string | undefined {
 
 /** Whether each part of a validator that accepts any value has `x-any`. Otherwise a part without a type does. */
 export function marksAnyValue(validator: unknown): boolean {
-  return "_zod" in Object(validator);
+  return zodVersionOf(validator) !== undefined;
 }
 
 /** Registers the converter of the Zod that `load` finds, for schemas of `zod/mini`. */

@@ -1,6 +1,6 @@
 // Tested in packages/http/test/plain-requests.test.ts and packages/cli/peers/validators/plain-requests.test.ts.
 import type { StandardSchemaV1 } from "@pipit/codec";
-import { type MaybeZodSchema, type Part, partOf, rootOf } from "@pipit/codec/internal";
+import { type Part, partOf, rootOf, zodChecksOf, zodDefinitionOf } from "@pipit/codec/internal";
 import { inputJsonSchema, libraryOptions, type ValibotContext } from "./library-options.ts";
 
 /** Describes a schema inside one validator. Without an argument, describes the outermost. */
@@ -34,7 +34,7 @@ function outermostOf(source: unknown): object | undefined {
   const validator = Object(source) as StandardSchemaV1;
   if (!("~standard" in validator) || "~def" in validator) return undefined;
   try {
-    const isWrapped = validator["~standard"].vendor === "valibot" && !("~run" in validator);
+    const isWrapped = validator["~standard"].vendor === "valibot" && partOf(validator).library !== "valibot";
     return isWrapped ? unwrapValibot(validator) : rootOf(validator);
   } catch {
     // A validator that cannot describe itself can still validate.
@@ -56,7 +56,7 @@ function unwrapValibot(wrapper: unknown): object | undefined {
 
 /** The format of a string, as JSON Schema names it. Undefined if it has none, or only a pattern. */
 export function stringFormatOf({ schema, definition }: Part): unknown {
-  const checks = (schema as MaybeZodSchema)._zod?.def.checks ?? [];
-  const format = definition["format"] ?? checks.map(({ _zod }) => _zod.def.format).findLast(Boolean);
+  const checks = zodChecksOf(zodDefinitionOf(schema));
+  const format = definition["format"] ?? checks.map((check) => check.format).findLast(Boolean);
   return format === "datetime" ? "date-time" : format === "regex" ? undefined : format;
 }

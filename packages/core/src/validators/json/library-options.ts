@@ -1,10 +1,4 @@
-import {
-  leafJsonSchemas,
-  type MaybeZodSchema,
-  temporalTypeOf,
-  zodClassOf,
-  type ZodSchema,
-} from "@pipit/codec/internal";
+import { leafJsonSchemas, temporalTypeOf, zodClassOf, zodDefinitionOf, zodVersionOf } from "@pipit/codec/internal";
 import type { JsonSchema } from "@pipit/codec";
 import { ignoreRejections, ignoringRejectedDefaults } from "../own-defaults.ts";
 
@@ -30,7 +24,7 @@ interface JsonSchemaSource {
 
 /** What Zod passes to its `override` hook for each schema. */
 export interface ZodContext {
-  readonly zodSchema: ZodSchema;
+  readonly zodSchema: object;
   readonly jsonSchema: JsonSchema;
 }
 
@@ -55,7 +49,7 @@ export const libraryOptions: object = {
   // https://zod.dev/json-schema#override
   unrepresentable: "any",
   override({ zodSchema, jsonSchema }: ZodContext): void {
-    Object.assign(jsonSchema, plainForms.get(zodSchema.def?.type), temporalForm(zodClassOf(zodSchema)));
+    Object.assign(jsonSchema, plainForms.get(zodDefinitionOf(zodSchema).type), temporalForm(zodClassOf(zodSchema)));
   },
   // https://arktype.io/docs/configuration#tojsonschema
   fallback: (context: ArkTypeContext): JsonSchema => ({
@@ -117,7 +111,7 @@ export function inputJsonSchema(validator: unknown, options: object): JsonSchema
   const describeItself = () => standard?.jsonSchema?.input({ target, libraryOptions: options });
   if (standard?.vendor !== "zod") return describeItself();
   // The module also describes classic schemas, whose own converter throws at a field from `zod/mini`.
-  const z = zodModules.get((validator as MaybeZodSchema)._zod?.version?.minor);
+  const z = zodModules.get(zodVersionOf(validator)?.minor);
   if (z === undefined) return ignoringRejectedDefaults(validator, describeItself);
   const convert = z.toJSONSchema as (schema: unknown, options: object) => JsonSchema;
   return ignoringRejectedDefaults(validator, () => convert(validator, { ...options, target, io: "input" }));

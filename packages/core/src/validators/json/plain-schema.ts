@@ -1,7 +1,7 @@
 /* The JSON Schema of a validator's messages as plain JSON (docs/json.md), for OpenAPI. */
 // Tested in packages/http/src/openapi and packages/cli/peers/validators/descriptions.test.ts.
 import type { JsonSchema } from "@pipit/codec";
-import { zodClassOf } from "@pipit/codec/internal";
+import { hasComputedDefault, zodClassOf, zodDefinitionOf, zodVersionOf } from "@pipit/codec/internal";
 import {
   type ArkTypeContext,
   arkTypeName,
@@ -33,9 +33,10 @@ export function plainSchemaOf(validator: unknown, fileSchema?: JsonSchema): Json
     fileSchema,
     override(context: ZodContext): void {
       hooks.override(context);
-      omitComputedDefault(context);
       const { zodSchema, jsonSchema } = context;
-      if (!fileSchema || !(isFileType(zodSchema._zod.def.type) || isFileClass(zodClassOf(zodSchema)))) return;
+      // Zod would show one result of the function, such as one random id, and generated clients would send that with every call.
+      if (hasComputedDefault(zodSchema)) Reflect.deleteProperty(jsonSchema, "default");
+      if (!fileSchema || !(isFileType(zodDefinitionOf(zodSchema).type) || isFileClass(zodClassOf(zodSchema)))) return;
       for (const keyword of contentKeywords) Reflect.deleteProperty(jsonSchema, keyword);
       Object.assign(jsonSchema, fileSchema);
     },
@@ -48,16 +49,9 @@ export function plainSchemaOf(validator: unknown, fileSchema?: JsonSchema): Json
   });
 }
 
-/** Zod would show one result of the function, such as one random id, and generated clients would send that with every call. */
-function omitComputedDefault({ zodSchema, jsonSchema }: ZodContext): void {
-  // Since 4.7, Zod marks the getter of a computed default.
-  const { get = {} } = Object.getOwnPropertyDescriptor(zodSchema._zod.def, "defaultValue") ?? {};
-  if ("~defaultFn" in get) Reflect.deleteProperty(jsonSchema, "default");
-}
-
 /** Whether a validator could describe itself after a call of `registerZod`, and cannot now. */
 export function lacksConverter(validator: unknown): boolean {
-  return "_zod" in Object(validator) && plainSchemaOf(validator) === undefined;
+  return zodVersionOf(validator) !== undefined && plainSchemaOf(validator) === undefined;
 }
 
 /** Whether a validator's name for a type, in lower case, is that of a file. */

@@ -2,7 +2,7 @@
 // - packages/cli/test/validators/zod.test.ts
 // - packages/cli/peers/validators/commands.test.ts
 import type { JsonSchema, StandardSchemaV1 } from "@pipit/codec";
-import { leafJsonSchemas, temporalTypeOf, zodClassOf } from "@pipit/codec/internal";
+import { leafJsonSchemas, partOf, temporalTypeOf, zodDefinitionOf } from "@pipit/codec/internal";
 import { ignoreRejections } from "../own-defaults.ts";
 import {
   type ArkTypeContext,
@@ -204,11 +204,11 @@ function shapeOptions(reused: "ref" | "inline"): object {
 }
 
 function markZod({ zodSchema, jsonSchema }: ZodContext): void {
-  const { def } = zodSchema._zod;
-  const instanceClass = zodClassOf(zodSchema);
+  const def = zodDefinitionOf(zodSchema);
+  const { kind, instanceOf: instanceClass } = partOf(zodSchema);
   const typeName = def.type === "custom" ? builtInName(instanceClass) : def.type;
   Object.assign(jsonSchema, markOf(typeName), markOfLiterals(def.values ?? []), markOfTemporal(instanceClass));
-  if (def.in?._zod.def.type === "transform") Object.assign(jsonSchema, { "x-type": "preprocess" });
+  if (kind === "preprocess") Object.assign(jsonSchema, { "x-type": "preprocess" });
   if (def.coerce === true || def.type === "catch") Object.assign(jsonSchema, { "x-lenient": true });
   // Zod throws at a default that is no JSON, such as that of `z.bigint().catch(0n)`.
   Object.assign(jsonSchema, { default: undefined });

@@ -1,6 +1,6 @@
 // Tested in test/integration/validation/reply-transforms.test.ts.
-import type { StandardSchemaV1 } from "@pipit/codec";
-import type { MaybeZodSchema } from "@pipit/codec/internal";
+import type { StandardSchemaV1 } from "../../engine/types.ts";
+import type { MaybeZodSchema } from "./zod-internals.ts";
 
 /**
  * Runs the codecs of Zod 4 backwards, as `z.encode` does. Also returns whether that has inverted the whole schema, so that
