@@ -19,6 +19,15 @@ const withoutPresence = (text: string, name = "x"): string =>
   text.replace(new RegExp(`optional (\\w+ ${name} =)`), "$1");
 const edited = (old: z.ZodType, now: z.ZodType) => exported(contractOf(now), exported(contractOf(old)).text);
 
+test("a described or refined class has the field type of its original", () => {
+  for (const original of [z.instanceof(Uint8Array), z.instanceof(File)])
+    for (const copy of [original.describe("A photo"), original.refine(Boolean)]) {
+      const { problems, text } = exported(contractOf(copy));
+      assert.deepEqual([problems, mismatches(contractOf(copy), text)], [[], []]);
+      assert.match(text, original.safeParse(new Uint8Array()).success ? /bytes x = 1/ : /PipitFile x = 1/);
+    }
+});
+
 test("a field does not become optional if its zero value is valid, until the user writes optional", () => {
   const cases: readonly (readonly [z.ZodType, (old: z.ZodType) => z.ZodType])[] = [
     [z.boolean(), (old) => old.default(true)],
