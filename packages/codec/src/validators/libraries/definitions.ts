@@ -121,6 +121,18 @@ export function resultOf(member: unknown): unknown {
   return typeof member === "function" ? member() : member;
 }
 
+/**
+ * The values of a Zod definition's members and fields, with lists flattened. Among them are all its schemas and checks,
+ * also for kinds that Pipit does not know. May call the getters of a shape.
+ */
+export function zodChildrenOf(def: Definition): unknown[] {
+  const shape = Object(fieldsOf(def)) as Readonly<Record<PropertyKey, unknown>>;
+  // Reading `defaultValue` would call the user's function.
+  return Object.keys(def)
+    .flatMap((key) => (key === "defaultValue" ? [] : def[key]))
+    .concat(Reflect.ownKeys(shape).map((key) => shape[key]));
+}
+
 /** The class of a schema from `z.instanceof`. A copy of that schema, as `refine` makes, only refers to its original. */
 export function zodClassOf(schema: unknown): unknown {
   const { _zod } = Object(schema) as MaybeZodSchema;

@@ -7,7 +7,7 @@
  * cannot wait, the wrappers of transforms and unions produce the same result without one.
  */
 import { classNameOf } from "../../bytes/codec-error.ts";
-import { zodChildrenOf } from "./part-details.ts";
+import { zodChildrenOf } from "./definitions.ts";
 import type { MaybeZodSchema, Zod3Definition, ZodInternals } from "./zod-internals.ts";
 
 type Fields = Record<string, unknown>;
@@ -118,7 +118,8 @@ function pending(): Promise<never> {
 }
 
 function guardZod4Parts({ def, innerType, traits }: ZodInternals): void {
-  [...zodChildrenOf(def), innerType].forEach(guardZod);
+  for (const child of zodChildrenOf(def)) guardZod(child);
+  guardZod(innerType);
   // A union of one member calls the `run` that the member had before it was wrapped.
   if (traits?.has("$ZodUnion") && def.options?.length === 1)
     for (const member of def.options) guardZod4Parts(member._zod);
@@ -135,7 +136,7 @@ function guardZod3Parts(def: Zod3Definition): void {
       return inner;
     });
   }
-  zodChildrenOf(def).forEach(guardZod);
+  for (const child of zodChildrenOf(def)) guardZod(child);
 }
 
 /**

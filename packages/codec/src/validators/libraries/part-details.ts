@@ -70,9 +70,3 @@ export function memberValuesOf(definition: Members): unknown[] {
     defaultNames.includes(name) || name === "~standard" ? [] : definition[name],
   );
 }
-
-/** The {@link memberValuesOf} a Zod definition, and the schemas of its fields. May call the user's getters. */
-export function zodChildrenOf(definition: Members): unknown[] {
-  const shape = (resultOf(definition["shape"]) ?? {}) as Readonly<Record<PropertyKey, unknown>>;
-  return [...memberValuesOf(definition), ...Reflect.ownKeys(shape).map((key) => shape[key])];
-}

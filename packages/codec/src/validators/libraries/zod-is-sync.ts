@@ -1,5 +1,4 @@
-import { type Definition, definitionOf } from "./definitions.ts";
-import { zodChildrenOf } from "./part-details.ts";
+import { type Definition, definitionOf, zodChildrenOf } from "./definitions.ts";
 import type { MaybeZodSchema } from "./zod-internals.ts";
 
 /** Zod's kinds of schemas and checks that never wait for a promise, unless one of their parts does. */
