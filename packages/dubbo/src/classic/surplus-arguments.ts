@@ -30,6 +30,6 @@ function isToleratedByJava(argument: unknown): boolean {
 function isEmptyArgument(argument: unknown): boolean {
   if (argument === undefined || argument === null) return true;
   // An instance of a class may keep its fields behind getters.
-  const isPlain = Object.getPrototypeOf(Object.getPrototypeOf(argument) ?? Object.prototype) === null;
-  return isPlain && Object.values(argument).every((value) => value === undefined);
+  const isLiteral = Object.getPrototypeOf(Object.getPrototypeOf(argument) ?? Object.prototype) === null;
+  return isLiteral && Object.values(argument).every((value) => value === undefined);
 }

@@ -110,8 +110,8 @@ export class HessianReader {
    */
   #plain(): unknown {
     const tag = this.#bytes[this.pos] as number;
-    const isPlain = tag < 0x20 || (tag >= 0x30 && tag < 0x34) || (tag >= 0x80 && tag < 0xd8) || plainTags.has(tag);
-    return isPlain ? this.read() : fail("malformed", "expected a Hessian string or integer");
+    const isScalar = tag < 0x20 || (tag >= 0x30 && tag < 0x34) || (tag >= 0x80 && tag < 0xd8) || plainTags.has(tag);
+    return isScalar ? this.read() : fail("malformed", "expected a Hessian string or integer");
   }
 
   // Reads a value whose tag is in the ASCII range "A" to "_".

@@ -156,7 +156,12 @@ test("what the encoder writes, the decoder reads, whatever the peer's table and 
 test("a decoder is plain until the first invalid name or unprintable value, at any position", () => {
   const isPlainAfter = (name: string, value: string) => {
     const block = Uint8Array.from(new HpackEncoder().encode(new HeaderBlock([], [name, value])));
-    return new HpackDecoder(8192).decode(block, 0, block.length, (_fields, _isTruncated, isPlain) => isPlain);
+    return new HpackDecoder(8192).decode(
+      block,
+      0,
+      block.length,
+      (_fields, _isTruncated, isPrevalidated) => isPrevalidated,
+    );
   };
   for (let code = 0; code < 256; code++) {
     for (const at of [0, 1, 2, 3, 99, 100]) {

@@ -34,15 +34,15 @@ for (const [name, hex] of Object.entries(wrong)) {
 }
 
 test("Huffman reports an unprintable character, and not a printable one with a long code", () => {
-  for (const [hex, text, isPlain] of [
+  for (const [hex, text, isPrevalidated] of [
     ["ffc7", "\0", false],
     ["fffffff3", "\n", false],
     ["fffe1f", "\\", true],
   ] as const) {
-    const observer = { isPlain: true };
+    const observer = { isPrevalidated: true };
     const bytes = Buffer.from(hex, "hex");
     assert.equal(decodeHuffman(bytes, 0, bytes.length, observer), text);
-    assert.equal(observer.isPlain, isPlain);
+    assert.equal(observer.isPrevalidated, isPrevalidated);
   }
 });
 
@@ -72,9 +72,9 @@ test("Huffman decodes strings of every length up to 300, wherever their long cod
     const encoded = (bits.match(/.{1,8}/g) ?? []).map((byte) => Number.parseInt(byte.padEnd(8, "1"), 2));
     // The bytes around the string must not be decoded.
     const bytes = Uint8Array.of(0, 0, 0, ...encoded, ...new Uint8Array(round % 2));
-    const observer = { isPlain: true };
+    const observer = { isPrevalidated: true };
     assert.equal(decodeHuffman(bytes, 3, 3 + encoded.length, observer), characters.join(""));
-    assert.equal(observer.isPlain, !characters.includes("\x7f"));
+    assert.equal(observer.isPrevalidated, !characters.includes("\x7f"));
   }
 });
 

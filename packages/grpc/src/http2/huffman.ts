@@ -44,7 +44,7 @@ interface HuffmanTable {
 /** Is notified of text that needs validation. */
 export interface TextObserver {
   /** Set to false when a decoded character is not printable ASCII. */
-  isPlain: boolean;
+  isPrevalidated: boolean;
 }
 
 /** Built on first use. */
@@ -127,7 +127,7 @@ export function decodeHuffman(bytes: Uint8Array, start: number, end: number, obs
     }
     const symbol = symbols[index + offset] as number;
     if (symbol === endOfString) throw compressionError("EOS symbol inside a Huffman-coded string");
-    if (observer !== undefined && (symbol < 0x20 || symbol > 0x7e)) observer.isPlain = false;
+    if (observer !== undefined && (symbol < 0x20 || symbol > 0x7e)) observer.isPrevalidated = false;
     text[length++] = symbol;
   }
 }

@@ -12,8 +12,8 @@ export function encodeStatusText(text: string): string {
   if (plain.test(text)) return text.replaceAll(/^ | $/g, "%20");
   let encoded = "";
   for (const byte of encoder.encode(text)) {
-    const isPlain = byte >= 0x20 && byte <= 0x7e && byte !== 0x25;
-    encoded += isPlain ? String.fromCharCode(byte) : `%${byte.toString(16).toUpperCase().padStart(2, "0")}`;
+    const isVerbatim = byte >= 0x20 && byte <= 0x7e && byte !== 0x25;
+    encoded += isVerbatim ? String.fromCharCode(byte) : `%${byte.toString(16).toUpperCase().padStart(2, "0")}`;
   }
   return encoded.replaceAll(/^ | $/g, "%20");
 }

@@ -24,7 +24,7 @@ export class Route {
 
   constructor(headers: RequestHeaders, found: FoundMethod, timeoutMs: number, isPipitClient: boolean) {
     const { fields } = headers;
-    const callFields = new CallFields(fields, headers.isPlain);
+    const callFields = new CallFields(fields, headers.isPrevalidated);
     if (isCopiedRequest(headers)) callFields.dropCopied();
     if (found.tagField !== undefined) callFields.tag = fieldOf(fields, found.tagField) ?? callFields.tag;
     this.found = found;

@@ -75,15 +75,15 @@ export class JsonReader {
     const text = this.#text;
     const start = this.pos;
     let end = start;
-    let isPlain = true;
+    let isVerbatim = true;
     for (let code = unitAt(text, end); code !== quote; code = unitAt(text, ++end)) {
       if (code >= space && code !== backslash && code < firstSurrogate) continue;
       if (end >= text.length) fail("truncated", "unterminated string");
       if (code === backslash) end++;
-      isPlain = false;
+      isVerbatim = false;
     }
     this.pos = end + 1;
-    return isPlain ? text.slice(start, end) : unescaped(text.slice(start - 1, end + 1));
+    return isVerbatim ? text.slice(start, end) : unescaped(text.slice(start - 1, end + 1));
   }
 
   /** Returns the text of a number, which ProtoJSON also allows in quotes. */
