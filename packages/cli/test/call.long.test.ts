@@ -42,6 +42,8 @@ test("call takes the contract's form and ProtoJSON, and prints ProtoJSON with --
   assert.equal(misspelt.code, 2);
   assert.match(misspelt.errors, /^\$ has no field "recordID"/);
   assert.match((await call('{"record_id":1,"wait":"1m"}')).errors, /^As ProtoJSON: \$\.wait: expected a duration/);
+  // The name of the second field is part of the first error's text.
+  assert.match((await call('{"record_id":1,"record":2}')).errors, /^As ProtoJSON: \$\.record: /);
   assert.equal((await call(own, "--protojson")).code, 2);
 });
 

@@ -1,9 +1,10 @@
 import type { PipitClient } from "@pipit/client";
-import { any, type CodecError, tuple } from "@pipit/codec";
+import { any, tuple } from "@pipit/codec";
 import { type CallEnd, isRpcError, type Method, service, unary } from "@pipit/core";
 import type { Api } from "../remote/api.ts";
 import { type CommandOptions, UsageError, withUsageErrors } from "../shell/command-line.ts";
 import { findMethod } from "../contracts/contracts.ts";
+import { isAboutOtherField } from "../messages/error-paths.ts";
 import { fromJson, replyToJson, toJson } from "../messages/json-values.ts";
 import { readGivenFile, withFile } from "../messages/request-files.ts";
 import { readByShape } from "../messages/shape-reader.ts";
@@ -114,10 +115,8 @@ async function parserOf(method: Method, api: Api, options: CommandOptions, termi
       if (converted instanceof Error) throw converted;
       return own;
     }
-    // Both forms failed. Report the second error only if it is about another field.
-    const key = /\w*(?=\W*$)/.exec((canonical as CodecError).path)?.[0] ?? "";
-    if (!own.message.replace(/Available fields.*/, "").includes(key))
-      terminal.printError(`As ProtoJSON: ${canonical.message}`);
+    // Both forms failed.
+    if (isAboutOtherField(canonical, own)) terminal.printError(`As ProtoJSON: ${canonical.message}`);
     return convertStrings(parse(text));
   };
 }
