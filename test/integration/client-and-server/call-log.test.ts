@@ -236,7 +236,7 @@ test("a client names a refused connection and a proxy's status, but does not quo
   await failure(connect(t, `127.0.0.1:${closedPort}`, { observer: callLog(), retries: false }).service(Shop).count({}));
   assert.deepEqual(
     lines(),
-    ["ECONNREFUSED", "HTTP status 503", "connection refused"].map((cause) => `-> log.Shop/count unavailable ${cause}`),
+    ["ECONNREFUSED", "ECONNREFUSED", "HTTP status 503"].map((cause) => `-> log.Shop/count unavailable ${cause}`),
   );
 });
 

@@ -9,5 +9,10 @@ export function withErrorId(text: string, id: string): string {
 
 /** The id of an error that a server has sent, if it has logged the cause. */
 export function errorIdOf({ serverMessage = "" }: RpcError): string | undefined {
-  return /, error id ([\da-f]{16})$/.exec(serverMessage)?.[1];
+  return errorIdIn(serverMessage);
+}
+
+/** The id in a message that {@link withErrorId} has made. */
+export function errorIdIn(message: string): string | undefined {
+  return /, error id ([\da-f]{16})$/.exec(message)?.[1];
 }

@@ -9,5 +9,5 @@ export function httpStatusError(status: number, message: string, options?: RpcEr
   const raisedBy = isOutage ? "failing proxy" : status === 404 ? "404 page" : undefined;
   // A copy, since a handler may add entries of its own to the error's metadata.
   const proxyHeaders = options?.metadata && new Metadata(options.metadata);
-  return new RpcError(codeOfHttpStatus(status), message, { ...options, raisedBy, proxyHeaders });
+  return new RpcError(codeOfHttpStatus(status), message, { ...options, raisedBy, proxyHeaders, httpStatus: status });
 }

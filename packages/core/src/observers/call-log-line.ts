@@ -1,5 +1,7 @@
 // Formats the lines of `callLog`.
 import type { Code } from "../errors/code.ts";
+import { errorIdIn } from "../errors/error-id.ts";
+import { isError } from "../errors/is-error.ts";
 import type { RpcError } from "../errors/rpc-error.ts";
 import { issuesOf, type ValidationIssue } from "../errors/validation-issues.ts";
 import { escapeLine } from "../support/escape-line.ts";
@@ -34,9 +36,14 @@ const durationWidth = 9;
 /** Longer text is truncated, since a peer chooses its length. In characters. */
 const maxTextLength = 300;
 
-/** The parts of an error's message that help to find its cause, and are too rigid to hold a secret. */
-const harmlessText =
-  /error id [\da-f]{16}$|HTTP status \d{3}\b|connection refused|\bE(?:CONNREFUSED|CONNRESET|NOTFOUND)\b/;
+/** The parts of a server's message, such as a proxy's, that help to find a cause, and are too rigid to hold a secret. */
+const harmlessText = /HTTP status \d{3}\b|connection refused|\bE(?:CONNREFUSED|CONNRESET|NOTFOUND)\b/;
+
+/** The codes of the operating system's errors that a line names. */
+const networkCodes: readonly unknown[] = ["ECONNREFUSED", "ECONNRESET", "ENOTFOUND"];
+
+/** How many errors of a chain of causes are searched for such a code. The chain may be circular. */
+const maxCauses = 8;
 
 /** Returns a line such as `-> shop.Stock/find  ok  502.1 ms  attempt 3`. */
 export function callLine(call: LoggedCall, style: LineStyle): string {
@@ -60,9 +67,23 @@ function reasonOf(error: RpcError, style: LineStyle): string | undefined {
   if (issues.length > 0) return `invalid ${describeIssues(issues, style)}`;
   const declaredName = error.error;
   const message = error.serverMessage ?? error.message;
-  if (!style.errorText) return declaredName ?? harmlessText.exec(message)?.[0];
+  if (!style.errorText) return declaredName ?? harmlessReason(error);
   if (declaredName === undefined || declaredName === message) return message;
   return `${declaredName}: ${message}`;
+}
+
+function harmlessReason({ message, serverMessage, httpStatus, cause }: RpcError): string | undefined {
+  const id = errorIdIn(serverMessage ?? message);
+  if (id !== undefined) return `error id ${id}`;
+  if (serverMessage !== undefined) return harmlessText.exec(serverMessage)?.[0];
+  // Browsers report a redirect as status 0.
+  return httpStatus ? `HTTP status ${httpStatus}` : networkCodeOf(cause, maxCauses);
+}
+
+function networkCodeOf(error: unknown, causesLeft: number): string | undefined {
+  if (causesLeft === 0 || !isError(error)) return undefined;
+  const { code } = error as { readonly code?: string };
+  return networkCodes.includes(code) ? code : networkCodeOf(error.cause, causesLeft - 1);
 }
 
 function describeIssues(issues: readonly ValidationIssue[], style: LineStyle): string {
