@@ -3,7 +3,7 @@
  * a failure of the server. The caller decides how large a validation error is, and so could lock other callers out.
  */
 import type { RpcError } from "@pipit/core";
-import { badRequestDetail, badRequestOf, maxIssuesInMessage } from "@pipit/core/internal";
+import { badRequestDetail, badRequestOf, isInvalidRequestError, maxIssuesInMessage } from "@pipit/core/internal";
 import { detailsOf } from "@pipit/connection/internal";
 import { listBytesOf } from "../calls/call-fields.ts";
 import { cutMessage, maxTextBytes, statusToFields } from "../rules/status.ts";
@@ -27,7 +27,7 @@ export function shortenedValidationStatus(
   encoded: Uint8Array | undefined,
   others: readonly string[],
 ): string[] | undefined {
-  if (!isValidationError(error)) return undefined;
+  if (!isInvalidRequestError(error)) return undefined;
   const { code, message } = error;
   const room = maxTrailerBytes - listBytesOf(others);
   const sentTextBytes = error.serverMessage === message ? 2 * maxTrailerBytes : maxTextBytes;
@@ -53,9 +53,4 @@ export function shortenedValidationStatus(
     const issueBytes = issueBytesBeside(text);
     if (issueBytes >= firstIssueBytes) return statusOf(text, issueBytes);
   }
-}
-
-/** Whether Pipit built the error for an invalid request. In a gateway, only the backend's message shows that. */
-function isValidationError({ code, error, message, serverMessage = message }: RpcError): boolean {
-  return code === "invalid_argument" && error === undefined && /^Request \$[.[:]/.test(serverMessage);
 }

@@ -3,6 +3,7 @@ import { isRpcError, RpcError } from "@pipit/core";
 import {
   type Admission,
   describeIssues,
+  invalidRequestError,
   isCodec,
   issuesDetail,
   type ItemStream,
@@ -115,9 +116,7 @@ function awaitValidation(call: ServerCall, pending: Promise<Awaited<Validation>>
 
 function requireValid(call: ServerCall, result: Awaited<Validation>): ValidRequest {
   if (result.issues === undefined) return result;
-  throw new RpcError("invalid_argument", `Request ${describeIssues(result.issues)}`, {
-    details: [issuesDetail(result.issues, call.incoming.protocol)],
-  });
+  throw invalidRequestError(describeIssues(result.issues), issuesDetail(result.issues, call.incoming.protocol));
 }
 
 /** Converts a validator's exception to the caller's error. Only an `RpcError` is exposed; others are just logged. */
