@@ -41,6 +41,8 @@ export interface Region {
 
 /** What a member of a union counts, since it makes an issue if it fails. */
 export const stepsPerIssue = 8;
+/** What a transform of Zod 4 counts more than another part, since it takes longer. */
+const stepsPerTransform = 5;
 
 const collectionKinds = /^(?:array|record|map|set|tuple|(?:tuple|object)_with_rest)$/;
 const containerKinds = /^(?:array|record|map|set|lazy|intersection)$|tuple|object/;
@@ -129,6 +131,7 @@ export function regionOf(parts: readonly object[], outerKind: string): Region {
     open.add(part);
     const { fields, others } = partsInside(part);
     const kind = nameOf(definitionOf(part));
+    if (kind === "transform" && "_zod" in part) steps += stepsPerTransform;
     for (const [, field] of fields) add(field, kind);
     for (const other of others) add(other, kind);
     open.delete(part);
