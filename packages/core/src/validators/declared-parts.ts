@@ -2,6 +2,7 @@
 import type { StandardSchemaV1 } from "@pipit/codec";
 import { isInstance, readInput, setOwn, type ValidatorInput } from "@pipit/codec/internal";
 import { generationOf, type Lineage, weightOfCopy } from "./endless-schema.ts";
+import { multipliesItself } from "./watch/kept-copies.ts";
 import { type Fields, hasFields, isObject } from "../support/objects.ts";
 
 /** Which values of a message a {@link Walk} visits, by what their validator declares. */
@@ -60,6 +61,8 @@ interface Walker {
  * (endless-schema.ts), so a large validator is searched whole.
  */
 const maxCopyWeight = 20_000;
+/** A copy of Zod 4 takes up to 14 kB for each part, and to read one makes the copies of the next two levels. */
+const maxCopyWeightIfMultiplying = 2000;
 /** Lists that are nested deeper, without an object between them, count as copies. */
 const maxNestedLists = 4;
 /** Ends the walk through a reply that contains itself. */
@@ -97,9 +100,10 @@ function walkedPartsOf(schema: StandardSchemaV1, visitor: Visitor): WalkedPart[]
     return part;
   }
   add(readInput(schema), "");
+  const maxWeight = multipliesItself(schema) ? maxCopyWeightIfMultiplying : maxCopyWeight;
   let weight = 0;
   for (const [part, { field, outer }] of ways) {
-    if (weight > maxCopyWeight) break;
+    if (weight > maxWeight) break;
     const { objects, items } = part.input;
     if (part.isSkipped || objects.length + items.length === 0) continue;
     const shapes = objects.map((read) => read());

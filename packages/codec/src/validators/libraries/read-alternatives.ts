@@ -50,14 +50,18 @@ const anything: readonly Alternative[] = [{ isAny: true }];
 
 const surveys = /* @__PURE__ */ new WeakMap<object, Survey>();
 
-/** Reads a validator once. Runs none of its checks or transforms. */
-export function surveyOf(validator: StandardSchemaV1): Survey {
+/**
+ * Reads a validator once. Runs none of its checks or transforms.
+ *
+ * @param isEndless whether to omit the search for a Temporal class, and to assume that there is one
+ */
+export function surveyOf(validator: StandardSchemaV1, isEndless = false): Survey {
   let found = surveys.get(validator);
-  if (found === undefined) surveys.set(validator, (found = survey(validator)));
+  if (found === undefined) surveys.set(validator, (found = survey(validator, isEndless)));
   return found;
 }
 
-function survey(validator: StandardSchemaV1): Survey {
+function survey(validator: StandardSchemaV1, isEndless: boolean): Survey {
   const known = new Map<unknown, readonly Alternative[]>();
   let rootSchema: unknown;
   function read(schema: unknown): readonly Alternative[] {
@@ -80,7 +84,7 @@ function survey(validator: StandardSchemaV1): Survey {
   try {
     const all = new Set((root = read((rootSchema = rootOf(validator) ?? {}))));
     for (const { temporal, fields = {}, rest } of all) {
-      if ((namesClass = temporal !== undefined || known.size >= maxSchemas)) break;
+      if ((namesClass = isEndless || temporal !== undefined || known.size >= maxSchemas)) break;
       for (const inner of [...Object.values(fields), rest].flatMap(read)) all.add(inner);
     }
   } catch {
@@ -94,7 +98,9 @@ function alternativesOf(schema: MaybeZodSchema, read: Survey["read"], root: unkn
   // A stage that accepts any value, as in `z.preprocess`, passes it on to the next.
   const stages = stagesOf(def);
   if (stages) return stages.map(read).find((stage) => !stage.some(({ isAny }) => isAny)) ?? anything;
-  const inner = innerOf(def, root).flatMap(read);
+  // Zod 4 keeps the result of a lazy schema's function, which may make a new schema in each call.
+  const kept = schema._zod?.innerType;
+  const inner = kept ? read(kept) : innerOf(def, root).flatMap(read);
   if (inner.length > 0) return inner;
   if (schema._zod?.values) return [...schema._zod.values].flatMap(read);
 

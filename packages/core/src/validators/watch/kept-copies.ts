@@ -33,15 +33,16 @@ interface Links {
 }
 
 const linksOfParts = /* @__PURE__ */ new WeakMap<object, Links>();
-/** The free parts of each request schema. Null for a schema whose growth is bounded. */
-const freePartsOfSchemas = /* @__PURE__ */ new WeakMap<object, ReadonlySet<object> | null>();
+const multiplying = /* @__PURE__ */ new WeakMap<object, boolean>();
+const freePartsOfSchemas = /* @__PURE__ */ new WeakMap<object, ReadonlySet<object>>();
 /** The heap limit that the counted parts of all schemas need. */
 let neededBytes = 0;
 
 /** Counts the parts that a request adds to its schema. @throws RpcError `resource_exhausted` if there is no room for them */
 export function admitCopies(schema: object, request: unknown): void {
-  const free = getOrInsert(freePartsOfSchemas, schema, () => (multipliesItself(schema) ? freePartsOf(schema) : null));
-  if (free !== null && isObject(request)) follow(request, [schema], free);
+  if (!isObject(request) || !multipliesItself(schema)) return;
+  const free = getOrInsert(freePartsOfSchemas, schema, () => freePartsOf(schema));
+  follow(request, [schema], free);
 }
 
 function freePartsOf(schema: object): ReadonlySet<object> {
@@ -90,8 +91,15 @@ function linksOf(part: object, isFree: boolean): Links {
   return links;
 }
 
-/** Whether a schema of Zod 4 makes ever more copies of itself at each level. */
+/**
+ * Whether a schema of Zod 4 makes ever more copies of itself at each level. A search through such a schema must end early,
+ * since it makes the parts that it reads.
+ */
 export function multipliesItself(schema: object): boolean {
+  return getOrInsert(multiplying, schema, () => hasManyCopies(schema));
+}
+
+function hasManyCopies(schema: object): boolean {
   const found = new Map<object, Omit<Lineage, "signature">>();
   if ("_zod" in schema) found.set(schema, { field: "", outer: undefined });
   let weight = 0;
@@ -99,9 +107,10 @@ export function multipliesItself(schema: object): boolean {
     try {
       const lineage = { field, signature: signatureOf(part), outer };
       const generation = generationOf(lineage);
-      if ((weight += weightOfCopy(generation)) > maxCopyWeight) return true;
-      if (generation >= maxGenerations) continue;
       const { fields, others } = partsInside(part);
+      // The search makes the copies that it visits, so it must end sooner if they are wide.
+      if ((weight += weightOfCopy(generation) * Math.max(1, fields.length)) > maxCopyWeight) return true;
+      if (generation >= maxGenerations) continue;
       const nameOf = (index: number): string => (others.length === 1 ? field : `${field.split("|")[0]}|${index}`);
       for (const [name, inner] of [...fields, ...others.map((other, i) => [nameOf(i), other] as const)])
         if (!found.has(inner)) found.set(inner, { field: name, outer: lineage });

@@ -4,13 +4,15 @@
  */
 // Tested in test/integration/validation/request-values.test.ts.
 import { definitionOf, type Members, type Part, partOf } from "@pipit/codec/internal";
+import { multipliesItself } from "./kept-copies.ts";
 import { isPart, partsInside } from "./running-parts.ts";
 
 /** A getter can make new parts without end. */
 const [maxLevels, maxParts] = [32, 10_000];
 
-/** Whether a schema of Zod or Valibot gives a function of the user a value that may be anything. */
+/** Whether a schema of Zod or Valibot may give a function of the user a value that may be anything. */
 export function passesUncheckedValues(schema: object): boolean {
+  if (multipliesItself(schema)) return true;
   /** The level of each part. A part can be in both maps. */
   const outsideFunctions = new Map([[schema, 0]]);
   const insideFunctions = new Map<object, number>();

@@ -6,6 +6,7 @@
 import type { StandardSchemaV1 } from "@pipit/codec";
 import { isSyncZod, promisesMet, type Validation } from "@pipit/codec/internal";
 import { getOrInsert } from "../../support/get-or-insert.ts";
+import { multipliesItself } from "./kept-copies.ts";
 import { isWatchable } from "./running-parts.ts";
 import type { HeapMeter } from "../../request-size/heap-meter.ts";
 import type { RequestSize } from "../../request-size/measure-request.ts";
@@ -57,7 +58,7 @@ function measuredRootOf(schema: StandardSchemaV1): MeasuredRoot | null {
   if (!isWatchable(schema)) return null;
   const part = watchedPartOf(schema);
   const isGuarded = part.is.library !== "valibot" && !isSyncZod(schema);
-  return { part, isGuarded, wrap, maxStepsPerValue: stepsOfAllParts(part) };
+  return { part, isGuarded, wrap, maxStepsPerValue: multipliesItself(schema) ? Infinity : stepsOfAllParts(part) };
 }
 
 /** The steps of one run of each part. Infinite for a recursive schema, and for one of Valibot whose promises must count. */
