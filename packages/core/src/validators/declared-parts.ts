@@ -27,7 +27,7 @@ export type Walk = (message: unknown, visit: Visit) => unknown;
 /** What a walk knows of a part of a validator. Recursive validators form cycles. */
 export interface WalkedPart {
   readonly input: ValidatorInput;
-  readonly isTarget: boolean;
+  isTarget: boolean;
   /** Whether the part takes any value. That value is left as it is, with everything inside it, also in a union. */
   readonly isSkipped: boolean;
   /** Whether this part, or one inside it, is a target. */
@@ -61,8 +61,8 @@ interface Walker {
  * (endless-schema.ts), so a large validator is searched whole.
  */
 const maxCopyWeight = 20_000;
-/** A copy of Zod 4 takes up to 14 kB for each part, and to read one makes the copies of the next two levels. */
-const maxCopyWeightIfMultiplying = 2000;
+/** A copy of Zod 4 takes up to 14 kB for each part, and to read one makes all copies of the next level. */
+const maxCopyWeightIfMultiplying = 4000;
 /** Lists that are nested deeper, without an object between them, count as copies. */
 const maxNestedLists = 4;
 /** Ends the walk through a reply that contains itself. */
@@ -91,8 +91,7 @@ function walkedPartsOf(schema: StandardSchemaV1, visitor: Visitor): WalkedPart[]
     let part = parts.get(input);
     if (part === undefined) {
       const isSkipped = input.types.includes("any");
-      const isTarget = !isSkipped && visitor.isTarget(input);
-      part = { input, isTarget, isSkipped, hasTarget: false, parents: [], objects: [], items: [] };
+      part = { input, isTarget: false, isSkipped, hasTarget: false, parents: [], objects: [], items: [] };
       parts.set(input, part);
       ways.set(part, { field, outer });
     }
@@ -103,9 +102,11 @@ function walkedPartsOf(schema: StandardSchemaV1, visitor: Visitor): WalkedPart[]
   const maxWeight = multipliesItself(schema) ? maxCopyWeightIfMultiplying : maxCopyWeight;
   let weight = 0;
   for (const [part, { field, outer }] of ways) {
-    if (weight > maxWeight) break;
     const { objects, items } = part.input;
-    if (part.isSkipped || objects.length + items.length === 0) continue;
+    // A visitor may read an object's fields, which makes further copies.
+    if (part.isSkipped || (weight > maxWeight && objects.length > 0)) continue;
+    part.isTarget = visitor.isTarget(part.input);
+    if (weight > maxWeight || objects.length + items.length === 0) continue;
     const shapes = objects.map((read) => read());
     const names = shapes.flatMap((shape) => [...shape.keys()]);
     const isDeep = field.endsWith("[]".repeat(maxNestedLists));

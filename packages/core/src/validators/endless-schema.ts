@@ -3,8 +3,8 @@
  * path in a request leaves schemas behind for the life of the process. With one such field, the limit on nesting bounds
  * them. With several, there is no bound, so a server counts them (watch/kept-copies.ts).
  *
- * A *copy* is a part inside another that looks the same, and that a field of the same name leads to. A schema that refers
- * to itself has no copies, however large it is.
+ * A *copy* is a part inside another that looks the same, if it is directly inside, or a field of the same name leads to
+ * both. A schema that refers to itself has no copies, however large it is.
  */
 // Tested in test/integration/validation/request-values.test.ts.
 
@@ -14,15 +14,20 @@ export interface Lineage {
   readonly field: string;
   /** What the part looks like, if it is one that can be a copy. */
   readonly signature: string | undefined;
+  /** Whether the part is a lazy schema, whose content is still directly inside the object around it. */
+  readonly isLazy?: boolean;
   readonly outer: Lineage | undefined;
 }
 
 /** The number of parts around a part of which it is a copy. */
 export function generationOf({ field, signature, outer }: Lineage): number {
+  if (signature === undefined) return 0;
   let generation = 0;
-  if (signature !== undefined)
-    for (let one = outer; one !== undefined; one = one.outer)
-      if (one.signature === signature && one.field === field) generation++;
+  let isDirect = true;
+  for (let one = outer; one !== undefined; one = one.outer) {
+    if (one.signature === signature) generation += Number(isDirect || one.field === field);
+    else if (one.signature !== undefined && one.isLazy !== true) isDirect = false;
+  }
   return generation;
 }
 

@@ -15,11 +15,11 @@ import { heapStatistics } from "#heap";
 /** The heap limit that admits one part. A part takes up to 2 kB since Zod 4.6, and up to 14 kB before. */
 const [heapBytesPerPart, heapBytesPerPartBefore46] = [8 * 1024, 64 * 1024];
 /** The parts nearest to the root are not counted, so that no caller can make shallow requests fail. */
-const freeParts = 2000;
+const freeParts = 1000;
 
 /** Two fields that each make a copy exceed this weight within {@link maxGenerations}. */
 const maxCopyWeight = 5000;
-const maxGenerations = 7;
+const maxGenerations = 9;
 
 const tooManyCopies =
   "The request schema has getters or z.lazy() that make new schemas at every level, which Zod keeps for good, and the " +
@@ -105,7 +105,7 @@ function hasManyCopies(schema: object): boolean {
   let weight = 0;
   for (const [part, { field, outer }] of found) {
     try {
-      const lineage = { field, signature: signatureOf(part), outer };
+      const lineage = { field, signature: signatureOf(part), isLazy: describeRun(part).kind === "lazy", outer };
       const generation = generationOf(lineage);
       const { fields, others } = partsInside(part);
       // The search makes the copies that it visits, so it must end sooner if they are wide.
