@@ -1,4 +1,4 @@
-import { ReassemblyBuffer } from "./reassembly-buffer.ts";
+import { type Allocator, ReassemblyBuffer } from "./reassembly-buffer.ts";
 
 /** A protocol's length-prefixed frame format. `Sink` is the receiver of its frames. */
 export interface FrameLayout<Sink> {
@@ -22,13 +22,20 @@ export class FrameAssembler<Sink> {
   expectedBytes = 0;
   readonly #layout: FrameLayout<Sink>;
   readonly #buffer: ReassemblyBuffer;
+  readonly #allocator: Allocator | undefined;
   /** Bytes of an oversized frame that are still to be discarded. */
   #skipBytes = 0;
 
-  /** Creates an assembler. @param allocate allocates memory for reassembled frames. Default: a plain `Uint8Array` */
-  constructor(layout: FrameLayout<Sink>, allocate?: (size: number) => Uint8Array) {
+  /**
+   * Creates an assembler.
+   *
+   * @param allocator supplies the memory of a reassembled frame, and gets it back once the sink has read the frame.
+   * Default: new memory, which the sink may keep
+   */
+  constructor(layout: FrameLayout<Sink>, allocator?: Allocator) {
     this.#layout = layout;
-    this.#buffer = new ReassemblyBuffer(allocate);
+    this.#buffer = new ReassemblyBuffer(allocator);
+    this.#allocator = allocator;
   }
 
   /** Whether a frame is partly received. */
@@ -43,7 +50,7 @@ export class FrameAssembler<Sink> {
 
   /** Memory allocated for the partly received frame, in bytes. */
   get allocatedBytes(): number {
-    return this.#buffer.bytes.length;
+    return this.#buffer.bytes.buffer.byteLength;
   }
 
   /** Buffers the incomplete frame at the end of a socket read. `pos` is from {@link FrameLayout.readFrames}. */
@@ -69,8 +76,10 @@ export class FrameAssembler<Sink> {
       if (size < this.expectedBytes) break;
       buffer.reset();
       const frameEnd = this.#layout.readFrames(frame, 0, size, sink);
-      if (frameEnd > 0) pos += frameEnd - size;
-      else {
+      if (frameEnd > 0) {
+        pos += frameEnd - size;
+        this.#allocator?.release?.(frame);
+      } else {
         // Only the header is complete.
         buffer.reset(frame, size);
         this.expectedBytes = this.#layout.frameBytes(frame, 0, sink);
@@ -86,8 +95,8 @@ export class FrameDecoder<Sink> extends FrameAssembler<Sink> {
   readonly #layout: FrameLayout<Sink>;
   readonly #sink: Sink;
 
-  constructor(layout: FrameLayout<Sink>, sink: Sink) {
-    super(layout);
+  constructor(layout: FrameLayout<Sink>, sink: Sink, allocator?: Allocator) {
+    super(layout, allocator);
     this.#layout = layout;
     this.#sink = sink;
   }

@@ -1,4 +1,5 @@
 import { FrameDecoder, type FrameLayout } from "./frame-decoder.ts";
+import type { Allocator } from "./reassembly-buffer.ts";
 
 /** Receives the messages that a splitter finds in a byte stream. */
 export interface MessageSink {
@@ -51,7 +52,7 @@ const layout: FrameLayout<MessageSink> = { headerBytes, frameBytes, readFrames }
 
 /** Splits messages that are prefixed with a 32-bit big-endian length, as in Thrift's `TFramedTransport`. */
 export class LengthPrefixedSplitter extends FrameDecoder<MessageSink> {
-  constructor(sink: MessageSink) {
-    super(layout, sink);
+  constructor(sink: MessageSink, allocator?: Allocator) {
+    super(layout, sink, allocator);
   }
 }

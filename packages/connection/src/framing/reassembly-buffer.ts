@@ -8,20 +8,26 @@ const trustedFraction = 0.0625;
 
 const noBytes = /* @__PURE__ */ new Uint8Array(0);
 
-/** Allocates a byte array without zeroing it. The result is not a `Buffer`, since users may get a view of it. */
-function allocatePlain(size: number): Uint8Array {
-  return new Uint8Array(allocate(size).buffer);
+/** Supplies the memory of a {@link ReassemblyBuffer}. */
+export interface Allocator {
+  /** Returns an uninitialized array of `size` bytes. */
+  take(size: number): Uint8Array;
+  /** Takes back an array that its user no longer reads. Ignores an array that it did not supply. */
+  release?(bytes: Uint8Array): void;
 }
+
+/** Allocates new memory. The result is not a `Buffer`, since users may get a view of it. */
+const newMemory: Allocator = { take: (size) => new Uint8Array(allocate(size).buffer) };
 
 /** Collects a frame that spans several reads. Grows with the bytes received, so a false length allocates little. */
 export class ReassemblyBuffer {
   bytes: Uint8Array = noBytes;
   /** Number of bytes of the partial frame received so far. The rest of {@link bytes} is uninitialized. */
   size = 0;
-  readonly #allocate: (size: number) => Uint8Array;
+  readonly #allocator: Allocator;
 
-  constructor(allocateBytes: (size: number) => Uint8Array = allocatePlain) {
-    this.#allocate = allocateBytes;
+  constructor(allocator: Allocator = newMemory) {
+    this.#allocator = allocator;
   }
 
   /** Appends `from[start … end)`. `totalBytes` is the announced size of the whole frame; Infinity if it has none. */
@@ -29,8 +35,9 @@ export class ReassemblyBuffer {
     const size = this.size + end - start;
     if (size > this.bytes.length) {
       const capacity = size >= totalBytes * trustedFraction ? totalBytes : Math.max(initialBytes, size * 2);
-      const larger = this.#allocate(Math.min(capacity, totalBytes));
+      const larger = this.#allocator.take(Math.min(capacity, totalBytes));
       larger.set(this.bytes.subarray(0, this.size));
+      this.#allocator.release?.(this.bytes);
       this.bytes = larger;
     }
     this.bytes.set(from.subarray(start, end), this.size);

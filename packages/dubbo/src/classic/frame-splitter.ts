@@ -1,4 +1,5 @@
 import { viewOf } from "@pipit/codec/internal";
+import { reassemblyPool } from "@pipit/connection/internal";
 import { FrameDecoder, type FrameLayout } from "@pipit/connection/unstable";
 import { type Frame, headBytes } from "./frames.ts";
 
@@ -20,7 +21,7 @@ const layout: FrameLayout<FrameSink> = { headerBytes: headBytes, frameBytes, rea
 /** Splits a byte stream into Dubbo frames. */
 export class FrameSplitter extends FrameDecoder<FrameSink> {
   constructor(sink: FrameSink) {
-    super(layout, sink);
+    super(layout, sink, reassemblyPool);
   }
 }
 

@@ -34,7 +34,7 @@ export const Status = {
   poolExhausted: 100,
 } as const;
 
-/** A received frame. Its body is `bytes[start … end)`, which the receiver may keep. */
+/** A received frame. Its body is `bytes[start … end)`, which is valid only until the receiver returns. */
 export interface Frame {
   readonly flags: number;
   readonly status: number;

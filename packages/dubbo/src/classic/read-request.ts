@@ -16,7 +16,7 @@ export interface ReadRequest {
   readonly version: string | undefined;
   /** Whether the client reads attachments of replies. */
   readonly readsAttachments: boolean;
-  /** The call's arguments as received, still encoded in Hessian2. */
+  /** The call's arguments as received, still encoded in Hessian2. A view of the frame. */
   readonly argumentBytes: Uint8Array;
 }
 
@@ -27,7 +27,10 @@ export interface ReadRequest {
 const withReplyAttachments = /^2\.0\.(?:[2-9]|\d\d)$/;
 
 /** Parses a request frame. @throws RpcError `invalid_argument` if the frame is malformed */
-export function readRequest({ bytes, start, end }: Frame, acceptor: Pick<CallAcceptor, "lookup">): ReadRequest {
+export function readRequest(
+  { bytes, start, end }: Pick<Frame, "bytes" | "start" | "end">,
+  acceptor: Pick<CallAcceptor, "lookup">,
+): ReadRequest {
   let from = new HessianReader(bytes, start, end);
   const outer = beginDecoding();
   try {

@@ -1,4 +1,3 @@
-import { shouldStayEncoded } from "@pipit/core/internal";
 import type { Writer } from "@pipit/codec";
 import { Keepalive, type KeepaliveTarget, UnaryServerConnection } from "@pipit/connection/unstable";
 import { type ByteStream, type CallAcceptor, type Code, RpcError, type ServeOptions } from "@pipit/core";
@@ -69,6 +68,10 @@ export class ClassicServerConnection
 
   ping(): void {
     sendHeartbeat(this);
+  }
+
+  onBorrowed(chunk: Uint8Array): void {
+    this.read(chunk, true);
   }
 
   onFrame(frame: Frame): void {
@@ -173,10 +176,9 @@ export class ClassicServerConnection
     if (hasReply) this.keepalive.start();
     // One-way calls get the grace period too, because their client would not learn of a refusal.
     const isInGrace = this.isInGrace && !(this.#isPipit && hasReply);
-    const call = new ClassicServerCall(this, frame.id, route, request, clock);
-    call.requestSize = frame.end - frame.start;
+    const call = new ClassicServerCall(this, frame, route, request, clock);
     this.dispatch(call, isInGrace);
-    if (shouldStayEncoded(call.requestSize)) call.keepEncoded(frame, acceptor);
+    call.keepRequest();
   }
 }
 

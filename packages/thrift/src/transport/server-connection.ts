@@ -1,5 +1,5 @@
 import { copyBytes, readLatin1 } from "@pipit/codec/internal";
-import { encodeWhole, type MessageFormat } from "@pipit/connection/internal";
+import { encodeWhole, type MessageFormat, reassemblyPool } from "@pipit/connection/internal";
 import { LengthPrefixedSplitter, rawMessages, type Splitter, UnaryServerConnection } from "@pipit/connection/unstable";
 import { type ByteStream, isRpcError, type Method, RpcError, type ServeOptions } from "@pipit/core";
 import { type BufferedSink, BufferedSplitter } from "../protocol/buffered-splitter.ts";
@@ -47,7 +47,7 @@ export class ThriftServerConnection extends UnaryServerConnection<ThriftServerCa
   readonly context: ThriftContext;
   /** The client's protocol and framing, detected from its first bytes. */
   style: Style;
-  protected splitter: Splitter = new LengthPrefixedSplitter(this);
+  protected splitter: Splitter = new LengthPrefixedSplitter(this, reassemblyPool);
   readonly #routes: Route[] = [];
   readonly #head = new HeadReader();
   readonly #replies = new ReplyQueue<HeldResponse>();

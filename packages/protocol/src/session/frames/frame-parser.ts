@@ -31,7 +31,7 @@ const layout: FrameLayout<FrameSink> = {
  * reassembled in a buffer. Chunk frames are passed on piecewise, since they are parts of a long message anyway.
  */
 export class FrameParser {
-  readonly #assembler = new FrameAssembler(layout, allocate);
+  readonly #assembler = new FrameAssembler(layout, { take: allocate });
   /** The stream id of the partly received chunk frame, and the number of its missing bytes. */
   #chunkId = 0;
   #chunkLeft = 0;
