@@ -1,13 +1,23 @@
-import { appendBytes, copyBytes } from "@pipit/codec/internal";
+import { copyBytes } from "@pipit/codec/internal";
+import { rawMessages } from "@pipit/connection/unstable";
 import type { OutgoingCall } from "@pipit/core";
 import { writeVarint } from "./frames/bytes.ts";
 import { type StreamAtClient, unwritten } from "./stream-at-client.ts";
 import { BulkSend } from "./output/bulk-send.ts";
 import type { Output } from "./output/output.ts";
-import { bulkOf, type FrameStart, isSending, type OutgoingMessages } from "./messages/outgoing-messages.ts";
+import {
+  bulkOf,
+  type FrameStart,
+  isSending,
+  type OutgoingMessages,
+  type SentType,
+} from "./messages/outgoing-messages.ts";
 import { lasting, RequestBatch } from "./request-batch.ts";
 import { hasRequestFields, writeRequestFields } from "./frames/request-header.ts";
 import { Flag, FrameType } from "./frames/constants.ts";
+
+/** The type of a request that was encoded earlier: for a retry, before the connection was ready, or with its files. */
+const alreadyEncoded: SentType = { codec: rawMessages, longBytes: 0 };
 
 /** Writes the requests of a connection, and remembers their position so that a retry can send the same bytes. */
 export class RequestWriter {
@@ -40,19 +50,14 @@ export class RequestWriter {
   write(stream: StreamAtClient, call: OutgoingCall): void {
     const output = this.#output;
     const start = this.#begin(stream, call);
-    const { writer } = output;
-    const bodyStart = writer.pos;
+    const bodyStart = output.writer.pos;
     let size = 0;
     const { method, streamsInput, types } = stream.binding;
     const again = method.compress || this.#outgoing.isBusy ? this.#later(stream, call) : undefined;
     if (streamsInput) output.end(start);
     else {
-      if (call.requestBytes === undefined) {
-        size = this.#outgoing.write(stream, start, this.#flagsAt, types.request, call.request, again);
-      } else {
-        appendBytes(writer, call.requestBytes);
-        size = this.#outgoing.finish(stream, start, this.#flagsAt, bodyStart, again);
-      }
+      const type = call.requestBytes === undefined ? types.request : alreadyEncoded;
+      size = this.#outgoing.write(stream, start, this.#flagsAt, type, call.requestBytes ?? call.request, again);
       if (isSending(stream)) return this.#rememberSending(stream);
       output.countSmall();
     }
