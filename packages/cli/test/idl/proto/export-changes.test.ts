@@ -20,7 +20,8 @@ const withoutPresence = (text: string, name = "x"): string =>
 const edited = (old: z.ZodType, now: z.ZodType) => exported(contractOf(now), exported(contractOf(old)).text);
 
 test("a described or refined class has the field type of its original", () => {
-  for (const original of [z.instanceof(Uint8Array), z.instanceof(File)])
+  const originals: z.ZodType[] = [z.instanceof(Uint8Array), z.instanceof(File)];
+  for (const original of originals)
     for (const copy of [original.describe("A photo"), original.refine(Boolean)]) {
       const { problems, text } = exported(contractOf(copy));
       assert.deepEqual([problems, mismatches(contractOf(copy), text)], [[], []]);
