@@ -1,7 +1,6 @@
 /*
  * Zod 4 keeps the schema that a getter or `z.lazy()` returns. If that function makes a new schema at every level, each new
- * path in a request leaves schemas behind for the life of the process. With one such field, the limit on nesting bounds
- * them. With several, there is no bound, so a server counts them (watch/kept-copies.ts).
+ * path in a request leaves schemas behind for the life of the process, so a server counts them (watch/kept-copies.ts).
  *
  * A *copy* is a part inside another that looks the same, if it is directly inside, or a field of the same name leads to
  * both. A schema that refers to itself has no copies, however large it is.

@@ -38,6 +38,12 @@ for (const schema of ["getters", "lazy"]) {
   });
 }
 
+test("a wide chain is served, also after a request that would make it fill the heap", async (t) => {
+  const save = await connect(t, "chain");
+  await assert.rejects(save(below(500, {})), { code: "resource_exhausted", message: /Refer to a constant/ });
+  assert.equal(await save(below(20, {})), 1);
+});
+
 test("a filter whose eight levels are made in advance is served", async (t) => {
   const save = await connect(t, "eight levels");
   assert.equal(await save(tree(8)), 1);

@@ -1,5 +1,5 @@
 /*
- * Zod 4 keeps the schema that a getter or `z.lazy()` returns. If several such functions make a new schema at every level,
+ * Zod 4 keeps the schema that a getter or `z.lazy()` returns. If such a function makes a new schema at every level,
  * each new path in a request leaves schemas behind for the life of the process. So a request of such a schema is followed
  * through its parts before anything else reads them, and is refused if it needs more new parts than the heap allows.
  */
@@ -17,9 +17,9 @@ const [heapBytesPerPart, heapBytesPerPartBefore46] = [8 * 1024, 64 * 1024];
 /** The parts nearest to the root are not counted, so that no caller can make shallow requests fail. */
 const freeParts = 1000;
 
-/** Two fields that each make a copy exceed this weight within {@link maxGenerations}. */
+/** A schema is endless if a copy has this many generations, or its copies together have this weight. */
 const maxCopyWeight = 5000;
-const maxGenerations = 9;
+const maxGenerations = 7;
 
 const tooManyCopies =
   "The request schema has getters or z.lazy() that make new schemas at every level, which Zod keeps for good, and the " +
@@ -92,7 +92,7 @@ function linksOf(part: object, isFree: boolean): Links {
 }
 
 /**
- * Whether a schema of Zod 4 makes ever more copies of itself at each level. A search through such a schema must end early,
+ * Whether a schema of Zod 4 makes a copy of itself at each level. A search through such a schema must end early,
  * since it makes the parts that it reads.
  */
 export function multipliesItself(schema: object): boolean {
@@ -110,7 +110,7 @@ function hasManyCopies(schema: object): boolean {
       const { fields, others } = partsInside(part);
       // The search makes the copies that it visits, so it must end sooner if they are wide.
       if ((weight += weightOfCopy(generation) * Math.max(1, fields.length)) > maxCopyWeight) return true;
-      if (generation >= maxGenerations) continue;
+      if (generation >= maxGenerations) return true;
       const nameOf = (index: number): string => (others.length === 1 ? field : `${field.split("|")[0]}|${index}`);
       for (const [name, inner] of [...fields, ...others.map((other, i) => [nameOf(i), other] as const)])
         if (!found.has(inner)) found.set(inner, { field: name, outer: lineage });
