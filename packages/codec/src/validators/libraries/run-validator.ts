@@ -111,9 +111,14 @@ function runZod4(core: ZodInternals, state: ZodState, value: unknown, context: Z
     const issues = context.abortEarly ? payload.issues.slice(0, maxIssuesAfterAbort) : payload.issues;
     // Only the public API gives issues their messages. It gets the finished run, so that no refinement runs twice.
     const reporter = (state.reporter ??= new core.constr(core.def) as ZodSchema & StandardSchemaV1);
-    reporter._zod.run = ({ value }) => value as ZodPayload;
+    reporter._zod.run = finishedRunOf;
     return reporter["~standard"].validate({ ...payload, issues });
   };
   const payload = core.run({ value, issues: [] }, context);
   return payload instanceof Promise ? payload.then(finish) : finish(payload);
+}
+
+/** The reporter keeps this function. As a closure inside {@link runZod4}, it would keep the last invalid request too. */
+function finishedRunOf({ value }: ZodPayload): ZodPayload {
+  return value as ZodPayload;
 }
