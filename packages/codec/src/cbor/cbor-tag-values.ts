@@ -30,13 +30,17 @@ export const smallBignums: { areKept: boolean; count: number } = { areKept: fals
 
 /** Converts big-endian `digits` to an integer: a `number` if that is exact and {@link smallBignums} allows it. */
 export function toInteger(digits: Uint8Array, negative: boolean): number | bigint {
+  let argument = 0;
+  for (const byte of digits) argument = argument * 256 + byte;
+  const value = negative ? -1 - argument : argument;
+  if (Number.isSafeInteger(value)) {
+    if (!smallBignums.areKept) return value;
+    smallBignums.count++;
+    return BigInt(value);
+  }
   let hex = "0x0";
   for (const byte of digits) hex += (byte + 0x100).toString(16).slice(1);
-  const value = negative ? -1n - BigInt(hex) : BigInt(hex);
-  if (!Number.isSafeInteger(Number(value))) return value;
-  if (!smallBignums.areKept) return Number(value);
-  smallBignums.count++;
-  return value;
+  return negative ? ~BigInt(hex) : BigInt(hex);
 }
 
 /** Whether the CBOR tag `kind + 64` denotes a supported typed array (RFC 8746). */
