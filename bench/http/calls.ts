@@ -1,9 +1,12 @@
 /** The table of JSON calls. */
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { certificateFiles } from "../support/certificate.ts";
 import type { Row, Table } from "../support/command.ts";
 import type { RunningSide, Side } from "../support/compare.ts";
 import { sideOf } from "../support/processes.ts";
 import { versionsOf } from "../support/version.ts";
+import { http2Load, postOverHttp2 } from "./http2-load.ts";
 import { httpLoad, type Post } from "./load.ts";
 import { startServer } from "./programs.ts";
 import { type Exchange, exchanges } from "./requests.ts";
@@ -38,27 +41,41 @@ const browserHeaders = {
   // No `accept-encoding`: connect-node alone would compress the larger reply.
 };
 
-/** A tiny call, and one of 1 kB. */
+/** The systems that also run over HTTP/2 with TLS. Hono does so on node:http2. */
+const http2Systems: readonly SystemName[] = ["pipit-struct", "pipit-zod", "pipit-hono", "hono"];
+
+/** A tiny call and one of 1 kB over HTTP/1.1, and the larger one as a browser sends it to an https address. */
 export const calls: Table = {
-  rows: { hello: rowOf("tiny", "hello"), echo: rowOf("1 kB", "echo") },
+  rows: {
+    hello: rowOf("tiny", "hello"),
+    echo: rowOf("1 kB", "echo"),
+    http2: rowOf("1 kB over HTTP/2 with TLS", "echo", true),
+  },
   versions: () => versionsOf("fastify", "hono", "@hono/node-server", "@connectrpc/connect-node", "@trpc/server", "zod"),
   rounds: 4,
 };
 
-function rowOf(title: string, method: MethodName): Row {
-  const sides = Object.entries(systems).map(([name, system]): [string, Side] => [
-    name,
-    (checkout) => start(system, method, checkout),
-  ]);
+function rowOf(title: string, method: MethodName, isHttp2 = false): Row {
+  const sides = Object.entries(systems)
+    .filter(([, system]) => !isHttp2 || http2Systems.includes(system))
+    .map(([name, system]): [string, Side] => [name, (checkout) => start(system, method, isHttp2, checkout)]);
   // tRPC's time varies by a quarter between runs of 4,000 calls.
   return { title, warmUp: 24_000, slice: 768, sides: Object.fromEntries(sides) };
 }
 
-async function start(system: SystemName, method: MethodName, checkout: string | undefined): Promise<RunningSide> {
-  const server = await startServer("server", [system], checkout);
-  const origin = `http://127.0.0.1:${server.port}`;
+async function start(
+  system: SystemName,
+  method: MethodName,
+  isHttp2: boolean,
+  checkout: string | undefined,
+): Promise<RunningSide> {
+  const tls = isHttp2 ? await certificateFiles() : undefined;
+  const server = await startServer("server", tls ? [system, tls.certificate, tls.key] : [system], checkout);
+  const ca = tls && readFileSync(tls.certificate);
+  const origin = `${tls ? "https" : "http"}://127.0.0.1:${server.port}`;
   const [url, headers] = [`${origin}/bench.Bench/${method}`, { ...browserHeaders, origin }];
-  const post = (body: string): Promise<Response> => fetch(url, { method: "POST", headers, body });
+  const post = (body: string): Promise<Response> =>
+    ca ? postOverHttp2({ url, headers, body }, ca) : fetch(url, { method: "POST", headers, body });
   if (system !== "node") {
     const { status } = await post(JSON.stringify({ ...exchanges[method][0]?.request, name: {}, customer: {} }));
     assert.equal(status, 400, `${system} must reject an invalid request`);
@@ -73,5 +90,6 @@ async function start(system: SystemName, method: MethodName, checkout: string | 
     );
     return { url, headers, body, replyBytes: Buffer.byteLength(answer) };
   };
-  return sideOf(httpLoad(await Promise.all(exchanges[method].map(verified)), 64), [server]);
+  const posts = await Promise.all(exchanges[method].map(verified));
+  return sideOf(ca ? http2Load(posts, 64, ca) : httpLoad(posts, 64), [server]);
 }

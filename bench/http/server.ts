@@ -1,5 +1,9 @@
-/** Starts the server that the argument names, and prints its port. All but `node` have a schema for the request and for the reply. */
+/**
+ * Starts the server that the first argument names, and prints its port. All but `node` have a schema for the request and for the reply.
+ * With the paths of a certificate and its key as further arguments, Pipit and Hono serve HTTP/2 with TLS.
+ */
 import { once } from "node:events";
+import { readFileSync } from "node:fs";
 import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { PipitServer, ServerOptions } from "pipit";
@@ -10,10 +14,12 @@ export type SystemName = "node" | "fastify" | "hono" | "connect" | "trpc" | "pip
 
 const handlers = { hello, echo } as Readonly<Record<string, (request: never) => unknown>>;
 const host = "127.0.0.1";
+const [system, certificate, key] = process.argv.slice(2) as [SystemName, string?, string?];
+const tls = certificate && key ? { cert: readFileSync(certificate), key: readFileSync(key) } : undefined;
 
 async function listen(listener: RequestListener): Promise<number> {
-  const server = createServer(listener).listen(0, host);
-  await once(server, "listening");
+  const server = tls ? (await import("node:http2")).createSecureServer(tls, listener as never) : createServer(listener);
+  await once(server.listen(0, host), "listening");
   return (server.address() as AddressInfo).port;
 }
 
@@ -33,7 +39,7 @@ async function zodServer(options?: Pick<ServerOptions, "strict">): Promise<Pipit
 
 async function listenOnOwnPort(server: PipitServer): Promise<number> {
   const { http } = await import("pipit/http");
-  return (await server.listen({ port: 0, host, transport: http() })).port;
+  return (await server.listen({ port: 0, host, transport: http({ tls }) })).port;
 }
 
 async function honoApp() {
@@ -102,4 +108,4 @@ const servers: Readonly<Record<SystemName, () => Promise<number>>> = {
 
 // A normal exit writes the profile of `--cpu-prof`.
 process.on("SIGTERM", () => process.exit());
-console.log(String(await servers[process.argv[2] as SystemName]()));
+console.log(String(await servers[system]()));

@@ -28,16 +28,6 @@ export function checkGeneratedContracts(): void {
   execFileSync("npm", ["run", "--silent", "pipit", "--", ...args], { cwd: root });
 }
 
-/** Returns the paths of a self-signed certificate for 127.0.0.1, and of its key. */
-export async function certificateFiles(): Promise<{ certificate: string; key: string }> {
-  const request = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 3650 -subj /CN=localhost";
-  const output = "-addext subjectAltName=IP:127.0.0.1 -keyout key.pem -out certificate.pem";
-  const folder = await installOnce("bench-certificate", (cwd) =>
-    run("openssl", `${request} ${output}`.split(" "), { cwd }),
-  );
-  return { certificate: join(folder, "certificate.pem"), key: join(folder, "key.pem") };
-}
-
 /** Returns the path of the program that is built on grpc-go. Needs Go. `generated` has the paths of further Go and Protobuf sources. */
 export async function goProgram(generated: readonly string[] = []): Promise<string> {
   const plugins = ["google.golang.org/protobuf/cmd/protoc-gen-go", "google.golang.org/grpc/cmd/protoc-gen-go-grpc"];
