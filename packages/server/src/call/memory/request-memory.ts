@@ -13,10 +13,9 @@
  * - test/stress/memory/small-heap.long.test.ts
  */
 import { deadlockMs } from "@pipit/connection/internal";
-import { type IncomingCall, RpcError } from "@pipit/core";
+import { RpcError } from "@pipit/core";
 import {
   type Admission,
-  type ChargedCall,
   decodedBytesSoFar,
   decodeToValidate,
   decodeWithFiles,
@@ -24,7 +23,7 @@ import {
   getOrInsert,
   streamsOutput,
 } from "@pipit/core/internal";
-import type { ServerCall } from "../server-call.ts";
+import type { RequestCharge, ServerCall } from "../server-call.ts";
 import { HeapPart, HeapQueue, heldTooLong, type Work } from "./heap-queue.ts";
 
 /** Requests up to this encoded size are not counted, and never wait: `maxConcurrentCalls` bounds them. */
@@ -46,16 +45,8 @@ const bytesPerValue = 80;
 /** A validator's functions may wait for anything, such as a nested call that is in the queue. */
 const validation: Work = { isStuck: false, mayNeverEnd: true };
 
-/** Tracks whether a streaming handler produces items. */
-export interface StreamActivity {
-  /** When the handler was asked for the item that it has yet to produce; Infinity while none is due. */
-  askedAtMs: number;
-}
-
-/** What a call is charged for, until its handler has ended. */
-class Charge implements ChargedCall, StreamActivity {
+class Charge implements RequestCharge {
   readonly call: ServerCall;
-  /** The encoded size of the request; 0 if it is short. */
   bytes = 0;
   index = 0;
   releaseHeap: (() => void) | undefined;
@@ -79,7 +70,6 @@ class Charge implements ChargedCall, StreamActivity {
   }
 }
 
-const charges = new WeakMap<IncomingCall, Charge>();
 /** Per connection, the number of decoded requests that count against the heap. */
 const counts = new WeakMap<object, number>();
 
@@ -100,9 +90,8 @@ export function chargeRequest(call: ServerCall): RpcError | undefined {
   if (requestSize <= maxShortBytes) return undefined;
   if (source.memory?.refuses?.(requestSize) === true)
     return heldTooLong("memory budget", "limits.maxProcessReassemblyBytes");
-  const charge = new Charge(call);
+  const charge = (call.charge = new Charge(call));
   charge.bytes = requestSize;
-  charges.set(call.incoming, charge);
   source.memory?.startCall(requestSize, charge);
   return undefined;
 }
@@ -144,9 +133,8 @@ export function decodeAndCharge(call: ServerCall, files?: FileContents): unknown
   const request = decodeWithFiles(decode, call, files);
   const bytes = decodedBytesSoFar() - before;
   if (bytes > maxUncountedHeapBytes) {
-    const charge = charges.get(call.incoming) ?? new Charge(call);
+    const charge = (call.charge ??= new Charge(call));
     charge.releaseHeap = holdDecoded(call, bytes, charge);
-    charges.set(call.incoming, charge);
   }
   return request;
 }
@@ -202,18 +190,12 @@ export function holdValidation({ size, weight }: Admission): () => void {
 }
 
 /** Releases the memory that was counted for a call's request, when its handler has ended or will never run. */
-export function releaseRequest({ incoming }: ServerCall): void {
-  const mayBeCharged = (incoming.requestSize ?? 0) > maxShortBytes || decoded.heldBytes + decodedReserve.heldBytes > 0;
-  const charge = mayBeCharged ? charges.get(incoming) : undefined;
+export function releaseRequest(call: ServerCall): void {
+  const { charge, incoming } = call;
   if (charge === undefined) return;
-  charges.delete(incoming);
+  call.charge = undefined;
   if (charge.bytes > 0) incoming.source.memory?.endCall(charge.bytes, charge);
   charge.releaseHeap?.();
-}
-
-/** Where a response stream records its activity for the deadlock check. Undefined if its request holds no memory. */
-export function activityOf(call: ServerCall): StreamActivity | undefined {
-  return charges.get(call.incoming);
 }
 
 /** The heap bytes of decoded requests, and the handlers that wait for some. Both are zero once all calls have ended. */

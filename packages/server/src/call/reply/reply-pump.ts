@@ -4,8 +4,7 @@ import { encodedMethod, replyToSend } from "../validate-reply.ts";
 import { endStream, endWithThrown, failUnsent } from "./end-call.ts";
 import { returnedError } from "../handler-error.ts";
 import { holdItem } from "../memory/held-items.ts";
-import { activityOf, type StreamActivity } from "../memory/request-memory.ts";
-import type { ServerCall } from "../server-call.ts";
+import type { RequestCharge, ServerCall } from "../server-call.ts";
 
 /**
  * Sends the items of a streaming handler with backpressure: it pulls the next item only while the stream is writable,
@@ -19,7 +18,8 @@ import type { ServerCall } from "../server-call.ts";
 export class ReplyPump {
   readonly #call: ServerCall;
   readonly #iterator: AsyncIterator<unknown> | Iterator<unknown>;
-  readonly #activity: StreamActivity | undefined;
+  /** Where the stream records its activity for the deadlock check. Undefined if its request holds no memory. */
+  readonly #charge: RequestCharge | undefined;
   readonly #pacer: TurnPacer;
   #state: "idle" | "asking" | "over" = "idle";
   /** A reply item that the handler produced asynchronously, held until flow control allows it to be sent. */
@@ -30,7 +30,7 @@ export class ReplyPump {
   /** Prepares to send `items`, a streaming handler's result. @throws TypeError if `items` is not iterable */
   constructor(call: ServerCall, items: unknown) {
     this.#call = call;
-    this.#activity = activityOf(call);
+    this.#charge = call.charge;
     this.#pacer = new TurnPacer(call.core.clock, call);
     this.#iterator = call.run(() => iteratorOf(items));
   }
@@ -70,7 +70,7 @@ export class ReplyPump {
     }
     if (!isThenable(step)) return step;
     this.#state = "asking";
-    if (this.#activity !== undefined) this.#activity.askedAtMs = this.#call.core.clock.now();
+    if (this.#charge !== undefined) this.#charge.askedAtMs = this.#call.core.clock.now();
     Promise.resolve(step).then(this.#onStep, this.#onThrow);
     return undefined;
   }
@@ -85,7 +85,7 @@ export class ReplyPump {
       return this.#fail(error);
     }
     this.#state = "idle";
-    if (this.#activity !== undefined) this.#activity.askedAtMs = Number.POSITIVE_INFINITY;
+    if (this.#charge !== undefined) this.#charge.askedAtMs = Number.POSITIVE_INFINITY;
     if (step.done === true) this.#finish(step.value);
     else this.#held = step;
     this.#pull();
