@@ -10,7 +10,8 @@ export function plainKindOf(value: object): "date" | "array" | "object" | undefi
   if (hasToJson(value)) return undefined;
   if (prototype === Array.prototype) return "array";
   // The JSON codec refuses an object that has a tag.
-  return prototype === Object.prototype && !(Symbol.toStringTag in value) ? "object" : undefined;
+  const tag = (value as { [Symbol.toStringTag]?: unknown })[Symbol.toStringTag];
+  return prototype === Object.prototype && tag === undefined ? "object" : undefined;
 }
 
 /** Whether an object has a `toJSON` method, its own or an inherited one. */
