@@ -17,6 +17,11 @@ export function codeBlock(page: string, text: string): string {
   return found[0] as string;
 }
 
+/** Returns a file of `examples/reply-stores`, which users copy as they copy a code block. */
+export function exampleStore(name: string): string {
+  return readFileSync(join(root, "examples/reply-stores", name), "utf8");
+}
+
 /** Replaces a part of the manual's code, such as a port, and fails if the code no longer has it. */
 export function replaced(code: string, part: string | RegExp, replacement: string): string {
   const changed = code.replace(part, replacement);

@@ -60,7 +60,10 @@ const defaultTimeoutMs = 5_000;
  *
  * @remarks
  * - A handler's own `BEGIN`, `COMMIT` or `ROLLBACK` fails the call. Use a savepoint or a nested transaction.
- * - A handler's transaction is rolled back 60 s after the call's deadline.
+ * - A handler must not send `SET TRANSACTION READ ONLY` or `CLOSE ALL`, and cannot change the isolation level.
+ * - The database must have `DECLARE … WITH HOLD`, so try that first if it only imitates PostgreSQL.
+ * - A handler's transaction is rolled back 60 s after the call's deadline, which also frees the keys of a frozen server.
+ * - `databaseReplyStore` uses the same table and rows, so you can switch between them in a rolling deployment.
  * - The store changes the pool as {@link transactionGuard} does.
  * - Read in pages instead of with `pg-cursor` or `pg-query-stream`, which can hang the call.
  * - An error is stored after the rollback. In between, a duplicate that was waiting on another server may run the

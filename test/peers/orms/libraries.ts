@@ -1,4 +1,4 @@
-import { codeBlock, replaced } from "../../../tooling/manual.ts";
+import { codeBlock, exampleStore, replaced } from "../../../tooling/manual.ts";
 import type { DatabaseName } from "./databases.ts";
 
 /** A library on a database, as the manual sets it up. */
@@ -20,7 +20,7 @@ export interface Library {
   readonly queries: string;
 }
 
-const prismaSchema = `${codeBlock("docs/reply-stores.md", "// schema.prisma")}
+const prismaSchema = `${exampleStore("schema.prisma")}
 model Order {
   id   Int    @id @default(autoincrement())
   item String
@@ -53,7 +53,7 @@ export const pgOnPostgres: Library = {
 export const prismaOnPostgres: Library = {
   database: "PostgreSQL",
   kind: "postgres",
-  store: codeBlock("docs/reply-stores.md", "// prisma-store.ts"),
+  store: exampleStore("prisma-store.ts"),
   prismaSchema,
   queries: `
     export const outside = db;
@@ -66,8 +66,8 @@ export const prismaOnPostgres: Library = {
 export const prismaOnSqlite: Library = {
   database: "SQLite",
   kind: "unguarded",
-  store: codeBlock("docs/reply-stores.md", "// libsql-store.ts"),
-  setUp: codeBlock("docs/reply-stores.md", "-- Write-ahead logging"),
+  store: exampleStore("libsql-store.ts"),
+  setUp: codeBlock("examples/reply-stores/README.md", "-- Write-ahead logging"),
   prismaSchema: replaced(replaced(prismaSchema, '"postgresql"', '"sqlite"'), "@db.Timestamptz", ""),
   queries: prismaOnPostgres.queries,
 };
@@ -76,8 +76,8 @@ export const prisma8OnPostgres: Library = {
   database: "PostgreSQL",
   kind: "postgres",
   installedIn: "PRISMA_8",
-  store: codeBlock("docs/reply-stores.md", "// prisma8-store.ts"),
-  prismaContract: codeBlock("docs/reply-stores.md", "// contract.ts"),
+  store: codeBlock("docs/orms.md", "// prisma-store.ts"),
+  prismaContract: codeBlock("docs/orms.md", "// contract.ts"),
   queries: `
     // Only Prisma's command signs a database, and the suite creates its tables with SQL.
     const warn = console.warn;
@@ -92,7 +92,7 @@ export const prisma8OnPostgres: Library = {
 export const drizzleOnPostgres: Library = {
   database: "PostgreSQL",
   kind: "postgres",
-  store: codeBlock("docs/reply-stores.md", "// drizzle-store.ts"),
+  store: codeBlock("docs/orms.md", "// drizzle-store.ts"),
   queries: `
     import { sql } from "drizzle-orm";
     import { replies } from "./store.ts";
@@ -107,7 +107,7 @@ export const drizzle1OnPostgres: Library = { ...drizzleOnPostgres, installedIn: 
 export const typeOrmOnPostgres: Library = {
   database: "PostgreSQL",
   kind: "postgres",
-  store: codeBlock("docs/reply-stores.md", "// typeorm-store.ts"),
+  store: codeBlock("docs/orms.md", "// typeorm-store.ts"),
   queries: `
     export const outside = db.manager;
     export const execute = (tx: Tx, sql: string) => tx.query(sql);
@@ -120,7 +120,7 @@ export const typeOrmOnPostgres: Library = {
 export const kyselyOnMariaDb: Library = {
   database: "MariaDB",
   kind: "unguarded",
-  store: codeBlock("docs/reply-stores.md", "// mariadb-store.ts"),
+  store: exampleStore("mariadb-store.ts"),
   queries: `
     import { sql } from "kysely";
     export const outside = db;
@@ -132,14 +132,14 @@ export const kyselyOnMariaDb: Library = {
 export const kyselyOnPostgres: Library = {
   database: "PostgreSQL",
   kind: "postgres",
-  store: codeBlock("docs/reply-stores.md", "// kysely-store.ts"),
+  store: codeBlock("docs/orms.md", "// kysely-store.ts"),
   queries: replaced(kyselyOnMariaDb.queries, /export const upsert.*/, ""),
 };
 
 export const nodeSqlite: Library = {
   database: "SQLite",
   kind: "unguarded",
-  store: codeBlock("docs/reply-stores.md", "// sqlite-store.ts"),
+  store: exampleStore("sqlite-store.ts"),
   queries: `
     import { DatabaseSync } from "node:sqlite";
     import { transaction } from "./store.ts";

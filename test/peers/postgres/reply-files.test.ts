@@ -11,7 +11,7 @@ import { createClient, createServer, type ReplyStore, service, unary } from "pip
 import { postgresReplyStore } from "pipit/server/postgres";
 import { z } from "zod";
 import { importCode } from "../../../tooling/import-code.ts";
-import { codeBlock } from "../../../tooling/manual.ts";
+import { codeBlock, exampleStore } from "../../../tooling/manual.ts";
 import { startDatabase } from "./database.ts";
 
 const Invoices = service("peers.Invoices", { issue: unary(z.string(), z.file(), { idempotency: "once" }) });
@@ -55,7 +55,7 @@ test("SQLite stores a file in the specified bytes, and another server replays it
   using owner = new DatabaseSync(path);
   owner.exec(tableOf("SQLite"));
   const given = { process: { env: { DATABASE_URL: path } } };
-  const code = codeBlock("docs/reply-stores.md", "// sqlite-store.ts");
+  const code = exampleStore("sqlite-store.ts");
   const { store, db } = await importCode<{ store: ReplyStore; db: DatabaseSync }>(code, { given });
   using reader = db;
   await assertReplays(() => store);

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { codeBlock, replaced } from "../../../tooling/manual.ts";
+import { codeBlock, exampleStore, replaced } from "../../../tooling/manual.ts";
 import { type RunningWorker, startWorkers } from "./start-worker.ts";
 
 const contract = `import { service, string, unary } from "pipit";
@@ -18,7 +18,7 @@ const Shop = service("example.Shop", {
 });`;
 
 const shop = `${contract}
-${codeBlock("docs/reply-stores.md", "// durable-store.ts")}
+${exampleStore("durable-store.ts")}
 import { createServer, RpcError } from "pipit";
 import { httpHandler } from "pipit/http";
 

@@ -32,9 +32,9 @@ export type TransactionGuard = <T>(transaction: () => PromiseLike<T>) => Promise
 /** Options of {@link transactionGuard}. */
 export interface TransactionGuardOptions {
   /**
-   * Also refuses a transaction's queries after its connection has returned to the pool. Drizzle, plain `pg` and early
-   * releases of Kysely 0.28 need this. Each transaction then gets a new proxy of its connection, which breaks a library
-   * that remembers connections, such as Prisma 8. Default false.
+   * Also refuses a transaction's queries after its connection has returned to the pool. Drizzle and plain `pg` need
+   * this. Each transaction then gets a new proxy of its connection, which breaks a library that
+   * remembers connections, such as Prisma 8. Default false.
    *
    * @remarks Without it, a query that outlasts its transaction, as after an error in `Promise.all`, can commit by
    * itself, or run in another call's transaction.
@@ -107,7 +107,7 @@ const permanentClasses = /^(0A|21|22|23|25001|2D|34|3B|3F|42|44|54|P0)/;
  *
  * @example
  * ```ts
- * const guard = transactionGuard(pool); // for Drizzle or Kysely, add { refuseLateQueries: true }
+ * const guard = transactionGuard(pool); // for Drizzle, add { refuseLateQueries: true }
  * await guard(() => db.transaction(async (tx) => { … }));
  * ```
  */

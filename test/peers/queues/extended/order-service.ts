@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { copyFileSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { build } from "esbuild";
-import { codeBlock, replaced } from "../../../../tooling/manual.ts";
+import { codeBlock, exampleStore, replaced } from "../../../../tooling/manual.ts";
 import { root } from "../../../../tooling/repository.ts";
 import { run } from "../../../../tooling/run.ts";
 import { entriesIn } from "../../../releases/packages.ts";
@@ -29,7 +29,7 @@ export async function buildOrderService(folder: string): Promise<string> {
   if (installed === undefined) throw new Error("Run this test with npm run test:peers -- queues/extended");
   symlinkSync(join(installed, "node_modules"), join(folder, "node_modules"));
   writeFileSync(join(folder, "package.json"), '{ "type": "module" }');
-  writeFileSync(join(folder, "prisma-store.ts"), codeBlock("docs/reply-stores.md", "// prisma-store.ts"));
+  writeFileSync(join(folder, "prisma-store.ts"), exampleStore("prisma-store.ts"));
   for (const name of ["contract.ts", "finish-orders.ts"]) copyFileSync(join(example, name), join(folder, name));
   await generateClient(folder);
 

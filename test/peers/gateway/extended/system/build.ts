@@ -9,7 +9,7 @@ const programs = join(import.meta.dirname, "programs");
 /** Bundles the servers into `folder`, since they start many times. Returns their files. */
 export async function buildPrograms(folder: string): Promise<Record<"backend" | "gateway" | "vite", string>> {
   symlinkSync(join(process.env["LIBRARIES"] as string, "node_modules"), join(folder, "node_modules"));
-  writeFileSync(join(folder, "store.ts"), codeBlock("docs/reply-stores.md", "// drizzle-store.ts"));
+  writeFileSync(join(folder, "store.ts"), codeBlock("docs/orms.md", "// drizzle-store.ts"));
   writeFileSync(join(folder, "feed.ts"), feedSource());
   writeFileSync(join(folder, "backend.ts"), backendSource());
   await build({
