@@ -22,6 +22,8 @@ export interface RemoteRegistryOptions {
   /**
    * Receives server failures and ignored entries. Must not throw. Default: the first failure, and the first ignored
    * entry of each service, emit process warnings.
+   *
+   * @remarks It is not awaited. If it throws or rejects, Pipit emits a process warning.
    */
   readonly onEvent?: ((event: RemoteRegistryEvent) => void) | undefined;
   /**

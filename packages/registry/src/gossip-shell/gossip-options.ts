@@ -70,6 +70,8 @@ export interface GossipRegistryOptions {
   /**
    * Receives events for logging and alerting, later in the same event loop turn. Default: the first `notJoined`,
    * `seedFailed`, `keyMismatch`, `clusterMismatch` and `conflict` are emitted as process warnings.
+   *
+   * @remarks It is not awaited. If it throws or rejects, Pipit emits a process warning.
    */
   readonly onEvent?: ((event: GossipRegistryEvent) => void) | undefined;
   /** Maximum number of open `watch` iterators. Default 100,000. */
