@@ -1,7 +1,11 @@
 import { bindContext, callWithTimeout } from "@pipit/registry/internal";
 import type { Clock } from "@pipit/registry";
 
-/** A value, or a function that returns the current value, so that rotated credentials apply without a restart. */
+/**
+ * A value, or a function that returns the current value, so that rotated credentials apply without a restart.
+ *
+ * @remarks If the function throws, or takes over 10 s, the previous value is kept.
+ */
 export type Renewable<T> = T | (() => T | Promise<T>);
 
 /** Minimum interval between reloads of a {@link Renewable}, in milliseconds. */
