@@ -8,8 +8,8 @@ import { service, string, unary } from "pipit";
 import { toOpenApi } from "pipit/http";
 import type * as valibot from "valibot";
 import * as mini from "zod/mini";
-import { findingLines, undescribedLines } from "../../src/snapshot/report.ts";
-import { compareSnapshots } from "../../src/snapshot/compare-snapshots.ts";
+import { entryLines, undescribedLines } from "../../src/snapshot/report.ts";
+import { summarize } from "../../src/snapshot/summary.ts";
 import { snapshotOf } from "../../test/snapshot/findings-of.ts";
 
 const library = createRequire(process.env["VALIDATORS"] as string);
@@ -23,9 +23,10 @@ const name = v.pipe(v.string(), v.trim(), v.maxLength(9));
 
 /** The warnings and breaking changes of an edit of a request's fields. */
 function linesOf(old: valibot.ObjectEntries, now: valibot.ObjectEntries): string[] {
-  return findingLines(compareSnapshots(snapshotOf(taking(old)), snapshotOf(taking(now))), "count").filter((line) =>
-    /^(?:warning|breaking)/.test(line),
-  );
+  return entryLines(
+    summarize(snapshotOf(taking(old)), snapshotOf(taking(now))).entries,
+    snapshotOf(taking(now)),
+  ).filter((line) => /^(?:warning|breaking)/.test(line));
 }
 
 test("Zod 3, Zod 4.1, zod/mini and unwrapped Valibot get a warning with the remedy", () => {
@@ -52,7 +53,10 @@ test("a Valibot action or type that JSON Schema lacks hides nothing else", () =>
     ]);
   }
   assert.match(String(linesOf({ name }, { name: v.pipe(name, v.maxLength(8)) })), /^breaking: .*maxLength 8/);
-  assert.match(String(linesOf({ at: v.string() }, { at: v.date() })), /^breaking: .*server wants date/);
+  assert.match(
+    String(linesOf({ at: v.string() }, { at: v.date() })),
+    /^breaking: .*the type changed from string to date$/,
+  );
 });
 
 test("a new Valibot check fails the check, and a new brand does not", () => {

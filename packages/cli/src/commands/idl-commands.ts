@@ -4,7 +4,7 @@ import { basename } from "node:path";
 import type { ReadFile } from "@pipit/formats/internal";
 import { type CommandOptions, UsageError } from "../shell/command-line.ts";
 import { moduleOfFile } from "../contracts/contracts.ts";
-import { missingInRevision, notJudgedInIdl } from "./not-judged.ts";
+import { limitsOfIdl, missingInRevision } from "./check-help.ts";
 import type { Terminal } from "../shell/terminal.ts";
 import { acceptance, acceptingComments, type IdlFinding, nameOf, withAccepted } from "../idl/accepted.ts";
 import { isRenumbering } from "../idl/breaks.ts";
@@ -78,13 +78,12 @@ export async function checkFile(
   const unverified = [...uncovered, ...format.unverified(module, path, readIfThere)];
   for (const line of unverified) await terminal.print(`Not verified: ${line}`);
   const reservation = unverified.length === 0 ? "" : ", as far as it was verified";
-  if (passes) await terminal.print(`${basename(contract)} matches ${path}${reservation}`);
-  await terminal.print(
-    `Judged only ${format.name} clients that use ${path}, and no validation rules. ` +
-      "For Pipit's native and HTTP clients, export and check a .json snapshot",
-  );
-  if (against !== undefined) await terminal.print(notJudgedInIdl(format.name));
-  return passes;
+  if (!passes) return false;
+  const clients = against === undefined ? "" : `. Compatible with the ${format.name} clients of ${against}`;
+  const except = changes?.lines.length ? ", apart from what was accepted" : "";
+  await terminal.print(`${basename(contract)} matches ${path}${reservation}${clients}${except}`);
+  await terminal.print(limitsOfIdl);
+  return true;
 }
 
 /** An IDL file, the contracts that use it, and the git revision with which a check compares it. */

@@ -5,15 +5,14 @@ import { isDeepStrictEqual } from "node:util";
 import { type CommandOptions, UsageError } from "../shell/command-line.ts";
 import { moduleOfFile } from "../contracts/contracts.ts";
 import { isInGitHistory, readFromGit, readIfThere } from "../shell/node-files.ts";
-import { missingInRevision, notJudgedInSnapshot } from "./not-judged.ts";
+import { limitsOfSnapshots, missingInRevision } from "./check-help.ts";
 import type { Terminal } from "../shell/terminal.ts";
 import { isStrictNameIn } from "../snapshot/accepted.ts";
-import { compareSnapshots } from "../snapshot/compare-snapshots.ts";
 import { describeMethods } from "../snapshot/describe-methods.ts";
-import { isBreaking } from "../snapshot/finding.ts";
-import { findingLines, staleLines, undescribedLines, verdict } from "../snapshot/report.ts";
+import { entryLines, staleLines, undescribedLines, verdict } from "../snapshot/report.ts";
 import { formatSnapshot, formatVersion, parseSnapshot, type Snapshot, sortedTable } from "../snapshot/snapshot.ts";
 import { staleParts } from "../snapshot/stale-parts.ts";
+import { summarize } from "../snapshot/summary.ts";
 
 /** Writes the snapshot of a module's contracts. A file that is up to date keeps its layout. */
 export async function exportSnapshot(
@@ -61,20 +60,28 @@ export async function checkSnapshot(
   const old = against === undefined ? undefined : readRevision(path, against);
   const now = { ...stored, methods };
   const stale = staleParts(stored.methods, methods);
-  // Compared with itself, a snapshot yields only what no check can judge.
-  const findings = compareSnapshots(old ?? now, now);
-  const noClients = against === undefined ? "pass --against REF" : missingInRevision(path, against);
-  const lines = [
-    ...staleLines(stale, path, exportCommand),
-    ...undescribedLines(now, old),
-    ...findingLines(findings, against === undefined ? "list" : "count"),
-    ...(old === undefined ? [] : [notJudgedInSnapshot]),
-    old === undefined || against === undefined
-      ? `No clients were checked: ${noClients}`
-      : verdict(findings, { old, now, against, exportCommand }),
-  ];
-  for (const line of lines) await terminal.print(line);
-  return stale.length === 0 && !findings.some(isBreaking) && (against === undefined || old !== undefined);
+  const warnings = undescribedLines(now, old);
+  const print = async (lines: readonly string[]): Promise<void> => {
+    for (const line of lines) await terminal.print(line);
+  };
+  if (against === undefined || old === undefined) {
+    const reason = against === undefined ? "pass --against REF" : missingInRevision(path, against);
+    const state = stale.length === 0 ? `${path} is up to date. ` : "";
+    await print([...warnings, ...staleLines(stale, path, exportCommand), `${state}No clients were checked: ${reason}`]);
+    return stale.length === 0 && against === undefined;
+  }
+  const summary = summarize(old, now);
+  const passes = stale.length === 0 && summary.unaccepted.length === 0;
+  // The entries already name the edits, so a stale method gets its path only for the advice on computed defaults.
+  const staleMethods = stale.map((part) => (part.isDefault ? part : { ...part, path: part.method }));
+  await print([
+    ...entryLines(summary.entries, now),
+    ...warnings,
+    verdict(summary, { old, now, against, exportCommand }),
+    ...staleLines(staleMethods, path, exportCommand),
+    ...(passes && warnings.length === 0 ? [limitsOfSnapshots] : []),
+  ]);
+  return passes;
 }
 
 function readSnapshot(path: string): Snapshot | undefined {

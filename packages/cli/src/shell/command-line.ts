@@ -29,6 +29,7 @@ export const usage = `Usage: pipit COMMAND [options]
   check CONTRACT FILE            fail if the contracts are incompatible with a .proto or .thrift file
   export CONTRACT FILE.json      write a snapshot of the contracts
   check CONTRACT FILE.json       fail if the snapshot is stale, or with --against, if old Pipit clients break
+  help check                     explain the output of check, and list what it cannot judge
 
 ADDRESS is HOST:PORT, unix:PATH, or a REGISTRY, to discover the servers of the named service or method. Put
 pipit://, grpc://, thrift://, dubbo:// or tri:// in front to choose the protocol; the last two take ?version=V&group=G.
@@ -211,7 +212,8 @@ export interface TlsFiles {
 
 /** A command with its arguments. */
 export type Command =
-  | { readonly type: "help" }
+  /** `topic` is the command that the user asked about. */
+  | { readonly type: "help"; readonly topic: string | undefined }
   | { readonly type: "version" }
   | { readonly type: "call"; readonly address: string; readonly method: string; readonly messages: readonly string[] }
   | { readonly type: "template"; readonly address: string | undefined; readonly method: string }
@@ -269,7 +271,7 @@ export function readCommandLine(args: readonly string[]): { command: Command; op
   };
   if (options.int64 !== values.int64)
     throw new UsageError(`--int64 takes ${int64Types.join(", ")}, got "${values.int64}"`);
-  if (values.help === true) return { command: { type: "help" }, options };
+  if (values.help === true) return { command: { type: "help", topic: positionals[0] }, options };
   if (values.version === true) return { command: { type: "version" }, options };
   const command = readCommand(positionals, options);
   assertOwnOptions(command, values);
@@ -335,7 +337,7 @@ function readCommand([name, ...rest]: Parsed["positionals"], { contract, idl }: 
   switch (name) {
     case undefined:
     case "help":
-      return { type: "help" };
+      return { type: "help", topic: rest[0] };
     case "call":
       return {
         type: name,

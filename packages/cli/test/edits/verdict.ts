@@ -4,7 +4,7 @@ import type { ContractModule } from "../../src/idl/export.ts";
 import type { IdlFormat } from "../../src/idl/format.ts";
 import { protoFormat } from "../../src/idl/proto/proto-format.ts";
 import { thriftFormat } from "../../src/idl/thrift/thrift-format.ts";
-import { notJudgedInIdl, notJudgedInSnapshot } from "../../src/commands/not-judged.ts";
+import { notJudgedInIdl, notJudgedInSnapshot } from "../../src/commands/check-help.ts";
 import { changesOf, compareSnapshots } from "../../src/snapshot/compare-snapshots.ts";
 import { type Finding, isBreaking } from "../../src/snapshot/finding.ts";
 import { snapshotOf } from "../snapshot/findings-of.ts";
@@ -87,7 +87,7 @@ function checkedFile(
     old,
     now,
     failures: format.risks(...file, reader(old)),
-    notJudged: notJudgedInIdl(format.name),
+    notJudged: notJudgedInIdl,
     unverified: format.unverified(...file),
   };
 }

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, sep } from "node:path";
 import { after, test } from "node:test";
-import { notJudgedInIdl } from "../../src/commands/not-judged.ts";
+import { limitsOfIdl } from "../../src/commands/check-help.ts";
 import { runCommand } from "../../src/run-command.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "pipit-idl-"));
@@ -41,11 +41,6 @@ export const Orders = service("shop.Orders", { find: unary(${request}, ${reply})
 
 const read = (name: string): string => readFileSync(join(folder, name), "utf8");
 
-/** The last line of each check. */
-const judged = (file: string): string =>
-  `Judged only ${file.endsWith(".proto") ? "Protobuf" : "Thrift"} clients that use ${file}, and no validation rules. ` +
-  "For Pipit's native and HTTP clients, export and check a .json snapshot";
-
 test("import prints a contract, export writes it back without a change", async () => {
   const { code, out } = await pipit("export", contract("struct({ id: u32 })"), "a.proto");
   assert.deepEqual([code, out], [0, "a.proto was written"]);
@@ -58,7 +53,7 @@ test("import prints a contract, export writes it back without a change", async (
   );
   assert.deepEqual(await pipit("check", "imported.ts", "a.proto"), {
     code: 0,
-    out: `imported.ts matches a.proto\n${judged("a.proto")}`,
+    out: `imported.ts matches a.proto\n${limitsOfIdl}`,
     errors: "",
   });
   assert.equal((await pipit("export", "imported.ts", "a.proto")).out, "a.proto is up to date");
@@ -71,15 +66,12 @@ test("a .thrift is imported, exported and checked like a .proto", async () => {
   const before = read("a.thrift");
   const { out } = await pipit("import", "a.thrift");
   writeFileSync(join(folder, "thrift.ts"), out.replace('"pipit"', JSON.stringify(import.meta.resolve("pipit"))));
-  assert.equal(
-    (await pipit("check", "thrift.ts", "a.thrift")).out,
-    `thrift.ts matches a.thrift\n${judged("a.thrift")}`,
-  );
+  assert.equal((await pipit("check", "thrift.ts", "a.thrift")).out, `thrift.ts matches a.thrift\n${limitsOfIdl}`);
   assert.equal((await pipit("export", "thrift.ts", "a.thrift")).out, "a.thrift is up to date");
   assert.equal(read("a.thrift"), before);
   assert.deepEqual(await pipit("check", contract("struct({ id: string, age: u32 })"), "a.thrift"), {
     code: 1,
-    out: `shop.Orders/find request.age: find has no field of this name\n${judged("a.thrift")}`,
+    out: "shop.Orders/find request.age: find has no field of this name",
     errors: "",
   });
 });
@@ -98,7 +90,7 @@ test("check fails with what does not fit", async () => {
   const name = contract("struct({ id: u32, age: u32 })");
   assert.deepEqual(await pipit("check", name, "c.proto"), {
     code: 1,
-    out: `shop.Orders/find request.age: shop.FindRequest has no field of this name\n${judged("c.proto")}`,
+    out: "shop.Orders/find request.age: shop.FindRequest has no field of this name",
     errors: "",
   });
 });
@@ -123,9 +115,7 @@ shop.FindResponse.id = 1: its number is now 2. Old clients read and write 1
 shop.FindRequest.id = 2: is new, and old clients do not send it. Make it optional in the contract, or give it a default there
 shop.FindRequest.id = 1: ${lost}
 shop.FindResponse.id = 1: ${lost}
-This breaks Protobuf clients of HEAD. A number must not change: restore d.proto from git, and export again
-${judged("d.proto")}
-${notJudgedInIdl("Protobuf")}`,
+This breaks Protobuf clients of HEAD. A number must not change: restore d.proto from git, and export again`,
     errors: "",
   });
   await pipit("export", name, "e.proto");

@@ -5,8 +5,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { pathToFileURL } from "node:url";
-import { notJudgedInSnapshot } from "../../src/commands/not-judged.ts";
 import { pipit } from "../pipit.ts";
+
+const unchanged = /^No changes found\. Compatible with the clients of HEAD\.\n.*pipit help check$/;
 
 const find = (max: number): string => `find: unary(z.object({ text: z.string().max(${max}) }), string)`;
 
@@ -66,7 +67,7 @@ test("check fails for a stale snapshot, and for a breaking change", async (t) =>
   assertResult(
     await check(),
     0,
-    /Deploy servers first.*\nThe check does not judge: .*\nCompatible with Pipit clients of HEAD$/,
+    /^changed: .* maxLength was 9, and is now 10\nCompatible with the clients of HEAD\. Deploy servers first\.\n.*pipit help check$/,
   );
   write(find(8));
   await run("export");
@@ -106,7 +107,7 @@ test("a snapshot of format version 1 is read in any layout, and is not rewritten
   for (const bytes of [Buffer.from(JSON.stringify(snapshot)), Buffer.from(windows)]) {
     writeFileSync(file, bytes);
     commit();
-    assertResult(await check(), 0, /is up to date\nThe check does not judge: .*\nCompatible/);
+    assertResult(await check(), 0, unchanged);
     assertResult(await run("export"), 0, /is up to date/);
     assert.deepEqual(readFileSync(file), bytes);
   }
@@ -206,16 +207,13 @@ test("the check lists what breaks and what is new, and has one line for each kin
   await run("export");
   const { code, out } = await check();
   assert.equal(code, 1);
-  assert.deepEqual(out.split("\n").slice(1, -1), [
-    "not judged: 100 unchanged rules. For a list, run the check without --against",
-    "note: shop.Shop/m100, shop.Shop/m101, shop.Shop/m102, shop.Shop/m103, shop.Shop/m104 and 95 more: new or extended. " +
-      "Deploy servers first; new clients may prevent their rollback",
+  assert.deepEqual(out.split("\n").slice(0, -1), [
+    "added: shop.Shop/m100, shop.Shop/m101, shop.Shop/m102, shop.Shop/m103, shop.Shop/m104 and 95 more",
     "breaking: shop.Shop/find request.text: server requires maxLength 8, client does not",
     "breaking: shop.Shop/m0 request: a refinement is new, so old clients' calls may fail. " +
       "Apply it in the handler, or to a new field",
-    notJudgedInSnapshot,
   ]);
-  assert.equal((await run("check")).out.match(/^not judged: .*: a refinement$/gm)?.length, 200);
+  assertResult(await run("check"), 0, /^\S+ is up to date\. No clients were checked: pass --against REF$/);
 });
 
 test("a snapshot without hiddenRules, as release 1.3 wrote it, is not stale, and its rules are not new", async (t) => {
@@ -228,10 +226,9 @@ test("a snapshot without hiddenRules, as release 1.3 wrote it, is not stale, and
   );
   writeFileSync(file, JSON.stringify(earlier));
   commit();
-  const quiet = /up to date\nnot judged: 1 unchanged rule\..*\nThe check does not judge: .*\nCompatible/;
-  assertResult(await check(), 0, quiet);
+  assertResult(await check(), 0, unchanged);
   assertResult(await run("export"), 0, /was written/);
-  assertResult(await check(), 0, quiet);
+  assertResult(await check(), 0, unchanged);
   write(method("z.string().refine(Boolean)"));
   await run("export");
   assertResult(await check(), 1, /breaking: shop.Shop\/m request.b: a refinement is new/);
@@ -248,7 +245,7 @@ test("hidden rules are stored outside the methods, which release 1.3 compares in
   assert.deepEqual(stored["hiddenRules"], { "shop.Shop/m request": { "$.a": ["a transform"] } });
   assertResult(await run("export"), 0, /is up to date/);
   write(method(".trim().refine(Boolean)"));
-  assertResult(await check(), 1, /stale: shop.Shop\/m request.a: .*request.a: a refinement is new/s);
+  assertResult(await check(), 1, /request.a: a refinement is new.* is stale for shop.Shop\/m/s);
   writeFileSync(file, JSON.stringify({ ...stored, hiddenRules: { "shop.Shop/m request": null } }));
   assertResult(await check(), 1, /is damaged: "hiddenRules"/);
 });
@@ -256,7 +253,7 @@ test("hidden rules are stored outside the methods, which release 1.3 compares in
 test("export and check warn of messages without a description, and do not call them compatible", async (t) => {
   const { run, write, check, commit } = await project(t);
   for (const [method, warning] of [
-    ["unary()", /warning: changes of shop.Shop\/find request, .* cannot be judged: declared by types alone/],
+    ["unary()", /warning: changes of shop.Shop\/find request and .* cannot be judged: declared by types alone/],
     ["unary(mini.string(), mini.string())", /cannot be judged: .* For "zod\/mini", install the same version of zod/],
   ] as const) {
     write(`find: ${method}`);
@@ -306,4 +303,13 @@ test("the check of a .proto against a revision lists every unverified part, sinc
   commit();
   assert.equal((await run("check")).out.match(/^Not verified/gm)?.length, 20);
   assertResult(await run("check", "--against", "HEAD"), 0, /^(?:Not verified: .*\n){20}.* matches /);
+});
+
+test("the help of check lists what it cannot judge", async () => {
+  for (const args of [
+    ["help", "check"],
+    ["check", "--help"],
+  ])
+    assertResult(await pipit(args), 0, /^Usage: pipit check [^]*the code of refinements[^]*OpenAPI/);
+  assertResult(await pipit(["help"]), 0, /^Usage: pipit COMMAND[^]*help check/);
 });

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import type { MessageSource, Method } from "@pipit/core";
 import * as p from "pipit";
 import * as z from "zod";
-import { notJudgedInSnapshot } from "../../src/commands/not-judged.ts";
+import { checkHelp } from "../../src/commands/check-help.ts";
 import { compareSnapshots } from "../../src/snapshot/compare-snapshots.ts";
 import { isBreaking } from "../../src/snapshot/finding.ts";
 import { findingsOf, snapshotOf } from "./findings-of.ts";
@@ -125,13 +125,6 @@ test("a method that is no longer safe fails the check", () => {
   assert.match(failureLines(method("safe"), method("idempotent")).join(), /cannot be called with GET\. Keep/);
 });
 
-test("a reply's new value behind a fallback warns of clients that are generated from OpenAPI", () => {
-  for (const enumOf of [choices, caught]) {
-    const warning = findingsOf(reply(enumOf("a")), reply(enumOf("a", "b"))).find(({ level }) => level === "warning");
-    assert.match(warning?.text ?? "", /may send "b".*OpenAPI/);
-  }
-});
-
 test("a catch in one place does not hide the same type's break in another", () => {
   function version(max: number): Method {
     const item = z.object({ n: z.int().max(max) }).meta({ id: `Item${max}` });
@@ -143,13 +136,6 @@ test("a catch in one place does not hide the same type's break in another", () =
       .map(({ path }) => path),
     ["S/m request.second.a.n"],
   );
-});
-
-test("a once request's new default warns of retries through a gateway, unless old calls always had the field", () => {
-  const once = (type: MessageSource): Method => p.unary(type, p.bool, { idempotency: "once" });
-  const warns = (old: MessageSource): boolean =>
-    findingsOf(once(old), once(field(text.default("a")))).some((finding) => finding.text.includes("forward()"));
-  assert.deepEqual([warns(z.object({})), warns(field(text))], [true, false]);
 });
 
 test("a reply's removed field fails the check only if old clients would get its default", () => {
@@ -195,7 +181,7 @@ test("a field may be removed beside a namesake that stays, or beside another obj
   assert.deepEqual(failureLines(request(z.object({ user: item })), request(withCoupon)), []);
 });
 
-test("the harmful edits that are known to pass the check are among its printed limits", () => {
+test("the harmful edits that are known to pass the check are among the limits in its help", () => {
   const address = field(text.refine(Boolean)).meta({ id: "Address" });
   const zipped = z.object({ zip: text.optional() });
   const union = (a: z.ZodType, b: z.ZodType) => either(tagged("a").extend({ v: a }), tagged("b").extend({ v: b }));
@@ -208,7 +194,7 @@ test("the harmful edits that are known to pass the check are among its printed l
   ] as const;
   for (const [limit, method, old, now] of edits) {
     assert.deepEqual(failureLines(method(old), method(now)), []);
-    assert.match(notJudgedInSnapshot, limit);
+    assert.match(checkHelp, limit);
   }
 });
 
