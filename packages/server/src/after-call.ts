@@ -23,9 +23,11 @@ import { interceptedCallOf } from "./call/interceptors/interceptor-chain.ts";
  *   that is given after the end starts at once.
  * - A handler that never ends keeps `fn` from starting. There are two exceptions: an interceptor that answers without
  *   awaiting `next` ends the call, and on Cloudflare Workers `fn` starts at most 25 s after the call has ended.
- * - If the call has a transaction, `fn` runs after the commit or rollback, and `context.transaction` throws.
+ * - If the call has a transaction, `fn` runs after the commit or rollback, and `context.transaction` and
+ *   `transactionOf` throw. `code` is also set if the answer to the commit was lost, although the writes may exist.
  * - `server.close()` waits up to 10 s for such calls after its grace period, unless `graceMs` is 0, and reports those
  *   that are left to `onError`. `server.drain()` does not wait. A closed server accepts no calls from `fn` either.
+ *   Allow those 10 s before your host kills the process.
  * - To close the server from `fn`, write `() => void server.close()`. If `fn` returns or awaits that promise, the two
  *   wait for each other for 10 s.
  * - Cloudflare Workers keep the request running for `fn`, for up to 30 s after the response. On other serverless hosts,
