@@ -82,7 +82,7 @@ export const questions: readonly Question[] = [
   [
     "Can I send Date and BigInt?",
     "date bigint",
-    ["json#dates-and-bigints-without-a-schema", "json#typed-json", "schemas#types"],
+    ["json#dates-and-bigints-in-a-request", "json#typed-json", "schemas#types"],
   ],
   ["How do I call a service from the browser?", "browser client", ["browser#browsers", "browser#fetch-client"]],
   [
