@@ -63,6 +63,11 @@ class Database {
             };
             Object.assign(tx as object, { [name]: { create } });
           }
+          // The recipe for `stepKey` inserts its account with `pg`.
+          const query = async (_sql: string, [user, customerId]: unknown[]) => ({
+            rows: [await (tx as { account: Table }).account.create({ data: { user, customerId } })],
+          });
+          Object.assign(tx as object, { query });
           const ran = await run(tx);
           if (inserts.length === 0 || !this.losesNextCommit) return ran;
           this.losesNextCommit = false;

@@ -72,15 +72,15 @@ test("a call whose commit fails leaves no job", async (t) => {
   const { place } = await startOrders(t);
   await database.query(`
     CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE EXCEPTION ''refused''; END';
-    CREATE CONSTRAINT TRIGGER refuse AFTER INSERT ON "Order" INITIALLY DEFERRED
-      FOR EACH ROW WHEN (NEW."user" = 'eve') EXECUTE FUNCTION refuse()`);
+    CREATE CONSTRAINT TRIGGER refuse AFTER INSERT ON orders INITIALLY DEFERRED
+      FOR EACH ROW WHEN (NEW.owner = 'eve') EXECUTE FUNCTION refuse()`);
   await assert.rejects(place("eve", "tea"), RpcError);
   await assertEnded(0);
 });
 
 test("an order ends although its caller has cancelled before the commit", async (t) => {
   const { place } = await startOrders(t);
-  await database.query('BEGIN; LOCK TABLE "Order"');
+  await database.query("BEGIN; LOCK TABLE orders");
   const caller = new AbortController();
   const cancelled = assert.rejects(place("ada", "tea", caller.signal), { code: "cancelled" });
   await until(async () => (await rowsOf("SELECT 1 FROM pg_locks WHERE NOT granted")).length > 0, polling);
@@ -114,11 +114,28 @@ test("orders end if the worker is killed before a charge, after a charge and aft
   await until(() => awaited.size === 0, polling);
   await kill();
   killed.resolve();
-  const states = await rowsOf('SELECT state FROM "Order" ORDER BY "user"');
+  const states = await rowsOf("SELECT state FROM orders ORDER BY owner");
   assert.deepEqual(states, [{ state: "charging" }, { state: "charging" }, { state: "refunding" }]);
 
   await startProcess(t);
   await assertEnded(3);
+});
+
+test("jobs that run for one order at once take one item", async (t) => {
+  const { place } = await startOrders(t);
+  const charging = deferred();
+  let attempts = 0;
+  atStep = (step) => {
+    if (step !== "before charge ada") return;
+    if (++attempts === 2) charging.resolve();
+    return charging.promise;
+  };
+  await place("ada", "tea");
+  await database.query("INSERT INTO pgboss.job (name, data) SELECT name, data FROM pgboss.job WHERE name = 'finish'");
+  const completed = "SELECT 1 FROM pgboss.job WHERE name = 'finish' AND state = 'completed'";
+  await until(async () => (await rowsOf(completed)).length === 2, polling);
+  await database.query("DELETE FROM pgboss.job WHERE id = (SELECT id FROM pgboss.job WHERE name = 'finish' LIMIT 1)");
+  await assertEnded(1);
 });
 
 test("on SIGTERM, a running job is finished, and the process exits", async (t) => {
@@ -155,8 +172,8 @@ async function startOrders(t: TestContext) {
   atStep = () => {};
   charges.length = 0;
   refunds.length = 0;
-  await database.query(`DELETE FROM "Order"; DELETE FROM pipit_reply`);
-  await database.query(`UPDATE "Product" SET free = ${teaInStock} WHERE item = 'tea'`);
+  await database.query(`DELETE FROM orders; DELETE FROM pipit_reply`);
+  await database.query(`UPDATE products SET stock = ${teaInStock} WHERE name = 'tea'`);
   const { port, kill, running } = await startProcess(t);
   await database.query("DELETE FROM pgboss.job");
   const client = createClient({ target: `127.0.0.1:${port}`, retry: { maxAttempts: 1 } });
@@ -170,7 +187,7 @@ async function startOrders(t: TestContext) {
 
 async function startProcess(t: TestContext) {
   const { host, user, database: name } = postgres.connection;
-  const env = `DATABASE_URL="postgresql://${user}@localhost/${name}?host=${host}" PAYMENTS_PORT=${paymentsPort}`;
+  const env = `DATABASE_URL="postgresql://${user}@localhost/${name}?host=${host}" PAYMENTS=127.0.0.1:${paymentsPort}`;
   const running = new Shell(t).start(`${env} "${process.execPath}" "${program}"`, folder);
   const listening = /Listening on port (\d+)\n/;
   await running.prints(listening);
@@ -182,7 +199,7 @@ async function assertEnded(count: number): Promise<void> {
   const jobs = () => rowsOf<{ state: string }>("SELECT state FROM pgboss.job WHERE name = 'finish'");
   await until(async () => (await jobs()).filter(({ state }) => state === "completed").length >= count, polling);
   const orders = await rowsOf<{ user: string; item: string; state: string; paymentId: number }>(
-    'SELECT * FROM "Order" ORDER BY "paymentId"',
+    'SELECT owner AS user, item, state, payment_id AS "paymentId" FROM orders ORDER BY payment_id',
   );
   assert.deepEqual([(await jobs()).length, orders.length], [count, count]);
   for (const { item, state } of orders) assert.equal(state, endOf[item]);
@@ -195,8 +212,8 @@ async function assertEnded(count: number): Promise<void> {
     refunds,
     withState("refunded").map(({ paymentId }) => paymentId),
   );
-  const stock = await rowsOf(`SELECT free FROM "Product" WHERE item = 'tea'`);
-  assert.deepEqual(stock, [{ free: teaInStock - withState("paid").length }]);
+  const stock = await rowsOf(`SELECT stock FROM products WHERE name = 'tea'`);
+  assert.deepEqual(stock, [{ stock: teaInStock - withState("paid").length }]);
 }
 
 async function rowsOf<Row extends object>(sql: string): Promise<Row[]> {
