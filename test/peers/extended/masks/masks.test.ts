@@ -1,4 +1,4 @@
-// The masks that "Masks that do not hide a field" in docs/requests-and-replies.md lists, with the real libraries.
+// The masks that "Masks that do not hide a field" in docs/orms.md lists, with the real libraries.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { z } from "zod";
