@@ -2,6 +2,7 @@
 import { databaseReplyStore } from "pipit";
 
 type Sql = Pick<SqlStorage, "exec">;
+type Row = { call: string; digest: string; error: string | null; body: ArrayBuffer | null };
 
 export function durableStore(storage: DurableObjectStorage) {
   storage.sql.exec(`
@@ -30,7 +31,7 @@ export function durableStore(storage: DurableObjectStorage) {
       tx.exec("INSERT INTO reply VALUES (?,?,?,?,?,?)", ...values);
     },
     find(tx, id) {
-      const [row] = tx.exec<any>("SELECT * FROM reply WHERE id=?", id);
+      const [row] = tx.exec<Row>("SELECT * FROM reply WHERE id=?", id);
       return row && { ...row, body: row.body && new Uint8Array(row.body) };
     },
     update: (tx, id, { error, body }) => tx.exec("UPDATE reply SET error=?, body=? WHERE id=?", error, body, id),
