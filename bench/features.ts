@@ -19,6 +19,12 @@ const file: Workload = { size: 300_000, inFlight: 1, warmUp: 600, slice: 32 };
 
 const zod = { "Pipit, with Zod": "zod", "Pipit, with `z.compile`": "compiled-zod", "a `struct`": "struct" } as const;
 const once = { "Pipit, with `once`": "once", "a plain call": "struct" } as const;
+const protocols = {
+  "Pipit, native": "native-bytes",
+  "Pipit, Thrift": "thrift-bytes",
+  "Pipit, Dubbo": "dubbo-bytes",
+  "the same call over gRPC": "grpc-bytes",
+} as const;
 const bare = "`fetch` and `node:http`";
 
 await runTables({
@@ -28,6 +34,7 @@ await runTables({
       "zod-hundred": rowOf("a native call of 100 records", hundredRecords, zod),
       "once-one": rowOf("a native call of 1 record", oneRecord, once),
       "once-hundred": rowOf("a native call of 100 records", hundredRecords, once),
+      "long-bytes": rowOf("a call of 300 kB in `bytes`, each way", file, protocols),
       upload: rowOf("a request of 300 kB in `bytes`, over HTTP", file, { Pipit: "upload", [bare]: "bare-upload" }),
       download: rowOf("a reply of 300 kB in `bytes`, over HTTP", file, { Pipit: "download", [bare]: "bare-download" }),
     },

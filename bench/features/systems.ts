@@ -14,6 +14,8 @@ import {
   service,
   string,
   struct,
+  tcp,
+  type Transport,
   u32,
   unary,
 } from "pipit";
@@ -56,6 +58,19 @@ export const systems = {
   "compiled-zod": async (size: number): Promise<System> => native(size, await zodPage(true)),
   upload: (size: number): System => pipitBytes(noise(size), "upload"),
   download: (size: number): System => pipitBytes(noise(size), "download"),
+  "native-bytes": (size: number): System => longMessage(noise(size), tcp()),
+  "grpc-bytes": async (size: number): Promise<System> => {
+    const [{ grpc }, { parseProto }] = await Promise.all([import("pipit/grpc"), import("pipit/protobuf")]);
+    const text = 'syntax = "proto3"; message Blob { bytes data = 1; } service Store { rpc echo(Blob) returns (Blob); }';
+    return longMessage(noise(size), grpc({ proto: parseProto(text) }));
+  },
+  "dubbo-bytes": async (size: number): Promise<System> =>
+    longMessage(noise(size), (await import("pipit/dubbo")).dubbo({ protocol: "dubbo" })),
+  "thrift-bytes": async (size: number): Promise<System> => {
+    const { parseThrift, thrift } = await import("pipit/thrift");
+    const idl = parseThrift("struct Blob { 1: binary data } service Store { Blob echo(1: binary data) }");
+    return longMessage(noise(size), thrift({ idl }));
+  },
   "bare-upload": (size: number): System => bareBytes(noise(size), "upload"),
   "bare-download": (size: number): System => bareBytes(noise(size), "download"),
 };
@@ -113,6 +128,22 @@ function ticketOf(i: number) {
 function noise(size: number): Uint8Array<ArrayBuffer> {
   let state = 1;
   return Uint8Array.from({ length: size }, () => (state = Math.imul(state, 1_664_525) + 1_013_904_223) >>> 24);
+}
+
+/** Echoes `data` in a `struct`. */
+function longMessage(data: Uint8Array, transport: Transport): System {
+  const Blob = struct({ data: bytes }, { name: "bench.Blob" });
+  const Store = service("Store", { echo: unary(Blob, Blob) });
+  return {
+    async serve() {
+      const server = createServer().handle(Store, { echo: (blob) => blob });
+      return (await server.listen({ port: 0, host, transport })).port;
+    },
+    connect(port) {
+      const store = createClient({ target: `${host}:${port}`, transport }).service(Store);
+      return { call: () => store.echo({ data }), expected: () => ({ data }) };
+    },
+  };
 }
 
 function pipitBytes(data: Uint8Array, direction: Direction): System {
