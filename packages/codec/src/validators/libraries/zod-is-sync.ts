@@ -1,8 +1,8 @@
-import { type Definition, definitionOf, zodChildrenOf } from "./definitions.ts";
+import { type Definition, definitionOf, zodChildrenOf, zodClassOf } from "./definitions.ts";
 import type { MaybeZodSchema } from "./zod-internals.ts";
 
 /** Zod's kinds of schemas and checks that never wait for a promise, unless one of their parts does. */
-const syncKinds: ReadonlySet<unknown> = /* @__PURE__ */ new Set(
+export const syncKinds: ReadonlySet<unknown> = /* @__PURE__ */ new Set(
   `string number bigint boolean date null undefined any unknown never literal enum object array tuple record map
   set union optional nullable nonoptional default readonly overwrite less_than greater_than multiple_of
   number_format bigint_format string_format min_length max_length length_equals min_size max_size size_equals
@@ -14,19 +14,12 @@ const maxParts = 1000;
 
 /** Whether a Zod schema certainly validates synchronously: it has no refinement, transform or unknown part. */
 export function isSyncZod(schema: object): boolean {
-  return everyDefinition(schema, (def) => {
+  return everyDefinition(schema, (def, part) => {
+    // The function of `z.instanceof` is Zod's own.
+    if (zodClassOf(part) !== undefined) return true;
     // Zod 3 has names such as `ZodString`.
     const zod3Kind = def.typeName?.replace("Zod", "").toLowerCase();
     return zod3Kind === "lazy" || syncKinds.has(zod3Kind ?? def["check"] ?? def["type"]);
-  });
-}
-
-/** Whether a Zod 4 schema certainly leaves its own output unchanged: it has no function, default or union that guesses. */
-export function onlySelectsFields(schema: object): boolean {
-  return everyDefinition(schema, (def) => {
-    const kind = def["check"] ?? def["type"];
-    if (kind === "union") return def["discriminator"] !== undefined && def["unionFallback"] !== true;
-    return syncKinds.has(kind) && kind !== "default" && kind !== "overwrite";
   });
 }
 
@@ -39,18 +32,22 @@ export function lacksTransforms(schema: object): boolean {
   });
 }
 
-/** Whether a Zod 4 schema certainly has no `z.coerce.string()`, which turns any object into text. */
-export function lacksTextCoercion(schema: object): boolean {
-  return everyDefinition(schema, (def) => def["type"] !== "string" || def["coerce"] !== true);
-}
-
-/** Whether all parts of a Zod schema pass `test`. False if they cannot all be visited. */
-function everyDefinition(schema: object, test: (def: Definition) => boolean): boolean {
+/**
+ * Whether all parts of a Zod schema pass `test`. False if they cannot all be visited.
+ *
+ * @param isExempt whether a part passes as a whole, with everything inside it
+ */
+export function everyDefinition(
+  schema: object,
+  test: (def: Definition, part: object) => boolean,
+  isExempt?: (part: object) => boolean,
+): boolean {
   const parts = new Set([schema]);
   try {
     for (const part of parts) {
+      if (isExempt?.(part) === true) continue;
       const def = isZodPart(part) ? definitionOf(part) : {};
-      if (parts.size > maxParts || !test(def)) return false;
+      if (parts.size > maxParts || !test(def, part)) return false;
       const lazy = def.typeName === "ZodLazy" ? [def.getter?.()] : [];
       for (const inner of [...zodChildrenOf(def), ...lazy]) if (isZodPart(inner)) parts.add(inner);
     }
