@@ -44,8 +44,8 @@ type Convert = (options: object) => object;
 /** Describes a type or default that JSON lacks, such as a `bigint`, for which ArkType would otherwise throw. */
 function fallback({ code, base, value, unit, proto, domain }: Members): unknown {
   if (code === "defaultValue") return value;
-  // Without a `type`, the part would count as accepting any value.
-  const type = code === "unit" ? typeof unit : code === "date" ? code : domain;
+  // Without a `type`, the part would count as accepting any value, and a class could have no constrained fields.
+  const type = code === "unit" ? typeof unit : code === "date" ? code : proto ? "object" : domain;
   return { type, class: proto, ...(base as Members) };
 }
 
