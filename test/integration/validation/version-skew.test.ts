@@ -39,7 +39,7 @@ const red = { colour: "red" };
 const circle = { shape: { type: "circle", value: { r: 1 } } };
 const unknownShape = { shape: { type: "unknown", value: null } };
 
-/* The rows of docs/changing-contracts.md, in its order. */
+/* The compatible changes of docs/changing-contracts.md, and the rows of docs/schemas.md. */
 const changes: readonly Change[] = [
   {
     title: "an optional field is added (or, read backward, removed)",
