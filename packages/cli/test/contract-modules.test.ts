@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
-import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { spawnSync } from "node:child_process";
+import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { test } from "node:test";
+import { fileURLToPath } from "node:url";
 import { parseProto } from "@pipit/protobuf";
 import { bool, bytes, createServer, service, string, struct, unary, union } from "pipit";
 import { grpc } from "pipit/grpc";
@@ -141,4 +143,19 @@ test("export refuses a file with a comment that is not UTF-8, and check still re
   assert.deepEqual(await pipit(["export", contract, file]), { code: 1, out: "", errors });
   assert.deepEqual(readFileSync(file), bytes);
   assert.equal((await pipit(["check", contract, file])).code, 0);
+});
+
+test("if tsx cannot load a contract either, the error names the remedy", () => {
+  const tsx = dirname(fileURLToPath(import.meta.resolve("tsx/package.json")));
+  symlinkSync(tsx, join(folder, "node_modules/tsx"));
+  const bin = fileURLToPath(new URL("../src/bin.ts", import.meta.url));
+  for (const [file, source, remedy] of [
+    ["alias.ts", 'import "@/schemas";', /^Cannot load alias\.ts: [^]*TSX_TSCONFIG_PATH/],
+    ["await.cts", "enum A {} await 0; export { A };", /^Cannot load await\.cts: [^]*set "type": "module"/],
+  ] as const) {
+    writeIn(folder, file, source);
+    // The command registers tsx's hooks, so it needs a process of its own.
+    const args = ["--conditions=pipit-source", bin, "export", file, "api.json"];
+    assert.match(spawnSync(process.execPath, args, { cwd: folder, encoding: "utf8" }).stderr, remedy);
+  }
 });
