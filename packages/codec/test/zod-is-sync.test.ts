@@ -28,6 +28,15 @@ const containers: Readonly<Record<string, Wrap>> = {
     { k: 1, a: "x" },
   ],
   wrappers: (inner) => [inner.nullable().optional().nonoptional().default("y").readonly(), "x"],
+  lazy: (inner) => [z.lazy(() => inner), "x"],
+  "recursive lazy schema": (inner) => {
+    const nested: z.ZodType = z.lazy(() => z.union([z.array(nested), inner]));
+    return [nested, [["x"]]];
+  },
+  intersection: (inner) => [z.object({ b: z.number() }).and(z.object({ a: inner })), { a: "x", b: 1 }],
+  "start of a pipe": (inner) => [inner.pipe(z.unknown()), "x"],
+  "end of a pipe": (inner) => [z.unknown().pipe(inner), "x"],
+  fallbacks: (inner) => [inner.catch("y").prefault("x"), undefined],
   "recursive object": (inner) => {
     const tree: z.ZodType = z.object({
       a: inner,
@@ -45,6 +54,9 @@ const waiting = [
   z.string().transform(later),
   z.string().check(async () => {}),
   z.lazy(() => z.string().refine(later)),
+  z.codec(z.string(), z.string(), { decode: later, encode: later }),
+  z.preprocess(later, z.string()),
+  z.custom((value) => later(String(value))),
 ];
 
 for (const [name, wrap] of Object.entries(containers)) {
@@ -71,6 +83,24 @@ test("a format with a user's refinement, and Zod Mini, are classified too", () =
   assert.ok(!isSyncZod(mini.object({ a: mini.string().check(mini.refine(later)) })));
 });
 
+test("classes, files and JSON run synchronously, unless they have a refinement", async () => {
+  const cases: [z.ZodType | mini.ZodMiniType, unknown][] = [
+    [z.instanceof(Uint8Array).describe("A photo"), new Uint8Array(1)],
+    [mini.instanceof(Temporal.PlainDate), Temporal.PlainDate.from("2030-01-31")],
+    [z.file().max(9).mime("text/plain"), new File(["x"], "a.txt", { type: "text/plain" })],
+    [z.json(), { a: [1, null] }],
+    [z.templateLiteral(["id-", z.number()]), "id-1"],
+    [mini.string().check(mini.describe("A name"), mini.meta({ title: "Name" })), "x"],
+  ];
+  for (const [schema, value] of cases) {
+    assert.ok(isSyncZod(schema));
+    assert.deepEqual(runSchema(schema, value), { value });
+    const refined = (schema as z.ZodType).check(z.refine(() => Promise.resolve(false), "No"));
+    assert.ok(!isSyncZod(refined));
+    assert.equal((await runSchema(refined, value)).issues?.[0]?.message, "No");
+  }
+});
+
 test("an endless schema ends the search, and still validates", () => {
   const endless = (): z.ZodType =>
     z.object({
@@ -81,6 +111,9 @@ test("an endless schema ends the search, and still validates", () => {
   const schema = endless();
   assert.deepEqual(runSchema(schema, { next: [{}] }), { value: { next: [{}] } });
   assert.ok(!isSyncZod(schema));
+  const endlessLazy = (): z.ZodType => z.lazy(() => z.array(endlessLazy()));
+  assert.deepEqual(runSchema(endlessLazy(), [[]]), { value: [[]] });
+  assert.ok(!isSyncZod(endlessLazy()));
 });
 
 test("a third-party check, and a refinement under a symbol key, may wait", () => {

@@ -9,6 +9,11 @@ export const syncKinds: ReadonlySet<unknown> = /* @__PURE__ */ new Set(
   discriminatedunion nativeenum branded`.split(/\s+/),
 );
 
+/** The other kinds that never wait. The tests of what a schema does to a value know only {@link syncKinds}. */
+const otherSyncKinds: ReadonlySet<unknown> = /* @__PURE__ */ new Set(
+  "lazy intersection pipe pipeline catch prefault template_literal file mime_type void nan describe meta".split(" "),
+);
+
 /** Ends the search in an endless schema, before Zod's own recursion over the expanded levels overflows the stack. */
 const maxParts = 1000;
 
@@ -18,8 +23,9 @@ export function isSyncZod(schema: object): boolean {
     // The function of `z.instanceof` is Zod's own.
     if (zodClassOf(part) !== undefined) return true;
     // Zod 3 has names such as `ZodString`.
-    const zod3Kind = def.typeName?.replace("Zod", "").toLowerCase();
-    return zod3Kind === "lazy" || syncKinds.has(zod3Kind ?? def["check"] ?? def["type"]);
+    const kind = def.typeName?.replace("Zod", "").toLowerCase() ?? def["check"] ?? def["type"];
+    // A `z.codec` is a pipe with a function.
+    return syncKinds.has(kind) || (otherSyncKinds.has(kind) && !("transform" in def));
   });
 }
 
@@ -48,8 +54,8 @@ export function everyDefinition(
       if (isExempt?.(part) === true) continue;
       const def = isZodPart(part) ? definitionOf(part) : {};
       if (parts.size > maxParts || !test(def, part)) return false;
-      const lazy = def.typeName === "ZodLazy" ? [def.getter?.()] : [];
-      for (const inner of [...zodChildrenOf(def), ...lazy]) if (isZodPart(inner)) parts.add(inner);
+      const lazy = def.typeName === "ZodLazy" ? def.getter?.() : (part as MaybeZodSchema)._zod?.innerType;
+      for (const inner of [...zodChildrenOf(def), lazy]) if (isZodPart(inner)) parts.add(inner);
     }
     return true;
   } catch {
