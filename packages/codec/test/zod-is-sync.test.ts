@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { z } from "zod";
 import * as mini from "zod/mini";
 import { runSchema } from "../src/validators/run-schema.ts";
@@ -134,4 +135,51 @@ test("the search computes no default, and survives odd names and getters that th
     },
   });
   assert.deepEqual(runSchema(z.object({ a: broken.optional() }), {}), { value: {} });
+});
+
+test("the objects beside a refinement run synchronously, with the results and issues of Zod's own run", async () => {
+  const modes = new Set<boolean | undefined>();
+  const makeOrder = (): { Order: z.ZodType; Sku: z.ZodType } => {
+    const Sku = z.string().min(2);
+    const Line: z.ZodType = z.strictObject({
+      sku: Sku,
+      count: z.int().default(1),
+      get parts() {
+        return z.array(Line).optional();
+      },
+    });
+    const code = z.string().refine((text) => Promise.resolve(text === "good"), "Unknown code");
+    return { Order: z.object({ code, lines: z.array(Line).refine((lines) => lines.length > 0) }), Sku };
+  };
+  const { Order, Sku } = makeOrder();
+  const { run } = Sku._zod;
+  Sku._zod.run = (payload, context) => {
+    modes.add(context.async);
+    return run(payload, context);
+  };
+  const valid = [{ sku: "ab", parts: [{ sku: "cd", count: 2 }] }];
+  const invalid = [{ sku: "a", parts: [{ sku: "cd", extra: 1 }, null] }];
+  for (const code of ["good", "bad"]) {
+    for (const lines of [valid, invalid, [], valid]) {
+      const { data, error } = await makeOrder().Order.safeParseAsync({ code, lines });
+      const expected = error === undefined ? { value: data } : { issues: error.issues };
+      assert.deepEqual(await runSchema(Order, { code, lines }, { canWait: true }), expected);
+    }
+  }
+  assert.deepEqual([...modes], [false]);
+});
+
+test("an exception in such an object leaves no unhandled rejection of an earlier refinement", async () => {
+  const failure = new Error("No default");
+  const throws = (): never => {
+    throw failure;
+  };
+  const schema = z.object({
+    a: z.string().refine(() => Promise.reject(failure)),
+    b: z.object({ c: z.object({ d: z.string().default(throws) }) }),
+  });
+  // Zod generates an object's parser in its third run.
+  for (let i = 0; i < 4; i++)
+    await assert.rejects(async () => runSchema(schema, { a: "x", b: { c: {} } }, { canWait: true }), failure);
+  await nextTurn();
 });

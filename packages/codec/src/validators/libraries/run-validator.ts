@@ -1,5 +1,5 @@
 // Tested in zod-rejections.test.ts and zod-mini.test.ts of packages/codec/test, and in test/peers/values.
-import { isSyncZod } from "#sync-zod";
+import { isSyncZod, runObjectsSynchronously } from "#sync-zod";
 import type { StandardIssue, StandardResult, StandardSchemaV1 } from "../../engine/types.ts";
 import { guardZod, promisesMet } from "./guard-zod.ts";
 import type { MaybeZodSchema, ZodInternals, ZodPayload, ZodRunContext, ZodSchema } from "./zod-internals.ts";
@@ -77,7 +77,10 @@ function stateOf(schema: Zod): ZodState {
   let state = states.get(schema);
   if (state === undefined) {
     states.set(schema, (state = { async: !isSyncZod(schema) }));
-    if (state.async) guardZod(schema);
+    if (state.async) {
+      runObjectsSynchronously(schema);
+      guardZod(schema);
+    }
   }
   return state;
 }
