@@ -4,7 +4,7 @@
  */
 // Tested in test/integration/validation/request-values.test.ts and test/peers/validators/extended/large-requests.test.ts.
 import type { StandardSchemaV1 } from "@pipit/codec";
-import { isSyncZod, promisesMet, type Validation } from "@pipit/codec/internal";
+import { isSyncZod, lacksTransforms, promisesMet, type Validation } from "@pipit/codec/internal";
 import { getOrInsert } from "../../support/get-or-insert.ts";
 import { multipliesItself } from "./kept-copies.ts";
 import { isWatchable } from "./running-parts.ts";
@@ -22,6 +22,8 @@ const [maxCountedLevels, maxCountedParts] = [12, 500];
 interface MeasuredRoot extends Root {
   /** The most steps that the schema takes for each value or character of a request. Infinite if that is unknown. */
   readonly maxStepsPerValue: number;
+  /** Whether the schema may have a function that makes further values of a string's characters. */
+  readonly maySplitText: boolean;
 }
 
 const roots = /* @__PURE__ */ new WeakMap<StandardSchemaV1, MeasuredRoot | null>();
@@ -35,7 +37,8 @@ export function runWatched(
 ): Validation {
   const root = getOrInsert(roots, schema, () => measuredRootOf(schema));
   if (root === null) return run();
-  if (!size.isLarge && root.maxStepsPerValue * (size.values + size.length) <= maxUnwatchedSteps) {
+  const maxValues = size.values + (root.maySplitText || size.hasBytes ? size.length : 0);
+  if (!size.isLarge && root.maxStepsPerValue * maxValues <= maxUnwatchedSteps) {
     const before = promisesMet();
     const result = run();
     meter.promises += promisesMet() - before;
@@ -58,7 +61,8 @@ function measuredRootOf(schema: StandardSchemaV1): MeasuredRoot | null {
   if (!isWatchable(schema)) return null;
   const part = watchedPartOf(schema);
   const isGuarded = part.is.library !== "valibot" && !isSyncZod(schema);
-  return { part, isGuarded, wrap, maxStepsPerValue: multipliesItself(schema) ? Infinity : stepsOfAllParts(part) };
+  const maxStepsPerValue = multipliesItself(schema) ? Infinity : stepsOfAllParts(part);
+  return { part, isGuarded, wrap, maxStepsPerValue, maySplitText: !lacksTransforms(schema) };
 }
 
 /** The steps of one run of each part. Infinite for a recursive schema, and for one of Valibot whose promises must count. */
