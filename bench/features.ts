@@ -26,12 +26,21 @@ const protocols = {
   "the same call over gRPC": "grpc-bytes",
 } as const;
 const bare = "`fetch` and `node:http`";
+const requests = {
+  "Pipit, refined as a whole": "refined-request",
+  "Pipit, with an optional `z.json()`": "json-request",
+  "Pipit, through a gateway": "forwarded-request",
+  "a plain schema": "plain-request",
+} as const;
+const integers = { "Pipit, with bigints": "bigints", numbers: "numbers" } as const;
 
 await runTables({
   features: {
     rows: {
       "zod-one": rowOf("a native call of 1 record", oneRecord, zod),
       "zod-hundred": rowOf("a native call of 100 records", hundredRecords, zod),
+      "zod-request": rowOf("a native request of 100 records, with Zod", hundredRecords, requests),
+      bigints: rowOf("a native call of 100 integers, with types alone", { ...oneRecord, size: 100 }, integers),
       "once-one": rowOf("a native call of 1 record", oneRecord, once),
       "once-hundred": rowOf("a native call of 100 records", hundredRecords, once),
       "long-bytes": rowOf("a call of 300 kB in `bytes`, each way", file, protocols),

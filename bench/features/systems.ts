@@ -9,6 +9,7 @@ import {
   createClient,
   createServer,
   f64,
+  forward,
   i32,
   memoryReplyStore,
   service,
@@ -21,6 +22,7 @@ import {
 } from "pipit";
 import { http } from "pipit/http";
 import { createFetchClient } from "pipit/http/client";
+import type { ZodObject } from "zod";
 import { variedAscii, variedText } from "../support/varied-text.ts";
 
 /** Both ends of a workload. */
@@ -54,6 +56,12 @@ const Page = struct({
 export const systems = {
   struct: (size: number): System => native(size, Page),
   once: (size: number): System => native(size, Page, "once"),
+  "plain-request": (size: number): Promise<System> => zodRequest(size, "plain"),
+  "refined-request": (size: number): Promise<System> => zodRequest(size, "refined"),
+  "json-request": (size: number): Promise<System> => zodRequest(size, "json"),
+  "forwarded-request": (size: number): Promise<System> => zodRequest(size, "forwarded"),
+  numbers: (size: number): System => untyped(Array.from({ length: size }, (_, i) => i * 7919)),
+  bigints: (size: number): System => untyped(Array.from({ length: size }, (_, i) => BigInt(i * 7919))),
   zod: async (size: number): Promise<System> => native(size, await zodPage(false)),
   "compiled-zod": async (size: number): Promise<System> => native(size, await zodPage(true)),
   upload: (size: number): System => pipitBytes(noise(size), "upload"),
@@ -108,6 +116,48 @@ function native(size: number, schema: typeof Page, idempotency?: "once"): System
       }));
       const pageOf = (index: number) => pages[index % pages.length] as (typeof pages)[number];
       return { call: (index) => desk.echo(pageOf(index)), expected: pageOf };
+    },
+  };
+}
+
+/** Sends a page of `size` records that Zod validates, and gets their number back. A gateway shares the backend's process. */
+async function zodRequest(size: number, change: "plain" | "refined" | "json" | "forwarded"): Promise<System> {
+  const z = await import("zod");
+  const page = (await zodPage(false)) as unknown as ZodObject;
+  const Request = {
+    plain: page,
+    refined: page.refine((request) => "tickets" in request),
+    json: page.extend({ settings: z.json().optional() }),
+    forwarded: page,
+  }[change];
+  const Desk = service("bench.Desk", { put: unary(Request, u32) });
+  return {
+    async serve() {
+      const backend = createServer().handle(Desk, { put: () => size });
+      const { port } = await backend.listen({ port: 0, host });
+      if (change !== "forwarded") return port;
+      const gateway = createServer().handle(Desk, forward(createClient({ target: `${host}:${port}` }), Desk));
+      return (await gateway.listen({ port: 0, host })).port;
+    },
+    connect(port) {
+      const desk = createClient({ target: `${host}:${port}` }).service(Desk);
+      const tickets = Array.from({ length: size }, (_, i) => ticketOf(i));
+      return { call: () => desk.put({ tickets }), expected: () => size };
+    },
+  };
+}
+
+/** Echoes a list in a contract of types alone. */
+function untyped(items: readonly unknown[]): System {
+  const Desk = service("bench.Desk", { echo: unary<readonly unknown[], readonly unknown[]>() });
+  return {
+    async serve() {
+      const server = createServer().handle(Desk, { echo: (list) => list });
+      return (await server.listen({ port: 0, host })).port;
+    },
+    connect(port) {
+      const desk = createClient({ target: `${host}:${port}` }).service(Desk);
+      return { call: () => desk.echo(items), expected: () => items };
     },
   };
 }
