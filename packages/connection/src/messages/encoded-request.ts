@@ -1,6 +1,6 @@
 import type { Reader } from "@pipit/codec";
 import { copyBytes } from "@pipit/codec/internal";
-import { reassemblyPool } from "../framing/reassembly-pool.ts";
+import { reassemblyPool } from "#reassembly-pool";
 import { decodeWhole, type MessageFormat } from "./message-format.ts";
 
 const noBytes = new Uint8Array(0);
