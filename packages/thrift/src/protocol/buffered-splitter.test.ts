@@ -54,6 +54,28 @@ for (const protocol of [binary, compact]) {
     }
   });
 
+  test(`long ${protocol.name} messages stay intact while two connections exchange pooled buffers`, () => {
+    const connections = [
+      [200, 120, 1, 160],
+      [130, 210, 150, 2],
+    ].map((counts) => {
+      const sent = counts.map((count, seqid) => callOf(protocol, seqid, count));
+      const received: Buffer[] = [];
+      const splitter = new BufferedSplitter(protocol, {
+        maxMessageBytes: 1_000_000,
+        isReading: true,
+        onMessage: (bytes, start, end) => void received.push(Buffer.from(bytes.subarray(start, end))),
+        onTooLong: () => assert.fail("too long"),
+        onFault: (message) => assert.fail(message),
+      });
+      return { stream: Buffer.concat(sent), received, splitter };
+    });
+    const chunkBytes = 20_000;
+    for (let at = 0; connections.some(({ stream }) => at < stream.length); at += chunkBytes)
+      for (const { stream, splitter } of connections) splitter.push(stream.subarray(at, at + chunkBytes));
+    for (const { stream, received } of connections) assert.ok(Buffer.concat(received).equals(stream));
+  });
+
   test(`a malformed byte in a skipped ${protocol.name} message is a protocol error`, () => {
     const events: string[] = [];
     const splitter = new BufferedSplitter(protocol, {
