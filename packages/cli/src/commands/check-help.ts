@@ -30,7 +30,7 @@ export const notJudgedInSnapshot: string = `With a snapshot, the check cannot ju
 /** The limits of a check of a `.proto` or `.thrift` file. */
 export const notJudgedInIdl: string = `With a .proto or .thrift file, the check cannot judge:
   - validation rules, and Pipit's native and HTTP clients. Check a snapshot too, also for gRPC and Thrift clients
-  - what is not verified: each such part gets a line that starts with "Not verified"
+  - what is not verified: the parts that it lists after "Not verified"
   - integers that the file's type cannot hold
   - whether a struct's empty list or map arrives as absent or null
   - changes of an imported file that git ignores, or that is outside the repository`;

@@ -76,7 +76,7 @@ export async function checkFile(
   // Without a revision, the file may be a third party's, of whose services the contracts use only some.
   const uncovered = against === undefined ? format.uncovered(module, path, readIfThere) : [];
   const unverified = [...uncovered, ...format.unverified(module, path, readIfThere)];
-  for (const line of unverified) await terminal.print(`Not verified: ${line}`);
+  for (const line of mergedByReason(unverified)) await terminal.print(`Not verified: ${line}`);
   const reservation = unverified.length === 0 ? "" : ", as far as it was verified";
   if (!passes) return false;
   const clients = against === undefined ? "" : `. Compatible with the ${format.name} clients of ${against}`;
@@ -84,6 +84,14 @@ export async function checkFile(
   await terminal.print(`${basename(contract)} matches ${path}${reservation}${clients}${except}`);
   await terminal.print(limitsOfIdl);
   return true;
+}
+
+/** Merges the lines of the form `PLACE: REASON` that have the same reason, as the uses of a shared schema do. */
+function mergedByReason(lines: readonly string[]): string[] {
+  const reasonOf = (line: string): string => /: .*/s.exec(line)?.[0] ?? "";
+  return [...Map.groupBy(lines, reasonOf)].map(
+    ([reason, group]) => group.map((line) => line.slice(0, line.length - reason.length)).join(", ") + reason,
+  );
 }
 
 /** An IDL file, the contracts that use it, and the git revision with which a check compares it. */

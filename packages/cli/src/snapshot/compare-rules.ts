@@ -15,8 +15,11 @@ const knownKeywords: ReadonlySet<string> = new Set(
 
 /** Finds the rules of `read` that a value of `written` may violate. Both are results of `casesOf`. */
 export function compareRules(written: ValidatorSchema, read: ValidatorSchema, path: string, writer: Writer): Finding[] {
-  const unmet = [...unmetBounds(written, read), ...unmetFormats(written, read)];
-  const found = unmet.map((rule) => breaking(path, `${readerOf(writer)} requires ${rule}, ${writer} does not`));
+  const unmet = [
+    ...unmetBounds(written, read, writer),
+    ...unmetFormats(written, read).map((format) => `${format}, ${writer} does not`),
+  ];
+  const found = unmet.map((rule) => breaking(path, `${readerOf(writer)} requires ${rule}`));
   // Zod derives these keywords from its formats, and rewrites their patterns between releases.
   const derived =
     "x-formats" in written || "x-formats" in read ? ["pattern", "allOf", "contentEncoding", "x-hostname"] : [];
@@ -35,7 +38,8 @@ export function compareRules(written: ValidatorSchema, read: ValidatorSchema, pa
 
 type Bound = number | bigint;
 
-function unmetBounds(written: ValidatorSchema, read: ValidatorSchema): string[] {
+/** Returns texts such as `maxLength 20, client allows 50`. */
+function unmetBounds(written: ValidatorSchema, read: ValidatorSchema, writer: Writer): string[] {
   const bound = (keyword: string, otherwise: number): Bound => boundOf(written, keyword) ?? otherwise;
   const min = bound("minimum", -Infinity);
   const above = bound("exclusiveMinimum", -Infinity);
@@ -55,7 +59,9 @@ function unmetBounds(written: ValidatorSchema, read: ValidatorSchema): string[] 
   };
   return Object.entries(holds).flatMap(([keyword, isMet]) => {
     const limit = boundOf(read, keyword);
-    return limit === undefined || isMet(limit) ? [] : [`${keyword} ${limit}`];
+    if (limit === undefined || isMet(limit)) return [];
+    const own = boundOf(written, keyword);
+    return [`${keyword} ${limit}, ${writer} ${own === undefined ? "does not" : `allows ${own}`}`];
   });
 }
 

@@ -79,8 +79,15 @@ function compareOutlines(old: Outline, now: Outline, path: string, writer: Write
 }
 
 const boundKeywords: readonly string[] = [
-  ...["minimum", "exclusiveMinimum", "maximum", "exclusiveMaximum", "multipleOf"],
-  ...["minLength", "maxLength", "minItems", "maxItems"],
+  "minimum",
+  "exclusiveMinimum",
+  "maximum",
+  "exclusiveMaximum",
+  "multipleOf",
+  "minLength",
+  "maxLength",
+  "minItems",
+  "maxItems",
 ];
 
 function outlineOfValidator(parts: readonly ValidatorSchema[]): Outline {

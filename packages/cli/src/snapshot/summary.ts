@@ -16,6 +16,8 @@ export interface Entry {
   readonly method: string;
   /** Such as `request.lines[].sku`. Empty for the method itself. */
   readonly place: string;
+  /** The fields or values that the entry is about, by which the uses of a shared schema are recognized. */
+  readonly subject: string;
   /** The words before the place, such as `"refunded" to `. */
   readonly before: string;
   /** The words after the place, with their punctuation, such as `: is now optional`. */
@@ -57,7 +59,11 @@ export function summarize(old: Snapshot, now: Snapshot): Summary {
 }
 
 /** An entry whose place still starts with the method's name. */
-type Statement = Pick<Entry, "label" | "after"> & { readonly path: string; readonly before?: string };
+type Statement = Pick<Entry, "label" | "after"> & {
+  readonly path: string;
+  readonly before?: string;
+  readonly subject?: string | undefined;
+};
 
 function entriesOf(
   method: string,
@@ -65,27 +71,41 @@ function entriesOf(
   now: MethodSnapshot | undefined,
   findings: readonly Finding[],
 ): Entry[] {
-  if (old === undefined) return [{ label: "added", method, place: "", before: "", after: "" }];
+  if (old === undefined) return [{ label: "added", method, place: "", subject: "", before: "", after: "" }];
   const differences = now === undefined || isDeepStrictEqual(old, now) ? [] : differencesOf(method, old, now);
-  const printed = findings.filter(({ rule }) => rule !== "unchanged" && rule !== "with its field");
+  // The finding of a possible rename or move names the field that was removed, and one name accepts both.
+  const lost = findings.flatMap(({ path, lost: names = [] }) => names.map((name) => path + fieldSegment(name)));
+  const printed = findings
+    .filter(({ rule }) => rule !== "unchanged" && rule !== "with its field")
+    .filter((finding) => isRejection(finding) || !lost.includes(finding.path));
   const findingsAt = Map.groupBy(printed, ({ path }) => path);
   const differencesAt = Map.groupBy(differences, ({ path }) => path);
-  // The finding of a possible rename or move names the field that was removed.
-  const lost = printed.flatMap(({ path, lost: names = [] }) => names.map((name) => path + fieldSegment(name)));
-  const statements = [...new Set([...differencesAt.keys(), ...findingsAt.keys()])]
-    .flatMap((path) => statementsAt(path, findingsAt.get(path) ?? [], differencesAt.get(path) ?? []))
-    .filter(({ label, path }) => label !== "removed" || !lost.includes(path));
+  const statements = [...new Set([...differencesAt.keys(), ...findingsAt.keys()])].flatMap((path) =>
+    statementsAt(path, findingsAt.get(path) ?? [], differencesAt.get(path) ?? []),
+  );
   // An edit such as a reordering, or a looser pattern, has neither a finding nor a difference.
   const [other] = statements.length === 0 && now !== undefined ? staleParts({ [method]: old }, { [method]: now }) : [];
   if (other !== undefined) statements.push({ label: "changed", path: other.path, after: "" });
-  return statements.map(({ path, ...rest }) => ({ before: "", ...rest, method, place: path.slice(method.length + 1) }));
+  return statements.map(({ label, path, subject, before = "", after }) => {
+    const place = path.slice(method.length + 1);
+    return { label, method, place, subject: subject ?? /\.[^.]*$/.exec(place)?.[0] ?? "", before, after };
+  });
+}
+
+function isFailure({ level }: Finding): boolean {
+  return level === "breaking" || level === "accepted";
+}
+
+/** Whether a finding makes calls fail, as opposed to a risk that they lose a value. */
+function isRejection(finding: Finding): boolean {
+  return isFailure(finding) && finding.risk === undefined;
 }
 
 /** Chooses what to say about one path. A failure hides everything else, and a changed type hides its consequences. */
 function statementsAt(path: string, findings: readonly Finding[], differences: readonly Difference[]): Statement[] {
-  const failures = findings.filter(({ level }) => level === "breaking" || level === "accepted");
+  const failures = findings.filter(isFailure);
   const retyped = differences.find((each) => each.type === "other type");
-  const rejection = failures.find(({ risk }) => risk === undefined);
+  const rejection = failures.find(isRejection);
   if (retyped?.isMismatch === true && rejection !== undefined) return [stated({ ...rejection, text: retyped.text })];
   if (failures.length > 0) return failures.map(stated);
   const others = findings.filter(({ level }) => level !== "note");
@@ -93,20 +113,21 @@ function statementsAt(path: string, findings: readonly Finding[], differences: r
     if (difference.type === "new field")
       return [{ label: "added", path, after: difference.isOptional ? " (optional)" : "" }];
     if (difference.type !== "new values") return [{ label: "changed", path, after: `: ${difference.text}` }];
+    const values = difference.values.join(", ");
     const pronoun = difference.values.length === 1 ? "it" : "them";
     const hasFallback = others.some(({ edit }) => edit === "new values");
     const after = hasFallback ? `. Old clients read ${pronoun} as their fallback` : "";
-    return [{ label: "added", path, before: `${difference.values.join(", ")} to `, after }];
+    return [{ label: "added", path, subject: values, before: `${values} to `, after }];
   });
   const namesValues = differences.some(({ type }) => type === "new values");
   const statements = [...edits, ...others.filter(({ edit }) => !(edit === "new values" && namesValues)).map(stated)];
   return statements.length > 0 ? statements : findings.map(stated);
 }
 
-function stated({ level, path, text, rule, edit }: Finding): Statement {
+function stated({ level, path, text, rule, edit, lost }: Finding): Statement {
   if (edit === "added" || edit === "removed") return { label: edit, path, after: `. ${text}` };
   const label = level === "note" ? "changed" : level === "not judged" && rule !== undefined ? labelOfRule(rule) : level;
-  return { label, path, after: `: ${text}` };
+  return { label, path, subject: lost?.join(), after: `: ${text}` };
 }
 
 function labelOfRule(rule: Finding["rule"]): Entry["label"] {

@@ -209,7 +209,7 @@ test("the check lists what breaks and what is new, and has one line for each kin
   assert.equal(code, 1);
   assert.deepEqual(out.split("\n").slice(0, -1), [
     "added: shop.Shop/m100, shop.Shop/m101, shop.Shop/m102, shop.Shop/m103, shop.Shop/m104 and 95 more",
-    "breaking: shop.Shop/find request.text: server requires maxLength 8, client does not",
+    "breaking: shop.Shop/find request.text: server requires maxLength 8, client allows 9",
     "breaking: shop.Shop/m0 request: a refinement is new, so old clients' calls may fail. " +
       "Apply it in the handler, or to a new field",
   ]);
@@ -301,8 +301,12 @@ test("the check of a .proto against a revision lists every unverified part, sinc
     pipit([command, contract(), join(folder, "api.proto"), ...flags]);
   await run("export");
   commit();
-  assert.equal((await run("check")).out.match(/^Not verified/gm)?.length, 20);
-  assertResult(await run("check", "--against", "HEAD"), 0, /^(?:Not verified: .*\n){20}.* matches /);
+  assert.equal((await run("check")).out.match(/request\.f\d+/g)?.length, 20);
+  assertResult(
+    await run("check", "--against", "HEAD"),
+    0,
+    /^Not verified: (?:\S+ request\.f\d+[,:] ){20}.*\n.* matches /,
+  );
 });
 
 test("the help of check lists what it cannot judge", async () => {

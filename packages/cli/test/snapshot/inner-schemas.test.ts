@@ -63,7 +63,7 @@ test("a narrower rule after .pipe(), or in a map or set, breaks requests, and a 
 
 test("a finding names the inner schema", () => {
   assert.deepEqual(failures(request(page(500)), request(page(5))), [
-    "S/m request.a(pipe 1): server requires maximum 5, client does not",
+    "S/m request.a(pipe 1): server requires maximum 5, client allows 500",
   ]);
   const users = (fields: z.ZodRawShape) => request(z.map(z.string(), z.object(fields)));
   assert.deepEqual(failures(users({}), users({ name: z.string() })), [

@@ -77,6 +77,18 @@ test("a change of a shared schema is printed once, with its methods", () => {
   ]);
 });
 
+test("a renamed field of a shared schema is printed once, also if it was optional", () => {
+  const lines = report(shop({ note: text.default("") }), shop({ remark: text.default("") }));
+  assert.deepEqual(
+    lines.slice(0, -1).map((line) => line.split(/[,.] (?:so|If) /)[0]),
+    [
+      "added: reply.remark of buy, cancel and get; reply[].remark of list (optional)",
+      "breaking: reply of buy, cancel and get; reply[] of list: lost note and gained remark",
+      "breaking: Shop/buy reply: stored replies may not match",
+    ],
+  );
+});
+
 test("a changed type is reported as only that, and one name for each method accepts it", () => {
   const names = ["buy", "cancel", "get", "list"].map((name) => `Shop/${name}`);
   const change = "reply.item of buy, cancel and get; reply[].item of list: the type changed from string to integer";
@@ -107,7 +119,7 @@ test("a bound that the new type lacks is not reported beside that type", () => {
 
 test("a wider type does not hide a narrower bound", () => {
   assert.deepEqual(report(request(field(text)), request(field(text.max(5).nullable()))).slice(0, -1), [
-    "breaking: Shop/buy request.a: server requires maxLength 5, client does not",
+    "breaking: Shop/buy request.a: server requires maxLength 5, client allows 100",
   ]);
 });
 
