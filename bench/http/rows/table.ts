@@ -46,6 +46,17 @@ async function start(name: SystemName, pageName: string, checkout: string | unde
     return response;
   });
   const expected = page.schema.parse(page.reply);
-  assert.deepEqual(result, system.keepsDates ? expected : JSON.parse(JSON.stringify(expected)));
+  assert.deepEqual(
+    withoutUndefined(result),
+    system.keepsDates ? withoutUndefined(expected) : JSON.parse(JSON.stringify(expected)),
+  );
   return sideOf(httpLoad(posts, 4), [server]);
+}
+
+/** Some systems deliver a property that is `undefined`, and others leave it out. */
+function withoutUndefined(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(withoutUndefined);
+  if (typeof value !== "object" || value === null || value instanceof Date) return value;
+  const fields = Object.entries(value).filter(([, field]) => field !== undefined);
+  return Object.fromEntries(fields.map(([name, field]) => [name, withoutUndefined(field)]));
 }
