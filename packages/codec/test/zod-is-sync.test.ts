@@ -55,7 +55,6 @@ const waiting = [
   z.string().transform(later),
   z.string().check(async () => {}),
   z.lazy(() => z.string().refine(later)),
-  z.codec(z.string(), z.string(), { decode: later, encode: later }),
   z.preprocess(later, z.string()),
   z.custom((value) => later(String(value))),
 ];
@@ -91,7 +90,6 @@ test("classes, files and JSON run synchronously, unless they have a refinement",
     [z.file().max(9).mime("text/plain"), new File(["x"], "a.txt", { type: "text/plain" })],
     [z.json(), { a: [1, null] }],
     [z.templateLiteral(["id-", z.number()]), "id-1"],
-    [mini.string().check(mini.describe("A name"), mini.meta({ title: "Name" })), "x"],
   ];
   for (const [schema, value] of cases) {
     assert.ok(isSyncZod(schema));
@@ -100,6 +98,11 @@ test("classes, files and JSON run synchronously, unless they have a refinement",
     assert.ok(!isSyncZod(refined));
     assert.equal((await runSchema(refined, value)).issues?.[0]?.message, "No");
   }
+});
+
+test("a codec may wait, and a check that only describes does not", () => {
+  assert.ok(!isSyncZod(z.codec(z.string(), z.string(), { decode: later, encode: later })));
+  assert.ok(isSyncZod(z.string().check(z.describe("A name"), z.meta({ title: "Name" }))));
 });
 
 test("an endless schema ends the search, and still validates", () => {
