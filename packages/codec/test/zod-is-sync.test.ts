@@ -120,6 +120,13 @@ test("an endless schema ends the search, and still validates", () => {
   assert.ok(!isSyncZod(endlessLazy()));
 });
 
+test("a validation makes only a few hundred levels of an endless schema, since Zod 4.6 follows them recursively", () => {
+  let levels = 0;
+  const endless = (): z.ZodType => z.lazy(() => (levels++, z.array(endless())));
+  assert.deepEqual(runSchema(endless(), [[]]), { value: [[]] });
+  assert.ok(levels <= 600, `${levels} levels`);
+});
+
 test("a third-party check, and a refinement under a symbol key, may wait", () => {
   const Check = z.core.$constructor("Check", (check: z.core.$ZodCheck<string>, def: z.core.$ZodCheckDef) => {
     z.core.$ZodCheck.init(check as never, def);

@@ -45,6 +45,8 @@ export interface Survey {
 
 /** Ends the search and the cache of a validator whose getters create new schemas endlessly. */
 const maxSchemas = 4000;
+/** Zod 4.6 follows all the schemas that have been created recursively, and overflows the stack in a longer chain. */
+const maxDepth = 100;
 
 const anything: readonly Alternative[] = [{ isAny: true }];
 
@@ -82,10 +84,12 @@ function survey(validator: StandardSchemaV1, isEndless: boolean): Survey {
   let root = anything;
   let namesClass = false;
   try {
-    const all = new Set((root = read((rootSchema = rootOf(validator) ?? {}))));
-    for (const { temporal, fields = {}, rest } of all) {
-      if ((namesClass = isEndless || temporal !== undefined || known.size >= maxSchemas)) break;
-      for (const inner of [...Object.values(fields), rest].flatMap(read)) all.add(inner);
+    root = read((rootSchema = rootOf(validator) ?? {}));
+    const depths = new Map(root.map((one) => [one, 0]));
+    for (const [{ temporal, fields = {}, rest }, depth] of depths) {
+      if ((namesClass = isEndless || temporal !== undefined || known.size >= maxSchemas || depth > maxDepth)) break;
+      for (const inner of [...Object.values(fields), rest].flatMap(read))
+        depths.set(inner, depths.get(inner) ?? depth + 1);
     }
   } catch {
     root = anything;
