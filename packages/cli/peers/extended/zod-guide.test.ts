@@ -71,7 +71,7 @@ test("the guide's CI job stops a lower max", async (t) => {
   await edit("max(20)", "max(60)");
   git("commit -qam second", "push -q origin main");
   await edit("max(60)", "max(50)");
-  assert.match(await failureOfJob(), /breaks Pipit clients of origin\/main/);
+  assert.match(await failureOfJob(), /breaks the clients of origin\/main/);
 });
 
 test("the guide's CI job stops a field that a merge has renumbered, and passes with the file from main", async (t) => {
