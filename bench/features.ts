@@ -32,6 +32,7 @@ const requests = {
   "Pipit, through a gateway": "forwarded-request",
   "a plain schema": "plain-request",
 } as const;
+const days = { "Pipit, with a `Temporal.PlainDate`": "plain-dates", "`z.date()`": "dates" } as const;
 const integers = { "Pipit, with bigints": "bigints", numbers: "numbers" } as const;
 
 await runTables({
@@ -41,6 +42,7 @@ await runTables({
       "zod-hundred": rowOf("a native call of 100 records", hundredRecords, zod),
       "zod-request": rowOf("a native request of 100 records, with Zod", hundredRecords, requests),
       bigints: rowOf("a native call of 100 integers, with types alone", { ...oneRecord, size: 100 }, integers),
+      temporal: rowOf("a native reply of 100 records with a day", hundredRecords, days),
       "once-one": rowOf("a native call of 1 record", oneRecord, once),
       "once-hundred": rowOf("a native call of 100 records", hundredRecords, once),
       "long-bytes": rowOf("a call of 300 kB in `bytes`, each way", file, protocols),

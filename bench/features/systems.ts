@@ -64,6 +64,8 @@ export const systems = {
   bigints: (size: number): System => untyped(Array.from({ length: size }, (_, i) => BigInt(i * 7919))),
   zod: async (size: number): Promise<System> => native(size, await zodPage(false)),
   "compiled-zod": async (size: number): Promise<System> => native(size, await zodPage(true)),
+  dates: (size: number): Promise<System> => datedRows(size, "Date"),
+  "plain-dates": (size: number): Promise<System> => datedRows(size, "PlainDate"),
   upload: (size: number): System => pipitBytes(noise(size), "upload"),
   download: (size: number): System => pipitBytes(noise(size), "download"),
   "native-bytes": (size: number): System => longMessage(noise(size), tcp()),
@@ -158,6 +160,36 @@ function untyped(items: readonly unknown[]): System {
     connect(port) {
       const desk = createClient({ target: `${host}:${port}` }).service(Desk);
       return { call: () => desk.echo(items), expected: () => items };
+    },
+  };
+}
+
+/** Replies with `size` records, each of which has a day. */
+async function datedRows(size: number, type: "Date" | "PlainDate"): Promise<System> {
+  const z = await import("zod");
+  const ticket = z.object({
+    id: z.int32(),
+    title: z.string(),
+    owner: z.string(),
+    price: z.number(),
+    open: z.boolean(),
+    tags: z.array(z.string()),
+    place: z.object({ city: z.string(), zip: z.int32() }),
+    due: type === "Date" ? z.date() : z.instanceof(Temporal.PlainDate),
+  });
+  const rows = Array.from({ length: size }, (_, i) => {
+    const day = Temporal.PlainDate.from("2030-01-01").add({ days: i });
+    return { ...ticketOf(i), due: type === "Date" ? new Date(day.toString()) : day };
+  });
+  const Desk = service("bench.Desk", { list: unary(u32, z.array(ticket)) });
+  return {
+    async serve() {
+      const server = createServer().handle(Desk, { list: () => rows });
+      return (await server.listen({ port: 0, host })).port;
+    },
+    connect(port) {
+      const desk = createClient({ target: `${host}:${port}` }).service(Desk);
+      return { call: (index) => desk.list(index), expected: () => rows };
     },
   };
 }
