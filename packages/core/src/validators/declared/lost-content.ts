@@ -5,7 +5,7 @@
 // Tested in test/integration/validation/declared-types.test.ts.
 import type { StandardIssue, StandardSchemaV1 } from "@pipit/codec";
 import { classNameOf, isTemporal, type ValidatorInput } from "@pipit/codec/internal";
-import { type Fields, isObject } from "../support/objects.ts";
+import { type Fields, isObject } from "../../support/objects.ts";
 import { type WalkedPart, planWalk, type Visit } from "./declared-parts.ts";
 
 /** The types of a union's members that accept the instances of a class, apart from the one that has its name. */

@@ -1,9 +1,9 @@
 // Tested in test/integration/validation/declared-types.test.ts.
 import type { StandardSchemaV1 } from "@pipit/codec";
 import { isInstance, readInput, setOwn, type ValidatorInput } from "@pipit/codec/internal";
-import { generationOf, type Lineage, weightOfCopy } from "./endless-schema.ts";
-import { multipliesItself } from "./watch/kept-copies.ts";
-import { type Fields, hasFields, isObject } from "../support/objects.ts";
+import { generationOf, type Lineage, weightOfCopy } from "../endless-schema.ts";
+import { multipliesItself } from "../watch/kept-copies.ts";
+import { type Fields, hasFields, isObject } from "../../support/objects.ts";
 
 /** Which values of a message a {@link Walk} visits, by what their validator declares. */
 export interface Visitor {
