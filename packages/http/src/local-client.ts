@@ -20,6 +20,8 @@ const browserOnly = ["origin", "sec-fetch-site", "accept-encoding"];
  * process, without a port. It works like a fetch client: calls pass `locals`, `identify`, validation and interceptors,
  * and messages are copied. They run in the caller's async context. Cookies in reply metadata reach only `onMetadata`.
  *
+ * There is no socket, so handlers see no peer address or client certificate. Identify users by their headers.
+ *
  * @param handler what `httpHandler` returned
  * @param args for the function of the option `locals`, which first gets a `Request` with the call's headers
  * @example

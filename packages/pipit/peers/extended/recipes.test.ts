@@ -18,7 +18,7 @@ import { run } from "../../../../tooling/run.ts";
 type Untyped = any;
 
 const libraries = process.env["RECIPE_LIBRARIES"] as string;
-const pages: Record<string, string> = { "rest.ts": "docs/frameworks.md", "mocks.ts": "docs/browser.md" };
+const pages: Record<string, string> = { "rest.ts": "docs/frameworks.md", "mocks.ts": "docs/testing.md" };
 
 /** A file as the manual prints it, or else as the example has it. */
 function sourceOf(name: string): string {
