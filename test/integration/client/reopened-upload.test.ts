@@ -18,7 +18,9 @@ import {
 import { memory } from "pipit/testing";
 
 const Files = service("test.Files", { store: clientStream(string, string), echo: bidi(string, string) });
-const used = "This stream of requests has been used. To repeat a call, give it a new stream";
+const used =
+  "This stream of requests has been used. To repeat a call, give it a new stream. " +
+  "If several calls read one queue in turn, pass { [Symbol.asyncIterator]: () => queue }";
 
 async function collect<T>(items: AsyncIterable<T>): Promise<T[]> {
   const all: T[] = [];
@@ -190,4 +192,26 @@ test("the lines of a readline interface are sent once", async () => {
   };
   await assertUploads("a,b", { client: [wrap], source });
   await assertUploads(used, { client: [repeat], source });
+});
+
+test("calls read one queue in turn, if it is passed as the error says", async () => {
+  const link = memory();
+  await using server = createServer().handle(Files, {
+    store: async (items) => (await collect(items)).join(),
+    echo: passOn,
+  });
+  await server.listen({ transport: link });
+  await using client = createClient({ target: link.address, transport: link });
+  const files = client.service(Files);
+  const items = ["a", "b", undefined, "c"];
+  const queue: AsyncIterableIterator<string> = {
+    next: async () => {
+      const value = items.shift();
+      return value === undefined ? { done: true, value } : { done: false, value };
+    },
+    [Symbol.asyncIterator]: () => queue,
+  };
+  assert.equal(await files.store(queue), "a,b");
+  await assert.rejects(files.store(queue), /pass \{ \[Symbol\.asyncIterator\]: \(\) => queue \}/);
+  assert.equal(await files.store({ [Symbol.asyncIterator]: () => queue }), "c");
 });
