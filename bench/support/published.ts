@@ -57,8 +57,8 @@ export function sectionsOf({ times, counts }: Results): Record<string, Record<st
       memory: memoryTable(rowsOf("workloads", "methods", "clients")),
       incidents: countTable(counts["incidents"]),
       distance: countTable(counts["distance"]),
+      startup: timeTable(rowsOf("startup"), "ms"),
     },
-    "docs/bundles.md": { startup: timeTable(rowsOf("startup"), "ms") },
   };
 }
 

@@ -109,7 +109,7 @@ export const questions: readonly Question[] = [
     ["frameworks#login-and-logout-set-a-cookie", "browser#authentication", "frameworks#sessions-and-middleware"],
   ],
   ["How do I mount it in Express?", "express", ["frameworks#express"]],
-  ["How large is the browser bundle?", "bundle size", ["bundles#packages-and-bundle-size", "bundles#web-pages"]],
+  ["How large is the browser bundle?", "bundle size", ["bundles#bundle-size", "bundles#web-pages"]],
   [
     "How do I move from tRPC?",
     "migrate from trpc",
