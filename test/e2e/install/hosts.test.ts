@@ -1,7 +1,7 @@
 // Builds each recipe of docs/frameworks.md for production, with the packed tarball, and runs one suite against it in
 // Chromium.
 import assert from "node:assert/strict";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { cpSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { noBrowser } from "@pipit/nodes/browser";
@@ -36,6 +36,8 @@ for (const [name, host] of Object.entries(hosts)) {
     t.after(() => rmSync(project, { recursive: true, force: true, maxRetries: 5 }));
     writeProject(project, host);
     await shell.run(`mkdir node_modules && tar -xzf "${tarball}" && mv package node_modules/pipit`, project);
+    // A copy, because some bundlers follow no link out of the project.
+    cpSync(join(root, "node_modules/zod"), join(project, "node_modules/zod"), { recursive: true });
     const port = await freePort();
     const path = `${installed}/node_modules/.bin:${root}/node_modules/.bin:$PATH`;
     const environment = `export PATH="${path}" HOST=127.0.0.1 PORT=${port} NODE_ENV=production`;

@@ -86,7 +86,7 @@ export async function checkHost(t: TestContext, { host, project, origin, running
 
   await t.test("the manual's service answers", async () => {
     assert.equal(await ada.evaluate("greeter.greet({ name: 'Bob' })"), "Hello, Bob!");
-    const firstTick = "(async () => { for await (const time of greeter.clock()) return time; })()";
+    const firstTick = "(async () => { for await (const time of greeter.clock({})) return time; })()";
     assert.ok((await ada.evaluate(firstTick)) instanceof Date);
     if (host.hasPage !== true) return;
     assert.match(await (await fetch(origin)).text(), /<h1>Hello, Ada!<\/h1>/, running.output());

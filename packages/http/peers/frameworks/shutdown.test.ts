@@ -78,13 +78,14 @@ function writeProject(t: TestContext, main: string): string {
   const project = mkdtempSync(join(process.env["FRAMEWORKS"] as string, "project-"));
   t.after(() => rmSync(project, { recursive: true, force: true }));
   mkdirSync(join(project, "node_modules"));
-  symlinkSync(join(root, "node_modules/pipit"), join(project, "node_modules/pipit"), "junction");
+  for (const name of ["pipit", "zod"])
+    symlinkSync(join(root, "node_modules", name), join(project, "node_modules", name), "junction");
   const rpc = replaced(printed("// rpc.ts"), /publicMethods: .*/, "publicMethods: [Greeter, Probe],");
-  const inventory = 'export const Inventory = service("test.Inventory", { getStock: unary(string, uint) });';
+  const inventory = 'export const Inventory = service("test.Inventory", { getStock: unary(z.string(), z.int()) });';
   const files = {
     "package.json": '{ "type": "module" }',
     "tsconfig.json": '{ "compilerOptions": { "experimentalDecorators": true } }',
-    "contract.ts": `import { uint } from "pipit";\n${printed("// contract.ts")}${inventory}`,
+    "contract.ts": printed("// contract.ts") + inventory,
     "probe.ts": probe,
     "rpc.ts": importProbe + replaced(rpc, ".handle(Greeter", ".handle(Probe, handlers)$&"),
     "main.ts": main,
