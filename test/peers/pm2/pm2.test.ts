@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { promisify } from "node:util";
+import { userMetadata } from "pipit";
 import { DocumentedProgram } from "../../../packages/registry/peers/machines/documented-program.ts";
 import { freePort } from "../../../tooling/free-port.ts";
 import { replaced } from "../../../tooling/manual.ts";
@@ -16,14 +17,14 @@ const workerCount = 4;
 test("PM2 starts the workers of the operations page, which all get calls, and reloads them without a failed call or a SIGKILL", {
   timeout: 180_000,
 }, async (t) => {
-  const program = new DocumentedProgram("docs/systemd-and-pm2.md", "Multiple cores: PM2 and `node:cluster`");
+  const program = new DocumentedProgram("docs/systemd-and-pm2.md", "Use all CPU cores");
   t.after(() => program.close());
   const [port, key] = [await freePort(), randomBytes(32)];
   await using pm2 = await Pm2.open(program, port, key);
   await pm2.run("start", "ecosystem.config.cjs");
   await using caller = new WorkerCaller(
     { seeds: [`127.0.0.1:${port}`], keys: [key] },
-    { ...program.asGateway(), defaults: { metadata: { "x-user": "ada" } } },
+    { ...program.asGateway(), defaults: { metadata: userMetadata({ user: { id: "ada", roles: [] } }) } },
   );
   await caller.sees(workerCount);
   const served = await caller.call(2000);
