@@ -101,12 +101,18 @@ function isRejection(finding: Finding): boolean {
   return isFailure(finding) && finding.risk === undefined;
 }
 
-/** Chooses what to say about one path. A failure hides everything else, and a changed type hides its consequences. */
+/**
+ * Chooses what to say about one path. A failure hides everything else, and a changed type hides its consequences for
+ * clients. It does not hide those for stored replies, since a user who knows that no old client remains accepts both.
+ */
 function statementsAt(path: string, findings: readonly Finding[], differences: readonly Difference[]): Statement[] {
   const failures = findings.filter(isFailure);
   const retyped = differences.find((each) => each.type === "other type");
   const rejection = failures.find(isRejection);
-  if (retyped?.isMismatch === true && rejection !== undefined) return [stated({ ...rejection, text: retyped.text })];
+  if (retyped?.isMismatch === true && rejection !== undefined) {
+    const stored = failures.filter(({ concernsStoredReplies }) => concernsStoredReplies);
+    return [{ ...rejection, text: retyped.text }, ...stored].map(stated);
+  }
   if (failures.length > 0) return failures.map(stated);
   const others = findings.filter(({ level }) => level !== "note");
   const edits = differences.flatMap((difference): Statement[] => {

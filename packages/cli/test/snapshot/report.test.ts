@@ -5,6 +5,7 @@ import * as p from "pipit";
 import * as z from "zod";
 import { describeMethods } from "../../src/snapshot/describe-methods.ts";
 import { entryLines, verdict } from "../../src/snapshot/report.ts";
+import { outdatedStoredReply } from "../../src/snapshot/risks.ts";
 import type { Snapshot } from "../../src/snapshot/snapshot.ts";
 import { summarize } from "../../src/snapshot/summary.ts";
 
@@ -89,16 +90,19 @@ test("a renamed field of a shared schema is printed once, also if it was optiona
   );
 });
 
-test("a changed type is reported as only that, and one name for each method accepts it", () => {
+test("a changed type hides its consequences except those for stored replies, and a method's name accepts all", () => {
   const names = ["buy", "cancel", "get", "list"].map((name) => `Shop/${name}`);
   const change = "reply.item of buy, cancel and get; reply[].item of list: the type changed from string to integer";
+  const stored = `Shop/buy reply.item: ${outdatedStoredReply("").text}`;
   const now = shop({ item: z.int() });
   assert.deepEqual(report(shop(), now), [
     `breaking: ${change}`,
+    `breaking: ${stored}`,
     `This breaks the clients of HEAD. If that is intended, run "export --accept ${names.join(" --accept ")}"`,
   ]);
   assert.deepEqual(report(shop(), now, Object.fromEntries(names.map((name) => [name, 1]))), [
     `accepted: ${change}`,
+    `accepted: ${stored}`,
     "Compatible with the clients of HEAD, apart from what was accepted.",
   ]);
 });
