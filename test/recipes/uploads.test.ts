@@ -6,19 +6,7 @@ import { open, rename, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
-import {
-  bidi,
-  bytes,
-  channel,
-  type Context,
-  createClient,
-  createServer,
-  forward,
-  RpcError,
-  service,
-  uint,
-  unary,
-} from "pipit";
+import { bidi, channel, type Context, createClient, createServer, forward, RpcError, service, unary } from "pipit";
 import { grpc } from "pipit/grpc";
 import { createFetchClient } from "pipit/http/client";
 import { parseProto } from "pipit/protobuf";
@@ -87,7 +75,7 @@ async function startVideos(t: TestContext) {
   const folder = mkdtempSync(join(tmpdir(), "pipit-uploads-"));
   const server = createServer({ limits: { maxMessageBytes: 300_000 } });
   const inFolder = replaced(codeBlock("docs/uploads.md", "const Videos"), "`uploads/", "`${folder}/");
-  const given = { folder, server, service, bidi, bytes, uint, RpcError, open, rename, rm };
+  const given = { folder, server, service, bidi, z, RpcError, open, rename, rm };
   const code = replaced(inFolder, "2_000_000_000", "1_000_000");
   const { Videos } = await importCode<Untyped>(code, { given, exports: ["Videos"] });
   const origin = await listenForPages(t, server);
