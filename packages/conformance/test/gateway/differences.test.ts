@@ -20,7 +20,7 @@ function rowsUnder(file: string, heading: string): (string | undefined)[] {
 
 test("the manual invents no place that passes a gateway", () => {
   const all = [...Object.values(kinds.handler), ...Object.values(kinds.proxy)];
-  const rows = rowsUnder("gateway.md", "passes");
+  const rows = rowsUnder("protocol-differences.md", "passes");
   assert.notEqual(rows.length, 0);
   assert.deepEqual(
     rows.filter((row) => !all.some(({ passesAs }) => passesAs === row)),

@@ -35,7 +35,7 @@ export const listedName = "x-listed";
 export const listedMetadata = "reply metadata that `replyMetadata` lists";
 
 const declaredFields = "declared fields of replies, stream items and error data";
-const answerText = "text of an answer";
+const answerText = "text of a refusal";
 
 const faultCodes: readonly Code[] = [
   "unknown",
@@ -129,7 +129,7 @@ const handlerKinds: Record<string, HandlerKind> = {
   "custom detail of an answer": { send: (marker) => withDetail("not_found", "leaks.Hint", marker) },
   "standard detail of an answer": {
     send: (marker) => withDetail("not_found", "google.rpc.ErrorInfo", marker),
-    passesAs: "standard details of an answer, `google.rpc.*`",
+    passesAs: "standard details of a refusal, `google.rpc.*`",
   },
   "DebugInfo of an answer": { send: (marker) => withDetail("not_found", "google.rpc.DebugInfo", marker) },
   "detail of a fault": { send: (marker) => withDetail("internal", "leaks.Hint", marker) },
@@ -152,7 +152,7 @@ function page(status: number, type: string, bodyOf: (marker: string) => string):
 const pageKinds: Record<string, PageKind> = {
   "JSON page with a Connect code": {
     ...page(401, "application/json", (message) => JSON.stringify({ code: "unauthenticated", message })),
-    passesAs: "JSON error page with the Connect `code` of an answer",
+    passesAs: "JSON error page with the Connect `code` of a refusal",
     isCarriedBy: ({ scheme, client }) => scheme === "http://" || client === "fetch",
   },
 };
