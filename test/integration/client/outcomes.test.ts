@@ -61,7 +61,7 @@ test("an item that is too long for the server fails its call by that name, and n
   await clock.runUntil(client.call(Probe.methods.plain, { text: "" }));
   const error = await clock.runUntil(failure(client.call(Probe.methods.sum, [{ text: "x".repeat(200_000) }])));
   assert.equal(error.code, "resource_exhausted");
-  assert.match(error.message, /^Message of \d+ bytes: the peer accepts at most 100000 /);
+  assert.match(error.message, /^Message of \d+ bytes: the server accepts at most 100000\. /);
 });
 
 test("a safe call at a host that vanished goes on elsewhere within its 10 s, once the registry has given the host up", async () => {
@@ -328,7 +328,7 @@ test("a connection's first message is limited by the server's limit, and not by 
     const probe = connect();
     const [error, next] = await clock.runUntil(Promise.all([failure(probe.plain(tooLong)), probe.plain(fits)]));
     assert.deepEqual([error.code, error.handled, next], ["resource_exhausted", "no", { text: "ok" }]);
-    assert.match(error.message, new RegExp(`the peer accepts at most ${serverBytes} `));
+    assert.match(error.message, new RegExp(`the server accepts at most ${serverBytes}\\. `));
     assert.equal((await clock.runUntil(failure(connect().sum([tooLong])))).code, "resource_exhausted");
   }
 });

@@ -33,7 +33,9 @@ export function selectContracts(
     .filter((contract) => !contracts.includes(contract))
     .map(({ name }) => `${name}: was skipped, because the file's ${term} is "${packageName}"`);
   if (contracts.length > 0) return { packageName, contracts, skipped };
-  throw new Error(`${file?.path} declares ${term} "${packageName}", but the contracts use ${names}`);
+  throw new Error(
+    `${file?.path} declares ${term} "${packageName}", but the contracts use ${names}. Export them to another file, or change its ${term}`,
+  );
 }
 
 /** Returns `shop.v1` for `shop.v1.Orders`, and "" for a service without a package. */

@@ -34,7 +34,7 @@ test("metadata that were sent keep what they have, and copies of them can be cha
     assert.deepEqual([isSealed(sent), isSealed(copy), copy.size], [true, false, before.length + 1]);
     assert.throws(
       () => sent.set("one", "changed"),
-      /Cannot change metadata "one": it was already sent with the first reply/,
+      /Cannot change metadata "one": it was already sent\. Set it before the first yield/,
     );
     if (sent.has("one")) assert.throws(() => sent.delete("one"), /Cannot change metadata "one"/);
     assert.deepEqual([...sent], before);

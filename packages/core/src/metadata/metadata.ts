@@ -158,7 +158,7 @@ export class Metadata implements Iterable<[string, string | Uint8Array]> {
   #own(name: string, spelling: string): Map<string, Value> {
     if (this.#state === "sealed") {
       throw new Error(
-        `Cannot change metadata "${name}": it was already sent with the first reply or by sendMetadata(). With the option flushHeaders, a stream sends it at the handler's first await`,
+        `Cannot change metadata "${name}": it was already sent. Set it before the first yield or sendMetadata(), or use context.trailers. With flushHeaders, set it before any await`,
       );
     }
     if (this.#state === "shared") {

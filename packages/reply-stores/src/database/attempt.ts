@@ -32,7 +32,12 @@ export async function runAttempt<Transaction>(attempt: Attempt<Transaction>): Pr
   try {
     return await inTransaction(database, timeoutMs, async (transaction, isOpen) => {
       // Some libraries repeat a transaction after a conflict, which would store the reply without the handler's writes.
-      if (handled !== undefined) throw new Error("The transaction had a conflict");
+      if (handled !== undefined) {
+        throw new Error(
+          "The database library ran the transaction again after a conflict. " +
+            "A once handler cannot run twice in one call, so retry the call with the same key",
+        );
+      }
       // If the same call is running elsewhere, this blocks until that call has committed or rolled back.
       await database.insert(transaction, { ...row });
       if (!isOpen()) throw new Error("The transaction ended before the handler started");

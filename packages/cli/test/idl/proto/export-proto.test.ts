@@ -448,7 +448,9 @@ test("what a .proto cannot have is refused", () => {
   assert.throws(() => fileWith(struct({ ключ: string })), { message: /Cannot export the name "ключ"/ });
   const other = service("b.B", {});
   assert.throws(() => write({ Orders, other }), { message: /one package, but the contracts use "shop\.v1" and "b"/ });
-  assert.throws(() => write({ other }, written), { message: /declares package "shop\.v1", but the contracts use "b"/ });
+  assert.throws(() => write({ other }, written), {
+    message: /declares package "shop\.v1", but the contracts use "b"\. Export them to another file/,
+  });
   assert.throws(() => write({ odd: service("my-shop.A", {}) }), { message: /Cannot export the name "my-shop\.A"/ });
   assert.throws(() => write({ A: service("a.A", { put: unary() }) }), { message: /PutRequest has no codec/ });
   const full = written.replace("optional Status", "reserved 9 to max;\n  optional Status");
