@@ -193,3 +193,21 @@ test("an exception in such an object leaves no unhandled rejection of an earlier
     await assert.rejects(async () => runSchema(schema, { a: "x", b: { c: {} } }, { canWait: true }), failure);
   await nextTurn();
 });
+
+test("nor does it if the object has first run inside a schema that is too large to search", async () => {
+  const failure = new Error("The database is down");
+  const Link = z.object({ url: z.string().overwrite((url) => new URL(url).href) });
+  const notes = Object.fromEntries(Array.from({ length: 600 }, (_, i) => [`note${i}`, z.string().optional()]));
+  const valid = { link: { url: "https://example.com/" } };
+  assert.deepEqual(await runSchema(z.object({ link: Link, ...notes }), valid, { canWait: true }), { value: valid });
+  const schema = z.object({
+    user: z.string().refine(() => nextTurn().then(() => Promise.reject(failure))),
+    link: Link,
+  });
+  await assert.rejects(
+    async () => runSchema(schema, { user: "ada", link: { url: "x" } }, { canWait: true }),
+    TypeError,
+  );
+  await nextTurn();
+  await nextTurn();
+});

@@ -23,6 +23,11 @@ export function promisesMet(): number {
   return promiseCount;
 }
 
+/** Whether {@link guardZod} has wrapped a schema. */
+export function isGuarded(schema: object): boolean {
+  return guarded.has(schema);
+}
+
 /** Keeps a schema of Zod 3 or 4 from causing unhandled rejections. Ignores all other values. */
 export function guardZod(schema: unknown): void {
   if (!isObject(schema) || guarded.has(schema)) return;

@@ -4,12 +4,11 @@
  * in place, and changes the mode for itself. Results and errors of every parse stay the same.
  */
 // Tested in packages/codec/test/zod-is-sync.test.ts.
+import { guardZod, isGuarded } from "./guard-zod.ts";
 import type { MaybeZodSchema, ZodInternals } from "./zod-internals.ts";
 import { everyDefinition, isSyncZod } from "./zod-is-sync.ts";
 
-const wrapped = /* @__PURE__ */ new WeakSet<ZodInternals>();
-
-/** Makes the objects of a schema that never wait run in Zod's synchronous mode. Call it before they are guarded. */
+/** Makes the objects of a schema that never wait run in Zod's synchronous mode. Skips those that are guarded already. */
 export function runObjectsSynchronously(schema: MaybeZodSchema): void {
   if (schema._zod === undefined) return;
   const objects: MaybeZodSchema[] = [];
@@ -19,13 +18,14 @@ export function runObjectsSynchronously(schema: MaybeZodSchema): void {
   });
   if (!isFinite) return;
   for (const object of objects) {
-    const internals = object._zod;
-    if (internals !== undefined && !wrapped.has(internals) && isSyncZod(object)) wrap(internals);
+    if (object._zod === undefined || isGuarded(object) || !isSyncZod(object)) continue;
+    wrap(object._zod);
+    // The guard recognizes a waiting validation by its context, which the wrapper replaces. So it must be the outer one.
+    guardZod(object);
   }
 }
 
 function wrap(internals: ZodInternals): void {
-  wrapped.add(internals);
   // Without checks, `run` is `parse`, which Zod replaces with a faster one in its first run.
   const run = internals.run === internals.parse ? undefined : internals.run;
   const wrapper: ZodInternals["run"] = (payload, context) =>
