@@ -1,4 +1,4 @@
-import { loadBuiltin } from "@pipit/core/internal";
+import { proxyTest } from "../../proxy-test.ts";
 
 const scalarBytes = 8;
 /** The heap of a string or an object without its contents, with the reference to it. */
@@ -31,8 +31,6 @@ const plainPrototypes = /* @__PURE__ */ new Set<unknown>([
   Date.prototype,
 ]);
 
-let isProxy: ((value: object) => boolean) | undefined;
-
 /** What a value takes. */
 export interface Size {
   /** Its text, bytes and numbers, which is about its encoded size. */
@@ -64,12 +62,8 @@ interface Walk extends Size {
  * @param maxHeapBytes the size above which the caller needs no exact result
  */
 export function estimateSize(value: unknown, maxHeapBytes: number = Number.POSITIVE_INFINITY): Size {
-  try {
-    isProxy ??= (loadBuiltin("node:util") as { types: { isProxy: (value: object) => boolean } }).types.isProxy;
-  } catch {
-    // A runtime without Node's modules does not report its memory either, so no reply is refused there.
-    return { bytes: 0, heapBytes: 0, isOpaque: false };
-  }
+  // A runtime without Node's modules does not report its memory either, so no reply is refused there.
+  if (proxyTest() === undefined) return { bytes: 0, heapBytes: 0, isOpaque: false };
   const maxCount = Math.min(maxObjects, Math.max(maxRememberedObjects, maxHeapBytes / objectBytes));
   const pending: object[] = [];
   const walk: Walk = {
@@ -105,7 +99,7 @@ function add(walk: Walk, value: unknown): void {
 }
 
 function measure(walk: Walk, object: object): void {
-  if (isProxy?.(object) === true) {
+  if (proxyTest()?.(object) === true) {
     walk.isOpaque = true;
     return grow(walk, scalarBytes, scalarBytes);
   }
