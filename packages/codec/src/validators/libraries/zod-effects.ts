@@ -18,7 +18,10 @@ export interface SchemaEffects {
   readonly onlySelects: boolean;
   /** Whether the schema only selects, and converts no value to text. Its output is then as plain as its input. */
   readonly keepsPlain: boolean;
-  /** Whether the schema may name a Temporal class, and so have its values in the output, even for an input of text. */
+  /**
+   * Whether a schema that is closed or keeps plain may name a Temporal class, and so have its values in the output, even
+   * for an input of text. Other schemas are not searched, since they may be endless.
+   */
   readonly namesTemporal: boolean;
   /**
    * The names of the fields that a closed schema lists, at any depth; undefined for other schemas. A closed schema passes
@@ -52,10 +55,11 @@ export function effectsOf(schemas: readonly StandardSchemaV1[]): SchemaEffects {
     return syncKinds.has(kindOf(def)) && !openKinds.has(kindOf(def)) && def["mode"] !== "loose" && !coercesToText(def);
   };
   const isClosed = schemas.every((schema) => everyDefinition(schema, isClosedPart, takesOnlyScalars));
+  const keepsPlain = onlySelects && schemas.every((schema) => everyDefinition(schema, (def) => !coercesToText(def)));
   return {
     onlySelects,
-    keepsPlain: onlySelects && schemas.every((schema) => everyDefinition(schema, (def) => !coercesToText(def))),
-    namesTemporal: schemas.some((schema) => surveyOf(schema).namesClass),
+    keepsPlain,
+    namesTemporal: (isClosed || keepsPlain) && schemas.some((schema) => surveyOf(schema).namesClass),
     closedNames: isClosed ? names : undefined,
   };
 }
