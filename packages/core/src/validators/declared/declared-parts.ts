@@ -221,8 +221,13 @@ function isTuple({ input: { types } }: WalkedPart): boolean {
 /** Whether an object has the literal fields of a union's member, such as its `type`. */
 function hasTagsOf({ fields }: ObjectPart, object: Fields): boolean {
   for (const [name, [{ input }]] of fields) {
-    const tag = input.literals === undefined ? undefined : readField(object, name);
-    if (typeof tag === "string" && input.literals?.includes(tag) !== true) return false;
+    const { literals, types, hasFallback } = input;
+    if (literals === undefined || hasFallback === true) continue;
+    const tag = readField(object, name);
+    // A number may still be converted to a bigint.
+    const isFinal =
+      typeof tag === "number" ? !types.includes("bigint") : typeof tag === "string" || typeof tag === "boolean";
+    if (isFinal && !literals.includes(tag)) return false;
   }
   return true;
 }
