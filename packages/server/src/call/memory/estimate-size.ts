@@ -1,4 +1,4 @@
-import { proxyTest } from "../../proxy-test.ts";
+import { proxyTest } from "../../validation/proxy-test.ts";
 
 const scalarBytes = 8;
 /** The heap of a string or an object without its contents, with the reference to it. */

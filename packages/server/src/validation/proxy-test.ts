@@ -1,4 +1,4 @@
-// Tested in validation/sent-output.test.ts.
+// Tested in sent-output.test.ts.
 import { loadBuiltin } from "@pipit/core/internal";
 
 type IsProxy = (value: object) => boolean;
