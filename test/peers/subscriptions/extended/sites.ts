@@ -83,8 +83,8 @@ export async function startSite(mount: Mount, script: string, port = 0): Promise
   if (!httpServer.listening) await once(httpServer, "listening");
   return {
     port: (httpServer.address() as AddressInfo).port,
-    publish: (price) => app.locals.emitter.emit("ACME", price),
-    listeners: () => app.locals.emitter.listenerCount("ACME"),
+    publish: (price) => app.locals.emitter.emit("price:ACME", price),
+    listeners: () => app.locals.emitter.listenerCount("price:ACME"),
     async close(graceMs) {
       await server.close({ graceMs });
       httpServer.close().closeAllConnections();
