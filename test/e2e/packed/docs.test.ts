@@ -117,7 +117,7 @@ describe("the installed documentation", { concurrency: availableParallelism() },
     mkdirSync(own);
     writeFileSync(join(own, "server.ts"), replaced(codeBlock("docs/http.md", "// server.ts"), "8080", port));
     await shell.start("node server.ts", own).prints(`Listening on port ${port}`);
-    const [curl = "", reply] = replaced(codeBlock("docs/http.md", "curl --json"), "8080", port).trim().split("\n# ");
+    const [curl = "", reply] = replaced(codeBlock("docs/http.md", "/sayHello"), "8080", port).trim().split("\n# ");
     assert.equal(await shell.run(`${curl} --silent`, own), reply);
   });
 
