@@ -109,7 +109,7 @@ for (const fixture of fixturesOf(exportedApi)) {
       const change = { MAX_NAME: "20" };
       await succeeds(pipit("today", ["export", snapshot], change));
       const { ok, output } = await pipit("today", ["check", snapshot, "--against", "HEAD"], change);
-      assert.match(output, /breaking: earlier\.Catalog\/find request\.name: .*maxLength 20/u);
+      assert.match(output, /breaking: request\.name of earlier\.Catalog\/find and .*maxLength 20/u);
       assert.equal(ok, false);
     });
 
