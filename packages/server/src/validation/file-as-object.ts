@@ -9,11 +9,11 @@ import type { Path } from "./members.ts";
 
 const walks = new WeakMap<StandardSchemaV1, Walk | undefined>();
 
-/** Throws if a message has a file where its schema lists an object's fields, and names no class. */
+/** Throws if a message has a file where its schema lists an object's fields, and does not name the file's class. */
 export function assertNoFileAsObject(schema: StandardSchemaV1, message: unknown): void {
   if (!walks.has(schema)) walks.set(schema, planWalk(schema, { isTarget: listsFields, ignoresPreprocess: false }));
   walks.get(schema)?.(message, (value, parts, keys, depth) => {
-    if (!isFile(value) || parts.some(({ input }) => namesClass(input))) return value;
+    if (!isFile(value) || parts.some(({ input }) => namesClassOf(input, value))) return value;
     const message =
       "the schema lists fields of a file, whose whole content would be sent. Return those fields in a plain object, " +
       "or declare a File";
@@ -25,6 +25,7 @@ function listsFields({ objects }: ValidatorInput): boolean {
   return objects.some((fields) => fields().size > 0);
 }
 
-function namesClass({ types }: ValidatorInput): boolean {
-  return types.some((type) => type === "instance" || type === "file" || type === "blob");
+function namesClassOf({ types, classes = [] }: ValidatorInput, file: object): boolean {
+  if (types.includes("file") || types.includes("blob")) return true;
+  return classes.some((named) => typeof named === "function" && file instanceof named);
 }
