@@ -75,7 +75,9 @@ export const requestLimits: Guarantee = (it) => {
       const ofOther = await world.run(failure(uploads.other(textOf(length))));
       const ofReply = await world.run(failure(uploads.echo(textOf(length))));
       assert.deepEqual([ofOther.code, ofReply.code], ["resource_exhausted", "resource_exhausted"]);
-      assert.doesNotMatch(ofOther.message + ofReply.message, /maxRequestBytes/);
+      // The remedy for a request may name the option, but the limit is not that of `put`.
+      assert.doesNotMatch(ofOther.message, /\b80,?000\b/);
+      assert.doesNotMatch(ofReply.message, /maxRequestBytes/);
     }
     const { items } = await world.run(collect(uploads.follow(textOf(70_000))));
     assert.deepEqual(items, [{ count: 70_000 }]);
