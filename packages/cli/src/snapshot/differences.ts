@@ -19,7 +19,7 @@ export type Difference = { readonly path: string } & (
 );
 
 /** What a codec or a validator declares at one path. All cases of a union count. */
-interface Outline {
+interface Traits {
   readonly types: readonly string[];
   /** The values of an enum, or the tags of a union, as JSON. */
   readonly values: readonly string[];
@@ -39,20 +39,18 @@ export function differencesOf(name: string, old: MethodSnapshot, now: MethodSnap
 }
 
 function messageDifferences(old: MessageSnapshot, now: MessageSnapshot, root: string, writer: Writer): Difference[] {
-  const compare = <Part>(pairs: PairedParts<Part>[], outlineOf: (parts: readonly Part[]) => Outline): Difference[] =>
+  const compare = <Part>(pairs: PairedParts<Part>[], traitsOf: (parts: readonly Part[]) => Traits): Difference[] =>
     pairs.flatMap(({ path, parts: [before, after] }) =>
-      before.length === 0 || after.length === 0
-        ? []
-        : compareOutlines(outlineOf(before), outlineOf(after), path, writer),
+      before.length === 0 || after.length === 0 ? [] : compareTraits(traitsOf(before), traitsOf(after), path, writer),
     );
   if (old.codec !== undefined && now.codec !== undefined)
-    return compare(pairedParts(codecGraph(old.codec), codecGraph(now.codec), root), outlineOfCodec);
+    return compare(pairedParts(codecGraph(old.codec), codecGraph(now.codec), root), traitsOfCodec);
   if (old.codec !== now.codec || isUndescribed(old) || isUndescribed(now)) return [];
   const [before, after] = [validatorGraph(old.validator ?? {}), validatorGraph(now.validator ?? {})];
-  return compare(pairedParts(before, after, root), outlineOfValidator);
+  return compare(pairedParts(before, after, root), traitsOfValidator);
 }
 
-function compareOutlines(old: Outline, now: Outline, path: string, writer: Writer): Difference[] {
+function compareTraits(old: Traits, now: Traits, path: string, writer: Writer): Difference[] {
   const found: Difference[] = [];
   if (without(old.types, now.types).length + without(now.types, old.types).length > 0) {
     const [written, read] = writer === "client" ? [old.types, now.types] : [now.types, old.types];
@@ -90,7 +88,7 @@ const boundKeywords: readonly string[] = [
   "maxItems",
 ];
 
-function outlineOfValidator(parts: readonly ValidatorSchema[]): Outline {
+function traitsOfValidator(parts: readonly ValidatorSchema[]): Traits {
   const bounds = boundKeywords
     .map((keyword) => [keyword, distinct(parts.flatMap((part) => asJson(part[keyword]))).join(" or ")] as const)
     .filter(([, limits]) => limits !== "");
@@ -112,7 +110,7 @@ function typesOfValidator(part: ValidatorSchema): string[] {
     .map((type) => (type === "string" && typeof format === "string" ? `${format} string` : type));
 }
 
-function outlineOfCodec(parts: readonly Schema[]): Outline {
+function traitsOfCodec(parts: readonly Schema[]): Traits {
   const composites = parts.filter((part) => typeof part !== "string");
   const types = parts.map((part) => (typeof part === "string" ? part : part.type === "nullable" ? "null" : part.type));
   const values = composites.flatMap((part) =>
