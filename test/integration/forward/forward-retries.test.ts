@@ -1,5 +1,6 @@
 // Which calls with one idempotency key a backend takes for the same call, behind a gateway whose schema computes a default.
 import assert from "node:assert/strict";
+import { AsyncLocalStorage } from "node:async_hooks";
 import { createHash, randomUUID } from "node:crypto";
 import { type TestContext, test } from "node:test";
 import { setImmediate } from "node:timers/promises";
@@ -18,7 +19,7 @@ import {
   type Transport,
   unary,
 } from "pipit";
-import { http } from "pipit/http";
+import { http, httpHandler } from "pipit/http";
 import { createFetchClient } from "pipit/http/client";
 import type { ReplyStore } from "pipit/server";
 import * as z from "zod";
@@ -144,6 +145,26 @@ for (const [name, account] of Object.entries({
     assert.equal(await buy(client, order, { "x-tenant": "acme" }), `acme ${order.id}`);
   });
 }
+
+test("a second tenant does not get the first one's reply, if a mounted schema reads the application's store", async (t) => {
+  const tenants = new AsyncLocalStorage<string>();
+  const account = z.object({ tenant: z.string().default(() => tenants.getStore() ?? assert.fail()) }).prefault({});
+  const Exposed = service(Shop.name, { buy: unary(Order.extend({ account }), z.string(), { idempotency: "once" }) });
+  const forwarders = forward(await connect(t, backend()), Exposed);
+  await using server = createServer({ identify: () => "ada" }).handle(Exposed, forwarders);
+  const rpc = httpHandler(server);
+  const order = { id: randomUUID(), item: "tea" };
+  function buyFor(tenant: string): Promise<string> {
+    const shop = createFetchClient(Shop, {
+      url: "http://localhost",
+      fetch: (url, init) => tenants.run(tenant, () => rpc.fetch(new Request(url, init))),
+    });
+    return shop.buy(order, { idempotencyKey: "cart-1" }).catch(({ code }: RpcError) => code);
+  }
+  assert.equal(await buyFor("acme"), `acme ${order.id}`);
+  assert.equal(await buyFor("globex"), "invalid_argument");
+  assert.equal(await buyFor("acme"), `acme ${order.id}`);
+});
 
 test("a caller's own digest does not match a call that came without one", async (t) => {
   const store = memoryReplyStore();
