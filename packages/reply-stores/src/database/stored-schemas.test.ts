@@ -220,23 +220,7 @@ for (const [change, writer, reader, value, expected = value] of [
   ["a new order of nested fields", wide({ a: c.array(Order) }), wide({ a: c.array(Reordered) }), { a: [order] }],
   ["a new order of enumeration values", wide(state("new", "paid")), wide(state("paid", "new")), { state: "paid" }],
   ["a new optional field at the end", wide(ids), wide(ids, { note: c.optional(c.string) }), order],
-  ["a rename without an alias", wide(ids), wide({ id: c.u32, count: c.u32 }), order, { id: 7, count: 1 }],
-  ["a rename of its enumeration value", wide(state("paid")), wide(state("done")), { state: "paid" }, { state: "done" }],
-  ["a rename of its case", wide(pay("iban")), wide(pay("bank")), iban, { pay: { type: "bank", value: "DE1" } }],
-  [
-    "a rename in a recursive type",
-    wide({ a: tree("x") }),
-    wide({ a: tree("y") }),
-    { a: { x: 1, children: [] } },
-    { a: { y: 1, children: [] } },
-  ],
-  [
-    "a rename, and a new order in a part that the reply lacks",
-    wide({ x: c.u32, a: c.optional(Order), b: c.array(Order) }),
-    wide({ y: c.u32, a: c.optional(Reordered), b: c.array(Reordered) }),
-    { x: 1, b: [] },
-    { y: 1, b: [] },
-  ],
+  ["a rename with an alias", wide({ a: Order }), wide({ a: Aliased }), { a: order }, { a: { id: 7, count: 1 } }],
 ] as const) {
   test(`a retry gets a reply with hundreds of fields after ${change}`, async () => {
     assert.deepEqual(await replay(writer, reader, { ...filler, ...value }), { ...filler, ...expected });
@@ -245,6 +229,10 @@ for (const [change, writer, reader, value, expected = value] of [
 
 for (const [change, writer, reader, value] of [
   ["a new required field", wide(ids), wide(ids, { tax: c.u32 }), order],
+  ["the replacement of a field", wide({ discount: c.u32 }), wide({ tax: c.u32 }), { discount: 500 }],
+  ["the replacement of its enumeration value", wide(state("paid")), wide(state("refunded")), { state: "paid" }],
+  ["the replacement of its case", wide(pay("iban")), wide(pay("card")), iban],
+  ["a rename in a recursive type", wide({ a: tree("x") }), wide({ a: tree("y") }), { a: { x: 1, children: [] } }],
   ["a rename and a new order", wide(ids), wide({ count: c.u32, id: c.u32 }), order],
   [
     "a rename and a new order of nested fields",

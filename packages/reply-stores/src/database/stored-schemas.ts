@@ -110,6 +110,5 @@ export function withConverter(
   const plain = select(result, schemas?.reply, schemas?.errors);
   if (plain !== undefined || schemas?.deflated === undefined) return convertible(result, plain, method);
   const large = inflateJson(schemas.deflated) as Schemas | undefined;
-  // These results may be read by position, or a stored reply would not open after a rename without an alias.
-  return convertible(result, select(result, large?.reply, large?.errors), method, true);
+  return convertible(result, select(result, large?.reply, large?.errors), method);
 }

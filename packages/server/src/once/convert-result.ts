@@ -1,12 +1,11 @@
 // Tested in packages/reply-stores/src/database/stored-schemas.test.ts.
 import { type Codec, codecFromSchema } from "@pipit/codec";
 import { typeGraphOf } from "@pipit/codec/internal";
-import { decodeMessageBytes, encodeMessage, type Method, RpcError } from "@pipit/core";
+import { encodeMessage, type Method, RpcError } from "@pipit/core";
 import { messageOf } from "@pipit/core/internal";
 import { callHasRun } from "./call-has-run.ts";
 import { type CompactSchema, compactSchema, expandSchema } from "./compact-schema.ts";
 import { convertValue } from "./convert-value.ts";
-import { hasMovedNames } from "./moved-names.ts";
 import type { StoredReply } from "./reply-store.ts";
 import { convertBytes, type ConvertibleReply } from "./store-extensions.ts";
 
@@ -15,18 +14,8 @@ export function convertibleFromMethod(result: StoredReply, writer: Method, reade
   return convertible(result, schemaOf(codecOf(result, writer)), reader);
 }
 
-/**
- * Adds a converter to a result, if the schema that has written it is known, and differs from that of `reader`.
- *
- * @param mayReadByPosition whether a value that cannot be converted is read with the reader's schema, unless its names
- * have moved. That replays a reply after a rename without an alias.
- */
-export function convertible(
-  result: StoredReply,
-  written: CompactSchema | undefined,
-  reader: Method,
-  mayReadByPosition: boolean = false,
-): ConvertibleReply {
+/** Adds a converter to a result, if the schema that has written it is known, and differs from that of `reader`. */
+export function convertible(result: StoredReply, written: CompactSchema | undefined, reader: Method): ConvertibleReply {
   if (written === undefined || JSON.stringify(written) === JSON.stringify(schemaOf(codecOf(result, reader))))
     return result;
   const part = result.type === "error" && result.error !== undefined ? { error: result.error } : "response";
@@ -37,15 +26,8 @@ export function convertible(
         const writer = codecFromSchema(expandSchema(written));
         const from = typeGraphOf(writer);
         const to = typeGraphOf(codecOf(result, reader));
-        const value = writer.decode(bytes);
-        try {
-          if (from === undefined || to === undefined) throw new Error("this version has no codec for it");
-          return encodeMessage(reader, part, convertValue(value, from.schema, to.schema));
-        } catch (error) {
-          if (!mayReadByPosition || from === undefined || hasMovedNames(value, from.schema, to?.schema)) throw error;
-          if (!canDecode(reader, part, bytes)) throw error;
-          return bytes;
-        }
+        if (from === undefined || to === undefined) throw new Error("this version has no codec for it");
+        return encodeMessage(reader, part, convertValue(writer.decode(bytes), from.schema, to.schema));
       } catch (cause) {
         throw otherVersionError(cause);
       }
@@ -67,15 +49,6 @@ function otherVersionError(cause: unknown): RpcError {
   const text = `${callHasRun}, but its result was stored with another version of the contract`;
   // Not `internal`, after which callers try again with a new key.
   return new RpcError("data_loss", `${text}: ${messageOf(cause)}`, { cause });
-}
-
-function canDecode(...message: Parameters<typeof decodeMessageBytes>): boolean {
-  try {
-    decodeMessageBytes(...message);
-    return true;
-  } catch {
-    return false;
-  }
 }
 
 /** The schema of a message's type, if that is a {@link positionalCodec}. */
