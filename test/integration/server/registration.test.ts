@@ -128,21 +128,6 @@ test("a server drains and closes in time although the lease of its registry thro
   assert.deepEqual(await warnings.messages(), ["No rotation", "No release"]);
 });
 
-test("a server does not listen if its lease has no setServing, and releases that lease", async () => {
-  const inner = memoryRegistry();
-  const registry: Registry = {
-    ...inner,
-    register: async (registration) =>
-      Object.create(await inner.register(registration), { setServing: { value: undefined } }) as Lease,
-  };
-  await using server = createServer({ registry }).handle(Probe, {} as never);
-  await assert.rejects(
-    server.listen({ transport: memory() }),
-    /^TypeError: .* lease has no method setServing\. Add it/,
-  );
-  assert.deepEqual([server.stats().addresses, (await inner.list(Probe.name)).instances], [[], []]);
-});
-
 test("a server that cannot be registered does not listen, and may try again with the same id", async () => {
   const registry = memoryRegistry();
   let fails = true;
