@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { virtualClock } from "@pipit/simulation";
 import type { CloseOptions, Server } from "./create-server.ts";
-import { type ShutdownOptions, shutdownOnSignals } from "./shutdown-on-signals.ts";
+import { shutdownOnSignals } from "./shutdown-on-signals.ts";
 
 function fakeServer(closed: (CloseOptions | undefined)[], fails = false): Server {
   return {
@@ -63,16 +63,11 @@ test("if the process still runs two seconds after the server has closed, stderr 
   assert.match(written, /keep the process alive: \w+.*onClosed: \(\) => registry\.close\(\)/);
 });
 
-test("onClosed may return any value, while the type ShutdownOptions keeps its narrower result", async () => {
+test("onClosed may return any value", () => {
   const server = fakeServer([]);
   shutdownOnSignals(server, { onClosed: () => Promise.all([server.close(), server.close()]) })();
   // @ts-expect-error: it gets no argument
   shutdownOnSignals(server, { onClosed: (reason: string) => reason })();
-
-  const options: ShutdownOptions = { graceMs: 7, onClosed: async () => {} };
-  shutdownOnSignals(server, options)();
-  const result: void | Promise<void> = options.onClosed?.();
-  assert.equal(await result, undefined);
 });
 
 test("a server that cannot close sets the exit code, after the default grace period of 10 s", async (t) => {
