@@ -1,18 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { deflateRawSync } from "node:zlib";
-import { deflateJson, inflateJson } from "./deflated-json.ts";
+import { inflateJson } from "./deflated-json.ts";
 
 test("a row cannot make a server inflate more than 16 MiB", () => {
   const deflated = deflateRawSync(Buffer.alloc(2 ** 24 + 1), { level: 1 }).toString("base64");
   assert.throws(() => inflateJson(deflated), { code: "ERR_BUFFER_TOO_LARGE", message: /16777216/ });
-});
-
-test("a runtime without node:zlib neither writes nor reads deflated text", (t) => {
-  const deflated = deflateJson("[7]") ?? assert.fail();
-  assert.deepEqual(inflateJson(deflated), [7]);
-  t.mock.method(process, "getBuiltinModule", () => undefined);
-  const results = [deflateJson("[7]"), inflateJson(deflated)];
-  t.mock.restoreAll();
-  assert.deepEqual(results, [undefined, undefined]);
 });

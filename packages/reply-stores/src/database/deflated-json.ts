@@ -10,21 +10,16 @@ interface Zlib {
 /** The longest text that is inflated, in bytes. */
 const maxOutputLength = 2 ** 24;
 
-/** Compresses JSON text with raw deflate (RFC 1951), and returns base64. Undefined if the runtime has no `node:zlib`. */
-export function deflateJson(json: string): string | undefined {
-  return zlib()?.deflateRawSync(json, { level: 9 }).toString("base64");
+/** Compresses JSON text with raw deflate (RFC 1951), and returns base64. */
+export function deflateJson(json: string): string {
+  return zlib().deflateRawSync(json, { level: 9 }).toString("base64");
 }
 
-/** Reverses {@link deflateJson}, and parses the text. Undefined if the runtime has no `node:zlib`. */
+/** Reverses {@link deflateJson}, and parses the text. */
 export function inflateJson(deflated: string): unknown {
-  const json = zlib()?.inflateRawSync(Buffer.from(deflated, "base64"), { maxOutputLength });
-  return json && JSON.parse(json.toString());
+  return JSON.parse(zlib().inflateRawSync(Buffer.from(deflated, "base64"), { maxOutputLength }).toString());
 }
 
-function zlib(): Zlib | undefined {
-  try {
-    return loadBuiltin("node:zlib") as Zlib;
-  } catch {
-    return undefined;
-  }
+function zlib(): Zlib {
+  return loadBuiltin("node:zlib") as Zlib;
 }

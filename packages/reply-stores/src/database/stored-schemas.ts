@@ -109,6 +109,6 @@ export function withConverter(
   }
   const plain = select(result, schemas?.reply, schemas?.errors);
   if (plain !== undefined || schemas?.deflated === undefined) return convertible(result, plain, method);
-  const large = inflateJson(schemas.deflated) as Schemas | undefined;
-  return convertible(result, select(result, large?.reply, large?.errors), method);
+  const large = inflateJson(schemas.deflated) as Schemas;
+  return convertible(result, select(result, large.reply, large.errors), method);
 }
