@@ -73,10 +73,10 @@ export class EncodedRequest {
 
   /** Decodes the request, and drops it. @throws RpcError `invalid_argument` */
   decode(reader: Reader, format: MessageFormat): unknown {
-    return this.take(decodeRequest, reader, format);
+    return this.take(decodeInFormat, reader, format);
   }
 }
 
-function decodeRequest(bytes: Uint8Array, start: number, end: number, reader: Reader, format: MessageFormat): unknown {
+function decodeInFormat(bytes: Uint8Array, start: number, end: number, reader: Reader, format: MessageFormat): unknown {
   return decodeWhole(reader, format, bytes, start, end, "invalid_argument");
 }
