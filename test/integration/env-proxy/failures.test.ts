@@ -52,6 +52,18 @@ for (const [name, open] of Object.entries(registries)) {
   });
 }
 
+test("a process that gives Node only a proxy for HTTPS sends its TLS connections through that proxy", async (t) => {
+  connectOnlyToLoopback(t);
+  using proxy = await startProxy("refusing");
+  await using server = createServer().handle(Echo, { say: (text) => text });
+  const { port } = await server.listen({ transport: http() });
+  t.after(setGlobalProxyFromEnv({ HTTPS_PROXY: proxy.url }));
+  await using client = createClient({ target: `192.0.2.1:${port}`, transport: http({ tls: true }) });
+  await assert.rejects(client.service(Echo).say("hi"), /through the proxy .* HTTP status 403/);
+  await using registry = registries.Consul({ agent: `https://192.0.2.1:${port}` });
+  await assert.rejects(registry.list("quotes"), /through the proxy .* HTTP status 403/);
+});
+
 /** Makes every socket connect to 127.0.0.1, so that a test can give its server another machine's address. */
 function connectOnlyToLoopback(t: TestContext): void {
   const connect = Reflect.get(Socket.prototype, "connect") as unknown as (this: Socket, args: [object]) => Socket;

@@ -35,7 +35,7 @@ export function proxyFor(option: ByteConnectOptions["proxy"], host: string, port
 
 /**
  * The proxy that Node was told to use for HTTP, or undefined to connect directly. `NODE_USE_ENV_PROXY`,
- * `--use-env-proxy` and `http.setGlobalProxyFromEnv` all give their variables to Node's global agent.
+ * `--use-env-proxy` and `http.setGlobalProxyFromEnv` all give their variables to Node's global agents.
  *
  * Loopback is exempt, as in Go and unlike in Node. A proxy would connect to its own machine, and would see the secrets
  * that need no TLS on loopback.
@@ -50,7 +50,8 @@ export function nodeProxyFor(
   dnsName: string = host,
 ): HttpProxy | undefined {
   if (host === "localhost" || (isLoopback(host) && builtin("node:net").isIP(host) !== 0)) return undefined;
-  const env = builtin("node:http").globalAgent?.options?.proxyEnv ?? {};
+  // `setGlobalProxyFromEnv` replaces only the agent of a protocol that has a proxy.
+  const env = builtin(hasTls ? "node:https" : "node:http").globalAgent?.options?.proxyEnv ?? {};
   const name = (hasTls ? ["https_proxy", "HTTPS_PROXY"] : ["http_proxy", "HTTP_PROXY"]).find(
     (variable) => env[variable],
   );

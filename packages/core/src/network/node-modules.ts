@@ -17,8 +17,13 @@ type Listener = { listener(...values: unknown[]): void }["listener"];
 
 type Family = "ipv4" | "ipv6";
 
+interface HttpModule {
+  readonly globalAgent?: { readonly options?: { readonly proxyEnv?: Variables } };
+}
+
 interface NodeModules {
-  "node:http": { readonly globalAgent?: { readonly options?: { readonly proxyEnv?: Variables } } };
+  "node:http": HttpModule;
+  "node:https": HttpModule;
   "node:net": {
     readonly BlockList: new () => {
       addRange(first: string, last: string, family: Family): void;
