@@ -1,7 +1,7 @@
 // Runs in its own process: it sets Node's global proxy.
 import assert from "node:assert/strict";
 import { setGlobalProxyFromEnv } from "node:http";
-import { Socket } from "node:net";
+import { createServer as createTcpServer, Socket } from "node:net";
 import { test, type TestContext } from "node:test";
 import { inspect } from "node:util";
 import { createClient, createServer, service, string, unary } from "pipit";
@@ -11,6 +11,7 @@ import { consulRegistry } from "pipit/registry/consul";
 import { nacosRegistry } from "pipit/registry/nacos";
 import { fakeClock } from "../../../packages/registry/test/fake-clock.ts";
 import { startFakeConsul } from "../../../packages/registry-drivers/test/remote/fake-consul.ts";
+import { listenOnLoopback } from "../../../packages/registry-drivers/test/remote/loopback-server.ts";
 import { until } from "../../../tooling/until.ts";
 import { startProxy } from "./proxy.ts";
 
@@ -62,6 +63,24 @@ test("a process that gives Node only a proxy for HTTPS sends its TLS connections
   await assert.rejects(client.service(Echo).say("hi"), /through the proxy .* HTTP status 403/);
   await using registry = registries.Consul({ agent: `https://192.0.2.1:${port}` });
   await assert.rejects(registry.list("quotes"), /through the proxy .* HTTP status 403/);
+});
+
+test("a malformed client certificate leaves no tunnel of a registry open", async (t) => {
+  using proxy = await startProxy();
+  using server = await listenOnLoopback(createTcpServer((socket) => socket.resume()));
+  t.after(setGlobalProxyFromEnv({ HTTPS_PROXY: proxy.url }));
+  const tls = { cert: "-----BEGIN CERTIFICATE-----\ntruncated" };
+  const address = `registry.test:${server.port}`;
+  for (const [name, options] of [
+    ["Consul", { agent: `https://${address}` }],
+    ["Nacos", { servers: [address], grpcPortOffset: 0 }],
+  ] as const) {
+    const tunnels = proxy.ports.length;
+    await using registry = registries[name]({ ...options, tls, clock: fakeClock() });
+    await assert.rejects(registry.list("quotes"), /PEM/);
+    assert.equal(proxy.ports.length, tunnels + 1);
+    await until(() => proxy.sockets.size === 0);
+  }
 });
 
 /** Makes every socket connect to 127.0.0.1, so that a test can give its server another machine's address. */
