@@ -1,6 +1,5 @@
 /// <reference types="node" preserve="true" />
 /** For `@pipit/registry-drivers`. Not public API: any release may change it. */
-export { decodeInstance, encodeInstance } from "./gossip-shell/instance-record.ts";
 export { EmptyProtection, resolveEmptyProtection } from "./instances/empty-protection.ts";
 export { assertReachable, createInstance, withState } from "./instances/instance.ts";
 export {

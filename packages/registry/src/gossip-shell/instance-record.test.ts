@@ -59,9 +59,11 @@ test("a record lists its protocols unless they are only the native one, and has 
   assert.deepEqual(record(["grpc"]), { ...common, weight: 3, protocols: ["grpc"] });
 });
 
-test("the weight of an instance without the native protocol is read as 1.10 writes it", () => {
-  const value = new TextEncoder().encode('{"host":"h","port":1,"weight":0,"share":3,"protocols":["grpc"]}');
-  assert.equal(decodeInstance("s/a", value, 1).instance.weight, 3);
+test("the record of a tagged instance has its tag and its real weight", () => {
+  const instance = createInstance({ id: "a", service: "s", host: "h", port: 1, weight: 3, tag: "t" }, 1);
+  const value = encodeInstance({ instance, draining: false });
+  assert.equal(new TextDecoder().decode(value), '{"host":"h","port":1,"generation":1,"weight":3,"tag":"t"}');
+  assert.deepEqual(decodeInstance("s/a", value, 1).instance, { ...instance, protocols: ["pipit"] });
 });
 
 test("a record without a generation gets that of its owner", () => {
