@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Node } from "../src/gossip/node/node.ts";
-import { greeter, withCluster } from "./gossip-nodes.ts";
 import { cluster } from "./gossip/cluster.ts";
 
 test("with gossipIntervalMs 0, a member that suspects all others does not loop", (t) => {
@@ -15,13 +14,3 @@ test("with gossipIntervalMs 0, a member that suspects all others does not loop",
   world.run(world.nowMs + 5_000);
   assert.equal(survivor.core.member(lost.id)?.state, "dead");
 });
-
-test("a low maxStreamBytes still admits the messages that members send", { timeout: 60_000 }, (t) =>
-  withCluster(t, async (nodes) => {
-    const options = { timing: { maxStreamBytes: 16_384 }, joinTimeoutMs: 20_000 };
-    const seed = await nodes.add("seed", options);
-    for (let i = 0; i < 40; i++) await seed.registry.register(greeter(`i${i}`, { metadata: { x: "x".repeat(850) } }));
-    const { registry } = await nodes.add("joiner", options);
-    assert.equal((await registry.list("greeter")).instances.length, 40);
-  }),
-);

@@ -1,7 +1,7 @@
 import { formatAddress, nodeAead } from "@pipit/core/internal";
 import type { Random } from "@pipit/core";
 import type { Clock } from "../system/clock.ts";
-import { defaultTiming, type GossipConfig, type GossipTiming, minStreamBytes } from "../gossip/interface/config.ts";
+import { defaultTiming, type GossipConfig, type GossipTiming, maxStreamBytes } from "../gossip/interface/config.ts";
 import { GossipCore } from "../gossip/core.ts";
 import type { GossipEvent } from "../gossip/interface/types.ts";
 import { afterReads } from "../system/system-clock.ts";
@@ -152,10 +152,9 @@ export class GossipNode {
   }
 
   #createStreams(): GossipStreams {
-    const { timing, clock } = this.#options;
     return new GossipStreams({
-      clock,
-      maxFrameBytes: Math.max(timing?.maxStreamBytes ?? defaultTiming.maxStreamBytes, minStreamBytes),
+      clock: this.#options.clock,
+      maxFrameBytes: maxStreamBytes,
       onMessage: (from, bytes) => this.#receive((core, nowMs) => core.receiveStream(from, bytes, nowMs)),
       onOpened: (to) => this.#receive((core, nowMs) => core.streamOpened(to, nowMs)),
       onFailed: (to, reason) => this.#receive((core, nowMs) => core.streamFailed(to, reason, nowMs)),

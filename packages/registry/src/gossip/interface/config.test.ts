@@ -65,7 +65,6 @@ test("a bad configuration is refused with the field, its value and what was expe
     [{ keys: [] }, /0 gossip keys: expected 1 to 8/],
     [{ timing: { gossipIntervalMs: -5 } }, /timing.gossipIntervalMs is -5/],
     [{ timing: { maxDatagramBytes: 600 } }, /maxDatagramBytes is 600/],
-    [{ timing: { maxRecordBytes: 2_000 } }, /maxRecordBytes is 2000/],
   ] as const)
     assert.throws(() => resolveTiming({ ...good, ...change }), message);
 });

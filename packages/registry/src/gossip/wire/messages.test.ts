@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as fc from "fast-check";
 import { Reader, Writer } from "./bytes.ts";
-import { maxExtraBytes, recordBytesLimit } from "../interface/config.ts";
+import { maxExtraBytes, maxRecordBytes } from "../interface/config.ts";
 import {
   type RecordEntry,
   type Update,
@@ -114,7 +114,7 @@ test("an update with too many appended bytes is refused, and so is a record over
     const bytes = written((w) => writeRecord(w, entry));
     return readRecord(new Reader().reset(bytes, 0, bytes.length));
   };
-  const room = recordBytesLimit - recordBytes({ version: 1, key: "k", value: undefined, extra: new Uint8Array(0) });
+  const room = maxRecordBytes - recordBytes({ version: 1, key: "k", value: undefined, extra: new Uint8Array(0) });
   assert.notEqual(readBack(room - 10, 10), undefined);
   assert.equal(readBack(room - 10, 11), undefined);
   assert.equal(readBack(room + 1, 0), undefined);
