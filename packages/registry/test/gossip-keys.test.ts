@@ -22,6 +22,19 @@ test("gossip beyond loopback needs keys or allowPlaintext, also in an observer",
   }
 });
 
+test("gossipRegistry and setKeys refuse malformed keys, and say what they expect", async () => {
+  await using registry = gossipRegistry({ keys: [key(1)] });
+  for (const [keys, message] of [
+    [[new Uint8Array(31)], /gossip key of 31 bytes: expected 32/],
+    [[new Uint8Array(0)], /empty gossip key: is its environment variable set/],
+    [["0123456789abcdef0123456789abcdef" as never], /a string as a gossip key: expected 32 bytes/],
+    [[], /0 gossip keys: expected 1 to 8/],
+  ] as const) {
+    assert.throws(() => gossipRegistry({ keys }), message);
+    await assert.rejects(registry.setKeys(keys), message);
+  }
+});
+
 test("with keys, members talk, and one with another key hears and tells nothing but the mismatch", { timeout }, (t) =>
   withCluster(t, async (cluster) => {
     const a = await cluster.add("a", { keys: [key(1)] });

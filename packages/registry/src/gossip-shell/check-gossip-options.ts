@@ -1,4 +1,4 @@
-import { checkKeys, isLoopback } from "@pipit/core/internal";
+import { isLoopback } from "@pipit/core/internal";
 import { resolveTiming } from "../gossip/interface/config.ts";
 import { resolveEmptyProtection } from "../instances/empty-protection.ts";
 import { ipVersion } from "../support/address.ts";
@@ -27,7 +27,6 @@ export function checkGossipOptions(
     throw new TypeError(
       "Cannot watch a cluster without seeds: an observer (member: false) is never contacted by members",
     );
-  if (keys !== undefined) checkKeys(keys, "gossip");
   resolveTiming({ ...self, cluster, timing });
   if (keys === undefined && options.allowPlaintext !== true && !isLoopback(host)) {
     throw new TypeError(

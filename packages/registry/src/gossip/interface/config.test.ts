@@ -59,10 +59,6 @@ test("a bad configuration is refused with the field, its value and what was expe
     [{ generation: -1 }, /generation is -1/],
     [{ generation: 2 ** 48 }, /generation is/],
     [{ keys: [new Uint8Array(32)] }, /option keys requires option aead/],
-    [{ keys: [new Uint8Array(31)] }, /gossip key of 31 bytes: expected 32/],
-    [{ keys: [new Uint8Array(0)] }, /empty gossip key: is its environment variable set/],
-    [{ keys: ["0123456789abcdef0123456789abcdef" as never] }, /a string as a gossip key: expected 32 bytes/],
-    [{ keys: [] }, /0 gossip keys: expected 1 to 8/],
     [{ timing: { gossipIntervalMs: -5 } }, /timing.gossipIntervalMs is -5/],
     [{ timing: { maxDatagramBytes: 600 } }, /maxDatagramBytes is 600/],
   ] as const)

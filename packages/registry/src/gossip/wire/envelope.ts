@@ -16,7 +16,7 @@
  * (`trust.ts`). Until then only the challenges and echoes in its packets are read.
  */
 import type { Random } from "@pipit/core";
-import { type Aead, aeadTagBytes, checkKeys, type PacketKey } from "@pipit/core/internal";
+import { type Aead, aeadTagBytes, type PacketKey } from "@pipit/core/internal";
 import { get32, put32, type Writer } from "./bytes.ts";
 import { hashName } from "./hash.ts";
 import { SeenCounters } from "./seen-counters.ts";
@@ -135,7 +135,6 @@ export class Envelope {
     const salt = this.salt;
     if (aead === undefined || salt === undefined)
       throw new TypeError("Cannot set gossip keys: this member was started without keys");
-    checkKeys(keys, "gossip");
     this.#keys = keys.map((key) => ({ id: aead.keyId(key), key }));
     this.#ownKeys = new Map(this.#keys.map(({ id, key }) => [id, this.#ownKeys.get(id) ?? aead.derive(key, salt)]));
     for (const peer of this.#peers.values()) {
