@@ -86,7 +86,5 @@ for (const [name, open] of Object.entries({
 
 function resolveTo(t: TestContext, addresses: string[]): void {
   const found = addresses.map((address) => ({ address, family: 4 }));
-  t.mock.method(dns, "lookup", (_host: string, _options: object, done: (error: null, found: object) => void) =>
-    setImmediate(done, null, found),
-  );
+  t.mock.method(dns.promises, "lookup", async () => found);
 }

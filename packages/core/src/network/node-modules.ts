@@ -22,6 +22,7 @@ interface HttpModule {
 }
 
 interface NodeModules {
+  "node:dns": { readonly promises: { lookup(host: string, options: object): Promise<readonly { address: string }[]> } };
   "node:http": HttpModule;
   "node:https": HttpModule;
   "node:net": {

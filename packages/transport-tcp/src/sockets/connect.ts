@@ -9,6 +9,7 @@ import {
   formatAddress,
   type HttpProxy,
   isLoopback,
+  lookUp,
   messageOf,
   nodeProxyFor,
   openTunnel,
@@ -17,7 +18,6 @@ import {
 import { parseAddress, type TcpAddress } from "../support/address.ts";
 import { builtin } from "../support/builtin.ts";
 import { type Attempt, happyEyeballs } from "./happy-eyeballs.ts";
-import { lookUp } from "./look-up.ts";
 import { connectError } from "../support/node-error.ts";
 import { peerCertificate } from "../tls/peer-certificate.ts";
 import { canShareReads, SharedReads } from "./shared-reads.ts";

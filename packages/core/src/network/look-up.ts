@@ -1,4 +1,4 @@
-import { builtin } from "../support/builtin.ts";
+import { builtin } from "./node-modules.ts";
 
 /** DNS lookups in progress, by host name. */
 const pending = new Map<string, Promise<readonly string[]>>();
