@@ -120,7 +120,7 @@ export class TlsContextCache {
   ): Promise<TlsMaterial> {
     const { minVersion = "TLSv1.2" } = this.#options;
     const [cert, key] = await Promise.all([textOf("cert", identity.cert), textOf("key", identity.key)]);
-    const options = withoutUndefined({ cert, key, ca, passphrase: identity.passphrase, minVersion });
+    const options = { cert, key, ca, passphrase: identity.passphrase, minVersion };
     const cacheKey = JSON.stringify([cert, key, ca]);
     const material = this.#cache.get(cacheKey) ?? {
       context: builtin("node:tls").createSecureContext(options),
@@ -147,10 +147,4 @@ async function textOf(option: string, source: PemSource | undefined): Promise<st
 function joinPem(pem: Pem): string {
   const parts = typeof pem === "string" || pem instanceof Uint8Array ? [pem] : pem;
   return parts.map((part) => (typeof part === "string" ? part : Buffer.from(part).toString("latin1"))).join("\n");
-}
-
-type Defined<T> = { [K in keyof T]: Exclude<T[K], undefined> };
-
-function withoutUndefined<T extends object>(options: T): Partial<Defined<T>> {
-  return Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined)) as Partial<Defined<T>>;
 }
