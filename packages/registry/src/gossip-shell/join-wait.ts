@@ -18,13 +18,13 @@ export interface JoinWaitOptions {
 /** Makes `register` wait for a seed's answer, and the first snapshot for its instances too, or until a timeout. */
 export class JoinWait {
   readonly #options: JoinWaitOptions;
-  #resolve: () => void = () => {};
+  readonly #answer = Promise.withResolvers<void>();
   #cancelTimer: (() => void) | undefined;
   #stopped = false;
   #untilMs = 0;
   #hasLoaded = false;
   /** Resolves when `register` may continue: after a seed responds, on timeout, or when the registry closes. */
-  readonly answered: Promise<void>;
+  readonly answered: Promise<void> = this.#answer.promise;
   /** Whether the wait to join the cluster is over, so that instance lists may be published to watchers. */
   isReady = false;
   /** Whether a seed has answered. */
@@ -32,9 +32,6 @@ export class JoinWait {
 
   constructor(options: JoinWaitOptions) {
     this.#options = options;
-    this.answered = new Promise((resolve) => {
-      this.#resolve = resolve;
-    });
   }
 
   /** Whether a seed has answered, but its instances have not all arrived yet. That can outlast the timeout. */
@@ -56,7 +53,7 @@ export class JoinWait {
   /** Records that a seed member has answered: `register` calls resume, and instance lists are published shortly. */
   joined(): void {
     this.hasJoined = true;
-    this.#resolve();
+    this.#answer.resolve();
     if (!this.isReady && !this.#stopped) this.#arm(settleMs, () => this.#endIfLoaded());
   }
 
@@ -65,7 +62,7 @@ export class JoinWait {
     if (this.isReady || this.#stopped) return;
     this.isReady = true;
     this.#cancelTimer?.();
-    this.#resolve();
+    this.#answer.resolve();
     this.#options.onReady();
   }
 
@@ -73,7 +70,7 @@ export class JoinWait {
   stop(): void {
     this.#stopped = true;
     this.#cancelTimer?.();
-    this.#resolve();
+    this.#answer.resolve();
   }
 
   #endIfLoaded(): void {
