@@ -96,8 +96,10 @@ export class ThriftMatcher extends TypeMatcher<ThriftStruct, ValuePlan> {
     const required = fields.filter(({ requiredness }) => requiredness === "required");
     // A `message` and an inferred struct mirror the file. Other types say for themselves what an absent field means.
     const mirrorsFile = shape.form === "object" && (shape.isStrict === true || this.isInferred);
-    return this.pairFields(shape.fields, { name, fields, required }, path, (...pair) =>
-      this.field(...pair, mirrorsFile),
+    // A validator that lists its fields needs no default for any other, and would reject that key if it is strict.
+    const listsFields = shape.fields.some((given) => this.isDeclared(given));
+    return this.pairFields(shape.fields, { name, fields, required }, path, (given, field, where) =>
+      this.field(given, field, where, mirrorsFile && (!listsFields || this.isDeclared(given))),
     );
   }
 

@@ -157,3 +157,11 @@ test("a server does not start if its validator has another default than the file
   await assert.rejects(listen(z.boolean().default(false)), /verify: .* arrives as true if a caller omits it/);
   for (const verify of [z.boolean(), z.boolean().default(true)]) await listen(verify);
 });
+
+test("a field that a validator does not declare gets no default", () => {
+  const declared = { mode: z.string(), verify: z.boolean() };
+  for (const Upload of [z.strictObject(declared), z.looseObject(declared)])
+    assert.deepEqual(thriftCodec(Upload, idl, "Upload").decode(empty), { mode: "fast", verify: true });
+  // This validator may read any field.
+  assert.deepEqual((thriftCodec(z.unknown(), idl, "Upload").decode(empty) as typeof defaults).tags, ["new"]);
+});
