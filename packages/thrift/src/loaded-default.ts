@@ -1,6 +1,6 @@
 /** The default values of `loadThrift`'s contracts. They equal those that `pipit generate` writes as source. */
-import { readableChoices, readableNames } from "@pipit/formats/internal";
-import type { ThriftStruct, ThriftType, ThriftValue } from "./idl/model.ts";
+import { contractRanges, readableChoices, readableNames } from "@pipit/formats/internal";
+import type { ThriftScalar, ThriftStruct, ThriftType, ThriftValue } from "./idl/model.ts";
 
 /** The type of decoded `i64` values. */
 export type Int64Form = "bigint" | "number" | "string";
@@ -11,7 +11,7 @@ type Entries = ReadonlyMap<ThriftValue, ThriftValue>;
 export function loadedDefault(value: ThriftValue, type: ThriftType, int64: Int64Form): unknown {
   if (type === "i64" && int64 === "number") return Number.isSafeInteger(Number(value)) ? Number(value) : undefined;
   if (type === "i64" && int64 === "string") return (value as bigint).toString();
-  if (typeof type === "string") return value;
+  if (typeof type === "string") return isOutOfRange(value, type) ? undefined : value;
   const convertAll = (values: Iterable<ThriftValue>, of: ThriftType): unknown[] | undefined => {
     const items = Array.from(values, (item) => loadedDefault(item, of, int64));
     return items.includes(undefined) ? undefined : items;
@@ -33,6 +33,12 @@ export function loadedDefault(value: ThriftValue, type: ThriftType, int64: Int64
     default:
       return structDefault(value as Entries, type, int64);
   }
+}
+
+/** Whether a value is an integer that its type cannot hold. Thrift's compiler accepts `i32 color = 0xFFFFFFFF`. */
+export function isOutOfRange(value: ThriftValue, type: ThriftScalar): boolean {
+  const range = type === "i8" || type === "i16" || type === "i32" ? contractRanges[type] : undefined;
+  return range !== undefined && ((value as number) < range[0] || (value as number) > range[1]);
 }
 
 function structDefault(value: Entries, { kind, fields }: ThriftStruct, int64: Int64Form): unknown {

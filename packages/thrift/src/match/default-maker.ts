@@ -1,5 +1,5 @@
 import { absentValue, choiceOf, convertDefault } from "@pipit/formats/internal";
-import { chargedDefault, fail, maxDateMs } from "@pipit/codec/internal";
+import { chargedDefault, fail, Fault, maxDateMs } from "@pipit/codec/internal";
 import type { ThriftField, ThriftList, ThriftMap, ThriftStruct, ThriftType, ThriftValue } from "../idl/model.ts";
 import type { MemberPlan, StructPlan, ValuePlan } from "./plan.ts";
 
@@ -17,6 +17,16 @@ export function defaultMaker(
 ): MemberPlan["makeDefault"] {
   const { default: value, type } = field;
   return value === undefined ? undefined : chargedDefault(() => convert(value, type, plan, isInferred));
+}
+
+/** Calls a factory of {@link defaultMaker}. Undefined if there is none, or the contract's type cannot hold the default. */
+export function valueIfValid(makeFileDefault: MemberPlan["makeDefault"]): unknown {
+  try {
+    return makeFileDefault?.();
+  } catch (error) {
+    if (error instanceof Fault) return undefined;
+    throw error;
+  }
 }
 
 function convert(value: ThriftValue, type: ThriftType, plan: ValuePlan, isInferred: boolean): unknown {

@@ -14,7 +14,7 @@ import {
 } from "@pipit/formats/internal";
 import { describeType } from "../idl/describe-type.ts";
 import type { ThriftField, ThriftMap, ThriftScalar, ThriftStruct, ThriftType } from "../idl/model.ts";
-import { defaultMaker } from "./default-maker.ts";
+import { defaultMaker, valueIfValid } from "./default-maker.ts";
 import { inferredSchema } from "./inferred-schema.ts";
 import type { MemberPlan, ScalarType, StructPlan, ValuePlan } from "./plan.ts";
 import { unsetTester } from "./unset-field.ts";
@@ -110,8 +110,9 @@ export class ThriftMatcher extends TypeMatcher<ThriftStruct, ValuePlan> {
     const value = this.value(of, field.type, path);
     const makeFileDefault = defaultMaker(field, value, this.isInferred);
     // Go omits an optional field that equals its default, so an inferred field gets that default, unless its validator
-    // declares it optional.
-    const usesFileDefault = absent === "refused" || (mirrorsFile && this.isInferred && !this.keepsAbsent(given));
+    // declares it optional, or its type cannot hold the default.
+    const wantsDefault = mirrorsFile && this.isInferred && !this.keepsAbsent(given);
+    const usesFileDefault = absent === "refused" || (wantsDefault && valueIfValid(makeFileDefault) !== undefined);
     const makeDefault = base.makeDefault ?? (usesFileDefault ? makeFileDefault : undefined);
     if (makeDefault !== undefined) this.checkAbsence(given, path, makeDefault, "remove the default from the .thrift");
     const isRequired = field.requiredness === "required";

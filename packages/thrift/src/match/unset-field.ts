@@ -2,8 +2,9 @@
  * Keeps an absent field absent although it decodes to a default, by the rule of proto2. Decoders record the fields that
  * they fill in, and encoders omit those that still have the default of the `.thrift`.
  */
-import { Fault, isFilledDefault } from "@pipit/codec/internal";
+import { isFilledDefault } from "@pipit/codec/internal";
 import { isSameValue } from "@pipit/formats/internal";
+import { valueIfValid } from "./default-maker.ts";
 import type { MemberPlan } from "./plan.ts";
 
 /**
@@ -24,14 +25,4 @@ export function unsetTester(
     fileDefault ??= { value: valueIfValid(makeFileDefault) };
     return isSameValue(value === undefined ? makeDefault() : value, fileDefault.value);
   };
-}
-
-/** Returns the file's default, or undefined if the contract's type cannot hold it. */
-function valueIfValid(makeFileDefault: () => unknown): unknown {
-  try {
-    return makeFileDefault();
-  } catch (error) {
-    if (error instanceof Fault) return undefined;
-    throw error;
-  }
 }

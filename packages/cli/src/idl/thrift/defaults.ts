@@ -1,5 +1,6 @@
 import { choicesOf, inferredNames, readableChoices, readableNames } from "@pipit/formats/internal";
 import type { ThriftField, ThriftStruct, ThriftType, ThriftValue } from "@pipit/thrift";
+import { isOutOfRange } from "@pipit/thrift/internal";
 import { type ImportOptions, keyOf, literalOf } from "../contract-writer.ts";
 
 type Entries = ReadonlyMap<ThriftValue, ThriftValue>;
@@ -8,6 +9,8 @@ type Entries = ReadonlyMap<ThriftValue, ThriftValue>;
 interface Style extends Pick<ImportOptions, "lossless" | "int64"> {
   /** Whether a struct may lack required fields, as Thrift's compiler allows in constants. */
   readonly isPartial?: boolean;
+  /** Whether the value is given to a codec, which rejects an integer that is out of range. A constant keeps it. */
+  readonly isDefault?: boolean;
 }
 
 /** Returns the function that names the fields of a struct, or the functions of a service. */
@@ -18,7 +21,7 @@ export function namerOf({ lossless }: Style): typeof inferredNames {
 /** Returns the TypeScript source of a field's default. Undefined if it has none, or the codec cannot hold it. */
 export function defaultOf({ type, default: value }: ThriftField, style: Style = {}): string | undefined {
   if (value === undefined) return undefined;
-  const text = expression(value, type, style);
+  const text = expression(value, type, { ...style, isDefault: true });
   if (text === undefined || typeof value !== "object") return text?.replace(/ as const$/, "");
   // A factory, so that messages do not share one mutable object.
   return `() => ${text.startsWith("{") ? `(${text})` : text}`;
@@ -34,6 +37,7 @@ export function describeDefault({ type, default: value }: ThriftField, style: St
 export function expression(value: ThriftValue, type: ThriftType, style: Style): string | undefined {
   if (type === "i64" && style.int64 === "bigint") return `${value as bigint}n`;
   if (type === "i64" && style.int64 === "string") return `"${value as bigint}"`;
+  if (typeof type === "string" && style.isDefault && isOutOfRange(value, type)) return undefined;
   if (typeof type === "string") return literalOf(value as Parameters<typeof literalOf>[0]);
   switch (type.kind) {
     case "enum": {

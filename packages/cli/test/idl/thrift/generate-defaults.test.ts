@@ -165,3 +165,21 @@ test("a field that a validator does not declare gets no default", () => {
   // This validator may read any field.
   assert.deepEqual((thriftCodec(z.unknown(), idl, "Upload").decode(empty) as typeof defaults).tags, ["new"]);
 });
+
+test("an optional field stays absent if its default is out of range for its type", async () => {
+  const text = `struct Style {
+      1: optional i32 color = 0xFFFFFFFF
+      2: optional list<byte> masks = [255]
+      3: optional i16 width = -32768
+    }
+    service Styles { Style put(1: Style style) }`;
+  const path = join(folder, "styles.thrift");
+  writeFileSync(path, text);
+  const { Styles } = await generated<"Styles">(join(folder, "styles.ts"), path);
+  const types = [uploadOf(Styles), uploadOf(loadThrift(path)["Styles"] ?? assert.fail()), z.unknown()];
+  for (const Style of types) {
+    const codec = thriftCodec(Style, parseThrift(text), "Style");
+    assert.deepEqual(codec.encode({}), empty);
+    assert.deepEqual(codec.decode(empty), { width: -32768 });
+  }
+});
