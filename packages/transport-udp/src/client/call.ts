@@ -1,11 +1,9 @@
-import type { OutgoingCall, OutgoingStream } from "@pipit/core";
+import { UnaryClientCall } from "@pipit/connection/unstable";
+import type { OutgoingCall } from "@pipit/core";
 import { maxSlots } from "../format/datagram.ts";
 
-/** A call on the client, with the header of its request. */
-export class UdpClientCall implements OutgoingStream {
-  readonly call: OutgoingCall;
-  /** The position among the connection's open calls. */
-  readonly index: number;
+/** A call on the client, with the header of its request. Its `id` is its position among the connection's open calls. */
+export class UdpClientCall extends UnaryClientCall {
   readonly session: bigint;
   readonly slot: number;
   sequence: number;
@@ -16,8 +14,6 @@ export class UdpClientCall implements OutgoingStream {
   transmissions = 0;
   firstSentMs = 0;
   retransmitAtMs = 0;
-  readonly writable = false;
-  readonly #owner: { cancel(call: UdpClientCall): void };
 
   constructor(
     owner: { readonly session: bigint; readonly token: bigint; cancel(call: UdpClientCall): void },
@@ -25,22 +21,11 @@ export class UdpClientCall implements OutgoingStream {
     index: number,
     sequence: number,
   ) {
-    this.#owner = owner;
-    this.call = call;
-    this.index = index;
+    // A later call reuses the position, so a cancellation must name the call itself.
+    super({ cancel: () => owner.cancel(this) }, index, call);
     this.session = owner.session;
     this.slot = call.method.kind === "oneway" ? maxSlots : index;
     this.sequence = sequence;
     this.token = owner.token;
   }
-
-  cancel(): void {
-    this.#owner.cancel(this);
-  }
-
-  // Only streams need the first three methods, and a retry encodes the request again.
-  send(): void {}
-  endInput(): void {}
-  release(): void {}
-  takeRequestBytes(): undefined {}
 }

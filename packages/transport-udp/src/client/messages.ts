@@ -1,9 +1,8 @@
 import { Reader, Writer } from "@pipit/codec";
 import { appendBytes } from "@pipit/codec/internal";
-import { rawMessages } from "@pipit/connection/unstable";
+import { rawMessages, type UnaryClientCall } from "@pipit/connection/unstable";
 import {
   type CallFailure,
-  type Handled,
   type Metadata,
   type Method,
   type OutgoingCall,
@@ -39,22 +38,17 @@ export function writeRequest(writer: Writer, call: OutgoingCall, limits: Session
 }
 
 /** Completes a call with the body of a reply, error or refusal. */
-export function settle(call: OutgoingCall, type: number, reader: Reader, limits: SessionLimits): void {
+export function settle(open: UnaryClientCall, type: number, reader: Reader, limits: SessionLimits): void {
+  const { call } = open;
   const scope = call.validatorScope;
   let outcome: Outcome;
   try {
     outcome = scope?.runInAsyncScope(read, undefined, call, type, reader, limits) ?? read(call, type, reader, limits);
   } catch (error) {
-    return fail(call, RpcError.from(error, "internal"), error instanceof RpcError ? "yes" : "maybe");
+    return open.fail(RpcError.from(error, "internal"), error instanceof RpcError ? "yes" : "maybe");
   }
   if ("error" in outcome) call.onFailure(outcome);
   else call.onReply(outcome.reply, outcome.trailers, outcome.retriesReturned);
-}
-
-/** Fails a call that has no readable response. */
-export function fail(call: OutgoingCall, reason: RpcError, handled: Handled): void {
-  const error = RpcError.with(reason, reason.message, { handled });
-  call.onFailure({ error, handled, refused: false, retriesReturned: call.retriesLent });
 }
 
 type Outcome = CallFailure | { reply: unknown; trailers: Metadata | undefined; retriesReturned: number };
