@@ -29,13 +29,9 @@ export const language: Language = { name: "Thrift", extension: ".thrift", method
  *
  * @param source a codec. For anything else, such as a Standard Schema, the type is inferred from the `.thrift`
  * @param path the name of the value in mismatches, such as `Order`
+ * @param isGenerated whether `pipit generate` or `loadThrift` made the contract type
  */
-export function matchType(source: unknown, type: ThriftType, path: string): Match {
-  return matchValue(source, type, path, false);
-}
-
-/** Like {@link matchType}. `isGenerated` says whether `pipit generate` or `loadThrift` made the contract type. */
-export function matchValue(source: unknown, type: ThriftType, path: string, isGenerated: boolean): Match {
+export function matchType(source: unknown, type: ThriftType, path: string, isGenerated = false): Match {
   const mismatches = new Mismatches(language);
   const matcher = new ThriftMatcher(
     { source, path, use: "message" },
