@@ -1,3 +1,4 @@
+import { getOrInsert } from "@pipit/core/internal";
 import { failAt, lastPart } from "@pipit/formats/internal";
 import { describeType } from "./describe-type.ts";
 import type { ThriftEnum, ThriftStruct, ThriftType, ThriftValue } from "./model.ts";
@@ -99,12 +100,8 @@ export class ValueLinker {
   }
 
   #member<T extends ThriftStruct | ThriftEnum>(type: T, name: string): MemberOf<T> | undefined {
-    let members = this.#members.get(type);
-    if (members === undefined) {
-      const all: readonly { readonly name: string }[] = type.kind === "enum" ? type.values : type.fields;
-      members = new Map(all.map((one) => [one.name, one]));
-      this.#members.set(type, members);
-    }
+    const all: readonly { readonly name: string }[] = type.kind === "enum" ? type.values : type.fields;
+    const members = getOrInsert(this.#members, type, () => new Map(all.map((one) => [one.name, one])));
     return members.get(name) as MemberOf<T> | undefined;
   }
 }

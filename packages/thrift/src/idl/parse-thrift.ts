@@ -1,4 +1,5 @@
 import type { EmbeddedIdl } from "@pipit/core";
+import { getOrInsert } from "@pipit/core/internal";
 import { assertSize, failAt, folderOf, joinPath } from "@pipit/formats/internal";
 import { link } from "./link.ts";
 import type { Thrift } from "./model.ts";
@@ -47,12 +48,10 @@ export const parsedIdls: WeakMap<EmbeddedIdl, Thrift> = /* @__PURE__ */ new Weak
 /** Parses the files that `pipit generate` embedded in a module, once. Undefined for any other IDL. */
 export function embeddedThrift(idl: EmbeddedIdl | undefined): Thrift | undefined {
   if (idl?.format !== "thrift") return undefined;
-  if (!parsedIdls.has(idl)) {
+  return getOrInsert(parsedIdls, idl, () => {
     const files = Object.entries(idl.files).map(([path, text]) => ({ path, text }));
-    const find: FindInclude = (name) => files.find(({ path }) => path === name);
-    parsedIdls.set(idl, parseFiles(files, find));
-  }
-  return parsedIdls.get(idl);
+    return parseFiles(files, (name) => files.find(({ path }) => path === name));
+  });
 }
 
 /** Parses several files and their includes as one whole. */

@@ -1,3 +1,4 @@
+import { getOrInsert } from "@pipit/core/internal";
 import { failAt, type Reference } from "@pipit/formats/internal";
 import type { ThriftEnum, ThriftInclude, ThriftService, ThriftStruct } from "./model.ts";
 import type { ParsedFile, Unlinked } from "./unlinked.ts";
@@ -21,9 +22,7 @@ export class Scope {
   }
 
   include(include: ThriftInclude, scope: Scope | undefined): void {
-    const same = this.#included.get(include.prefix);
-    if (same === undefined) this.#included.set(include.prefix, [{ include, scope }]);
-    else same.push({ include, scope });
+    getOrInsert(this.#included, include.prefix, () => []).push({ include, scope });
   }
 
   /** Yields each file scope that may declare `name`, with the name to look up there: `Money` for `shared.Money`. */
