@@ -16,17 +16,10 @@ const listKinds = /* @__PURE__ */ new Set([
   "morphs",
 ]);
 
-const namesBySchemas = /* @__PURE__ */ new WeakMap<readonly StandardSchemaV1[], readonly string[]>();
-
 /** The names of the getters that belong to the output: the fields that the ArkType schemas among `schemas` list, at any depth. */
 export function outputGettersOf(schemas: readonly StandardSchemaV1[]): readonly string[] {
-  let names = namesBySchemas.get(schemas);
-  if (names === undefined) {
-    const types = schemas.filter((schema) => schema["~standard"].vendor === "arktype");
-    names = [...new Set(types.flatMap((type) => namesIn((type as { readonly json?: unknown }).json)))];
-    namesBySchemas.set(schemas, names);
-  }
-  return names;
+  const types = schemas.filter((schema) => schema["~standard"].vendor === "arktype");
+  return [...new Set(types.flatMap((type) => namesIn((type as { readonly json?: unknown }).json)))];
 }
 
 /** @param node a part of a type's `json`, in which a field is `{ key, value }` and a union is an array */

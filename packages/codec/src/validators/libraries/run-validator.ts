@@ -22,16 +22,15 @@ const maxIssuesAfterAbort = 100;
 export function runValidator(schema: StandardSchemaV1, value: unknown, mode: RunMode): Validation {
   const { canWait, abortEarly = false } = mode;
   // Zod's `~standard.validate` tries a synchronous run first, and starts again when it meets an async refinement.
-  if (isZod(schema)) {
-    const state = stateOf(schema);
-    const { async } = state;
-    const core = schema._zod;
+  const state = zodStateOf(schema);
+  if (state !== null) {
+    const { async, core } = state;
     if (core !== undefined)
       return async && canWait === false
         ? runWithoutWaiting(core, state, value, abortEarly)
         : runZod4(core, state, value, { async, abortEarly, canWait });
     if (async && canWait === true)
-      return schema
+      return (schema as Zod)
         .safeParseAsync(value)
         .then(({ data, error }) => (error ? { issues: error.issues } : { value: data }));
   }
@@ -63,6 +62,8 @@ function isZod(schema: StandardSchemaV1): schema is Zod {
 
 /** What is known about a Zod schema that has run. */
 interface ZodState {
+  /** The internals of Zod 4. Undefined for Zod 3. */
+  readonly core: ZodInternals | undefined;
   /** Whether the schema may be asynchronous. Other schemas run synchronously, which is several times as fast. */
   readonly async: boolean;
   /** Whether the schema has met a promise in a run that could not wait. */
@@ -71,13 +72,15 @@ interface ZodState {
   reporter?: ZodSchema & StandardSchemaV1;
 }
 
-const states = /* @__PURE__ */ new WeakMap<Zod, ZodState>();
+const states = /* @__PURE__ */ new WeakMap<StandardSchemaV1, ZodState | null>();
 
-function stateOf(schema: Zod): ZodState {
+/** Returns `null` for a schema of another library. */
+function zodStateOf(schema: StandardSchemaV1): ZodState | null {
   let state = states.get(schema);
   if (state === undefined) {
-    states.set(schema, (state = { async: !isSyncZod(schema) }));
-    if (state.async) {
+    state = isZod(schema) ? { core: schema._zod, async: !isSyncZod(schema) } : null;
+    states.set(schema, state);
+    if (state?.async) {
       runObjectsSynchronously(schema);
       guardZod(schema);
     }

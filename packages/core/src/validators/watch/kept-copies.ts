@@ -38,9 +38,13 @@ const freePartsOfSchemas = /* @__PURE__ */ new WeakMap<object, ReadonlySet<objec
 /** The heap limit that the counted parts of all schemas need. */
 let neededBytes = 0;
 
-/** Counts the parts that a request adds to its schema. @throws RpcError `resource_exhausted` if there is no room for them */
+/**
+ * Counts the parts that a request adds to a schema for which {@link multipliesItself} holds.
+ *
+ * @throws RpcError `resource_exhausted` if there is no room for them
+ */
 export function admitCopies(schema: object, request: unknown): void {
-  if (!isObject(request) || !multipliesItself(schema)) return;
+  if (!isObject(request)) return;
   const free = getOrInsert(freePartsOfSchemas, schema, () => freePartsOf(schema));
   follow(request, [schema], free);
 }
