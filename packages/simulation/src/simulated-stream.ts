@@ -1,5 +1,5 @@
 import { type ByteStream, type ByteStreamHandler, RpcError, type StreamPeer } from "@pipit/core";
-import { Fifo } from "./fifo.ts";
+import { Queue } from "@pipit/core/internal";
 import type { Packet } from "./simulated-wire.ts";
 
 /** Backpressure threshold for `write`: Node's default for sockets since version 22. */
@@ -39,7 +39,9 @@ export class SimulatedStream implements ByteStream {
   #handler: ByteStreamHandler | undefined;
 
   // Sending.
-  readonly #unsent = new Fifo<Uint8Array>();
+  #unsent = new Queue<Uint8Array>();
+  /** How many bytes of the first unsent array have been sent. */
+  #firstOffset = 0;
   #unsentBytes = 0;
   /** Bytes that were sent and that the peer's application has not read. */
   #inFlightBytes = 0;
@@ -48,7 +50,7 @@ export class SimulatedStream implements ByteStream {
   #isFinSent = false;
 
   // Receiving.
-  readonly #inbox = new Fifo<Uint8Array>();
+  #inbox = new Queue<Uint8Array>();
   #unacknowledgedBytes = 0;
   #isFinReceived = false;
   #isEndReported = false;
@@ -162,7 +164,7 @@ export class SimulatedStream implements ByteStream {
   /** Handles a reset: received data that was not read is lost. */
   reset(): void {
     if (this.#isClosed) return;
-    this.#inbox.clear();
+    this.#inbox = new Queue();
     this.#close(new RpcError("unavailable", `The connection to ${this.peer.address} was reset by the peer`));
   }
 
@@ -176,12 +178,13 @@ export class SimulatedStream implements ByteStream {
   /** Sends as many buffered bytes to the peer as the simulated TCP window allows. */
   #sendUnsent(): void {
     const { pieceBytes, windowBytes, send } = this.#environment;
-    for (let first = this.#unsent.first; first !== undefined; first = this.#unsent.first) {
+    while (this.#unsent.length > 0) {
+      const first = (this.#unsent.peek() as Uint8Array).subarray(this.#firstOffset);
       const availableBytes = windowBytes - this.#inFlightBytes;
       if (availableBytes <= 0 && first.byteLength > 0) return;
       const count = Math.min(first.byteLength, availableBytes, pieceBytes());
+      this.#firstOffset = count === first.byteLength ? 0 : this.#firstOffset + count;
       if (count === first.byteLength) this.#unsent.shift();
-      else this.#unsent.replaceFirst(first.subarray(count));
       if (count === 0) continue;
       this.#unsentBytes -= count;
       this.#inFlightBytes += count;
@@ -227,7 +230,7 @@ export class SimulatedStream implements ByteStream {
     if (!this.#environment.joinsReads || this.#inbox.length === 0) return first;
     const pieces = [first];
     let sizeBytes = first.byteLength;
-    for (let next = this.#inbox.first; next !== undefined; next = this.#inbox.first) {
+    for (let next = this.#inbox.peek(); next !== undefined; next = this.#inbox.peek()) {
       if (sizeBytes + next.byteLength > maxReadBytes) break;
       pieces.push(next);
       sizeBytes += next.byteLength;
@@ -250,7 +253,7 @@ export class SimulatedStream implements ByteStream {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#closeError = error;
-    this.#unsent.clear();
+    this.#unsent = new Queue();
     this.#unsentBytes = 0;
     if (this.#handler !== undefined) this.#reportClose();
   }

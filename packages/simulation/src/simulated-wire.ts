@@ -1,5 +1,5 @@
 import type { Random } from "@pipit/core";
-import { Fifo } from "./fifo.ts";
+import { Queue } from "@pipit/core/internal";
 import { between } from "./seeded-random.ts";
 
 /** An event scheduler: either virtual time, or the real event loop without a notion of time. */
@@ -28,12 +28,18 @@ export interface WireOptions {
   readonly isCut: () => boolean;
 }
 
+interface SentPacket {
+  readonly packet: Packet;
+  /** When the packet arrives, unless a partition blocks it. */
+  readonly atMs: number;
+}
+
 /** One direction of a connection. Packets arrive in order, each in its own event loop turn. */
 export class SimulatedWire {
   readonly #timeline: Timeline;
   readonly #options: WireOptions;
   readonly #receive: (packet: Packet) => void;
-  readonly #packets = new Fifo<{ readonly packet: Packet; atMs: number }>();
+  #packets = new Queue<SentPacket>();
   #sendingUntilMs = 0;
   #lastArrivalMs = 0;
   #isSilent = false;
@@ -57,7 +63,7 @@ export class SimulatedWire {
 
   /** Drops all packets in flight, because the sender has aborted the connection and will not retransmit. */
   drop(): void {
-    this.#packets.clear();
+    this.#packets = new Queue();
   }
 
   /** Sends a final packet, and drops all later packets. */
@@ -76,10 +82,10 @@ export class SimulatedWire {
   resend(): void {
     const againAtMs = this.#timeline.now() + this.#options.latencyMs;
     this.#lastArrivalMs = Math.max(this.#lastArrivalMs, againAtMs);
-    for (const entry of this.#packets) {
-      if (entry.atMs > againAtMs) continue;
-      entry.atMs = againAtMs;
-      this.#scheduleArrival(againAtMs);
+    for (let left = this.#packets.length; left > 0; left--) {
+      const { packet, atMs } = this.#packets.shift() as SentPacket;
+      this.#packets.push({ packet, atMs: Math.max(atMs, againAtMs) });
+      if (atMs <= againAtMs) this.#scheduleArrival(againAtMs);
     }
   }
 
@@ -89,7 +95,7 @@ export class SimulatedWire {
 
   /** Delivers the next packet if it is due. Does nothing if the scheduled packet was dropped or is blocked. */
   #arrive(): void {
-    const first = this.#packets.first;
+    const first = this.#packets.peek();
     if (first === undefined || first.atMs > this.#timeline.now() || this.#options.isCut()) return;
     this.#packets.shift();
     this.#receive(first.packet);
