@@ -31,3 +31,35 @@ test("a signal fails the channel, also if it has aborted already, and keeps no l
   await assert.rejects(waiting, /left/);
   await assert.rejects(channel({ signal })[Symbol.asyncIterator]().next(), /left/);
 });
+
+test("a sender waits beyond the capacity until a value is read, and is rejected if the reader leaves a closed channel", async () => {
+  const numbers = channel<number>({ capacity: 1 });
+  const outcomes: string[] = [];
+  for (const n of [1, 2, 3]) {
+    numbers.send(n).then(
+      () => outcomes.push(`sent ${n}`),
+      () => outcomes.push(`rejected ${n}`),
+    );
+  }
+  numbers.close();
+  await setImmediate();
+  assert.deepEqual(outcomes, ["sent 1"]);
+  const reader = numbers[Symbol.asyncIterator]();
+  assert.deepEqual(await reader.next(), { value: 1, done: false });
+  await reader.return?.();
+  await setImmediate();
+  assert.deepEqual(outcomes, ["sent 1", "sent 2", "rejected 3"]);
+});
+
+test("a reader gets the newest values before the channel's failure", async () => {
+  const numbers = channel<number>({ newest: 2 });
+  for (const n of [1, 2, 3]) await numbers.send(n);
+  numbers.fail(new Error("down"));
+  numbers.close();
+  const read: number[] = [];
+  await assert.rejects(async () => {
+    for await (const n of numbers) read.push(n);
+  }, /down/);
+  assert.deepEqual(read, [2, 3]);
+  assert.throws(() => channel({ newest: 0 }), RangeError);
+});
