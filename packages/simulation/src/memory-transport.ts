@@ -1,6 +1,6 @@
 import { type ByteStream, type ByteTransport, type Clock, RpcError } from "@pipit/core";
+import { eventLoop } from "@pipit/core/internal";
 import { PortTable, splitAddress } from "./port-table.ts";
-import { nextTurn } from "./real-turn.ts";
 import { seededRandom } from "./seeded-random.ts";
 import { SimulatedLink } from "./simulated-link.ts";
 import type { Timeline } from "./simulated-wire.ts";
@@ -79,7 +79,7 @@ function createLink(id: number, timeline: Timeline, address: string): SimulatedL
 const alwaysRunning = { run: (fn: () => void): void => fn(), isFrozen: (): boolean => false };
 
 /** An event scheduler that uses the real event loop. Its time is always 0, because there is no latency. */
-const realTurns: Timeline = { now: () => 0, at: (_atMs, fn) => nextTurn(fn) };
+const realTurns: Timeline = { now: () => 0, at: (_atMs, fn) => eventLoop.setImmediate(fn) };
 
 function timelineOf(clock: Clock): Timeline {
   return isVirtual(clock) ? clock : realTurns;

@@ -1,6 +1,5 @@
 import type { Clock } from "@pipit/core";
-import { EventQueue } from "./event-queue.ts";
-import { endOfTurn, endOfPendingWork } from "./real-turn.ts";
+import { DeadlineHeap, eventLoop, type HeapEntry } from "@pipit/core/internal";
 
 /** Default of {@link RunUntilOptions.withinMs}: ten minutes. */
 const defaultWithinMs = 600_000;
@@ -37,10 +36,9 @@ export interface VirtualClock extends Clock {
   readonly waitingCount: number;
 }
 
-interface Event {
+interface Event extends HeapEntry {
   readonly fn: () => void;
   readonly background: boolean;
-  waiting: boolean;
 }
 
 /** A request in progress to advance the virtual clock (`advance`, `run`, `runUntil`), with its stop conditions. */
@@ -55,7 +53,7 @@ interface Run {
 
 /** Creates a {@link VirtualClock} that begins at `startMs` (default 0). */
 export function virtualClock(startMs = 0): VirtualClock {
-  const queue = new EventQueue<Event>();
+  const queue = new DeadlineHeap<Event>();
   let nowMs = startMs;
   let foregroundCount = 0;
   let currentRun: Run | undefined;
@@ -64,19 +62,17 @@ export function virtualClock(startMs = 0): VirtualClock {
   function schedule(atMs: number, fn: () => void, background: boolean): () => void {
     if (Number.isNaN(atMs)) throw new RangeError("Timer: expected a number of milliseconds, got NaN");
     if (atMs === Number.POSITIVE_INFINITY) return () => undefined;
-    const event: Event = { fn, background, waiting: true };
-    const remove = queue.push(Math.max(nowMs, atMs), event);
+    const event: Event = { fn, background, atMs, order: 0, slot: -1 };
+    queue.set(event, Math.max(nowMs, atMs));
     if (!background) foregroundCount++;
     if (atMs <= nowMs) startLoop();
-    return () => {
-      if (!event.waiting) return;
-      markRemoved(event);
-      remove();
-    };
+    return () => remove(event);
   }
 
-  function markRemoved(event: Event): void {
-    event.waiting = false;
+  /** Does nothing if the event has run, or was cancelled. */
+  function remove(event: Event): void {
+    if (event.slot < 0) return;
+    queue.cancel(event);
     if (!event.background) foregroundCount--;
   }
 
@@ -88,10 +84,11 @@ export function virtualClock(startMs = 0): VirtualClock {
 
   async function loop(): Promise<void> {
     for (;;) {
-      await endOfPendingWork();
+      // All due promise continuations and `soon` callbacks run first. `eventLoop` ignores a test framework's fake timers.
+      await new Promise<void>((resolve) => eventLoop.setImmediate(resolve));
       if (currentRun?.isDone() === true) finishRun(currentRun);
-      const nextAtMs = queue.nextAtMs;
-      if (nextAtMs === undefined || nextAtMs > (currentRun?.untilMs ?? nowMs)) {
+      const next = queue.first;
+      if (next === undefined || next.atMs > (currentRun?.untilMs ?? nowMs)) {
         if (currentRun === undefined) {
           isLooping = false;
           return;
@@ -99,7 +96,7 @@ export function virtualClock(startMs = 0): VirtualClock {
         finishRun(currentRun);
         continue;
       }
-      runNext();
+      runEvent(next);
     }
   }
 
@@ -108,13 +105,11 @@ export function virtualClock(startMs = 0): VirtualClock {
     run.finish();
   }
 
-  function runNext(): void {
-    const next = queue.shift();
-    if (next === undefined) return;
-    nowMs = Math.max(nowMs, next.atMs);
-    markRemoved(next.value);
+  function runEvent(event: Event): void {
+    nowMs = Math.max(nowMs, event.atMs);
+    remove(event);
     try {
-      next.value.fn();
+      event.fn();
     } catch (error) {
       const failedRun = currentRun;
       if (failedRun === undefined) {
@@ -153,7 +148,7 @@ export function virtualClock(startMs = 0): VirtualClock {
   return {
     now: () => nowMs,
     after: (delayMs, fn, options) => schedule(nowMs + delayMs, fn, options?.background === true),
-    soon: endOfTurn,
+    soon: (fn) => eventLoop.nextTick(fn),
     turn(fn) {
       schedule(nowMs, fn, false);
     },
