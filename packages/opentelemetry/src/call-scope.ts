@@ -1,4 +1,4 @@
-import { type Context as Scope, ROOT_CONTEXT, type Span, trace } from "@opentelemetry/api";
+import { type Context as Scope, createContextKey, ROOT_CONTEXT, type Span, trace } from "@opentelemetry/api";
 import { spanContextOf } from "./traceparent.ts";
 
 /**
@@ -40,18 +40,5 @@ export class CallScope implements Scope {
 /** The empty context, equivalent to `ROOT_CONTEXT`. */
 export const noScope: Scope = new CallScope(undefined, undefined);
 
-/** The context key under which the API stores the active span. */
-const spanKey: symbol = findSpanKey();
-
-function findSpanKey(): symbol {
-  let found: symbol | undefined;
-  const scope: Scope = {
-    getValue: (key) => {
-      found = key;
-    },
-    setValue: () => scope,
-    deleteValue: () => scope,
-  };
-  trace.getSpan(scope);
-  return found as never;
-}
+/** The context key under which the API stores the active span. All copies and versions of the API share it. */
+const spanKey: symbol = createContextKey("OpenTelemetry Context Key SPAN");
