@@ -41,8 +41,6 @@ const outermost = 2;
  * last bucket of the coarsest level.
  */
 const horizonTicks = 255 * 256 * 256;
-/** Longest delay of a timer, in milliseconds: the 32-bit limit of most systems. */
-const maxDelayMs = 0x7fff_ffff;
 /** A timer that fires more than this many milliseconds late means that the process was stalled. */
 const stallMs = 10;
 /**
@@ -163,7 +161,7 @@ export class DeadlineWheel {
     this.#disarm?.();
     this.#armedTick = tick;
     const nowMs = this.#clock.now();
-    const delayMs = Math.min(maxDelayMs, Math.ceil(Math.max(0, tick + this.#originMs - nowMs)));
+    const delayMs = Math.ceil(Math.max(0, tick + this.#originMs - nowMs));
     this.#dueMs = nowMs + delayMs;
     this.#disarm = this.#clock.after(delayMs, () => this.#fired(), { background: true });
   }
