@@ -81,7 +81,7 @@ function zodStateOf(schema: StandardSchemaV1): ZodState | null {
     state = isZod(schema) ? { core: schema._zod, async: !isSyncZod(schema) } : null;
     states.set(schema, state);
     if (state?.async) {
-      runObjectsSynchronously(schema);
+      runObjectsSynchronously(schema as Zod);
       guardZod(schema);
     }
   }
