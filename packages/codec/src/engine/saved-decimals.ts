@@ -16,7 +16,7 @@ interface CompositeNode extends Node {
 
 /** Returns the check for the values of `root`, whose types are `nodes`. Undefined if it has no `int64String`. */
 export function decimalCheckOf(root: Node, nodes: ReadonlySet<Node>): DecimalCheck | undefined {
-  const affected = new Set([...nodes].filter(({ kind, received }) => kind === "string" && received !== undefined));
+  const affected = new Set([...nodes].filter(({ isCheckedLater }) => isCheckedLater));
   for (const child of affected) for (const node of nodes) if (node.children.includes(child)) affected.add(node);
   const checks = new Map<Node | undefined, DecimalCheck>();
   const checkOf = (node: Node | undefined): DecimalCheck => {

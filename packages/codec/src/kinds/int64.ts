@@ -38,4 +38,6 @@ export const int64String: Codec<string, string | bigint | number> = /* @__PURE__
   receive: toDecimal,
   describe: () => "int64String",
   zero: "0",
+  // The text of saved code must not change, and reads this type as any string.
+  isCheckedLater: true,
 });

@@ -30,5 +30,6 @@ export function temporalLeaf<T>(type: TemporalType): CodecFor<T> {
     send: (value) => temporalText(type, value),
     receive: (text) => readTemporal(type, text),
     describe: () => type,
+    kind: type,
   });
 }
