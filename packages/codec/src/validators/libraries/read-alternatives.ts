@@ -40,6 +40,8 @@ export interface Survey {
   readonly read: (schema: unknown) => readonly Alternative[];
   /** Whether the validator may name a Temporal class. */
   readonly namesClass: boolean;
+  /** Whether the validator is too large to read whole, as when its getters create new schemas endlessly. */
+  readonly isEndless: boolean;
   readonly isVoid: boolean;
 }
 
@@ -87,14 +89,15 @@ function survey(validator: StandardSchemaV1, isEndless: boolean): Survey {
     root = read((rootSchema = rootOf(validator) ?? {}));
     const depths = new Map(root.map((one) => [one, 0]));
     for (const [{ temporal, fields = {}, rest }, depth] of depths) {
-      if ((namesClass = isEndless || temporal !== undefined || known.size >= maxSchemas || depth > maxDepth)) break;
+      if ((isEndless ||= known.size >= maxSchemas || depth > maxDepth)) break;
+      namesClass ||= temporal !== undefined;
       for (const inner of [...Object.values(fields), rest].flatMap(read))
         depths.set(inner, depths.get(inner) ?? depth + 1);
     }
   } catch {
     root = anything;
   }
-  return { root, read, namesClass, isVoid: isVoidSchema(validator) };
+  return { root, read, namesClass: namesClass || isEndless, isEndless, isVoid: isVoidSchema(validator) };
 }
 
 function alternativesOf(schema: MaybeZodSchema, read: Survey["read"], root: unknown): readonly Alternative[] {
