@@ -79,6 +79,27 @@ test("a small bigint gets the type that its schema names, also under a fallback,
   ]);
 });
 
+test("a client gets a number for its server's small bigint where it declares one, also under a fallback", async () => {
+  const reply = { count: 5n, id: 7n, extra: 9n, pages: [2n] };
+  const contractOf = (schema: Untyped) => service("values.Counts", { get: unary(z.void(), schema) });
+  const expected = { count: 5, id: 7n, extra: 9n, pages: [2] };
+  for (const schema of [
+    z.object({ count: limit, id: z.bigint().catch(0n), extra: z.any(), pages: z.array(z.literal([1, 2]).catch(1)) }),
+    zod3.object({ count: zod3.number().catch(20), id: zod3.bigint(), extra: zod3.any(), pages: zod3.number().array() }),
+    v.object({
+      count: v.fallback(v.number(), 20),
+      id: v.union([v.number(), v.bigint()]),
+      extra: v.any(),
+      pages: v.array(v.number()),
+    }),
+  ]) {
+    const setup = { contract: contractOf(z.any()), clientContract: contractOf(schema), handlers: { get: () => reply } };
+    await overEveryTransport(setup, async (client: Untyped, name) =>
+      assert.deepEqual(await client.get(), expected, name),
+    );
+  }
+});
+
 test("an invalid bigint gets the issue of its own check", () =>
   eachRow([[z.object({ id: z.bigint().min(10n, "Too low") }), { id: 7n }]], async (call, _, what) => {
     const error = await failure(call());

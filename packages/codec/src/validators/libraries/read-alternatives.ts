@@ -1,5 +1,5 @@
 /*
- * Finds where a validator declares text, a Temporal class or any value.
+ * Finds where a validator declares text, a number, a Temporal class or any value.
  *
  * Every page's bundle has this file. That is why it reads the definitions without `Part`, which would add 0.7 kB.
  * Tested in test/integration/validation/temporal.test.ts and test/peers/values/temporal.test.ts.
@@ -24,6 +24,8 @@ import type { MaybeZodSchema } from "./zod-internals.ts";
 export interface Alternative {
   readonly isAny?: boolean;
   readonly isText?: boolean;
+  /** The library's name for the type, such as `number` or `ZodBigInt`. */
+  readonly kind?: string;
   readonly temporal?: TemporalClass | undefined;
   /** The only value that is accepted, such as the tag of a union's member. */
   readonly literal?: unknown;
@@ -42,6 +44,8 @@ export interface Survey {
   readonly namesClass: boolean;
   /** Whether the validator is too large to read whole, as when its getters create new schemas endlessly. */
   readonly isEndless: boolean;
+  /** Whether a part replaces an invalid value without an issue, as `.catch()` does. */
+  readonly hasFallback: boolean;
   readonly isVoid: boolean;
 }
 
@@ -68,13 +72,16 @@ export function surveyOf(validator: StandardSchemaV1, isEndless = false): Survey
 function survey(validator: StandardSchemaV1, isEndless: boolean): Survey {
   const known = new Map<unknown, readonly Alternative[]>();
   let rootSchema: unknown;
+  let hasFallback = false;
   function read(schema: unknown): readonly Alternative[] {
-    if (Object(schema) !== schema) return schema === undefined ? [] : [{ literal: schema }];
+    if (Object(schema) !== schema) return schema === undefined ? [] : [{ literal: schema, kind: typeof schema }];
     let found = known.get(schema);
     if (found === undefined) {
       // This entry ends the recursion of a schema that is its own alternative.
       known.set(schema, (found = anything));
       try {
+        const def = definitionOf(schema as object);
+        hasFallback ||= "catchValue" in def || "fallback" in def;
         known.set(schema, (found = alternativesOf(schema as object, read, rootSchema)));
       } catch {
         // A schema that cannot describe itself can still validate.
@@ -97,7 +104,7 @@ function survey(validator: StandardSchemaV1, isEndless: boolean): Survey {
   } catch {
     root = anything;
   }
-  return { root, read, namesClass: namesClass || isEndless, isEndless, isVoid: isVoidSchema(validator) };
+  return { root, read, namesClass: namesClass || isEndless, isEndless, hasFallback, isVoid: isVoidSchema(validator) };
 }
 
 function alternativesOf(schema: MaybeZodSchema, read: Survey["read"], root: unknown): readonly Alternative[] {
@@ -125,5 +132,5 @@ function alternativesOf(schema: MaybeZodSchema, read: Survey["read"], root: unkn
     (fields === def["properties"] && /object|array|any/.test(kind));
   const pair = /map/i.test(kind) && { type: "tuple", items: [def["keyType"] ?? def["key"], item] };
   const rest = pair || (isLoose && (typeName || !item) ? {} : item || undefined);
-  return [{ isText: /string|template/i.test(kind), fields: (itemsOf(def) ?? fields) as Members, rest }];
+  return [{ kind, isText: /string|template/i.test(kind), fields: (itemsOf(def) ?? fields) as Members, rest }];
 }
