@@ -6,7 +6,6 @@ import { keepsUndefined } from "@pipit/codec/internal";
 import { isoText } from "./iso-text.ts";
 import { graphOf, type JsonCodec } from "./json-codec.ts";
 import { maxListLength, stringifyInParts } from "./json-parts.ts";
-import { plainKindOf } from "./plain-kind.ts";
 import { jsonVariants, typedMark } from "./typed-json.ts";
 
 type Members = Record<string, unknown>;
@@ -85,6 +84,19 @@ function convertDates(value: unknown, walk: Walk, depthLeft: number): unknown {
   const isSplit = kind === "array" ? length > maxListLength : walk.lengths?.size !== longBefore;
   if (isSplit) (walk.lengths ??= new Map()).set(json, length);
   return json;
+}
+
+/** The kind of an object that JSON writes by its content alone, or undefined for any other object. */
+function plainKindOf(value: {
+  toJSON?: unknown;
+  [Symbol.toStringTag]?: unknown;
+}): "date" | "array" | "object" | undefined {
+  const prototype: unknown = Object.getPrototypeOf(value);
+  if (prototype === Date.prototype) return "date";
+  if (typeof value.toJSON === "function") return undefined;
+  if (prototype === Array.prototype) return "array";
+  // The JSON codec refuses an object that has a tag.
+  return prototype === Object.prototype && value[Symbol.toStringTag] === undefined ? "object" : undefined;
 }
 
 function convertItems(items: unknown[], walk: Walk, depthLeft: number): unknown[] | undefined {
