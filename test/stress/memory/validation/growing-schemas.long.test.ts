@@ -38,6 +38,19 @@ for (const schema of ["getters", "lazy"]) {
   });
 }
 
+// The server looks for dates and bigints in plain JSON, and so reads the schema's parts before it validates.
+test("a tree of getters is served as plain JSON, also after a request that would make it fill the heap", async (t) => {
+  const { port } = await startMeasured(t, program.path, ["getters"], memories["a heap of 128 MB"]);
+  const post = (request: object): Promise<Response> =>
+    fetch(`http://127.0.0.1:${port}/test.Trees/save`, {
+      method: "POST",
+      headers: { "content-type": "application/json" },
+      body: JSON.stringify(request),
+    });
+  assert.match(await (await post(tree(12))).text(), /resource_exhausted.*Refer to a constant/);
+  assert.equal(await (await post(tree(3))).text(), "1");
+});
+
 test("a wide chain is served, also after a request that would make it fill the heap", async (t) => {
   const save = await connect(t, "chain");
   await assert.rejects(save(below(500, {})), { code: "resource_exhausted", message: /Refer to a constant/ });

@@ -1,5 +1,6 @@
 /** A server with default options whose schemas make new ones at every level. */
-import { createServer, i32, service, unary } from "pipit";
+import { createServer, i32, service, tcp, unary } from "pipit";
+import { http } from "pipit/http";
 import * as z from "zod";
 import { reportToParent } from "../report-to-parent.ts";
 
@@ -36,4 +37,6 @@ const factories: Readonly<Record<string, () => z.ZodType>> = {
 const Trees = service("test.Trees", { save: unary((factories[process.argv[2] as string] as () => z.ZodType)(), i32) });
 // On a busy machine, one validation can outlast the default wait for a ping, or make the server shed the next call.
 const server = createServer({ overloadProtection: false, limits: { keepaliveTimeoutMs: 600_000 } });
-reportToParent((await server.handle(Trees, { save: () => 1 }).listen({ host: "127.0.0.1" })).port);
+reportToParent(
+  (await server.handle(Trees, { save: () => 1 }).listen({ host: "127.0.0.1", transport: [tcp(), http()] })).port,
+);
