@@ -72,6 +72,14 @@ test("a computed Valibot default is the same in each snapshot", () => {
   assert.deepEqual(snapshotOf(method), snapshotOf(method));
 });
 
+test("toOpenApi shows a constant Valibot default, and omits a computed one", () => {
+  const computed = v.optional(v.string(), () => "computed");
+  const m = taking({ id: computed, wrapped: v.nullable(computed), color: v.optional(v.string(), "red") });
+  const text = JSON.stringify(toOpenApi([service("S", { m })]));
+  assert.doesNotMatch(text, /computed/);
+  assert.match(text, /"default":"red"/);
+});
+
 test("toOpenApi describes a Valibot message with trim, a date and a void reply", (t) => {
   const { mock } = t.mock.method(process, "emitWarning", () => undefined);
   const request = toStandardJsonSchema(v.object({ name, at: v.date(), id: v.optional(v.bigint(), 1n) }));

@@ -41,8 +41,15 @@ export function isExactOptional(schema: object): boolean {
   return internalsOf(schema)?.traits?.has("$ZodExactOptional") === true;
 }
 
-/** Whether a function computes a schema's default. Always false before Zod 4.7, which marks the default's getter. */
-export function hasComputedDefault(schema: object): boolean {
-  const { get = {} } = Object.getOwnPropertyDescriptor(definitionOf(schema), "defaultValue") ?? {};
-  return "~defaultFn" in get;
+/**
+ * Whether a function may compute a schema's default, or the fallback of its `.catch()`. Zod marks a constant fallback,
+ * and since 4.7 a computed default. In an earlier release, every default may be computed.
+ */
+export function mayComputeDefault(schema: object): boolean {
+  const def = zodDefinitionOf(schema);
+  if (def.type === "catch") return !("~constantCatch" in Object(def["catchValue"]));
+  const property = Object.getOwnPropertyDescriptor(def, "defaultValue");
+  if (property === undefined) return false;
+  const { get = {} } = property;
+  return "~defaultFn" in get || (zodVersionOf(schema)?.minor ?? 0) < 7;
 }

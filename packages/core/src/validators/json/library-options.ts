@@ -40,7 +40,12 @@ export interface ArkTypeContext {
 
 /** What `@valibot/to-json-schema` passes to its hook for each schema. */
 export interface ValibotContext {
-  readonly valibotSchema: { readonly type: string; readonly literal?: unknown; readonly class?: unknown };
+  readonly valibotSchema: {
+    readonly type: string;
+    readonly literal?: unknown;
+    readonly class?: unknown;
+    readonly default?: unknown;
+  };
   readonly jsonSchema: JsonSchema;
 }
 

@@ -1,7 +1,8 @@
 /* The JSON Schema of a validator's messages as plain JSON (docs/json.md), for OpenAPI. */
 // Tested in packages/http/src/openapi and packages/cli/peers/validators/descriptions.test.ts.
 import type { JsonSchema } from "@pipit/codec";
-import { hasComputedDefault, zodClassOf, zodDefinitionOf, zodVersionOf } from "@pipit/codec/internal";
+import { mayComputeDefault, zodClassOf, zodDefinitionOf, zodVersionOf } from "@pipit/codec/internal";
+import { ignoreRejections } from "../own-defaults.ts";
 import {
   type ArkTypeContext,
   arkTypeName,
@@ -23,6 +24,9 @@ const contentKeywords = ["format", "contentEncoding", "contentMediaType", "minLe
 /**
  * Describes the input of a validator. Undefined if it cannot describe itself.
  *
+ * The computed defaults of Zod and Valibot are omitted. Each library would show one result of the function, which may be
+ * a secret, or one random id that generated clients would send with every call.
+ *
  * @param fileSchema describes each file, in place of what the validator's library would write
  */
 export function plainSchemaOf(validator: unknown, fileSchema?: JsonSchema): JsonSchema | undefined {
@@ -34,8 +38,7 @@ export function plainSchemaOf(validator: unknown, fileSchema?: JsonSchema): Json
     override(context: ZodContext): void {
       hooks.override(context);
       const { zodSchema, jsonSchema } = context;
-      // Zod would show one result of the function, such as one random id, and generated clients would send that with every call.
-      if (hasComputedDefault(zodSchema)) Reflect.deleteProperty(jsonSchema, "default");
+      if (mayComputeDefault(zodSchema)) Reflect.deleteProperty(jsonSchema, "default");
       if (!fileSchema || !(isFileType(zodDefinitionOf(zodSchema).type) || isFileClass(zodClassOf(zodSchema)))) return;
       for (const keyword of contentKeywords) Reflect.deleteProperty(jsonSchema, keyword);
       Object.assign(jsonSchema, fileSchema);
@@ -43,6 +46,10 @@ export function plainSchemaOf(validator: unknown, fileSchema?: JsonSchema): Json
     fallback: (context: ArkTypeContext): JsonSchema =>
       fileSchema && isFileType(arkTypeName(context)) ? fileSchema : hooks.fallback(context),
     overrideSchema(context: ValibotContext): JsonSchema {
+      if (typeof context.valibotSchema.default === "function") {
+        ignoreRejections(context.jsonSchema["default"]);
+        Reflect.deleteProperty(context.jsonSchema, "default");
+      }
       const isFile = isFileType(context.valibotSchema.type) || isFileClass(context.valibotSchema.class);
       return fileSchema && isFile ? { ...context.jsonSchema, ...fileSchema } : hooks.overrideSchema(context);
     },
