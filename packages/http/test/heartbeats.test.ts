@@ -263,10 +263,6 @@ const others: Record<string, (headers: Headers) => void> = {
   "a client that does not ask": askInAccept("Mozilla/5.0", "accept"),
   "a client that sends pipit-heartbeat: 0": (headers) => headers.set("pipit-heartbeat", "0"),
   "a third-party client that forwards the accept header": askInAccept("connect-go/1.18", "pipit-json"),
-  "an earlier http() that forwards the accept header": askInAccept("pipit"),
-  "an earlier fetch client on Node.js that forwards the accept header": askInAccept("node"),
-  "an earlier fetch client on Bun that forwards the accept header": askInAccept("Bun/1.2.0"),
-  "an earlier fetch client on workerd that forwards the accept header": askInAccept(undefined),
 };
 for (const [who, rewrite] of Object.entries(others)) {
   test(`${who} gets plain Connect, and no timeout without a confirmation`, async (t) => {

@@ -1,5 +1,5 @@
 import type { Clock, Method } from "@pipit/core";
-import { fieldOf, isPipitAgent } from "@pipit/grpc/internal";
+import { fieldOf } from "@pipit/grpc/internal";
 import { EnvelopeFlag, toEnvelope } from "../../rules/envelope.ts";
 import { endStreamToJson } from "../../rules/errors.ts";
 import { ConnectHeader } from "../../rules/headers.ts";
@@ -10,17 +10,13 @@ import type { LateMetadata } from "./early-headers.ts";
 import type { CallProtocol } from "./protocols.ts";
 import type { Responder } from "./responders.ts";
 
-/** The `user-agent` of `fetch` outside browsers. workerd sends none. Browsers are not matched, since CDNs replace theirs. */
-const serverAgents = /^(?:$|node|undici|Bun\/|Deno\/)/;
-
 /** Whether a request asks for heartbeats. */
 export function wantsHeartbeats(method: Method, { name }: CallProtocol, fields: readonly string[]): boolean {
   if (method.kind !== "server_stream" || name !== "connect") return false;
   if (/^(?:1|wait)$/.test(fieldOf(fields, heartbeatHeader) ?? "")) return true;
-  // `accept` is metadata, which a gateway may have forwarded with a client that knows no heartbeats.
-  const isServer = isPipitAgent(fields) || serverAgents.test(fieldOf(fields, "user-agent") ?? "");
-  const isPage = !isServer && fieldOf(fields, ConnectHeader.dialect) !== undefined;
-  return isPage && fieldOf(fields, "accept")?.includes(heartbeatMediaType) === true;
+  // `accept` is metadata, which a gateway may have forwarded with a third-party client that knows no heartbeats.
+  const isPipitClient = fieldOf(fields, ConnectHeader.dialect) !== undefined;
+  return isPipitClient && fieldOf(fields, "accept")?.includes(heartbeatMediaType) === true;
 }
 
 /** The metadata that a heartbeat can carry to a client that has asked for heartbeats. */
