@@ -11,7 +11,7 @@ import { streamsByUrl } from "./request-target.ts";
 export function createClientTransport(streams: ByteTransport, context: TransportContext): Transport {
   const { formats } = context;
   const { protocol = "grpc" } = context.options;
-  const streamsFor = streamsByUrl(streams, context.scheme === "https", "h2");
+  const streamsFor = streamsByUrl(streams, "h2");
   return {
     name: protocol,
     isHttp: true,

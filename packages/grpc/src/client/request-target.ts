@@ -9,17 +9,12 @@ export interface RequestTarget {
 }
 
 /** Chooses scheme, `:authority` and path prefix. A TLS server name is the default authority, as in grpc-go. */
-export function requestTarget(
-  streams: ByteTransport,
-  address: string,
-  options: ConnectOptions,
-  scheme: string,
-): RequestTarget {
+export function requestTarget(streams: ByteTransport, address: string, options: ConnectOptions): RequestTarget {
   const [, host, pathPrefix = ""] = /\/\/([^/]+)(.*)/.exec(options.url ?? "") ?? [];
   const named = options.authority || options.serverName || streams.serverName || host;
   const authority = named ?? (address.startsWith("unix:") ? "localhost" : address);
   return {
-    scheme: streams.isSecured === true ? "https" : scheme,
+    scheme: streams.isSecured === true ? "https" : "http",
     // Non-ASCII characters of a host are percent-encoded (RFC 3986, section 3.2.2).
     authority: authority.replace(/[^\x21-\x7e]+/g, (text) => encodeURIComponent(text)),
     pathPrefix,
@@ -27,8 +22,8 @@ export function requestTarget(
 }
 
 /** Chooses the byte streams for a target. `https://` gets TLS with the default options, unless `streams` has TLS. */
-export function streamsByUrl(streams: ByteTransport, isSecure: boolean, alpn: string): (url?: string) => ByteTransport {
-  let secured = isSecure || streams.isSecured === true ? streams : undefined;
+export function streamsByUrl(streams: ByteTransport, alpn: string): (url?: string) => ByteTransport {
+  let secured = streams.isSecured === true ? streams : undefined;
   return (url = "") => {
     const chosen = url.startsWith("https:") ? (secured ??= streams.withTls?.([alpn])) : streams;
     if (chosen === undefined) throw new Error(`Cannot connect to ${url}: transport ${streams.name} has no TLS`);
