@@ -21,9 +21,11 @@ const connections = new WeakMap<object, Http1Connection>();
 export function createParser({ options: { limits } }: Router, hasWebSocket: boolean): Http.Server {
   const http = loadBuiltin("node:http") as typeof Http;
   const maxHeaderSize = limits.maxMetadataBytes ?? 16 * 1024;
-  const IncomingMessage = hasWebSocket ? upgradingOnlyWebSockets(http) : http.IncomingMessage;
+  // `curl --http2` and Java's client offer an upgrade to h2c. Their requests must be served, not passed to `upgrade`.
+  const shouldUpgradeCallback = ({ headers }: Http.IncomingMessage): boolean =>
+    hasWebSocket && headers.upgrade?.toLowerCase() === "websocket";
   // Connections are timed by Pipit's clock.
-  const parser = http.createServer({ maxHeaderSize, IncomingMessage, keepAliveTimeout: 0, requestTimeout: 0 });
+  const parser = http.createServer({ maxHeaderSize, shouldUpgradeCallback, keepAliveTimeout: 0, requestTimeout: 0 });
   parser.maxHeadersCount = 0;
   // Deno closes a connection after each response if its server is not listening.
   Object.defineProperty(parser, "listening", { value: true });
@@ -31,21 +33,6 @@ export function createParser({ options: { limits } }: Router, hasWebSocket: bool
   parser.on("clientError", (error, socket) => connections.get(socket)?.onMalformed(error));
   if (hasWebSocket) parser.on("upgrade", (...event) => connections.get(event[1])?.onUpgrade(event));
   return parser;
-}
-
-/** `curl --http2` and Java's client offer an upgrade to h2c. Their requests must be served, not passed to `upgrade`. */
-function upgradingOnlyWebSockets(http: typeof Http): typeof Http.IncomingMessage {
-  return class extends http.IncomingMessage {
-    declare asksForUpgrade: boolean;
-
-    get upgrade(): boolean {
-      return this.asksForUpgrade && (this.method === "CONNECT" || this.headers.upgrade?.toLowerCase() === "websocket");
-    }
-
-    set upgrade(value: boolean) {
-      this.asksForUpgrade = value;
-    }
-  };
 }
 
 /** An HTTP/1.1 connection to a shared port: its timeouts, its graceful shutdown, and its upgrade to a WebSocket. */
