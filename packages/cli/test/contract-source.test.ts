@@ -1,3 +1,4 @@
+/// <reference lib="esnext.temporal" />
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { compileFunction } from "node:vm";
@@ -110,6 +111,18 @@ test("a union keeps its fallback, with a marked placeholder where the schema doe
   assert.deepEqual(shapeOf(described), shapeOf(Payments));
   const reader = jsonCodec(described.methods["filled"]?.response);
   assert.deepEqual(reader.parse('{"type":"wallet"}'), { type: "other", value });
+});
+
+test("a Temporal class is written with temporal(), also in the placeholder of a fallback", () => {
+  const Stay = struct({ from: pipit.temporal(Temporal.PlainDate), nights: pipit.temporal(Temporal.Duration) });
+  const value = { from: Temporal.PlainDate.from("2020-01-01"), nights: Temporal.Duration.from("P1D") };
+  const Reply = union({ other: Stay }, { fallback: { type: "other", value } });
+  const Hotel = service("a.Hotel", { book: unary(pipit.temporal(Temporal.Instant), Reply) });
+  const [described] = evaluate(contractSource([Hotel])) as [Service];
+  assert.deepEqual(shapeOf(described), shapeOf(Hotel));
+  const fallback = jsonCodec(described.methods["book"]?.response).parse('{"type":"suite"}') as { value: typeof value };
+  assert.ok(fallback.value.from instanceof Temporal.PlainDate);
+  assert.ok(fallback.value.nights instanceof Temporal.Duration);
 });
 
 test("a type that several methods use is declared once, and short types are written where they are used", () => {

@@ -3,7 +3,7 @@
  * emitted only as identifiers or JSON strings.
  */
 import type { FieldSchema, Schema } from "@pipit/codec";
-import { childrenOf, unknownKey } from "@pipit/codec/internal";
+import { childrenOf, isTemporalType, unknownKey } from "@pipit/codec/internal";
 import { typesById } from "./schema-refs.ts";
 import type { Method, MethodKind, Service } from "@pipit/core";
 import { schemaOf } from "../messages/schemas.ts";
@@ -66,7 +66,7 @@ class SchemaSourceWriter {
   /** The declarations of named types, each after its dependencies. */
   readonly types: string[] = [];
   readonly #imports = new Set<string>();
-  readonly #constants = new Set(["Codec", "CodecFor", "Infer"]);
+  readonly #constants = new Set(["Codec", "CodecFor", "Infer", "Temporal"]);
   /** The types already declared, keyed by their schema as JSON, so that several methods can share a declaration. */
   readonly #namedTypes = new Map<string, NamedType>();
   /** The types of the current request, response or error by numeric id, to resolve references between them. */
@@ -120,6 +120,7 @@ class SchemaSourceWriter {
   }
 
   #type(schema: Schema): SourceText {
+    if (isTemporalType(schema)) return `${this.#import("temporal")}(${schema})`;
     if (typeof schema === "string") return this.#import(schema);
     if (schema.type === "ref") return this.#reference(this.#byId.get(schema.id) as NamedType);
     const name = schema.type === "struct" ? schema.name : undefined;

@@ -1,5 +1,6 @@
 import type { LeafType, Schema } from "@pipit/codec";
-import { childrenOf } from "@pipit/codec/internal";
+import { childrenOf, forEachTemporal } from "@pipit/codec/internal";
+import { sampleOfTemporal } from "../messages/shape-template.ts";
 import { keyOf } from "./key-source.ts";
 
 /** The source of each primitive type's emptiest value. Other numeric types use 0. */
@@ -13,6 +14,7 @@ const emptyLeaves: Readonly<Partial<Record<LeafType, string>>> = {
   date: "new Date(0)",
   uuid: '"00000000-0000-0000-0000-000000000000"',
   any: "null",
+  ...forEachTemporal((type) => `${type}.from(${JSON.stringify(sampleOfTemporal(type))})`),
 };
 
 /** Most parts of a value to visit. A server's schema can double in size at each level. */
