@@ -187,7 +187,7 @@ const numbered = commandFor("numbered-api.js");
 /** Commits a snapshot, and returns the arguments that check against it. */
 async function publish(snapshot: string) {
   await commit({ "published.json": snapshot });
-  return ["check", join(project, "published.json"), "--against", "HEAD", "--strict"] as const;
+  return ["check", join(project, "published.json"), "--against", "HEAD"] as const;
 }
 
 async function todaysSnapshot(pipit: ReturnType<typeof commandFor>, file: string): Promise<string> {

@@ -11,6 +11,7 @@ test("a command refuses an option that it would ignore, and names the commands t
     "import api.proto --out api.ts": "--out is an option of generate, but not of import",
     "describe 127.0.0.1:1 --int64 string": "--int64 is an option of generate, import, but not of describe",
     "stats 127.0.0.1:1 --watch": "--watch is an option of health, but not of stats",
+    "check api.ts api.json --against main --strict": "Unknown option '--strict'",
   };
   for (const [line, message] of Object.entries(cases)) {
     const { code, errors } = await pipit(line.split(" "));

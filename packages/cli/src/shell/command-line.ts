@@ -126,7 +126,6 @@ const optionTypes = {
   "service-label": text,
   optional: flag,
   against: text,
-  strict: flag,
   accept: { ...text, multiple: true },
   "service-prefix": flag,
   out: text,
@@ -160,7 +159,7 @@ const optionsOfCommands: Readonly<Record<Exclude<Command["type"], "help" | "vers
   generate: [...connectionOptions, "out", "check", "int64", "no-defaults"],
   import: [...connectionOptions, "int64", "optional"],
   export: ["include", "accept", "service-prefix"],
-  check: ["include", "against", "strict"],
+  check: ["include", "against"],
 };
 
 /** Options that several commands share. */
@@ -276,10 +275,6 @@ export function readCommandLine(args: readonly string[]): { command: Command; op
   const command = readCommand(positionals, options);
   assertOwnOptions(command, values);
   if (options.check && options.out === undefined) throw new UsageError("--check needs --out FILE, the module to check");
-  // Every check is strict, so the flag changes nothing.
-  if (values.strict === true && options.against === undefined) {
-    throw new UsageError('--strict is an option of "pipit check CONTRACT FILE --against REF"');
-  }
   if (options.servicePrefix && !(command.type === "export" && command.file.toLowerCase().endsWith(".proto"))) {
     throw new UsageError('--service-prefix is an option of "pipit export CONTRACT FILE.proto"');
   }

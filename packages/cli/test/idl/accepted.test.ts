@@ -91,7 +91,6 @@ for (const [name, subject, id, renumberedId] of [
     assert.doesNotMatch(await check(1), /--accept/);
     await run(0, "export", "--accept", subject);
     await check(0);
-    await run(0, "check", "--against", "HEAD", "--strict");
     await run(0, "export", "--accept", "shop.Shop/buy");
     edit(/\w+32 id/, "string id");
     await check(1);
