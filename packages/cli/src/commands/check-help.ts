@@ -6,8 +6,10 @@ export const notJudgedInSnapshot: string = `With a snapshot, the check cannot ju
   Code and rules that a snapshot does not show:
   - the code of refinements, transforms and computed defaults, such as .refine() and .trim(). The check notices when
     you add or remove such a rule, but not when you edit it. The snapshot's table "hiddenRules" lists these rules
+  - the class of a z.instanceof(), other than a Temporal class
   - the bounds of a date, which a module often computes as it loads
-  - pipes, maps and sets of validators other than Zod, and more than 64 of Zod's that are nested over 4 deep
+  - pipes, maps and sets of validators other than Zod, or in a snapshot without the table "innerSchemas", and more
+    than 64 of Zod's that are nested over 4 deep
   - messages that are declared by types alone, or whose validator has no JSON Schema. A warning names them
   - the undeclared fields of a loose object
   - what a catch makes of an absent value
