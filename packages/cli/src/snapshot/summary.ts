@@ -75,9 +75,7 @@ function entriesOf(
   const differences = now === undefined || isDeepStrictEqual(old, now) ? [] : differencesOf(method, old, now);
   // The finding of a possible rename or move names the field that was removed, and one name accepts both.
   const lost = findings.flatMap(({ path, lost: names = [] }) => names.map((name) => path + fieldSegment(name)));
-  const printed = findings
-    .filter(({ rule }) => rule !== "unchanged" && rule !== "with its field")
-    .filter((finding) => isRejection(finding) || !lost.includes(finding.path));
+  const printed = findings.filter((finding) => isRejection(finding) || !lost.includes(finding.path));
   const findingsAt = Map.groupBy(printed, ({ path }) => path);
   const differencesAt = Map.groupBy(differences, ({ path }) => path);
   const statements = [...new Set([...differencesAt.keys(), ...findingsAt.keys()])].flatMap((path) =>

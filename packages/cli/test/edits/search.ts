@@ -57,11 +57,10 @@ export async function runTrials(trials: readonly Trial[]): Promise<Result[]> {
 }
 
 async function runTrial(deployment: Deployment, trial: Trial): Promise<Result> {
-  const isAllJudged = !trial.findings.some(({ level }) => level === "not judged");
   const [probes, missed]: [Probe[], string[]] = [[], []];
   for (const route of routes) {
     const verdicts = route === "grpc" || route === "thrift" ? [trial.snapshot, trial[route]] : [trial.snapshot];
-    const mustSucceed = isAllJudged && (route === "native" || route === "http");
+    const mustSucceed = trial.isAllJudged && (route === "native" || route === "http");
     const isRightlyStopped = trial.snapshot.failures.length > 0 && probes.some(({ harms }) => harms.length > 0);
     if (!verdicts.every((verdict) => verdict !== undefined) || (isRightlyStopped && !mustSucceed)) continue;
     const found = await probe(deployment, trial, route, verdicts);

@@ -6,7 +6,8 @@ import { protoFormat } from "../../src/idl/proto/proto-format.ts";
 import { thriftFormat } from "../../src/idl/thrift/thrift-format.ts";
 import { notJudgedInIdl, notJudgedInSnapshot } from "../../src/commands/check-help.ts";
 import { changesOf, compareSnapshots } from "../../src/snapshot/compare-snapshots.ts";
-import { type Finding, isBreaking } from "../../src/snapshot/finding.ts";
+import { isBreaking } from "../../src/snapshot/finding.ts";
+import { type MessageSnapshot, messagesOf } from "../../src/snapshot/snapshot.ts";
 import { snapshotOf } from "../snapshot/findings-of.ts";
 import type { Type } from "./model.ts";
 import type { History } from "./random-edits.ts";
@@ -28,8 +29,8 @@ interface CheckedFile extends Verdict, Readonly<Record<Version, string>> {}
 /** A history whose snapshot has risks at most, and no break. It has only the files that export without a break. */
 export interface Trial extends Readonly<Record<Version, Service>> {
   readonly history: History;
-  /** The changes of the snapshot. */
-  readonly findings: readonly Finding[];
+  /** Whether the check has judged every change, and neither version has code that a snapshot does not show. */
+  readonly isAllJudged: boolean;
   readonly snapshot: Verdict;
   readonly grpc: CheckedFile | undefined;
   readonly thrift: CheckedFile | undefined;
@@ -51,12 +52,22 @@ export function trialOf(history: History): Trial | undefined {
     history,
     old,
     now,
-    findings,
+    isAllJudged:
+      !findings.some(({ level }) => level === "not judged") &&
+      ![before, after].some(({ methods }) => messagesOf(methods).values().some(hasUnjudgedRule)),
     snapshot: { failures, notJudged: notJudgedInSnapshot, unverified: [] },
     grpc: checkedFile(protoFormat, versions, { old, now }),
     // A .thrift has no streams, and its export needs codecs.
     thrift: library === "zod" || part === "item" ? undefined : checkedFile(thriftFormat, versions, { old, now }),
   };
+}
+
+/** The hidden rules whose content the check compares as inner schemas. */
+const innerRules = ["a rule after a transform", "the elements of a Set", "the entries of a Map"];
+
+function hasUnjudgedRule({ hiddenRules = {}, innerSchemas = {} }: MessageSnapshot): boolean {
+  const rules = Object.values(hiddenRules).flat();
+  return rules.some((rule) => !innerRules.includes(rule)) || Object.values(innerSchemas).flat().some(hasUnjudgedRule);
 }
 
 export function moduleOf(contract: Service): ContractModule {

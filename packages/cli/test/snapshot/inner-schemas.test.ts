@@ -88,27 +88,17 @@ test("a file has inner schemas in a table beside its methods, and a change of on
   assert.throws(() => parsed({ ...file, innerSchemas: { "S/m request": { $: [null] } } }), /damaged: "innerSchemas"/);
 });
 
-test("a snapshot without the table is not stale, and what it lacks counts as not judged", () => {
+test("a snapshot without the table is not stale, and breaks no client", () => {
   const method = request(z.set(page(500)));
   const [earlier, now] = [parsed({ ...fileOf(method), innerSchemas: undefined }), snapshotOf(method)];
   assert.deepEqual(staleParts(earlier.methods, now.methods), []);
-  assert.deepEqual(
-    compareSnapshots(earlier, now).map(({ level, text }) => [level, text]),
-    [["not judged", "the elements of a Set"]],
-  );
-  assert.deepEqual(
-    new Set(compareSnapshots(now, now).map(({ path, text }) => `${path}: ${text}`)),
-    new Set(["S/m request.a[]: a transform"]),
-  );
+  assert.deepEqual(compareSnapshots(earlier, now), []);
 });
 
-test("a rule within many maps is compared, and one beyond the limit is listed as not judged", () => {
+test("a rule within many maps is compared, and one beyond the limit is not", () => {
   const nested = (max: number, depth = 8): z.ZodType =>
     depth === 0 ? page(max) : z.object({ a: z.map(z.string(), nested(max, depth - 1)).optional() });
   assert.match(failures(request(nested(500)), request(nested(5))).join(), /server requires maximum 5,/);
   const tooDeep = request(nested(5, 70));
-  assert.deepEqual(
-    findingsOf(tooDeep, tooDeep).map(({ level, text }) => [level, text]),
-    [["not judged", "the entries of a Map"]],
-  );
+  assert.deepEqual(failures(request(nested(500, 70)), tooDeep), []);
 });
