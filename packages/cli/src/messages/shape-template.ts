@@ -1,4 +1,4 @@
-import { isTemporalType, leafJsonSchemas, type TemporalType } from "@pipit/codec/internal";
+import { isTemporalType, leafJsonSchemas, type TemporalType, unknownKey } from "@pipit/codec/internal";
 import type { Shape } from "@pipit/core/internal";
 import { asShape, definitionOf, intersectedOf, isJsonObject, itemOf, memberOf, optionsOf, valuesOf } from "./shapes.ts";
 
@@ -78,7 +78,7 @@ class Template {
       case "array":
         return this.#array(shape);
       case "string":
-        return formatSamples.get(shape.format) ?? "";
+        return sampleText(shape);
       case "integer":
       case "number":
         return numberWithin(shape);
@@ -92,6 +92,7 @@ class Template {
   }
 
   #firstOption(options: readonly Shape[]): unknown {
+    if (this.#count >= enoughValues && options.some(({ type }) => type === "null")) return null;
     for (const option of [...options].sort((a, b) => rankOf(a) - rankOf(b))) {
       const value = this.value(option);
       if (value !== undefined) return value;
@@ -106,7 +107,7 @@ class Template {
     const members: [string, unknown][] = [];
     for (const key of keys) {
       const member = memberOf(shape, key);
-      if (member["x-type"] === "file") continue;
+      if (member["x-type"] === "file" || key === unknownKey) continue;
       const value = required.has(key) ? this.value(member) : this.#optional(member);
       if (value !== undefined) members.push([key, value]);
       else if (required.has(key)) return undefined;
@@ -131,6 +132,16 @@ class Template {
   #optional(shape: Shape): unknown {
     return this.#count < enoughValues ? this.value(shape) : undefined;
   }
+}
+
+/** A string of the shape's format. A codec describes a Temporal class by an example, and a bigint by its digits. */
+function sampleText({
+  format,
+  examples,
+  pattern,
+}: Shape & { examples?: readonly unknown[]; pattern?: string }): unknown {
+  if (pattern === leafJsonSchemas.u64["pattern"] || pattern === leafJsonSchemas.i64["pattern"]) return "0";
+  return formatSamples.get(format) ?? examples?.[0] ?? "";
 }
 
 /** Orders the members of a union. Plain JSON comes before a date or bigint, whose text another member may claim. */
