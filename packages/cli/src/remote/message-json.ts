@@ -13,26 +13,15 @@ export function parseMessage(original: string): unknown {
   const text = original.replace(/^\uFEFF/, "");
   if (text.includes("\uFFFD")) throw new UsageError("The message is not valid UTF-8. Save the file as UTF-8");
   try {
-    return parseExactly(text);
+    return JSON.parse(text, withExactIntegers);
   } catch (error) {
     throw new UsageError(`The message is not valid JSON: ${causeIn(text) ?? (error as Error).message}`);
   }
 }
 
-/** Like `JSON.parse`, but integers outside the safe range become a `bigint`. */
-function parseExactly(text: string): unknown {
-  const value = JSON.parse(text) as unknown;
-  let isChanged = false;
-  const mark = unusedCharacter(JSON.stringify(value));
-  const marked = text.replace(stringOrNumber, (token) => {
-    if (!/^-?\d+$/.test(token) || Number.isSafeInteger(Number(token))) return token;
-    isChanged = true;
-    return `"${mark}${token}"`;
-  });
-  if (!isChanged) return value;
-  return JSON.parse(marked, (_, part: unknown) =>
-    typeof part === "string" && part.startsWith(mark) ? BigInt(part.slice(1)) : part,
-  );
+/** A reviver for `JSON.parse` that makes each integer outside the safe range a `bigint`, with all its digits. */
+function withExactIntegers(_key: string, value: unknown, { source = "" }: { readonly source?: string } = {}): unknown {
+  return /^-?\d+$/.test(source) && !Number.isSafeInteger(value) ? BigInt(source) : value;
 }
 
 /** The first decimal in a JSON text that has other digits as a `number`. Integers are parsed exactly. */
@@ -40,13 +29,6 @@ export function roundedDecimalIn(text: string): string | undefined {
   const digitsOf = (number: string): string => number.replace(/[-.]|e.*/gi, "").replace(/^0+|0+$/g, "");
   const decimals = text.match(stringOrNumber)?.filter((token) => /^-?\d+[.e]/i.test(token));
   return decimals?.find((token) => digitsOf(token) !== digitsOf(String(Number(token))));
-}
-
-/** A character from Unicode's Private Use Area that does not occur in `text`. */
-function unusedCharacter(text: string): string {
-  let code = 0xe000;
-  while (text.includes(String.fromCharCode(code))) code++;
-  return String.fromCharCode(code);
 }
 
 function causeIn(text: string): string | undefined {
