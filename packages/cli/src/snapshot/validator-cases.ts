@@ -133,6 +133,12 @@ export function subschemaPaths(root: ValidatorSchema): Map<ValidatorSchema, stri
   return parts;
 }
 
+/** Groups the parts of a schema by the paths of {@link subschemaPaths}. The cases of a union share a path. */
+export function partsByPath(root: ValidatorSchema): Map<string, ValidatorSchema[]> {
+  const paths = subschemaPaths(root);
+  return Map.groupBy(paths.keys(), (part) => paths.get(part) as string);
+}
+
 /** Collects the items that `itemsOf` finds in each part of a schema, by the paths of {@link subschemaPaths}. */
 export function collectByPath<T>(
   root: ValidatorSchema,
