@@ -4,7 +4,7 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { fieldSegment } from "@pipit/codec/internal";
-import { compareSnapshots } from "./compare-snapshots.ts";
+import { judgeMethod } from "./compare-snapshots.ts";
 import { type Difference, differencesOf } from "./differences.ts";
 import type { Finding } from "./finding.ts";
 import type { MethodSnapshot, Snapshot } from "./snapshot.ts";
@@ -35,11 +35,7 @@ export interface Summary {
 
 export function summarize(old: Snapshot, now: Snapshot): Summary {
   const methods = Object.keys({ ...old.methods, ...now.methods }).map((name) => {
-    const only = (snapshot: Snapshot): Snapshot => {
-      const method = snapshot.methods[name];
-      return { ...snapshot, methods: method === undefined ? {} : { [name]: method } };
-    };
-    const findings = compareSnapshots(only(old), only(now));
+    const findings = judgeMethod(name, old, now);
     const names = findings.flatMap(({ unaccepted = [] }) => unaccepted);
     return {
       findings,

@@ -5,7 +5,7 @@ import type { IdlFormat } from "../../src/idl/format.ts";
 import { protoFormat } from "../../src/idl/proto/proto-format.ts";
 import { thriftFormat } from "../../src/idl/thrift/thrift-format.ts";
 import { notJudgedInIdl, notJudgedInSnapshot } from "../../src/commands/check-help.ts";
-import { changesOf, compareSnapshots } from "../../src/snapshot/compare-snapshots.ts";
+import { changesOf, judgeMethod } from "../../src/snapshot/compare-snapshots.ts";
 import { isBreaking } from "../../src/snapshot/finding.ts";
 import { type MessageSnapshot, messagesOf } from "../../src/snapshot/snapshot.ts";
 import { snapshotOf } from "../snapshot/findings-of.ts";
@@ -44,7 +44,7 @@ export function trialOf(history: History): Trial | undefined {
   const [before, after] = [snapshotOf(old.methods.run), snapshotOf(now.methods.run)];
   const findings = changesOf("S/m", before, after);
   if (findings.some(isBreaking)) return undefined;
-  const failures = compareSnapshots(before, after)
+  const failures = judgeMethod("S/m", before, after)
     .filter(isBreaking)
     .map(({ path, text }) => `${path}: ${text}`);
   const versions = [...history.retired.map(contractOf), old, ...history.skipped.map(contractOf), now];

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import type { Method } from "@pipit/core";
 import { string, unary } from "pipit";
 import * as z from "zod";
-import { compareSnapshots } from "../../src/snapshot/compare-snapshots.ts";
+import { judgeMethod } from "../../src/snapshot/compare-snapshots.ts";
 import { failsCheck } from "../../src/snapshot/finding.ts";
 import { formatSnapshot, parseSnapshot, type Snapshot } from "../../src/snapshot/snapshot.ts";
 import { staleParts } from "../../src/snapshot/stale-parts.ts";
@@ -92,7 +92,7 @@ test("a snapshot without the table is not stale, and breaks no client", () => {
   const method = request(z.set(page(500)));
   const [earlier, now] = [parsed({ ...fileOf(method), innerSchemas: undefined }), snapshotOf(method)];
   assert.deepEqual(staleParts(earlier.methods, now.methods), []);
-  assert.deepEqual(compareSnapshots(earlier, now), []);
+  assert.deepEqual(judgeMethod("S/m", earlier, now), []);
 });
 
 test("a rule within many maps is compared, and one beyond the limit is not", () => {

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import type { Method } from "@pipit/core";
 import { string, unary } from "pipit";
 import * as z from "zod";
-import { compareSnapshots } from "../../src/snapshot/compare-snapshots.ts";
+import { judgeMethod } from "../../src/snapshot/compare-snapshots.ts";
 import { failsCheck, isBreaking } from "../../src/snapshot/finding.ts";
 import { formatSnapshot, parseSnapshot, type Snapshot } from "../../src/snapshot/snapshot.ts";
 import { staleParts } from "../../src/snapshot/stale-parts.ts";
@@ -93,7 +93,7 @@ test("other names make a snapshot stale, but a description does not", () => {
 test("a snapshot without the table, as release 1.8 wrote it, is not stale, and has no findings", () => {
   const earlier = parsed({ ...fileOf(state), numericEnums: undefined });
   assert.deepEqual(stalePaths(earlier, state), []);
-  assert.deepEqual(compareSnapshots(earlier, snapshotOf(request(state))), []);
+  assert.deepEqual(judgeMethod("S/m", earlier, snapshotOf(request(state))), []);
 });
 
 test("an enum is compared at each use of a schema with an id", () => {

@@ -4,7 +4,7 @@ import type { MessageSource, Method } from "@pipit/core";
 import * as p from "pipit";
 import * as z from "zod";
 import { checkHelp } from "../../src/commands/check-help.ts";
-import { compareSnapshots } from "../../src/snapshot/compare-snapshots.ts";
+import { judgeMethod } from "../../src/snapshot/compare-snapshots.ts";
 import { isBreaking } from "../../src/snapshot/finding.ts";
 import { findingsOf, snapshotOf } from "./findings-of.ts";
 
@@ -33,7 +33,7 @@ function judges(
 ): void {
   test(`${change} ${verdict} the check`, () => {
     const failures = (accepted = {}) =>
-      compareSnapshots(snapshotOf(method(old)), { ...snapshotOf(method(now)), accepted }).filter(isBreaking);
+      judgeMethod("S/m", snapshotOf(method(old)), { ...snapshotOf(method(now)), accepted }).filter(isBreaking);
     assert.deepEqual([...findingsOf(method(old), method(now)).filter(isBreaking), ...failures({ "S/m": 1 })], []);
     assert.equal(failures().length > 0, verdict === "fails");
     const names = failures().flatMap(({ unaccepted = [] }) => unaccepted);
@@ -101,7 +101,7 @@ judges(
 );
 
 function failureLines(old: Method, now: Method): string[] {
-  return compareSnapshots(snapshotOf(old), snapshotOf(now))
+  return judgeMethod("S/m", snapshotOf(old), snapshotOf(now))
     .filter(isBreaking)
     .map((each) => `${each.path}: ${each.text}`);
 }
