@@ -17,19 +17,15 @@ import type { Proto } from "./model/proto.ts";
  *
  * @param path separated by `/`, or `\` on Windows. Error messages start with it
  * @param cwd the current folder, such as `process.cwd()`, to recognize `../shop/a.proto` and `a.proto` as one file
+ * @param skipsDocs whether to leave out the doc comments, which only tools need
  * @throws SyntaxError as {@link parseProto}, Error if the file does not exist
  */
-export function readProto(path: string, read: ReadFile, cwd = "", includePaths: readonly string[] = []): Proto {
-  return readProtoFile(path, read, cwd, includePaths, false);
-}
-
-/** Like {@link readProto}. By default it leaves out the doc comments, which only tools need. */
-export function readProtoFile(
+export function readProto(
   path: string,
   read: ReadFile,
-  cwd: string,
+  cwd = "",
   includePaths: readonly string[] = [],
-  skipsDocs = true,
+  skipsDocs = false,
 ): Proto {
   const text = readText(path, read, "parseProto");
   const imports = new Imports([path], read, cwd, includePaths);

@@ -1,5 +1,4 @@
-import { failAt, type Source } from "@pipit/formats/internal";
-import { textOfBytes } from "../parse/literals.ts";
+import { decodeText, failAt, type Source } from "@pipit/formats/internal";
 import { asIdentifier, optionOf } from "../model/options.ts";
 import type { ProtoField, ProtoOption, ProtoScalar } from "../model/proto.ts";
 import type { UnlinkedField } from "../model/unlinked.ts";
@@ -24,7 +23,7 @@ export function defaultOf(source: Source, { field, defaultBytes }: UnlinkedField
 }
 
 function convert(type: ProtoScalar, value: ProtoOption["value"], bytes: Uint8Array | undefined): ProtoField["default"] {
-  if (type === "string") return bytes && textOfBytes(bytes);
+  if (type === "string") return bytes && decodeText(bytes);
   if (type === "bytes") return bytes;
   const word = asIdentifier(value);
   if (type === "bool") return word === "true" ? true : word === "false" ? false : undefined;

@@ -1,5 +1,4 @@
 /** Parses the number and string literals of a `.proto` file. */
-import { decodeText } from "@pipit/formats/internal";
 
 /** Parses a decimal, hexadecimal (`0x`) or octal (`0`) integer. Undefined if the text is not an integer. */
 export function parseIntegerLiteral(text: string): bigint | undefined {
@@ -39,9 +38,4 @@ function characterOf(hex: string): string {
 export function invalidEscape(literal: string): string | undefined {
   const escapesOf = literal.match(/\\(?:x[\da-fA-F]|X[\da-fA-F]|u[\da-fA-F]{4}|U[\da-fA-F]{8}|[^])/g) ?? [];
   return escapesOf.find((escape) => !/^\\(?:[0-7abtnvfr\\'"?]|[xXuU].)/.test(escape));
-}
-
-/** Decodes UTF-8, replacing invalid sequences with U+FFFD. */
-export function textOfBytes(bytes: Uint8Array): string {
-  return decodeText(bytes);
 }

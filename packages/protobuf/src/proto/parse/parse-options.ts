@@ -1,5 +1,5 @@
-import { failAt } from "@pipit/formats/internal";
-import { textOfBytes, parseIntegerLiteral } from "./literals.ts";
+import { decodeText, failAt } from "@pipit/formats/internal";
+import { parseIntegerLiteral } from "./literals.ts";
 import type { ProtoFile, ProtoOption, ProtoRange } from "../model/proto.ts";
 import type { ProtoReader } from "./proto-reader.ts";
 
@@ -28,7 +28,7 @@ function parseOption(reader: ProtoReader, defaults?: { bytes?: Uint8Array }): Pr
   if (kind === "text") {
     const bytes = reader.bytes();
     if (name === "default" && defaults !== undefined) defaults.bytes = bytes;
-    return { name, value: textOfBytes(bytes) };
+    return { name, value: decodeText(bytes) };
   }
   return { name, value: text === "{" ? { aggregate: parseAggregate(reader) } : parseConstant(reader) };
 }

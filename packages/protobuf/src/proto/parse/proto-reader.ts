@@ -1,5 +1,5 @@
-import { failAt, type Lexicon, type Reference, type Source, TokenReader } from "@pipit/formats/internal";
-import { bytesOfLiteral, invalidEscape, textOfBytes, parseIntegerLiteral } from "./literals.ts";
+import { decodeText, failAt, type Lexicon, type Reference, type Source, TokenReader } from "@pipit/formats/internal";
+import { bytesOfLiteral, invalidEscape, parseIntegerLiteral } from "./literals.ts";
 import { identifierOf } from "../model/options.ts";
 import type { ProtoDeclaration, ProtoOption } from "../model/proto.ts";
 
@@ -45,7 +45,7 @@ export class ProtoReader extends TokenReader {
   }
 
   text(): string {
-    return textOfBytes(this.bytes());
+    return decodeText(this.bytes());
   }
 
   /** Reads a string literal as bytes. Adjacent literals are concatenated. */
