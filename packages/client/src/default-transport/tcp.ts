@@ -3,7 +3,7 @@ import { tcpClient } from "@pipit/transport-tcp/internal";
 
 let shared: Transport | undefined;
 
-/** The default transport. Clients share it and its schema cache, so each schema is sent once per server. */
+/** The default transport. It has no state of its own, so all clients share it. */
 export function defaultTransport(): Transport {
   return (shared ??= tcpClient());
 }

@@ -172,8 +172,6 @@ export interface CallFailure {
   readonly handled: Handled;
   /** The server rejected the call before any interceptor or handler saw it, so it can be retried transparently. */
   readonly refused: boolean;
-  /** Whether the server rejected the call only because it had not received the method's schemas. A retry sends them. */
-  readonly rebinds?: boolean | undefined;
   /**
    * Whether the server's HTTP/2 layer refused the stream. The client retries such a call a few times at once, outside
    * the retry budget and the attempt count (gRFC A6).
