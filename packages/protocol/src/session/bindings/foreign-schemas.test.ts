@@ -34,10 +34,16 @@ test("equal schemas count once in the process, until the last connection that ha
   third.take([large(most)]);
 });
 
-test("a client that has not told its limit is told at most 256 KiB, with the schemas of each method counted", () => {
+test("a client that announces no limit gets distinct schemas of up to 1 MiB", () => {
+  const sent = new SentSchemas();
+  const large = Array.from({ length: 16 }, (_, number) => knownSchema(new Uint8Array(65_536).fill(number)));
+  for (let method = 0; method < 100; method++) sent.take(large);
+  assert.throws(() => sent.take([schema(1)]), /client's limit is 1048576/u);
+});
+
+test("a client's announced limit applies to the distinct schemas that it gets", () => {
   const told = new SentSchemas();
-  for (let method = 0; method < 262; method++) told.take([schema(1)]);
-  assert.throws(() => told.take([schema(1)]), /client's limit is 262144/u);
+  told.take([schema(1)]);
   told.onLimit(2000);
   told.take([schema(1), schema(2)]);
   assert.throws(() => told.take([schema(3)]), /client's limit is 2000/u);
