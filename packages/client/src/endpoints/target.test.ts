@@ -84,10 +84,3 @@ test("serverName sees an address as an instance with default values", () => {
   const defaults = { generation: 0, service: "", weight: 1, zone: "", version: "", metadata: {}, state: "up" };
   assert.deepEqual(seen, [{ ...defaults, id: "a:1", host: "a", port: 1 }]);
 });
-
-test("a registry's deleted method obstacle names its replacement, unless the registry has both", () => {
-  const registry = { watch() {}, obstacle: () => "offline" };
-  assert.throws(() => parseTarget({ target: { registry } } as never, false), /obstacle to unavailableReason/);
-  const withBoth = { ...registry, unavailableReason: registry.obstacle };
-  assert.equal(parseTarget({ target: { registry: withBoth } } as never, false).type, "registry");
-});

@@ -65,9 +65,6 @@ export function parseTarget(
   if (typeof registry?.watch !== "function") {
     throw new TypeError(`Client target: expected "host:port", a list of them, or { registry }, got ${typeof target}`);
   }
-  if ("obstacle" in registry && registry.unavailableReason === undefined) {
-    throw new TypeError("Option target.registry: rename its method obstacle to unavailableReason");
-  }
   if (filter !== undefined && typeof filter !== "function") {
     throw new TypeError(`Option target.filter: expected a function, got ${describeValue(filter)}`);
   }
