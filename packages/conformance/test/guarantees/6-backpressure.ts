@@ -248,10 +248,11 @@ export const backpressureGuarantee: Guarantee = (it) => {
     assert.deepEqual(await world.run(client.call(Flow.methods.take, { chunk })), { bytes: chunk.length });
   });
 
-  it("of a thousand unfinished messages of 4 MiB, those that fit into maxReassemblyBytes are received, and the others refused", {
+  it("of a thousand offered messages of 4 MiB, those that fit into maxReassemblyBytes are received, and the others wait", {
     needs: ["room"],
   }, async (world) => {
-    const limits = { maxReassemblyBytes: 17 * 1024 * 1024 };
+    // The fourth message is granted below the limit, and then exceeds it.
+    const limits = { maxReassemblyBytes: 15 * 1024 * 1024 };
     const server = world
       .server({ limits })
       .handle(Flow, { length: (text: string) => text.length, hold: () => ({}) } as never);
@@ -259,19 +260,18 @@ export const backpressureGuarantee: Guarantee = (it) => {
     const stranger = await world.stranger(address);
     const answers = (type: number): number =>
       framesOf(stranger.received()).filter((answer) => answer.type === type).length;
-    const [sizeBytes, firstBytes, chunkBytes] = [4 * 1024 * 1024, 100, 65_536];
+    const [sizeBytes, chunkBytes] = [4 * 1024 * 1024, 65_536];
     // A text in CBOR: its head of 5 bytes, then its characters.
     const message = Buffer.concat([Buffer.of(0x7a), u32le(sizeBytes - 5).reverse(), Buffer.alloc(sizeBytes - 5, 0x61)]);
     stranger.send(clientPreface, bindAny(0, "laws.Flow", "length"));
-    for (let slot = 0; slot < 1000; slot++) {
-      stranger.send(frame(0x01, slot, [0, 3], u32le(sizeBytes)), frame(0x09, slot, message.subarray(0, firstBytes)));
-    }
-    const refused = 0x06;
-    await world.until(() => answers(refused) === 996);
+    for (let slot = 0; slot < 1000; slot++) stranger.send(frame(0x01, slot, [0, 0x23], u32le(sizeBytes)));
+    const grant = 0x14;
+    await world.until(() => answers(grant) >= 4);
     const client = world.client(address);
     assert.deepEqual(await world.run(client.call(Flow.methods.hold, {})), {});
+    assert.equal(answers(grant), 4);
     // None of the four waits for another: their parts come in turns, and each is answered.
-    for (let at = firstBytes; at < sizeBytes; at += chunkBytes) {
+    for (let at = 0; at < sizeBytes; at += chunkBytes) {
       for (let slot = 0; slot < 4; slot++) stranger.send(frame(0x09, slot, message.subarray(at, at + chunkBytes)));
     }
     const reply = 0x04;

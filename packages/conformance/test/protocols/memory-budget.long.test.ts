@@ -15,7 +15,7 @@ import {
   u32,
   unary,
 } from "pipit";
-import { bindAny, clientPreface, frame, type RawPeer, u32le } from "../../../protocol/test/support/raw-peer.ts";
+import { type RawPeer, u32le } from "../../../protocol/test/support/raw-peer.ts";
 import { deferred } from "../support/outcome.ts";
 import { protocols } from "../support/protocols.ts";
 import { type MakeTransport, type World, worldsOf } from "../support/world.ts";
@@ -27,7 +27,6 @@ const Files = service("budget.Files", {
   put: unary(Chunk, Size),
   putCompressed: unary(Chunk, Size, { compress: true }),
   get: unary(Size, Chunk),
-  anything: unary(),
   upload: clientStream(Chunk, Size),
   repeat: serverStream(Chunk, Chunk),
 });
@@ -310,13 +309,16 @@ check(
   "simulated network",
 );
 
-check("native: peers that send their messages byte by byte do not starve an honest client", native, async (world) => {
-  const address = await world.listen(serve(world.server(smallBudget), { anything: () => null }));
+const thrift = protocols.thrift.transport;
+
+check("thrift: peers that send their messages byte by byte do not starve an honest client", thrift, async (world) => {
+  const address = await world.listen(serve(world.server(smallBudget), {}));
   const peers: RawPeer[] = [];
   for (let count = 0; count < 6; count++) peers.push(await world.stranger(address));
   for (const peer of peers) {
-    peer.send(clientPreface, bindAny(0, "budget.Files", "anything"), frame(0x01, 0, [0, 3], u32le(4_000_000)));
-    for (let count = 0; count < 30; count++) peer.send(frame(0x09, 0, Buffer.alloc(65_536)));
+    // The size of a frame, and the start of a call in the binary protocol.
+    peer.send(u32le(4_000_000).reverse(), Uint8Array.of(0x80, 1, 0, 1));
+    for (let count = 0; count < 30; count++) peer.send(Buffer.alloc(65_536));
   }
   await world.pass(100);
   let isDone = false;
@@ -324,7 +326,7 @@ check("native: peers that send their messages byte by byte do not starve an hone
   for (let step = 0; step < 100; step++) {
     if (isDone) break;
     // Enough for the stall detector and for keepalive.
-    for (const peer of peers) if (!peer.ended()) peer.send(frame(0x09, 0, [0]));
+    for (const peer of peers) if (!peer.ended()) peer.send(Uint8Array.of(0));
     await world.pass(4000);
   }
   assert.ok(isDone);

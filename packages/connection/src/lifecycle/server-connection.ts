@@ -89,10 +89,9 @@ export abstract class BaseServerConnection extends Connection<ServeOptions> impl
   }
 
   /** Pauses or resumes reading on behalf of the {@link gate}. */
-  setPaused(isPaused: boolean): boolean {
+  setPaused(isPaused: boolean): void {
     if (isPaused) this.stream.pause();
     else if (!this.closeTimer.isPaused) this.stream.resume();
-    return true;
   }
 
   protected override release(reason: RpcError): void {

@@ -2,7 +2,7 @@
 import type { Clock } from "@pipit/core";
 import { afterReads } from "@pipit/core/internal";
 import type { MemoryAccount } from "./memory-budget.ts";
-import type { Purpose, Reservation } from "./reservation.ts";
+import type { Reservation } from "./reservation.ts";
 
 /**
  * Bytes that a connection may still buffer once its share of the memory budget is exhausted, before reading pauses.
@@ -27,8 +27,8 @@ export interface GatedConnection {
   readonly isBackedUp: boolean;
   /** Whether the client can cancel a call without closing the connection. Default true. */
   readonly hasCancellations?: boolean;
-  /** Pauses or resumes reading. Returns false if the connection cannot pause now without a deadlock. */
-  setPaused(isPaused: boolean): boolean;
+  /** Pauses or resumes reading. */
+  setPaused(isPaused: boolean): void;
   /** Closes the connection with the error `message`, because the client sends a message too slowly. */
   fault(message: string): void;
 }
@@ -40,7 +40,6 @@ export interface GatedConnection {
  */
 export class ReadGate {
   readonly #memory: MemoryAccount;
-  readonly #purpose: Purpose;
   readonly #clock: Clock;
   readonly #connection: GatedConnection;
   /** Bytes read from the socket since the connection exhausted its share of the memory budget. */
@@ -51,10 +50,8 @@ export class ReadGate {
   #completedBeforeTurn = 0;
   #cancelTimer: (() => void) | undefined;
 
-  /** Creates the gate of a connection. @param purpose `call` if the protocol has no streams, otherwise `unknown` */
-  constructor(memory: MemoryAccount, purpose: Purpose, clock: Clock, connection: GatedConnection) {
+  constructor(memory: MemoryAccount, clock: Clock, connection: GatedConnection) {
     this.#memory = memory;
-    this.#purpose = purpose;
     this.#clock = clock;
     this.#connection = connection;
   }
@@ -89,12 +86,12 @@ export class ReadGate {
   }
 
   #awaitTurn(): void {
-    const turn = this.#memory.reserve(0, this.#purpose, () => this.#beginTurn());
+    const turn = this.#memory.reserve(0, "call", () => this.#beginTurn());
     this.#turn = turn;
     if (turn.isGranted) return this.#beginTurn();
     this.#memory.hasCancellations = this.#connection.hasCancellations ?? true;
-    this.#memory.isPaused = this.#connection.setPaused(true);
-    if (!this.isPaused) this.#endTurn();
+    this.#memory.isPaused = true;
+    this.#connection.setPaused(true);
   }
 
   #beginTurn(): void {

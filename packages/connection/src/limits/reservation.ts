@@ -4,9 +4,8 @@
  * - `call`: the only request or reply of a call
  * - `demand`: a stream item that its reader waits for. It is consumed on arrival, so it holds the memory only briefly
  * - `prefetch`: any other stream item
- * - `unknown`: whatever comes next on a paused connection, a request or an item
  */
-export type Purpose = "call" | "demand" | "prefetch" | "unknown";
+export type Purpose = "call" | "demand" | "prefetch";
 
 /** A reservation of bytes in the process-wide memory budget, for a message that is received or decompressed. */
 export interface Reservation {

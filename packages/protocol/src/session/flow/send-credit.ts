@@ -1,6 +1,5 @@
-import { ProtocolFault } from "@pipit/connection/internal";
 import { initialCreditBytes } from "../frames/constants.ts";
-import { maxCredit } from "./flow-control.ts";
+import { checkCredit } from "./flow-control.ts";
 
 /** The most bytes of demanded items that wait for a grant. A peer that demands but never grants gets no more. */
 const maxDemandedBytes = 16 * 1024 * 1024;
@@ -24,12 +23,6 @@ export class SendCredit {
   #unpaidBytes = 0;
   #unpaidDemandedBytes = 0;
 
-  /** Applies the peer's preface. Without the feature, only the connection window of `FlowControl` limits sending. */
-  onPreface(hasOffers: boolean): void {
-    this.isKnown = true;
-    if (!hasOffers) this.#bytes = Number.POSITIVE_INFINITY;
-  }
-
   /** Whether a stream may produce an item. */
   maySend(stream: SendingStream): boolean {
     return this.#isOpen() || (stream.mustSend && this.#takesDemanded());
@@ -48,7 +41,7 @@ export class SendCredit {
 
   /** Adds the peer's credit. Returns whether that unblocks streams. @throws ProtocolFault on overflow */
   add(bytes: number): boolean {
-    if (this.#bytes + bytes > maxCredit) throw new ProtocolFault(`Flow-control credit exceeds ${maxCredit} bytes`);
+    checkCredit(this.#bytes, bytes);
     const wasOpen = this.#isOpen();
     this.#bytes += bytes;
     return !wasOpen && this.#isOpen();
@@ -56,8 +49,7 @@ export class SendCredit {
 
   /** Gives up the credit beyond the initial amount. Returns how much that is. */
   takeSurplus(): number {
-    if (this.#bytes <= initialCreditBytes || this.#bytes === Number.POSITIVE_INFINITY || this.#unpaidBytes > 0)
-      return 0;
+    if (this.#bytes <= initialCreditBytes || this.#unpaidBytes > 0) return 0;
     const surplus = this.#bytes - initialCreditBytes;
     this.#bytes = initialCreditBytes;
     return surplus;

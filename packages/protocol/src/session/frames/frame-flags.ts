@@ -9,20 +9,20 @@ interface KnownFlags {
   readonly mask: number;
 }
 
-export const itemFlags: KnownFlags = { frame: "item", mask: Flag.message | Flag.chunked | Flag.compressed };
-export const replyFlags: KnownFlags = { frame: "reply", mask: itemFlags.mask | Flag.fields };
-export const requestFlags: KnownFlags = { frame: "request", mask: replyFlags.mask | Flag.deadline };
+const messageMask = Flag.message | Flag.chunked | Flag.compressed;
+
+export const itemFlags: KnownFlags = { frame: "item", mask: messageMask | Flag.withoutCredit };
+export const replyFlags: KnownFlags = { frame: "reply", mask: messageMask | Flag.fields };
+export const requestFlags: KnownFlags = { frame: "request", mask: itemFlags.mask | Flag.fields | Flag.deadline };
 
 /**
  * Reads a frame's flags.
  *
- * @param negotiated further flags that the features of the connection allow
  * @throws ProtocolFault for an unknown flag, since the data it announces cannot be skipped
  */
-export function readFlags(reader: Reader, known: KnownFlags, negotiated = 0): number {
+export function readFlags(reader: Reader, known: KnownFlags): number {
   const flags = readByte(reader);
-  const mask = known.mask | negotiated;
-  if ((flags & ~mask) !== 0) throw unknownFlags(flags, { ...known, mask });
+  if ((flags & ~known.mask) !== 0) throw unknownFlags(flags, known);
   return flags;
 }
 

@@ -171,13 +171,12 @@ test("a buffer that the socket did not take at once is used again when it has", 
 test("when the socket is the bottleneck, blocked streams and a long message take turns after each drain", async () => {
   const bench = new Bench();
   const { output, sink } = bench;
-  const bulk = new BulkSend(1, new Uint8Array(2 * 1024 * kibibyte), undefined, () => undefined);
+  const bulk = new BulkSend(1, new Uint8Array(4 * 1024 * kibibyte), undefined, () => undefined);
   let items = 0;
   bench.onRoom = () => {
     for (; !output.waitIfFull(); items++) bench.item(64 * kibibyte);
   };
   sink.takesNothing = true;
-  output.setPaced(false);
   output.sendBulk(bulk);
   await turn();
   assert.ok(output.waitIfFull());
@@ -185,6 +184,7 @@ test("when the socket is the bottleneck, blocked streams and a long message take
   const senders: string[] = [];
   for (let drains = 0; drains < 4; drains++) {
     const before = { items, sent: bulk.sent };
+    output.onMark(output.lastMark, 0);
     sink.unsentBytes = 0;
     output.onDrain();
     await turn();
