@@ -101,7 +101,6 @@ test("a single response decides nothing, unless a failure or a cancelled attempt
 
 test("open streams count against another stream, but not against a unary call", () => {
   const bed = pair({ a: 10, b: 10 });
-  assert.equal(bed.balancer.countsStreams, true);
   bed.open("a", 3, { isStream: true });
   assert.equal(winner(bed), "tie");
   assert.equal(winner(bed, { isStream: true }), "b");

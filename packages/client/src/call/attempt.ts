@@ -100,7 +100,7 @@ export class Attempt {
     const elapsedMs = stalledMs === undefined ? 0 : nowMs - sentAtMs - (stalls.end(nowMs) - stalledMs);
     if (result === "ok") channel.answerCount++;
     const outcome = { result, nowMs, elapsedMs, untimed: stalledMs === undefined, load: channel.takeLoad(), error };
-    pick.done(call.plan.streams && this.route.countsStreams ? { isStream: true, ...outcome } : outcome);
+    pick.done(call.plan.streams ? { isStream: true, ...outcome } : outcome);
     // An error may concern only the data of one key, which is no reason to move a whole shard.
     const isSticky = call.options?.hashKey !== undefined || call.plan.endpointId !== undefined;
     const isFault = result === "failed" || (error === "fault" && !isSticky);

@@ -8,7 +8,6 @@ test("the errors of a custom balancer's pick and done are warnings", async () =>
   const endpoint = { id: "a", address: "a:1" };
   const dones: (() => unknown)[] = [() => assert.fail("done throws"), async () => assert.fail("done rejects")];
   const balancer = scopedBalancer(keepScope(), () => ({
-    countsStreams: true,
     update: () => undefined,
     pick: () => ({ endpoint, tier: "suspect", done: dones.shift() ?? assert.fail("pick throws") }),
   }));
@@ -17,7 +16,7 @@ test("the errors of a custom balancer's pick and done are warnings", async () =>
       assert.deepEqual([pick?.endpoint, pick?.tier], [endpoint, "suspect"]);
       pick?.done({ result: "ok", elapsedMs: 0 });
     }
-    assert.deepEqual([balancer.pick(), balancer.countsStreams], [undefined, true]);
+    assert.equal(balancer.pick(), undefined);
   });
   assert.deepEqual(warnings.sort(), ["done rejects", "done throws", "pick throws"]);
 });

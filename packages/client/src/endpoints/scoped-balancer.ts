@@ -28,13 +28,11 @@ class ScopedBalancer<E extends Endpoint> implements Balancer<E> {
   readonly #balancer: Balancer<E>;
   /** The endpoint pool of a built-in policy. A custom balancer may have none. */
   readonly pool: PolicyBalancer<E>["pool"] | undefined;
-  readonly countsStreams: boolean | undefined;
 
   constructor(home: AsyncScope, balancer: Balancer<E>) {
     this.#home = home;
     this.#balancer = balancer;
     this.pool = (balancer as Partial<PolicyBalancer<E>>).pool;
-    this.countsStreams = balancer.countsStreams;
   }
 
   get state(): object {
