@@ -1,7 +1,8 @@
+import { withFileScope } from "@pipit/codec/internal";
 import { encodeMessage, type Method, type RpcError, type Transport } from "@pipit/core";
-import { orEmptyStruct, requestToSend } from "@pipit/core/internal";
+import { orEmptyStruct, readFiles, requestToSend } from "@pipit/core/internal";
 import type { ResolvedClientOptions } from "../options/options.ts";
-import { copyWithFiles, encodeWithFiles } from "./request-files.ts";
+import { copyWithFiles } from "./request-files.ts";
 
 /** Encodes requests ahead of sending, in the transport's format. A call that need not wait leaves that to its connection. */
 export class RequestEncoder {
@@ -45,6 +46,10 @@ export class RequestEncoder {
     if (copy === undefined) throw error;
     const { maxSendMessageBytes, maxMessageBytes } = this.#limits;
     const maxBytes = method.maxRequestBytes ?? maxSendMessageBytes ?? maxMessageBytes;
-    return encodeWithFiles(copy, maxBytes, (value) => this.encode(method, value));
+    const limitName =
+      "the method's maxRequestBytes, or else the client's limits.maxMessageBytes or maxSendMessageBytes";
+    return readFiles(copy.files, maxBytes, limitName).then((scope) =>
+      withFileScope(scope, () => this.encode(method, copy.request)),
+    );
   }
 }

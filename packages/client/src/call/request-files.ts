@@ -1,7 +1,7 @@
 // Tested in packages/conformance/test/protocols/files.test.ts, and in test/integration/client/files.test.ts.
 import { type FileLike, sharingFiles, withFileScope } from "@pipit/codec/internal";
 import { type Method, RpcError, type Transport } from "@pipit/core";
-import { readFiles, requestToSend, typesOf, uncheckedCodec } from "@pipit/core/internal";
+import { requestToSend, typesOf, uncheckedCodec } from "@pipit/core/internal";
 
 /** A copy of a request, which later changes to the caller's object do not reach, and the files that both share. */
 export interface RequestWithFiles {
@@ -28,17 +28,4 @@ export function copyWithFiles(transport: Transport, method: Method, request: unk
     if (files.length === 0) return undefined;
     throw RpcError.from(error, "invalid_argument");
   }
-}
-
-/**
- * Reads a request's files, and resolves with the result of `encode`. Rejects with an `RpcError` if a file cannot be
- * read, or without reading if the files exceed `maxBytes`.
- */
-export async function encodeWithFiles(
-  { request, files }: RequestWithFiles,
-  maxBytes: number,
-  encode: (request: unknown) => Uint8Array,
-): Promise<Uint8Array> {
-  const limitName = "the method's maxRequestBytes, or else the client's limits.maxMessageBytes or maxSendMessageBytes";
-  return withFileScope(await readFiles(files, maxBytes, limitName), encode, request);
 }
