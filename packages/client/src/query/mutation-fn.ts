@@ -1,5 +1,13 @@
-import { type CallOptions, type Method, systemRandom } from "@pipit/core";
-import { automaticKey, describeValue, getOrInsert, plainOptions, syncResult, toHex } from "@pipit/core/internal";
+import type { CallOptions, Method } from "@pipit/core";
+import {
+  automaticKey,
+  describeValue,
+  getOrInsert,
+  plainOptions,
+  randomBytes,
+  syncResult,
+  toHex,
+} from "@pipit/core/internal";
 
 type Call = (request: unknown, options?: object) => Promise<unknown>;
 
@@ -45,7 +53,7 @@ export function mutationFn(
 
 function attemptsOf(context: object, method: Method): Attempts {
   const byMethod = getOrInsert(mutations, context, () => new Map<Method, Attempts>());
-  return getOrInsert(byMethod, method, () => ({ key: toHex(systemRandom.bytes(16)), isTaken: false }));
+  return getOrInsert(byMethod, method, () => ({ key: toHex(randomBytes(16)), isTaken: false }));
 }
 
 /** Since 5.89, TanStack Query passes the same context object to all attempts of a mutation. */

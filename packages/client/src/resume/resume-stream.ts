@@ -1,5 +1,5 @@
 // Tested in test/integration/client/resume-stream.test.ts.
-import { type Clock, isRpcError, type Random, RpcError, systemClock, systemRandom } from "@pipit/core";
+import { type Clock, isRpcError, type Random, RpcError, systemClock } from "@pipit/core";
 import {
   assertType,
   type BackoffOptions,
@@ -11,6 +11,7 @@ import {
   defaultBackoff,
   plainOptions,
   syncResult,
+  unpooledRandom,
 } from "@pipit/core/internal";
 import { given } from "../support/given.ts";
 import { JoinedSignal } from "../support/joined-signal.ts";
@@ -86,7 +87,7 @@ export function resumeStream<Req, Item, Options extends { readonly signal?: Abor
     shouldRestart,
     onRestart,
     clock = systemClock,
-    random = systemRandom,
+    random = unpooledRandom,
     ...rest
   }: ResumeOptions = options ?? {};
   const callOptions = plainOptions(options ?? {}, rest);

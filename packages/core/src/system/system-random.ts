@@ -13,6 +13,12 @@ export function randomBytes(count: number): Uint8Array {
   return crypto.getRandomValues(new Uint8Array(count));
 }
 
+/** The randomness of {@link systemRandom} without its pool, for code that pages bundle. */
+export const unpooledRandom: Random = {
+  u32: () => crypto.getRandomValues(new Uint32Array(1))[0] as number,
+  bytes: randomBytes,
+};
+
 function createSystemRandom(): Random {
   const pool = new Uint32Array(poolWords);
   const poolBytes = new Uint8Array(pool.buffer);
