@@ -64,6 +64,8 @@ export class CodecError extends Error {
   declare readonly offset: number | undefined;
   /** The error's message without the leading path, such as `expected f64, got string "x"`. */
   declare readonly detail: string;
+  /** @internal Whether an object, such as a `Decimal`, was given for a string. Not enumerable. */
+  declare readonly needsText?: boolean | undefined;
 
   constructor(code: CodecErrorCode, detail: string, path = "$", offset?: number, options?: { cause?: unknown }) {
     super(`${shorten(path)}: ${detail}`, options);

@@ -13,6 +13,7 @@ export class Fault {
   /** The location of the error in the value, as segments such as `.name` or `[0]`, innermost first. */
   readonly path: string[] = [];
   declare cause: unknown;
+  declare needsText: boolean | undefined;
 
   constructor(code: CodecErrorCode, detail: string) {
     this.code = code;
@@ -33,7 +34,10 @@ export function fail(code: CodecErrorCode, detail: string): never {
 
 /** Throws "expected `what`, got `value`". The code is `missing` if `value` is `undefined`. */
 export function expected(what: string, value: unknown, code: CodecErrorCode = "type"): never {
-  fail(value === undefined ? "missing" : code, `expected ${what}, got ${describeValue(value)}`);
+  const fault = new Fault(value === undefined ? "missing" : code, `expected ${what}, got ${describeValue(value)}`);
+  fault.needsText = what === "string" && typeof value === "object" && value !== null && !Array.isArray(value);
+  // oxlint-disable-next-line typescript/only-throw-error -- as in `fail`
+  throw fault;
 }
 
 /** Like {@link expected}, for a numeric type: the code is `range` if `value` is numeric, and `type` otherwise. */
@@ -55,9 +59,10 @@ export function withSegment(error: unknown, segment: string): unknown {
 
 /** Converts anything thrown during encoding or decoding to the public {@link CodecError}. */
 export function toCodecError(error: unknown, offset?: number): CodecError {
-  const { code, detail, path, cause } = isFault(error) ? error : toFault(error);
+  const { code, detail, path, cause, needsText } = isFault(error) ? error : toFault(error);
   const where = `$${path.reverse().join("")}`;
-  return new CodecError(code, detail, where, offset, cause === undefined ? undefined : { cause });
+  const converted = new CodecError(code, detail, where, offset, cause === undefined ? undefined : { cause });
+  return Object.defineProperty(converted, "needsText", { value: needsText });
 }
 
 /** Converts a nested codec's error, a stack overflow, or an exception from a getter to a fault. */
@@ -66,6 +71,7 @@ function toFault(error: unknown): Fault {
     const fault = new Fault(error.code, error.detail);
     fault.path.push(error.path.slice(1));
     fault.cause = error.cause;
+    fault.needsText = error.needsText;
     return fault;
   }
   if (error instanceof RangeError && /call stack/i.test(error.message)) {

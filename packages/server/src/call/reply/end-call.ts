@@ -92,7 +92,6 @@ export function reportUnsent(call: ServerCall, error: unknown): RpcError {
 /** Adds the remedy for an object in a codec's `string`, such as a `Decimal`. Returns any other error unchanged. */
 function withTextRemedy(error: unknown): unknown {
   const cause = isRpcError(error) ? error.cause : error;
-  // Only this hint depends on the text, whereas a flag on `CodecError` would be in every page's bundle.
-  if (!isCodecError(cause) || !/^expected string, got (?:object|[A-Z]\w*)$/.test(cause.detail)) return error;
+  if (!isCodecError(cause) || cause.needsText !== true) return error;
   return new TypeError(`${cause.message}. Convert a Decimal or an ObjectId with toString() in the handler`, { cause });
 }
