@@ -8,7 +8,7 @@ import * as c from "@pipit/codec";
 import { type Method, RpcError, service, unary } from "@pipit/core";
 import { ListeningTransport } from "../../../server/test/support/listening-transport.ts";
 import { ModelDatabase } from "../../test/support/model-database.ts";
-import { createServer, type ReplyStore, type StoredReply } from "@pipit/server";
+import { createServer, memoryReplyStore, type ReplyStore, type StoredReply } from "@pipit/server";
 import { calledMethod, compactSchema } from "@pipit/server/internal";
 import { databaseReplyStore } from "./database-reply-store.ts";
 import type { ReplyRow } from "./reply-row.ts";
@@ -102,7 +102,8 @@ test("reordered fields keep their values within every kind of schema", async () 
     $unknown: Uint8Array.of(8, 1),
   };
   const unchanged = await replay(everyKind(Order), everyKind(Order), value);
-  assert.deepEqual(await replay(everyKind(Order), everyKind(Reordered), value), unchanged);
+  for (const store of [openStore(), memoryReplyStore()])
+    assert.deepEqual(await replay(everyKind(Order), everyKind(Reordered), value, store), unchanged);
 });
 
 test("a schema without aliases is stored in the codec's canonical form", () => {
@@ -160,7 +161,8 @@ for (const [change, writer, reader, value, expected] of [
   ],
 ] as const) {
   test(`a retry gets its reply after ${change}`, async () => {
-    assert.deepEqual(await replay(writer, reader, value), expected);
+    for (const store of [openStore(), memoryReplyStore()])
+      assert.deepEqual(await replay(writer, reader, value, store), expected);
   });
 }
 

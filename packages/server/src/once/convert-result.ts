@@ -9,6 +9,11 @@ import { convertValue } from "./convert-value.ts";
 import type { StoredReply } from "./reply-store.ts";
 import { convertBytes, type ConvertibleReply } from "./store-extensions.ts";
 
+/** Lets `reader` replay a result that another version of the method has written in this process. */
+export function convertibleFromMethod(result: StoredReply, writer: Method, reader: Method): ConvertibleReply {
+  return convertible(result, schemaOf(codecOf(result, writer)), reader);
+}
+
 /** Adds a converter to a result, if the schema that has written it is known, and differs from that of `reader`. */
 export function convertible(result: StoredReply, written: CompactSchema | undefined, reader: Method): ConvertibleReply {
   if (written === undefined || JSON.stringify(written) === JSON.stringify(schemaOf(codecOf(result, reader))))

@@ -54,11 +54,10 @@ for (const [kind, result] of Object.entries({ reply: order, "declared error": so
     assert.deepEqual(await buy(store, Order()), order);
   });
 
-  test(`a memory store that outlives a reload replays a ${kind} only with the codec that wrote it`, async () => {
+  test(`a store that has the schema still converts a ${kind}`, async () => {
     const store = memoryReplyStore();
     await buy(store, Order(), result);
-    assert.equal(await buy(store, Reordered), "data_loss");
-    assert.deepEqual(await buy(store, Order()), order);
+    assert.deepEqual(await buy(store, Reordered), order);
   });
 }
 
