@@ -92,10 +92,9 @@ export class ThriftMatcher extends TypeMatcher<ThriftStruct, ValuePlan> {
     const required = fields.filter(({ requiredness }) => requiredness === "required");
     // A `message` and an inferred struct mirror the file. Other types say for themselves what an absent field means.
     const mirrorsFile = shape.form === "object" && (shape.isStrict === true || this.isInferred);
-    // A validator that lists its fields needs no default for any other, and would reject that key if it is strict.
-    const listsFields = shape.fields.some((given) => this.isDeclared(given));
+    // A validator needs no default for a field that it does not declare, and a strict object or a record may reject it.
     return this.pairFields(shape.fields, { name, fields, required }, path, (given, field, where) =>
-      this.field(given, field, where, mirrorsFile && (!listsFields || this.isDeclared(given))),
+      this.field(given, field, where, mirrorsFile && !this.isUndeclared(given)),
     );
   }
 

@@ -162,6 +162,9 @@ test("a field that a validator does not declare gets no default", () => {
   const declared = { mode: z.string(), verify: z.boolean() };
   for (const Upload of [z.strictObject(declared), z.looseObject(declared)])
     assert.deepEqual(thriftCodec(Upload, idl, "Upload").decode(empty), { mode: "fast", verify: true });
+  const ping = parseThrift("struct Ping { 1: optional string note, 2: optional bool verify = true }");
+  for (const Ping of [z.strictObject({}), z.looseObject({}), z.record(z.string(), z.string())])
+    assert.deepEqual(thriftCodec(Ping, ping, "Ping").decode(empty), {});
   // This validator may read any field.
   assert.deepEqual((thriftCodec(z.unknown(), idl, "Upload").decode(empty) as typeof defaults).tags, ["new"]);
 });
