@@ -15,7 +15,7 @@ export interface ItemStreamOwner {
   /** An item was read or dropped, so its bytes can be returned to the flow control window. */
   onConsumed(bytes: number): void;
   /** Called when the reader stops before the end of the stream. Called at most once, and never after the end. */
-  onLeft?(): void;
+  onLeft(): void;
 }
 
 type Taker<T> = (result: IteratorResult<T, undefined> | Promise<never>) => void;
@@ -139,7 +139,7 @@ export class ItemStream<T> implements AsyncIterableIterator<T> {
       this.#over = true;
       this.#drop();
       for (const taker of this.#takers.splice(0)) taker({ value: undefined, done: true });
-      if (this.#end === undefined) this.#owner.onLeft?.();
+      if (this.#end === undefined) this.#owner.onLeft();
     }
     return Promise.resolve({ value: undefined, done: true });
   }

@@ -63,3 +63,13 @@ test("a reader gets the newest values before the channel's failure", async () =>
   assert.deepEqual(read, [2, 3]);
   assert.throws(() => channel({ newest: 0 }), RangeError);
 });
+
+test("a failure rejects every pending read, so that no worker takes it for the end", async () => {
+  const jobs = channel<number>();
+  const reader = jobs[Symbol.asyncIterator]();
+  const reads = Promise.allSettled([reader.next(), reader.next(), reader.next()]);
+  const reason = new Error("down");
+  jobs.fail(reason);
+  const rejected = { status: "rejected", reason };
+  assert.deepEqual(await reads, [rejected, rejected, rejected]);
+});
