@@ -84,7 +84,7 @@ export async function serveGateway(
   backend: ReturnType<typeof connect>,
   trailerBytes = 400,
 ): Promise<number> {
-  const server = createServer().handle(Forms, {
+  const server = createServer({ onError() {} }).handle(Forms, {
     async save({ fields, message }, { trailers }) {
       trailers.set("x-trace", "t".repeat(trailerBytes));
       throw RpcError.forward(await backend([...fields], message));

@@ -17,7 +17,9 @@ async function slotsHeld(
   let ends: PromiseWithEnds | undefined;
   const next = (): Promise<IteratorResult<number>> => new Promise((resolve, reject) => (ends = { resolve, reject }));
   const iterator = { next, ...(back === undefined ? {} : { return: back }) } as AsyncIterator<number>;
-  const server = createServer().handle(Feed, { items: () => ({ [Symbol.asyncIterator]: () => iterator }) });
+  const server = createServer({ onError() {} }).handle(Feed, {
+    items: () => ({ [Symbol.asyncIterator]: () => iterator }),
+  });
   const transport = new ListeningTransport();
   await server.listen({ transport });
   const call = transport.call(Feed.methods.items, "");
