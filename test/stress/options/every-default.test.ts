@@ -12,7 +12,6 @@ import { listOptions } from "./sweep/table.ts";
 const exceptions: Readonly<Record<string, readonly string[]>> = {
   "It only decides whether to validate the value": ["reply-stores/src/database/options.ts: ttlMs"],
   "It is no option, and only has the name of one": [
-    "protocol/src/session/bindings/foreign-schemas.ts: maxBytes",
     "protocol/src/session/server-session.ts: maxBytes",
     "registry/src/dns/dns-lookup.ts: ttlMs",
     "registry/src/dns/dns-registry.ts: ttlMs",
