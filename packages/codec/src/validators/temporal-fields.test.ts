@@ -12,7 +12,7 @@ function endless(create: (next: () => v.GenericSchema) => v.GenericSchema) {
   let count = 0;
   const next = (): v.GenericSchema => v.lazy(() => (count++, create(next)));
   const schema = next();
-  runSchema(schema, {});
+  void runSchema(schema, {});
   function schemasCreatedFor(message: unknown): number {
     count = 0;
     assert.equal(requireSync(runSchema(schema, message)).issues, undefined);

@@ -26,11 +26,12 @@ export function tlsOf(name: "server" | "client") {
 
 /** Reports that the program is ready, and answers the commands of main.ts. */
 export function answerCommands(own: Ports, call?: (forMs: number, callsPerSecond: number) => Promise<number>): void {
+  async function answer(command: Command): Promise<unknown> {
+    if (command.type === "call") return call?.(command.forMs, command.callsPerSecond);
+    return command.type === "sample" ? sample() : heapCensus();
+  }
+  process.on("message", (command: Command) => void answer(command).then((result) => process.send?.(result)));
   process.on("disconnect", () => process.exit());
-  process.on("message", async (command: Command) => {
-    if (command.type === "call") process.send?.(await call?.(command.forMs, command.callsPerSecond));
-    else process.send?.(await (command.type === "sample" ? sample() : heapCensus()));
-  });
   process.send?.(own);
 }
 
