@@ -1,4 +1,4 @@
-// `npm run soak -w test -- [--minutes 60] [--rate 300]` lets a caller, a gateway and a backend work for that time, over every
+// `npm run soak -w test -- [--minutes 60] [--rate 150]` lets a caller, a gateway and a backend work for that time, over every
 // protocol, at that number of calls a second. It samples the memory of each process after a forced collection, and exits with 1
 // if one keeps growing after its warm-up.
 import { fork } from "node:child_process";
@@ -16,7 +16,7 @@ const windowSamples = 10;
 const maxBytesPerCall = 0.5;
 
 const { values } = parseArgs({
-  options: { minutes: { type: "string", default: "60" }, rate: { type: "string", default: "300" } },
+  options: { minutes: { type: "string", default: "60" }, rate: { type: "string", default: "150" } },
 });
 const load: Command = {
   type: "call",

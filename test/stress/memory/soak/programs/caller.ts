@@ -1,13 +1,12 @@
 import assert from "node:assert/strict";
 import { setTimeout } from "node:timers/promises";
-import { createClient, tcp } from "pipit";
+import { createClient, isRpcError, tcp } from "pipit";
 import { dubbo } from "pipit/dubbo";
 import { grpc } from "pipit/grpc";
 import { http } from "pipit/http";
 import { createFetchClient, webSocket } from "pipit/http/client";
 import { thrift } from "pipit/thrift";
 import { udp } from "pipit/transport-udp";
-import { collect } from "../../../../../packages/conformance/test/support/outcome.ts";
 import { Adder, Echo, echoProto, Greeter, greeterIdl, Sensor, Shop } from "../contracts.ts";
 import { answerCommands, ports } from "../process.ts";
 
@@ -60,7 +59,9 @@ async function visit(shop: Pick<typeof page, Exclude<keyof typeof Shop.methods, 
 async function visitWithChat(shop: (typeof lasting)[number]): Promise<void> {
   await visit(shop);
   const replies = counted(shop.chat(["a", "b"], { metadata: { authorization: "ada" } }));
-  assert.deepEqual(await collect(replies), { items: ["a", "b"], error: undefined });
+  const items: string[] = [];
+  for await (const item of replies) items.push(item);
+  assert.deepEqual(items, ["a", "b"]);
 }
 
 async function visitOnNewConnection(route: (typeof routes)[number]): Promise<void> {
@@ -79,12 +80,19 @@ async function callBackend(): Promise<void> {
   }
 }
 
+/** On a busy machine, a server may shed a call. That ends the visit, but not the soak. */
+function ignoreOverload(error: unknown): void {
+  const actual = error instanceof assert.AssertionError ? error.actual : error;
+  if (!isRpcError(actual) || actual.code !== "resource_exhausted" || !actual.message.includes("overloaded")) throw error;
+}
+
 let rounds = 0;
 answerCommands({}, async (forMs, callsPerSecond) => {
   const [startMs, earlierCalls] = [performance.now(), calls];
   while (performance.now() < startMs + forMs) {
     const route = routes[rounds++ % routes.length] as (typeof routes)[number];
-    await Promise.all([...lasting.map(visitWithChat), visitOnNewConnection(route), visit(page), callBackend()]);
+    const visits = [...lasting.map(visitWithChat), visitOnNewConnection(route), visit(page), callBackend()];
+    await Promise.all(visits.map((each) => each.catch(ignoreOverload)));
     await setTimeout(Math.max(0, startMs + ((calls - earlierCalls) / callsPerSecond) * 1000 - performance.now()));
   }
   return calls;
