@@ -83,7 +83,8 @@ async function callBackend(): Promise<void> {
 /** On a busy machine, a server may shed a call. That ends the visit, but not the soak. */
 function ignoreOverload(error: unknown): void {
   const actual = error instanceof assert.AssertionError ? error.actual : error;
-  if (!isRpcError(actual) || actual.code !== "resource_exhausted" || !actual.message.includes("overloaded")) throw error;
+  if (!isRpcError(actual) || actual.code !== "resource_exhausted" || !actual.message.includes("overloaded"))
+    throw error;
 }
 
 let rounds = 0;
