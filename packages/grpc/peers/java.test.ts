@@ -11,7 +11,7 @@ import { startPeer } from "./peer-process.ts";
 const java = ["-XX:TieredStopAtLevel=1", "-cp", process.env["GRPC_JAVA"] as string, "Peer"];
 
 test("Java calls Pipit: all kinds, metadata, gzip, errors with details, deadline", async () => {
-  const server = greeterServer();
+  await using server = greeterServer();
   const { port } = await server.listen({ transport: grpc({ proto: protoFile }) });
   const { stdout } = await promisify(execFile)("java", [...java, "client", String(port)]);
   assert.deepEqual(stdout.trim().split("\n"), [
@@ -26,12 +26,16 @@ test("Java calls Pipit: all kinds, metadata, gzip, errors with details, deadline
     "FAILED_PRECONDITION Who is it? 100 % ü name",
     "DEADLINE_EXCEEDED",
   ]);
-  await server.close();
 });
 
 test("Pipit calls Java: all kinds, declared errors, a deadline that travels", async () => {
-  const server = await startPeer("java", [...java, "server"]);
-  const client = createClient({ target: server.address, transport: grpc({ proto: protoFile }) });
+  using server = await startPeer("java", [...java, "server"]);
+  // On a busy machine, a cold JVM needs more than the default timeout for the first 1,000 calls.
+  await using client = createClient({
+    target: server.address,
+    transport: grpc({ proto: protoFile }),
+    defaults: { timeoutMs: 120_000 },
+  });
   const { sayHello, countTo, addUp, chat, sleep } = client.service(Greeter);
   const replies = await Promise.all(Array.from({ length: 1000 }, (_, index) => sayHello({ name: String(index) })));
   assert.equal(new Set(replies.map(({ message }) => message)).size, 1000);
@@ -51,8 +55,6 @@ test("Pipit calls Java: all kinds, declared errors, a deadline that travels", as
   });
   const { value: leftMs } = await sleep({ value: 0 }, { timeoutMs: 60_000 });
   assert.ok(leftMs > 30_000 && leftMs <= 60_000, `${leftMs} ms were left`);
-  await client.close();
-  server.stop();
 });
 
 test("a burst on a new connection succeeds although Java allows few concurrent streams", async () => {
