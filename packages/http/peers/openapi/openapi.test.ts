@@ -123,7 +123,8 @@ test("openapi-spec-validator accepts a document with every kind of type", async 
 test("schemathesis finds no server error, and no response that departs from the document", async () => {
   const calls = new Set<string>();
   const echo = <T>(request: T): T => request;
-  await using server = createServer({ replyStore: memoryReplyStore() }).handle(Shop, {
+  // The server has an interceptor and no users, so it would refuse the short idempotency keys of schemathesis.
+  await using server = createServer({ replyStore: memoryReplyStore(), callerKey: () => "" }).handle(Shop, {
     scalars: echo,
     containers: echo,
     pairs: ({ size }) => size,
